@@ -1,12 +1,12 @@
 // The cost of a store with many keys, and whether the cost per key grows with the store.
 import type { Measured } from "./measured.ts";
 import { options } from "./options.ts";
-import type { Row } from "./row.ts";
-import type { ServerKind } from "./servers.ts";
+import { type Row, sharedRun } from "./row.ts";
 import { type StoreLife, storeLife } from "./store-life.ts";
 
 const million = 1_000_000;
-const sizes = options.large ? [million, 10 * million] : [million];
+const ofSmall = sharedRun((kind) => storeLife(kind, million));
+const ofLarge = sharedRun((kind) => storeLife(kind, 10 * million));
 const growthMax = 1.25;
 
 const steps: Readonly<Record<keyof StoreLife, string>> = {
@@ -17,14 +17,16 @@ const steps: Readonly<Record<keyof StoreLife, string>> = {
 };
 
 function rowsOf(keys: number): readonly Row[] {
-  const row = { better: "less", rounds: 1 } as const;
+  const isLarge = keys > million;
+  const ofLife = isLarge ? ofLarge : ofSmall;
+  const row = { better: "less", rounds: 1, isLarge } as const;
   const name = `${keys.toLocaleString("en")} keys`;
   const cpu = (step: keyof StoreLife, target: number): Row => ({
     ...row,
     name: `${name}, ${steps[step]}: server CPU`,
     unit: "s",
     target,
-    run: async (kind) => byCpu((await storeLife(kind, keys))[step]!),
+    run: ofLife((life) => byCpu(life[step]!)),
   });
   return [
     cpu("writing", 0.5),
@@ -33,21 +35,21 @@ function rowsOf(keys: number): readonly Row[] {
       name: `${name}, ${steps.writing}: RSS after it`,
       unit: "MB",
       target: 1,
-      run: async (kind) => byMemory((await storeLife(kind, keys)).writing),
+      run: ofLife((life) => byMemory(life.writing)),
     },
     {
       ...row,
       name: `${name}, restart until /health is true`,
       unit: "s",
       target: 0.4,
-      run: async (kind) => (await storeLife(kind, keys)).restart,
+      run: ofLife((life) => life.restart),
     },
     {
       ...row,
       name: `${name}, restart: RSS after it`,
       unit: "MB",
       target: 1,
-      run: async (kind) => byMemory((await storeLife(kind, keys)).restart),
+      run: ofLife((life) => byMemory(life.restart)),
     },
     ...(options.brief ? [] : [cpu("deleting", 1), cpu("compacting", 1)]),
   ];
@@ -67,18 +69,19 @@ function growthOf(step: keyof StoreLife): Row {
     unit: "x",
     better: "less",
     target: growthMax,
-    targetOf: "ours",
+    targetOf: "appliance",
     rounds: 1,
-    async run(kind: ServerKind) {
-      const small = (await storeLife(kind, million))[step]!;
-      const large = (await storeLife(kind, 10 * million))[step]!;
+    isLarge: true,
+    async run(kind, round) {
+      const small = await ofSmall((life) => life[step]!)(kind, round);
+      const large = await ofLarge((life) => life[step]!)(kind, round);
       return { ...large, value: large.cpuSeconds / small.cpuSeconds / 10 };
     },
   };
 }
 
 export const rows: readonly Row[] = [
-  ...sizes.flatMap(rowsOf),
-  ...(options.large ? [growthOf("writing"), growthOf("restart")] : []),
-  ...(options.large && !options.brief ? [growthOf("deleting"), growthOf("compacting")] : []),
+  ...[million, 10 * million].flatMap(rowsOf),
+  ...[growthOf("writing"), growthOf("restart")],
+  ...(options.brief ? [] : [growthOf("deleting"), growthOf("compacting")]),
 ];

@@ -3,8 +3,12 @@ import { parseArgs } from "node:util";
 const { values } = parseArgs({
   options: {
     json: { type: "string" },
-    only: { type: "string" },
-    rounds: { type: "string", default: "3" },
+    /** Puts the results into docs/benchmarks.md. */
+    write: { type: "boolean", default: false },
+    /** Only rows with one of these texts in their names. */
+    only: { type: "string", multiple: true, default: [""] },
+    /** By default three, and one for rows that take long. */
+    rounds: { type: "string" },
     /** Rows that take minutes: ten million keys. */
     large: { type: "boolean", default: false },
     /** For a store of many keys, skips deletion and compaction. */
@@ -18,4 +22,8 @@ const { values } = parseArgs({
   },
 });
 
-export const options = { ...values, rounds: Number(values.rounds), seed: Number(values.seed) };
+export const options = {
+  ...values,
+  rounds: values.rounds === undefined ? undefined : Number(values.rounds),
+  seed: Number(values.seed),
+};

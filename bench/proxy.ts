@@ -41,7 +41,7 @@ class ProxyProcess {
     const dir = mkdtempSync(join(tmpdir(), `etcd-bench-proxy-${kind}-`));
     const member = `127.0.0.1:${server.port}`;
     const flags =
-      kind === "ours"
+      kind === "appliance"
         ? [
             ...["--proxy=on", `--data-dir=${dir}/data`, "--log-level=error"],
             ...[`--proxy-endpoints=http://${member}`],
@@ -86,7 +86,7 @@ async function withProxy(
   kind: ServerKind,
   run: (proxy: ProxyProcess, server: Server) => Promise<Measured>,
 ): Promise<Measured> {
-  const server = await Server.start("ours");
+  const server = await Server.start("appliance");
   try {
     const proxy = await ProxyProcess.start(kind, server);
     try {
@@ -171,7 +171,7 @@ export const rows: readonly Row[] = [
     unit: "ms",
     better: "less",
     target: 0.3,
-    targetOf: "ours",
+    targetOf: "appliance",
     run: addedLatency({ path: paths.range, message: () => rangeMessage(1) }),
   },
   {
@@ -179,7 +179,7 @@ export const rows: readonly Row[] = [
     unit: "MB",
     better: "less",
     target: 200,
-    targetOf: "ours",
+    targetOf: "appliance",
     rounds: 1,
     run: idle(100),
   },
@@ -188,7 +188,7 @@ export const rows: readonly Row[] = [
     unit: "MB",
     better: "less",
     target: 200,
-    targetOf: "ours",
+    targetOf: "appliance",
     rounds: 1,
     run: idle(idleWatches),
   },

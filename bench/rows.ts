@@ -1,5 +1,4 @@
 // Measurements of a single member.
-import { performance } from "node:perf_hooks";
 import { etcdserverpb } from "../src/wire/protobuf/index.ts";
 import { runH2load } from "./h2load.ts";
 import { runLoad } from "./load/closed-loop.ts";
@@ -7,16 +6,11 @@ import { ordered } from "./load/key-order.ts";
 import { watchFanOut } from "./load/watch-fan-out.ts";
 import { type Measured, used } from "./measured.ts";
 import { paths, putMessage, rangeMessage, txnMessage } from "./messages.ts";
-import type { Row } from "./row.ts";
-import { Server } from "./servers.ts";
+import { type Row, sharedRun } from "./row.ts";
+import { onServer, type Server } from "./servers.ts";
 import { takeSnapshot } from "./snapshot.ts";
 
 const { RangeRequest } = etcdserverpb;
-
-/** A row about one member, which is started and removed for this row. */
-interface ServerRow extends Omit<Row, "run"> {
-  run(server: Server): Promise<Measured>;
-}
 
 async function fill(server: Server, keys: number): Promise<void> {
   await runLoad({
@@ -57,73 +51,91 @@ async function loopRow(
 const unit = "req/s";
 const better = "more";
 
-const serverRows: readonly ServerRow[] = [
+const ofPuts = sharedRun(
+  onServer((server) =>
+    h2loadRow(server, {
+      path: paths.put,
+      message: putMessage(1),
+      requests: 200_000,
+      concurrency: 100,
+    }),
+  ),
+);
+const ofSnapshot = sharedRun(onServer((server) => takeSnapshot(server, { withPuts: false })));
+const ofMillion = sharedRun(
+  onServer(async (server) => {
+    await fill(server, 1_000_000);
+    const filled = server.usage();
+    await server.stop();
+    return { filled, restart: { value: await server.run(), ...server.usage() } };
+  }),
+);
+
+export const rows: readonly Row[] = [
   {
     name: "puts 256 B, 100 concurrent (h2load)",
     unit,
     better,
     target: 2,
-    run: (server) =>
-      h2loadRow(server, {
-        path: paths.put,
-        message: putMessage(1),
-        requests: 200_000,
-        concurrency: 100,
-      }),
+    run: ofPuts((puts) => puts),
   },
   {
     name: "puts 256 B, 100 concurrent, 100,000 keys",
     unit,
     better,
     target: 2,
-    run: (server) =>
+    run: onServer((server) =>
       loopRow(server, {
         path: paths.put,
         message: ordered(100_000, putMessage),
         requests: 200_000,
         concurrency: 100,
       }),
+    ),
   },
   {
     name: "puts 256 B, 1 client in sequence",
     unit,
     better,
     target: 1.2,
-    run: (server) =>
+    run: onServer((server) =>
       loopRow(server, { path: paths.put, message: putMessage, requests: 5_000, concurrency: 1 }),
+    ),
   },
   {
     name: "linearizable ranges, 1 key, 100 concurrent (h2load)",
     unit,
     better,
     target: 4,
-    run: (server) =>
+    run: onServer((server) =>
       h2loadRow(server, {
         path: paths.range,
         message: rangeMessage(1),
         requests: 200_000,
         concurrency: 100,
       }),
+    ),
   },
   {
     name: "txn (1 compare, 2 ops), 100 concurrent",
     unit,
     better,
     target: 2,
-    run: (server) =>
+    run: onServer((server) =>
       loopRow(server, {
         path: paths.txn,
         message: txnMessage,
         requests: 100_000,
         concurrency: 100,
       }),
+    ),
   },
   {
     name: "range of 10,000 keys x 256 B",
     unit,
     better,
     target: 1,
-    async run(server) {
+    run: onServer(async (server) => {
       await fill(server, 10_000);
       const key = Buffer.from("bench/key/");
       const rangeEnd = Buffer.from("bench/key0");
@@ -137,34 +149,21 @@ const serverRows: readonly ServerRow[] = [
       };
       await runLoad({ ports: [server.port], ...load });
       return used(server, () => runLoad({ ports: [server.port], ...load }));
-    },
+    }),
   },
   {
     name: "1 put seen by 1,000 watchers: last delivery",
     unit: "ms",
     better: "less",
     target: 1,
-    run: (server) => watchFanOut(server, { watchers: 1_000, puts: 50, put: putMessage }),
+    run: onServer((server) => watchFanOut(server, { watchers: 1_000, puts: 50, put: putMessage })),
   },
   {
     name: "server CPU seconds per 100,000 puts",
     unit: "s",
     better: "less",
     target: 0.5,
-    async run(server) {
-      await warmUp(server);
-      const measured = await used(server, () =>
-        runH2load({
-          ports: [server.port],
-          path: paths.put,
-          message: putMessage(1),
-          requests: 200_000,
-          connections: 10,
-          concurrency: 100,
-        }),
-      );
-      return { ...measured, value: measured.cpuSeconds / 2 };
-    },
+    run: ofPuts((puts) => ({ ...puts, value: puts.cpuSeconds / 2 })),
   },
   {
     name: "RSS after 1,000,000 keys x 256 B",
@@ -172,24 +171,7 @@ const serverRows: readonly ServerRow[] = [
     better: "less",
     target: 1,
     rounds: 1,
-    async run(server) {
-      const measured = await used(server, async () => {
-        const startMs = performance.now();
-        await fill(server, 1_000_000);
-        return {
-          seconds: (performance.now() - startMs) / 1000,
-          requestsPerSecond: 0,
-          p50Ms: 0,
-          p99Ms: 0,
-          failed: 0,
-        };
-      });
-      return {
-        cpuSeconds: measured.cpuSeconds,
-        rssBytes: measured.rssBytes,
-        value: measured.rssBytes / 1e6,
-      };
-    },
+    run: ofMillion(({ filled }) => ({ ...filled, value: filled.rssBytes / 1e6 })),
   },
   {
     name: "snapshot of 1 GB, by upstream etcdctl",
@@ -197,34 +179,36 @@ const serverRows: readonly ServerRow[] = [
     better: "less",
     target: 1,
     rounds: 1,
-    run: async (server) => (await takeSnapshot(server, { withPuts: false })).seconds,
+    run: ofSnapshot((taken) => taken.seconds),
   },
   {
     name: "snapshot of 1 GB: by how much the server's own memory grows",
     unit: "MB",
     better: "less",
     target: 64,
-    targetOf: "ours",
+    targetOf: "appliance",
     rounds: 1,
-    run: async (server) => (await takeSnapshot(server, { withPuts: false })).growth,
+    run: ofSnapshot((taken) => taken.growth),
   },
   {
     name: "four snapshots of 1 GB at once: by how much the server's own memory grows",
     unit: "MB",
     better: "less",
     target: 64,
-    targetOf: "ours",
+    targetOf: "appliance",
     rounds: 1,
-    run: async (server) => (await takeSnapshot(server, { withPuts: false, atOnce: 4 })).growth,
+    run: onServer(
+      async (server) => (await takeSnapshot(server, { withPuts: false, atOnce: 4 })).growth,
+    ),
   },
   {
     name: "snapshot of 1 GB: p99 of 1,000 puts a second, of that before",
     unit: "x",
     better: "less",
     target: 1.5,
-    targetOf: "ours",
+    targetOf: "appliance",
     rounds: 1,
-    run: async (server) => (await takeSnapshot(server, { withPuts: true })).p99Ratio,
+    run: onServer(async (server) => (await takeSnapshot(server, { withPuts: true })).p99Ratio),
   },
   {
     name: "restart with 1,000,000 keys until /health is true",
@@ -232,23 +216,6 @@ const serverRows: readonly ServerRow[] = [
     better: "less",
     target: 0.5,
     rounds: 1,
-    async run(server) {
-      await fill(server, 1_000_000);
-      await server.stop();
-      const seconds = await server.run();
-      return { value: seconds, ...server.usage() };
-    },
+    run: ofMillion(({ restart }) => restart),
   },
 ];
-
-export const rows: readonly Row[] = serverRows.map((row) => ({
-  ...row,
-  async run(kind) {
-    const server = await Server.start(kind);
-    try {
-      return await row.run(server);
-    } finally {
-      await server.remove();
-    }
-  },
-}));

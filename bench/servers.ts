@@ -8,14 +8,14 @@ import { performance } from "node:perf_hooks";
 import { fileURLToPath } from "node:url";
 import { officialFolder } from "../scripts/official/build-official.ts";
 
-export type ServerKind = "official" | "ours";
+export type ServerKind = "upstream" | "appliance";
 
 /** ETCD_APPLIANCE selects another build to compare with. */
-const ownProgram =
+const applianceProgram =
   process.env.ETCD_APPLIANCE ?? fileURLToPath(new URL("../dist/bin/etcd", import.meta.url));
 /** The program built by `npm run official`. */
 const builtVersion = "3.6.16";
-const officialProgram =
+const upstreamProgram =
   process.env.ETCD_OFFICIAL ??
   [join(officialFolder(builtVersion), "etcd")].find((path) => existsSync(path)) ??
   // Path in Debian's packages.
@@ -105,10 +105,12 @@ export class Server {
         `--initial-advertise-peer-urls=${this.peerUrl}`,
         "--quota-backend-bytes=8589934592",
         ...this.#clusterFlags,
-        ...(this.kind === "ours" ? ["--log-level=error"] : ["--logger=zap", "--log-level=error"]),
+        ...(this.kind === "appliance"
+          ? ["--log-level=error"]
+          : ["--logger=zap", "--log-level=error"]),
       ],
       // Upstream etcd logs every disconnected client, thousands of times.
-      { stdio: ["ignore", "ignore", this.kind === "ours" ? "inherit" : "ignore"] },
+      { stdio: ["ignore", "ignore", this.kind === "appliance" ? "inherit" : "ignore"] },
     );
     if (this.#child.pid !== undefined) this.#started(this.#child.pid);
     while (!(await isHealthy(client))) {
@@ -161,14 +163,24 @@ export class Server {
   }
 }
 
+/** One member is started for the work, and removed after it. */
+export function onServer<Figures>(
+  work: (server: Server) => Promise<Figures>,
+): (kind: ServerKind) => Promise<Figures> {
+  return async (kind) => {
+    const server = await Server.start(kind);
+    return work(server).finally(() => server.remove());
+  };
+}
+
 /** The version that the program reports. */
-export function officialVersion(): string {
-  const { stdout } = spawnSync(officialProgram, ["--version"], { encoding: "utf8" });
+export function upstreamVersion(): string {
+  const { stdout } = spawnSync(upstreamProgram, ["--version"], { encoding: "utf8" });
   return /etcd Version: (\S+)/.exec(stdout ?? "")?.[1] ?? "missing";
 }
 
 export function programOf(kind: ServerKind): string {
-  return kind === "ours" ? ownProgram : officialProgram;
+  return kind === "appliance" ? applianceProgram : upstreamProgram;
 }
 
 async function isHealthy(url: string): Promise<boolean> {

@@ -28,17 +28,7 @@ export interface StoreLife {
   readonly compacting?: Measured;
 }
 
-const lives = new Map<string, Promise<StoreLife>>();
-
-/** Many rows use the same life: it is run only once. */
-export function storeLife(kind: ServerKind, keys: number): Promise<StoreLife> {
-  const name = `${kind} ${keys}`;
-  const life = lives.get(name) ?? live(kind, keys);
-  lives.set(name, life);
-  return life;
-}
-
-async function live(kind: ServerKind, keys: number): Promise<StoreLife> {
+export async function storeLife(kind: ServerKind, keys: number): Promise<StoreLife> {
   const server = await Server.start(kind);
   try {
     const writing = await costOf(server, () => send(server, keys, podPuts(keyOrder(keys))));

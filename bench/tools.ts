@@ -2,17 +2,16 @@
 import { spawnSync } from "node:child_process";
 import { performance } from "node:perf_hooks";
 import { fileURLToPath } from "node:url";
-import type { Measured } from "./measured.ts";
 import type { Row } from "./row.ts";
-import { Server, type ServerKind } from "./servers.ts";
+import { onServer, type ServerKind } from "./servers.ts";
 
 const runs = 20;
 /** The first runs warm the system's caches. */
 const warmUpRuns = 3;
 const node = fileURLToPath(new URL("../dist/lib/etcd/node", import.meta.url));
 const etcdctl: Readonly<Record<ServerKind, string>> = {
-  official: "/usr/bin/etcdctl",
-  ours: fileURLToPath(new URL("../dist/bin/etcdctl", import.meta.url)),
+  upstream: "/usr/bin/etcdctl",
+  appliance: fileURLToPath(new URL("../dist/bin/etcdctl", import.meta.url)),
 };
 
 function timed(program: string, args: readonly string[]): number {
@@ -55,14 +54,9 @@ export const rows: readonly Row[] = toolRows.map(({ args, ...row }) => ({
   ...row,
   unit: "x node -e 0",
   better: "less",
-  targetOf: "ours",
-  async run(kind): Promise<Measured> {
-    const server = await Server.start(kind);
-    try {
-      const value = multipleOfNode(kind, args(`127.0.0.1:${server.port}`));
-      return { value, ...server.usage() };
-    } finally {
-      await server.remove();
-    }
-  },
+  targetOf: "appliance",
+  run: onServer(async (server) => {
+    const value = multipleOfNode(server.kind, args(`127.0.0.1:${server.port}`));
+    return { value, ...server.usage() };
+  }),
 }));

@@ -7,7 +7,7 @@ import { PacedLoad } from "./load/paced-load.ts";
 import type { Measured } from "./measured.ts";
 import { paths, putMessage } from "./messages.ts";
 import type { Row } from "./row.ts";
-import { Server } from "./servers.ts";
+import { onServer, Server } from "./servers.ts";
 
 const Auth = services["etcdserverpb.Auth"];
 const { Permission, PermissionType } = authpb;
@@ -126,7 +126,7 @@ async function lateHeartbeats(kind: Server["kind"]): Promise<Measured> {
 }
 
 /** The p99 of 1,000 puts a second while many log in, divided by that before. */
-async function delayByLogins(server: Server): Promise<Omit<Measured, "cpuSeconds" | "rssBytes">> {
+async function delayByLogins(server: Server): Promise<Measured> {
   const ports = [server.port];
   const client = new LightClient({ endpoints: [`127.0.0.1:${server.port}`] });
   try {
@@ -144,8 +144,9 @@ async function delayByLogins(server: Server): Promise<Omit<Measured, "cpuSeconds
     const { p50Ms, p99Ms } = await puts.during(stormOfLogins(ports));
     await puts.stop();
     // Upstream etcd refuses some on a busy machine.
-    if (puts.failed > 0 && server.kind === "ours") throw new Error(`${puts.failed} puts failed`);
-    return { value: p99Ms / before.p99Ms, p50Ms, p99Ms };
+    if (puts.failed > 0 && server.kind === "appliance")
+      throw new Error(`${puts.failed} puts failed`);
+    return { value: p99Ms / before.p99Ms, p50Ms, p99Ms, ...server.usage() };
   } finally {
     client.close();
   }
@@ -157,37 +158,23 @@ export const rows: readonly Row[] = [
     unit: "x",
     better: "more",
     target: 0.9,
-    targetOf: "ours",
-    async run(kind) {
-      return withServer(kind, async (server) => ({ value: await shareWithToken(server) }));
-    },
+    targetOf: "appliance",
+    run: onServer(async (server) => ({ value: await shareWithToken(server), ...server.usage() })),
   },
   {
     name: "50 clients that log in all the time: p99 of 1,000 puts a second, of that before",
     unit: "x",
     better: "less",
     target: 2,
-    targetOf: "ours",
-    run: (kind) => withServer(kind, delayByLogins),
+    targetOf: "appliance",
+    run: onServer(delayByLogins),
   },
   {
     name: "50 clients that log in all the time: late heartbeats among three members",
     unit: "",
     better: "less",
     target: 0,
-    targetOf: "ours",
+    targetOf: "appliance",
     run: lateHeartbeats,
   },
 ];
-
-async function withServer(
-  kind: Server["kind"],
-  measure: (server: Server) => Promise<Omit<Measured, "cpuSeconds" | "rssBytes">>,
-): Promise<Measured> {
-  const server = await Server.start(kind);
-  try {
-    return { ...(await measure(server)), ...server.usage() };
-  } finally {
-    await server.remove();
-  }
-}

@@ -135,7 +135,7 @@ function quickFiles() {
 /** Those that `npm test` does not run. */
 function restFiles() {
   const quick = new Set(quickFiles());
-  return ["src", "scripts", "test"].flatMap(testsIn).filter((path) => !quick.has(path));
+  return ["src", "scripts", "bench", "test"].flatMap(testsIn).filter((path) => !quick.has(path));
 }
 
 const slowestShown = 15;

@@ -5,7 +5,8 @@ import { runLoad } from "../load/closed-loop.ts";
 import { ordered } from "../load/key-order.ts";
 import { type Measured, used } from "../measured.ts";
 import { largePutMessage, paths, putMessage, rangeMessage } from "../messages.ts";
-import type { Row } from "../row.ts";
+import { type Row, sharedRun } from "../row.ts";
+import type { ServerKind } from "../servers.ts";
 import { catchUp, catchUpAtPace, type Missed } from "./catch-up.ts";
 import { Cluster, members } from "./cluster.ts";
 import { failover } from "./failover.ts";
@@ -13,12 +14,28 @@ import { followerReads } from "./follower-reads.ts";
 import { largeDelete } from "./large-delete.ts";
 import { OwnProcessors } from "./own-processors.ts";
 
-/** A row about three members, which are started and removed for this row. */
-interface ClusterRow extends Omit<Row, "run" | "unavailable"> {
+interface Setup {
   readonly flags?: readonly string[];
   /** Each member and the load have their own share of the processors; otherwise all share everything. */
   readonly ownProcessors?: boolean;
-  run(cluster: Cluster): Promise<Measured>;
+}
+
+/** Three members are started for the work, and removed after it. */
+function onCluster<Figures>(
+  work: (cluster: Cluster) => Promise<Figures>,
+  { flags = [], ownProcessors = false }: Setup = {},
+): (kind: ServerKind) => Promise<Figures> {
+  return async (kind) => {
+    const processors = ownProcessors ? OwnProcessors.make(members + 1) : undefined;
+    try {
+      processors?.move(process.pid, members);
+      const started = (pid: number, member: number): void => processors?.move(pid, member);
+      const cluster = await Cluster.start(kind, { flags, started });
+      return await work(cluster).finally(() => cluster.remove());
+    } finally {
+      processors?.remove();
+    }
+  };
 }
 
 /** Puts of a single client before those that are measured. */
@@ -90,90 +107,95 @@ async function h2loadPuts(
 const unit = "req/s";
 const better = "more";
 
-const onClusters: readonly ClusterRow[] = [
+const ofReads = sharedRun(onCluster(followerReads));
+const ofDelete = sharedRun(onCluster(largeDelete));
+
+export const clusterRows: readonly Row[] = [
   {
     name: "cluster: until another member shows a put",
     unit: "ms",
     better: "less",
     target: 1,
-    run: async (cluster) => (await followerReads(cluster)).visibleMs,
+    run: ofReads((figures) => figures.visibleMs),
   },
   {
     name: "cluster: reads of another member that miss the put before them",
     unit: "%",
     better: "less",
     target: 1,
-    run: async (cluster) => (await followerReads(cluster)).stalePercent,
+    run: ofReads((figures) => figures.stalePercent),
   },
   {
     name: "cluster: puts 256 B, 99 concurrent (h2load)",
     unit,
     better,
     target: 1.5,
-    run: (cluster) =>
+    run: onCluster((cluster) =>
       h2loadPuts(cluster, {
         ports: cluster.ports,
         requests: 99_000,
         connections: 9,
         concurrency: 99,
       }),
+    ),
   },
   {
     name: "cluster: puts 256 B, 999 concurrent (h2load)",
     unit,
     better,
     target: 1.5,
-    run: (cluster) =>
+    run: onCluster((cluster) =>
       h2loadPuts(cluster, {
         ports: cluster.ports,
         requests: 149_850,
         connections: 27,
         concurrency: 999,
       }),
+    ),
   },
   {
     name: "cluster: puts 256 B, 96 concurrent, 100,000 keys",
     unit,
     better,
     target: 1.5,
-    async run(cluster) {
+    run: onCluster(async (cluster) => {
       await warmUp(cluster);
       const load = { path: paths.put, message: ordered(100_000, putMessage) };
       const size = { requests: 100_000, connections: 12, concurrency: 96 };
       return used(cluster, () => runLoad({ ports: cluster.ports, ...load, ...size }));
-    },
+    }),
   },
   {
     name: "cluster: puts 256 B, 100 concurrent to the leader (h2load)",
     unit,
     better,
     target: 1.5,
-    async run(cluster) {
+    run: onCluster(async (cluster) => {
       const ports = [(await cluster.leader()).port];
       const size = { requests: 100_000, connections: 10, concurrency: 100 };
       return h2loadPuts(cluster, { ports, ...size });
-    },
+    }),
   },
   {
     name: "cluster: puts 256 B, 1 client in sequence to the leader",
     unit,
     better,
     target: 1.2,
-    async run(cluster) {
+    run: onCluster(async (cluster) => {
       await warmUp(cluster);
       const ports = [(await cluster.leader()).port];
       const load = { ports, path: paths.put, message: putMessage, connections: 1, concurrency: 1 };
       // With many clients at once, code that runs once per turn of the event loop rather than per request is hardly compiled.
       await runLoad({ ...load, requests: warmUpInSequence });
       return used(cluster, () => runLoad({ ...load, requests: 5_000 }));
-    },
+    }),
   },
   {
     name: "cluster: linearizable ranges, 1 key, 99 concurrent (h2load)",
     unit,
     better,
     target: 3,
-    run: (cluster) =>
+    run: onCluster((cluster) =>
       h2loadRow(cluster, {
         path: paths.range,
         message: rangeMessage(1),
@@ -181,6 +203,7 @@ const onClusters: readonly ClusterRow[] = [
         connections: 9,
         concurrency: 99,
       }),
+    ),
   },
   {
     name: "cluster: leader killed until a put is acknowledged",
@@ -188,7 +211,7 @@ const onClusters: readonly ClusterRow[] = [
     better: "less",
     target: 1,
     rounds: 1,
-    run: failover,
+    run: onCluster(failover),
   },
   {
     name: "cluster: longest wait for a range while 1,000,000 keys are deleted",
@@ -196,7 +219,7 @@ const onClusters: readonly ClusterRow[] = [
     better: "less",
     target: 1,
     rounds: 1,
-    run: async (cluster) => (await largeDelete(cluster)).longestRangeMs,
+    run: ofDelete((figures) => figures.longestRangeMs),
   },
   {
     name: "cluster: 1,000,000 keys deleted at once until none is left",
@@ -204,88 +227,66 @@ const onClusters: readonly ClusterRow[] = [
     better: "less",
     target: 1,
     rounds: 1,
-    run: async (cluster) => (await largeDelete(cluster)).seconds,
+    run: ofDelete((figures) => figures.seconds),
   },
-  ...catchUps.flatMap(({ behind, how, missed, flags }): ClusterRow[] => {
-    const seconds = { unit: "s", better: "less", target: 1, rounds: 1, flags } as const;
+  ...catchUps.flatMap(({ behind, how, missed, flags }): Row[] => {
+    const seconds = { unit: "s", better: "less", target: 1, rounds: 1 } as const;
     const kept = {
       unit: "%",
       better: "more",
       target: 80,
-      targetOf: "ours",
+      targetOf: "appliance",
       rounds: 1,
-      flags,
     } as const;
-    const caughtUp = async (cluster: Cluster) => (await catchUp(cluster, missed)).seconds;
-    const keptPercent = async (cluster: Cluster) => (await catchUp(cluster, missed)).keptPercent;
+    const atFullLoad = (cluster: Cluster) => catchUp(cluster, missed);
+    const ofFull = sharedRun(onCluster(atFullLoad, { flags }));
+    const ofApart = sharedRun(onCluster(atFullLoad, { flags, ownProcessors: true }));
+    const ofPaced = sharedRun(
+      onCluster((cluster) => catchUpAtPace(cluster, missed, pace), { flags }),
+    );
     return [
       {
         ...seconds,
         name: `cluster: ${behind} behind until caught up, by ${how}`,
-        run: caughtUp,
+        run: ofFull((figures) => figures.seconds),
       },
       {
         ...kept,
         name: `cluster: puts kept while one catches up with ${behind}, by ${how}`,
-        run: keptPercent,
+        run: ofFull((figures) => figures.keptPercent),
       },
       {
-        ...{ unit, better, target: 1, rounds: 1, flags },
+        ...{ unit, better, target: 1, rounds: 1 },
         name: `cluster: puts a second while one catches up with ${behind}, by ${how}`,
-        run: async (cluster) => (await catchUp(cluster, missed)).perSecond,
+        run: ofFull((figures) => figures.perSecond),
       },
       {
         ...kept,
         name: `cluster: puts while one catches up with ${behind}, by ${how}, of those of three members`,
-        run: async (cluster) => (await catchUp(cluster, missed)).ofThreePercent,
+        run: ofFull((figures) => figures.ofThreePercent),
       },
       {
         ...seconds,
         name: `cluster: ${behind} behind until caught up, by ${how}, ${atPace}`,
-        run: async (cluster) => (await catchUpAtPace(cluster, missed, pace)).seconds,
+        run: ofPaced((figures) => figures.seconds),
       },
       {
         ...kept,
         name: `cluster: puts kept while one catches up with ${behind}, by ${how}, ${atPace}`,
-        run: async (cluster) => (await catchUpAtPace(cluster, missed, pace)).keptPercent,
+        run: ofPaced((figures) => figures.keptPercent),
       },
       {
         ...seconds,
-        ownProcessors: true,
+        unavailable: OwnProcessors.unavailable,
         name: `${apart}: ${behind} behind until caught up, by ${how}`,
-        run: caughtUp,
+        run: ofApart((figures) => figures.seconds),
       },
       {
         ...kept,
-        ownProcessors: true,
+        unavailable: OwnProcessors.unavailable,
         name: `${apart}: puts kept while one catches up with ${behind}, by ${how}`,
-        run: keptPercent,
+        run: ofApart((figures) => figures.keptPercent),
       },
     ];
   }),
 ];
-
-export const clusterRows: readonly Row[] = onClusters.map(
-  ({ flags = [], ownProcessors = false, ...row }) => ({
-    ...row,
-    ...(ownProcessors && { unavailable: OwnProcessors.unavailable }),
-    async run(kind) {
-      const processors = ownProcessors ? OwnProcessors.make(members + 1) : undefined;
-      try {
-        processors?.move(process.pid, members);
-        const started = (pid: number, member: number): void => processors?.move(pid, member);
-        return await onCluster(await Cluster.start(kind, { flags, started }), row);
-      } finally {
-        processors?.remove();
-      }
-    },
-  }),
-);
-
-async function onCluster(cluster: Cluster, row: Pick<ClusterRow, "run">): Promise<Measured> {
-  try {
-    return await row.run(cluster);
-  } finally {
-    await cluster.remove();
-  }
-}

@@ -1,0 +1,40 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { lineOf, type Outcome, pageWith, resultsMark, tableHead } from "./report.ts";
+
+function outcomeOf(name: string, value: number): Outcome {
+  const usage = { cpuSeconds: 1, rssBytes: 50e6 };
+  return {
+    row: { name, unit: "req/s", better: "more", target: 2 },
+    rounds: 3,
+    upstream: { ...usage, value: 100 },
+    appliance: { ...usage, value },
+  };
+}
+
+const empty = `# Benchmarks\n\n${resultsMark}\n`;
+const run = { conditions: "On Monday.", command: "bench", order: ["puts", "puts with TLS"] };
+
+test("a line has the ratio, and says whether it reaches the target", () => {
+  assert.match(lineOf(outcomeOf("puts", 200)), /\| 2\.00 x \| >= 2 x \| reached \|/);
+  assert.match(lineOf(outcomeOf("puts", 199)), /\| 1\.99 x \| >= 2 x \| MISSED \|/);
+  assert.match(
+    lineOf({ ...outcomeOf("puts", 199), upstream: undefined }),
+    /\| - \| >= 2 x \| - \|/,
+  );
+});
+
+test("a page has the newest result of each row in the rows' order, and every command", () => {
+  const [secure, puts] = [outcomeOf("puts with TLS", 150), outcomeOf("puts", 300)];
+  let page = pageWith(empty, { ...run, outcome: secure });
+  page = pageWith(page, { ...run, outcome: outcomeOf("puts", 200) });
+  page = pageWith(page, { ...run, command: "bench again", outcome: puts });
+  const table = [tableHead, lineOf(puts), lineOf(secure)].join("\n");
+  assert.equal(page, `${empty}\nOn Monday.\n\n    bench\n    bench again\n\n${table}\n`);
+});
+
+test("results of another day or machine leave the page", () => {
+  const page = pageWith(empty, { ...run, outcome: outcomeOf("puts with TLS", 150) });
+  const next = { ...run, conditions: "On Tuesday.", outcome: outcomeOf("puts", 300) };
+  assert.equal(pageWith(page, next), pageWith(empty, next));
+});
