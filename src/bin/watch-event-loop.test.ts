@@ -21,10 +21,10 @@ test("a late timer shows how long the event loop was blocked", () => {
   };
   const stages = new StageTimes();
   watchEventLoop(late, stages);
-  atMs = 50;
+  atMs = 100;
   due!();
-  assert.equal(stages.slowest(0, 50).stage, "raft");
-  atMs = 500;
+  assert.equal(stages.slowest(0, 100).stage, "raft");
+  atMs = 600;
   due!();
-  assert.deepEqual(stages.slowest(100, 500), { stage: "queue", ms: 400 });
+  assert.deepEqual(stages.slowest(200, 600), { stage: "queue", ms: 400 });
 });

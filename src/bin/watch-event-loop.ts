@@ -1,8 +1,8 @@
 import type { Clock } from "../base/index.ts";
 import type { StageTimes } from "../host/index.ts";
 
-/** Interval of the timer, in milliseconds: a blockage of this length is noticed. */
-const intervalMs = 50;
+/** A blockage of this length is noticed. A shorter interval wakes an idle member more often. */
+const intervalMs = 100;
 
 /** Records when requests had to wait for the event loop, which a late timer shows. */
 export function watchEventLoop(clock: Clock, stages: StageTimes): void {

@@ -272,13 +272,15 @@ test("watchers of a slow client fall behind, and later continue where they were"
   const fast = world.client();
   slow.create({ key: "a" });
   fast.create({ key: "a" });
+  await world.settle();
+  const lags = world.lags();
   for (const value of ["1", "2", "3", "4"]) world.put("a", value);
   assert.equal(world.hub.metrics.slowWatchers, 1);
-  assert.equal(world.lags(), 0);
+  assert.equal(world.lags(), lags);
   assert.deepEqual(slow.takeLines(), ["id 0 rev 1 created", "id 0 rev 2: put a=1@2"]);
   assert.equal(fast.take().length, 5);
   slow.drain();
-  assert.equal(world.lags(), 1);
+  assert.equal(world.lags(), lags + 1);
   await world.settle();
   assert.deepEqual(slow.takeLines(), ["id 0 rev 5: put a=2@3, put a=3@4, put a=4@5"]);
   assert.equal(world.hub.metrics.slowWatchers, 0);

@@ -21,7 +21,7 @@ interface WatchHubOptions {
   readonly requestBytesMax: number;
   /**
    * `catchUp` has work: some watcher is behind and can continue. Not called again before that has returned "idle". It should
-   * only schedule the work.
+   * only schedule the work. Also called when a first stream is opened, which needs `tick` from then on.
    */
   readonly onLag: () => void;
   /** @default toldAtOnceMax */
@@ -91,6 +91,7 @@ export class WatchHub {
   openStream(sink: WatchSink, { progressIntervalMs }: WatchStreamOptions): WatchStream {
     const stream = new WatchStream(this.#hostOfStreams(), { sink, progressIntervalMs });
     this.#streams.add(stream);
+    if (this.#streams.size === 1) this.#roster.announce();
     return stream;
   }
 

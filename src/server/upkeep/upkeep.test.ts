@@ -56,7 +56,7 @@ function startUpkeep(options: Partial<MemberOptions> = {}) {
     leases: { revokeExpired: async (id: bigint) => void told.push(`revoke ${id}`) },
   };
   const hub = {
-    tick: () => undefined,
+    metrics: { streams: 0 },
     catchUp() {
       told.push("catch up");
       return { kind: "idle" };

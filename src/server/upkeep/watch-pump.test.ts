@@ -15,7 +15,9 @@ function startPump(
   let looks = 0;
   let ticks = 0;
   const failures: unknown[] = [];
+  const metrics = { streams: 1 };
   const hub = {
+    metrics,
     catchUp: (): CatchUpResult => {
       looks++;
       return catchUp?.() ?? results.shift() ?? { kind: "idle" };
@@ -31,7 +33,7 @@ function startPump(
     progressNotifyMs,
     failed: (error) => failures.push(error),
   });
-  return { clock, pump, failures, looks: () => looks, ticks: () => ticks };
+  return { clock, pump, metrics, failures, looks: () => looks, ticks: () => ticks };
 }
 
 async function turns(clock: ManualClock): Promise<void> {
@@ -61,16 +63,28 @@ test("a hub that fails is reported", async () => {
   pump.stop();
 });
 
-test("the hub gets the time until the pump stops", async () => {
-  const { clock, pump, ticks } = startPump([]);
+test("the hub gets the time while it has streams, until the pump stops", async () => {
+  const { clock, pump, metrics, ticks } = startPump([]);
+  pump.wake();
+  await turns(clock);
   await clock.advance(1_000);
   assert.equal(ticks(), 10);
+  metrics.streams = 0;
+  await clock.advance(1_000);
+  assert.deepEqual([ticks(), clock.pendingTimers], [11, 0]);
+  metrics.streams = 1;
+  pump.wake();
+  await turns(clock);
+  await clock.advance(100);
+  assert.equal(ticks(), 12);
   pump.stop();
   assert.equal(clock.pendingTimers, 0);
 });
 
 test("the hub gets the time more often if the progress interval is short", async () => {
   const { clock, pump, ticks } = startPump([], undefined, 200);
+  pump.wake();
+  await turns(clock);
   await clock.advance(1_000);
   assert.equal(ticks(), 50);
   pump.stop();

@@ -16,19 +16,18 @@ interface WatchPumpModules {
 const tickMsMin = 10;
 const tickMsMax = 100;
 
-/** Lets lagging watchers catch up, in slices between other work, and passes the time to the hub. */
+/** Lets lagging watchers catch up, in slices between other work, and passes the time to the hub while it has streams. */
 export class WatchPump {
   readonly #modules: WatchPumpModules;
   #running = false;
   #stopped = false;
-  #timer: Timer;
+  #timer: Timer | undefined;
 
   constructor(modules: WatchPumpModules) {
     this.#modules = modules;
-    this.#timer = this.#arm();
   }
 
-  /** Some watcher is behind and can continue. */
+  /** Some watcher is behind and can continue, or the first stream has been opened. */
   wake(): void {
     if (this.#running || this.#stopped) return;
     this.#running = true;
@@ -37,15 +36,17 @@ export class WatchPump {
 
   stop(): void {
     this.#stopped = true;
-    this.#timer.cancel();
+    this.#timer?.cancel();
   }
 
-  #arm(): Timer {
+  #keepTime(): void {
     const { hub, clock, progressNotifyMs } = this.#modules;
+    if (this.#timer !== undefined || this.#stopped || hub.metrics.streams === 0) return;
     const tickMs = Math.min(tickMsMax, Math.max(tickMsMin, Math.floor(progressNotifyMs / 10)));
-    return clock.after(tickMs, () => {
+    this.#timer = clock.after(tickMs, () => {
+      this.#timer = undefined;
       hub.tick(clock.monotonicMs());
-      this.#timer = this.#arm();
+      this.#keepTime();
     });
   }
 
@@ -77,6 +78,7 @@ export class WatchPump {
     // In the same turn as the hub's "idle": a watcher that lags from now on wakes the pump again.
     this.#running = false;
     lease?.release();
+    this.#keepTime();
   }
 }
 
