@@ -60,7 +60,7 @@ test("the settings of a running member are not held against it", async (t) => {
   const args = [`--listen-client-urls=http://${server.endpoint}`, advertised];
   const own = check(["--check-config", anyPort[0]!, ...args, "--data-dir", server.dataDir]);
   assert.equal(own.exitCode, 0, own.text);
-  assert.match(own.text, /holds a member of ours, which runs now/);
+  assert.match(own.text, /holds a member of the appliance, which runs now/);
   const path = await temporaryDirectory(t);
   const other = check(["--check-config", anyPort[0]!, ...args, "--data-dir", join(path, "data")]);
   assert.equal(other.exitCode, 1);

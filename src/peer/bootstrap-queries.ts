@@ -43,9 +43,9 @@ export function versionsFrom(body: Buffer): PeerVersions {
     const server: unknown = Reflect.get(parsed, "etcdserver");
     const cluster: unknown = Reflect.get(parsed, "etcdcluster");
     if (typeof server === "string" && typeof cluster === "string") {
-      const ours: unknown = Reflect.get(parsed, "appliance");
-      const isFlexible = typeof ours === "string";
-      return { server: isFlexible ? ours : server, cluster, isFlexible };
+      const appliance: unknown = Reflect.get(parsed, "appliance");
+      const isFlexible = typeof appliance === "string";
+      return { server: isFlexible ? appliance : server, cluster, isFlexible };
     }
   }
   throw new Error("the answer names no versions");

@@ -32,29 +32,31 @@ export async function checkSameStore(
   const names = await file.bucketNames();
   for (const bucket of buckets) {
     if (bucket === "key" || leftOut.includes(bucket)) continue;
-    const theirs = names.includes(bucket) ? await sumOf(bucket, file.pairs(bucket)) : 0;
-    const ours = await sumOf(bucket, backend.entries(bucket));
-    if (theirs !== ours) throw differing(`bucket ${bucket}`, theirs, ours);
+    const ofFile = names.includes(bucket) ? await sumOf(bucket, file.pairs(bucket)) : 0;
+    const ofStore = await sumOf(bucket, backend.entries(bucket));
+    if (ofFile !== ofStore) throw differing(`bucket ${bucket}`, ofFile, ofStore);
   }
   const store = await openStore({ backend, clock, pageCacheBytesMax });
   try {
-    const ours = await store.hashKv(0);
-    const theirs = await hashOfFile(file, 0);
-    const textOf = ({ hash, hashRevision, compactRevision }: typeof ours): string =>
+    const ofStore = await store.hashKv(0);
+    const ofFile = await hashOfFile(file, 0);
+    const textOf = ({ hash, hashRevision, compactRevision }: typeof ofStore): string =>
       `hash ${hash} at revision ${hashRevision}, compacted at ${compactRevision}`;
-    if (textOf(theirs) !== textOf(ours)) {
-      throw new Error(`The stores differ: the file has ${textOf(theirs)}, ours ${textOf(ours)}`);
+    if (textOf(ofFile) !== textOf(ofStore)) {
+      throw new Error(
+        `The stores differ: the file has ${textOf(ofFile)}, the store ${textOf(ofStore)}`,
+      );
     }
-    const { hash, hashRevision: revision, compactRevision } = ours;
+    const { hash, hashRevision: revision, compactRevision } = ofStore;
     return { hash, revision, compactRevision };
   } finally {
     await store.close();
   }
 }
 
-function differing(what: string, theirs: number, ours: number): Error {
+function differing(what: string, ofFile: number, ofStore: number): Error {
   return new Error(
-    `The stores differ in ${what}: the file has sum ${theirs.toString(16)}, ours ${ours.toString(16)}`,
+    `The stores differ in ${what}: the file has sum ${ofFile.toString(16)}, the store ${ofStore.toString(16)}`,
   );
 }
 

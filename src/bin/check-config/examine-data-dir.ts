@@ -106,7 +106,7 @@ function contentFinding(
   switch (holds) {
     case "member": {
       const running = isRunning ? ", which runs now" : "";
-      return fine(about, `${dataDir} holds a member of ours${running}`);
+      return fine(about, `${dataDir} holds a member of the appliance${running}`);
     }
     case "empty":
       return fine(

@@ -155,7 +155,7 @@ export class Cluster {
     await client.unary(Range, request).catch(() => {});
   }
 
-  /** What a client is told. Official clients repeat even a write after the text for a request that was not sent. */
+  /** What a client is told. Upstream's clients repeat even a write after the text for a request that was not sent. */
   statusOf(error: unknown): unknown {
     if (!(error instanceof ClientError)) return error;
     if (!error.isUnsent) return new StatusError(error.code as StatusCode, error.message);
