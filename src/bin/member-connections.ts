@@ -1,10 +1,11 @@
 // How a proxy reaches the members: directly, or through the web proxy that its environment names, as upstream etcd does.
 import { Agent, request } from "node:http";
+import { connect, isIP, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { openTunnel, webProxyFor } from "../host/index.ts";
 import { type PeerDialer, peerDialer } from "../peer/index.ts";
 import type { ProxyWorld } from "../proxy/index.ts";
-import { dialMember } from "./dial-member.ts";
+import type { SecureAgent, TunnelTo } from "../tls/index.ts";
 import type { ProxyTls } from "./proxy-tls.ts";
 
 /** Idle connections to members for plain HTTP (etcd's v2 proxy: 128). */
@@ -51,4 +52,39 @@ export function memberConnections(tls: ProxyTls, env: Environment): MemberConnec
       return agent === plain ? peers.dial(url, options) : request(url, { ...options, agent });
     },
   };
+}
+
+/** Idle time after which the kernel asks whether the member is still there. */
+const keepAliveMs = 15_000;
+
+/**
+ * Connects to a client URL of a member.
+ * @param tunnelTo for a machine whose connections go through a web proxy @throws the system's error, or that of TLS
+ */
+async function dialMember(
+  url: string,
+  { agent, tunnelTo }: { readonly agent: SecureAgent; readonly tunnelTo: TunnelTo },
+): Promise<Duplex> {
+  const { protocol, hostname, port: givenPort, pathname, host } = new URL(url);
+  const port = Number(givenPort || (protocol === "https:" ? 443 : 80));
+  const isUnix = protocol.startsWith("unix");
+  const bareHost = hostname.replace(/^\[|\]$/g, "");
+  const place = isUnix ? { path: `${host}${pathname}` } : { host: bareHost, port };
+  const isSecure = protocol === "https:" || protocol === "unixs:";
+  const tunnel = isUnix ? undefined : await tunnelTo(`${hostname}:${port}`);
+  if (tunnel !== undefined && !isSecure) return tunnel;
+  return new Promise((resolve, reject) => {
+    // An IP address is not a valid server name (RFC 6066 section 3).
+    const name = isIP(bareHost) === 0 && !isUnix ? { servername: bareHost } : {};
+    const through = tunnel === undefined ? {} : { socket: tunnel };
+    const socket = isSecure
+      ? agent.createConnection({ ...place, ...name, ...through })!
+      : connect(place);
+    socket.once(isSecure ? "secureConnect" : "connect", () => {
+      if (socket instanceof Socket) socket.setNoDelay(true).setKeepAlive(true, keepAliveMs);
+      resolve(socket);
+    });
+    socket.once("error", reject);
+    socket.once("close", () => reject(new Error("the connection was closed")));
+  });
 }

@@ -31,7 +31,6 @@ import {
   type ProxyWorld,
 } from "../proxy/index.ts";
 import { startServer } from "./failed-starts.ts";
-import { ignoredByProxy } from "./ignored-by-proxy.ts";
 import { memberConnections } from "./member-connections.ts";
 import { isTls } from "./member-tls.ts";
 import { openProxyTls, type ProxyTls } from "./proxy-tls.ts";
@@ -229,4 +228,22 @@ async function listen(settings: Settings, proxy: ClusterProxy, tls: ProxyTls): P
     listeners.push(await openListener(url.href, { setting, onConnection, reusePort }));
   }
   return listeners;
+}
+
+/** Settings about data, consensus and users, which a proxy leaves to the members. */
+const memberOnly = [
+  ...["auditLog", "authToken", "authTokenTtlSeconds", "bcryptCost", "limitsFile"],
+  ...["autoCompactionMode", "autoCompactionRetention", "compactionBatchLimit"],
+  ...["backendBatchIntervalMs", "backendBatchLimit", "maxSnapshots", "maxWals"],
+  ...["corruptCheckTimeMs", "compactHashCheckEnabled", "initialCorruptCheck"],
+  ...["console", "enableGrpcGateway", "enablePprof", "enableV2", "forceNewCluster"],
+  ...["heartbeatIntervalMs", "electionTimeoutMs", "importOfficialData", "maxRequestBytes"],
+  ...["maxTxnOps", "quotaBackendBytes", "snapshotCount", "unsafeNoFsync", "walDir"],
+] as const satisfies readonly (keyof Settings)[];
+
+/** Flags that were given, and have no effect on a proxy. */
+function ignoredByProxy({ provenance }: RunResolution): string[] {
+  return memberOnly
+    .filter((name) => provenance[name].source.kind !== "default")
+    .map((name) => `--${provenance[name].flag}`);
 }

@@ -1,7 +1,6 @@
 // Finds the command that a command line names, as spf13/cobra does, including unique prefixes of names.
 import { type Command, flagsOf } from "./command.ts";
 import { type Flag, valueWhenBare } from "./flag.ts";
-import { suggestionsFor } from "./suggestions.ts";
 
 /** The word is not a command of the program. The message has several lines if there are suggestions. */
 export class UnknownCommandError extends Error {
@@ -70,4 +69,30 @@ function takesNextWord(arg: string, flags: readonly Flag[]): boolean {
   if (!arg.startsWith("-") || arg.length !== 2) return false;
   const flag = flags.find(({ short }) => short === arg[1]);
   return flag === undefined || valueWhenBare(flag) === undefined;
+}
+
+/** Maximum distance between a word and a command's name for a suggestion (cobra: SuggestionsMinimumDistance). */
+const distanceMax = 2;
+
+/** Names of commands similar to the word, in the order of the table. */
+function suggestionsFor(root: Command, word: string): string[] {
+  const typed = word.toLowerCase();
+  return (root.commands ?? [])
+    .filter(({ hidden }) => !hidden)
+    .map(({ name }) => name)
+    .filter((name) => name.startsWith(typed) || distance(typed, name) <= distanceMax);
+}
+
+/** Number of letters to insert, remove or change (Levenshtein distance). */
+function distance(from: string, to: string): number {
+  let row = Array.from({ length: to.length + 1 }, (_, n) => n);
+  for (let i = 1; i <= from.length; i += 1) {
+    const above = row;
+    row = [i];
+    for (let j = 1; j <= to.length; j += 1) {
+      const change = above[j - 1]! + (from[i - 1] === to[j - 1] ? 0 : 1);
+      row.push(Math.min(above[j]! + 1, row[j - 1]! + 1, change));
+    }
+  }
+  return row[to.length]!;
 }

@@ -1,15 +1,19 @@
+import { isIP } from "node:net";
+import { checkServerIdentity } from "node:tls";
 import {
   Client as Channel,
+  type ChannelCredentials,
+  type ChannelOptions,
   type ClientUnaryCall,
   connectivityState,
+  credentials,
   Metadata as GrpcMetadata,
   type ServiceError,
   status,
 } from "@grpc/grpc-js";
-import { grpcCredentials } from "./grpc-credentials.ts";
 import { fromServiceError } from "./grpc-error.ts";
-import { grpcTarget } from "./grpc-target.ts";
 import {
+  authorityOf,
   type CallLimit,
   ClientError,
   type ClientSettings,
@@ -172,4 +176,31 @@ export function grpcMetadata(metadata: Metadata): GrpcMetadata {
 export function callOptions({ deadlineMs, world }: CallLimit): { deadline?: number } {
   if (!Number.isFinite(deadlineMs)) return {};
   return { deadline: Date.now() + Math.max(0, deadlineMs - world.monotonicMs()) };
+}
+
+/** The gRPC library's settings for TLS, or for a plain connection. */
+function grpcCredentials(
+  endpoint: Endpoint,
+  tls: TlsMaterial | undefined,
+): { readonly credentials: ChannelCredentials; readonly options: ChannelOptions } {
+  if (tls === undefined) return { credentials: credentials.createInsecure(), options: {} };
+  const name = tls.serverName ?? endpoint.serverName;
+  // An IP address must not be sent as server name (RFC 6066 section 3), and the library cannot omit the name: so it sends a reserved
+  // one (RFC 6761), for which the server returns its default certificate.
+  const options = { "grpc.ssl_target_name_override": isIP(name) === 0 ? name : "address.invalid" };
+  return { credentials: secure(tls, name), options };
+}
+
+function secure({ isUnverified, secureContext }: TlsMaterial, name: string): ChannelCredentials {
+  return credentials.createFromSecureContext(secureContext, {
+    rejectUnauthorized: !isUnverified,
+    checkServerIdentity: (_, certificate) =>
+      isUnverified ? undefined : checkServerIdentity(name, certificate),
+  });
+}
+
+/** The address that the gRPC library dials: "host:port", "unix:/run/etcd.sock" or "unix:./file". */
+function grpcTarget(endpoint: Endpoint): string {
+  if (endpoint.kind === "tcp") return authorityOf(endpoint);
+  return endpoint.path.startsWith("/") ? `unix:${endpoint.path}` : `unix:./${endpoint.path}`;
 }

@@ -1,18 +1,20 @@
 import { ConfigError } from "./config-error.ts";
 import { type DeriveOptions, derive } from "./derive.ts";
 import { helpText } from "./help.ts";
+import { leftoverIn } from "./leftovers.ts";
 import { merge, parseGiven } from "./merge.ts";
 import { dataDirsOfFile, type NamedDataDir, namedDataDirs } from "./named-data-dirs.ts";
-import { oddTexts } from "./odd-texts.ts";
 import { type ReadFile, readConfigFile } from "./readers/config-file.ts";
 import { readCommandLine } from "./readers/flags.ts";
 import type { ConfigWarning, Given, Reading } from "./readers/reading.ts";
 import { readEnvironment } from "./readers/variables.ts";
+import type { Resolved } from "./rules/rule.ts";
 import { idleSettings, unsupported } from "./rules/unsupported.ts";
 import { validate } from "./rules/validate.ts";
 import type { Provenance, Settings } from "./settings.ts";
 import { describeSource } from "./source.ts";
-import { rowOf, settingsTable } from "./table/settings-table.ts";
+import type { Setting } from "./table/setting.ts";
+import { rowOf, settingNames, settingsTable } from "./table/settings-table.ts";
 import type { CheckForm } from "./values/check-form.ts";
 import { versionText } from "./version.ts";
 
@@ -222,4 +224,21 @@ function nestedFileWarnings(file: Reading): ConfigWarning[] {
       message: "ignored config-file inside a configuration file",
       fields: { given: text },
     }));
+}
+
+/** Warns about values that may be intended but are probably mistakes, and says how they are understood. */
+function oddTexts({ provenance }: Resolved): ConfigWarning[] {
+  return settingNames.flatMap((name) => {
+    const { flag, given, source } = provenance[name];
+    const hint = source.kind === "default" ? undefined : oddityOf(given, rowOf(name));
+    if (hint === undefined) return [];
+    return [{ message: hint, fields: { setting: flag, given, from: describeSource(source) } }];
+  });
+}
+
+function oddityOf(given: string, { kind, zeroMeans = "0" }: Setting<unknown>): string | undefined {
+  // In any other value, remains of another syntax are refused.
+  if (kind.name === "text") return leftoverIn(given);
+  const isNegative = kind.name === "duration" && given.startsWith("-");
+  return isNegative ? `a negative duration counts as ${zeroMeans}` : undefined;
 }

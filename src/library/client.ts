@@ -2,10 +2,9 @@ import { Client as ClusterClient } from "../client/index.ts";
 import type { ClientOptions as ClusterOptions } from "../client/light/index.ts";
 import { etcdserverpb, services } from "../wire/protobuf/index.ts";
 import type { Auth, ClusterLeases, Maintenance, Members, Roles, Users } from "./admin-types.ts";
-import { bytesOf, rangeOf } from "./bytes.ts";
+import { bytesOf, leaseIdOf, leaseNumberOf, rangeOf } from "./bytes.ts";
 import { Calls } from "./calls.ts";
 import type { ClientOptions } from "./client-options.ts";
-import { clusterLeasesOf } from "./cluster-leases.ts";
 import { NamedElection } from "./election.ts";
 import { Leases } from "./lease.ts";
 import type { Election, Lease, LeaseOptions, Lock, LockOptions } from "./lease-types.ts";
@@ -179,5 +178,26 @@ function clusterOptionsOf(options: ClientOptions): ClusterOptions {
     endpoints: typeof endpoints === "string" ? [endpoints] : endpoints,
     credentials,
     tls,
+  };
+}
+
+const { LeaseLeases, LeaseRevoke, LeaseTimeToLive } = services["etcdserverpb.Lease"];
+const { LeaseLeasesRequest, LeaseRevokeRequest, LeaseTimeToLiveRequest } = etcdserverpb;
+
+function clusterLeasesOf(calls: Calls): ClusterLeases {
+  return {
+    async list(options) {
+      const { leases } = await calls.unary(LeaseLeases, LeaseLeasesRequest.create(), options);
+      return leases.map(({ id }) => leaseIdOf(id)!);
+    },
+    async get(id, options) {
+      const request = LeaseTimeToLiveRequest.create({ id: leaseNumberOf(id), keys: true });
+      const { grantedTtl, keys, ttl } = await calls.unary(LeaseTimeToLive, request, options);
+      if (ttl < 0n) return undefined;
+      return { id, leftSeconds: Number(ttl), ttlSeconds: Number(grantedTtl), keys };
+    },
+    async revoke(id, options) {
+      await calls.unary(LeaseRevoke, LeaseRevokeRequest.create({ id: leaseNumberOf(id) }), options);
+    },
   };
 }

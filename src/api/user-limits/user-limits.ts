@@ -1,4 +1,4 @@
-import { type Clock, EtcdError } from "../../base/index.ts";
+import { type Clock, EtcdError, type MonotonicMs } from "../../base/index.ts";
 import type { Member } from "../../server/index.ts";
 import { LargeMessage, StatusCode, StatusError } from "../../wire/grpc/index.ts";
 import { services } from "../../wire/protobuf/index.ts";
@@ -6,7 +6,6 @@ import { putsIn } from "../asked-puts.ts";
 import { type Caller, type Method, serverStreaming, unary } from "../method.ts";
 import { shownBy } from "../shown-identity.ts";
 import type { Limits, LimitsTable, PrefixLimits } from "./limits-table.ts";
-import { UserLoad } from "./user-load.ts";
 
 const { Compact } = services["etcdserverpb.KV"];
 const { Authenticate, AuthStatus } = services["etcdserverpb.Auth"];
@@ -237,4 +236,42 @@ function limitExceeded(name: string, limit: string, max: number): StatusError {
   const who = name === "" ? "clients without a user" : `user ${JSON.stringify(name)}`;
   const text = `etcdserver: limit of ${who} exceeded: ${limit}, at most ${max}`;
   return new StatusError(StatusCode.resourceExhausted, text);
+}
+
+/** Current use by one user. */
+class UserLoad {
+  readonly #clock: Pick<Clock, "monotonicMs">;
+  /** Open watch streams. */
+  readonly streams = new Set<{ readonly size: number }>();
+  bytesInFlight = 0;
+  /** A token bucket that holds the requests of one second. */
+  #left = Number.POSITIVE_INFINITY;
+  #countedMs: MonotonicMs = 0;
+
+  constructor(clock: Pick<Clock, "monotonicMs">) {
+    this.#clock = clock;
+  }
+
+  get watches(): number {
+    let watches = 0;
+    for (const { size } of this.streams) watches += size;
+    return watches;
+  }
+
+  /** Counts a request. False if it exceeds the limit. */
+  takesRequest(perSecond: number): boolean {
+    const nowMs = this.#clock.monotonicMs();
+    const since = ((nowMs - this.#countedMs) * perSecond) / 1_000;
+    this.#left = Math.min(perSecond, this.#left + since);
+    this.#countedMs = nowMs;
+    if (this.#left < 1) return false;
+    this.#left--;
+    return true;
+  }
+
+  /** Nothing is in use, and the bucket is full again. */
+  get isIdle(): boolean {
+    const isQuiet = this.#clock.monotonicMs() - this.#countedMs > 1_000;
+    return isQuiet && this.bytesInFlight === 0 && this.streams.size === 0;
+  }
 }

@@ -3,6 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import type { HttpHandler } from "../../api/http/index.ts";
 import { applianceVersion, type Clock } from "../../base/index.ts";
+import { LightClient, type TlsOptions } from "../../client/light/index.ts";
 import type { Settings } from "../../config/index.ts";
 import {
   type ConsoleAnswers,
@@ -22,10 +23,9 @@ import type { loadMemberReports } from "../../ctl/index.ts";
 import type { Member } from "../../server/index.ts";
 import { namesOf } from "../../tls/index.ts";
 import { StatusCode, StatusError } from "../../wire/grpc/index.ts";
-import { services } from "../../wire/protobuf/index.ts";
+import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { tlsAsClient } from "../member-tls.ts";
 import { askGateway } from "./gateway-calls.ts";
-import { statusOf } from "./member-status.ts";
 
 const memberList = {
   path: "cluster/member/list",
@@ -193,5 +193,28 @@ export class MemberAnswers implements ConsoleAnswers {
     const holder = kind === "authority" ? subject : settings.name;
     const end = certificate.validToDate;
     return shownCertificate({ holder, kind, hosts: [...dns, ...ip], end }, clock.wallMs());
+  }
+}
+
+const { Status } = services["etcdserverpb.Maintenance"];
+
+/** A member that has not answered by then is shown without its state. */
+const answerMs = 3_000;
+
+/** What another member says of itself, which it tells everybody who can connect. */
+async function statusOf(
+  member: etcdserverpb.Member,
+  tls: TlsOptions,
+): Promise<{ readonly status: etcdserverpb.StatusResponse } | { readonly failure: string }> {
+  if (member.clientUrls.length === 0) return { failure: "it has not started yet" };
+  const client = new LightClient({ endpoints: member.clientUrls, tls, whenUnreachable: "fail" });
+  try {
+    const request = etcdserverpb.StatusRequest.create();
+    return { status: await client.unary(Status, request, { timeoutMs: answerMs }) };
+  } catch (error) {
+    const { cause, message } = error as Error;
+    return { failure: cause instanceof Error ? cause.message : message };
+  } finally {
+    client.close();
   }
 }

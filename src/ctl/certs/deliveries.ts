@@ -2,8 +2,19 @@
 //
 //   <ca-dir>/members/m2/pki/   to be copied next to the settings file of m2
 //   <ca-dir>/clients/alice/    to be copied to alice
+
+import type { X509Certificate } from "node:crypto";
+import { chown, readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { type Account, accountOf } from "../../host/index.ts";
+import { CliError, exitCodes } from "../../cli/index.ts";
+import {
+  type Account,
+  accountOf,
+  isThere,
+  makeDurableDirectory,
+  replaceFile,
+} from "../../host/index.ts";
+import { isRevocationListOf, readCertificates } from "../../tls/index.ts";
 import type { Authority, Issued, MadeCertificate } from "./authority.ts";
 import {
   certificateFolder,
@@ -11,7 +22,6 @@ import {
   type HostSettings,
   type MemberFiles,
 } from "./host-settings.ts";
-import { checkFiles, writeFiles } from "./write-files.ts";
 
 type OwnMember = Pick<HostSettings, "name" | "files">;
 type Holder = Pick<Issued, "name" | "kind" | "hosts">;
@@ -93,4 +103,100 @@ export class Deliveries {
     const target = dirname(certificateFolder(this.#settingsFile));
     return `tar -cC ${this.folderOf(holder)} ${names.join(" ")} | ssh root@${holder.hosts[0]!} tar -xC ${target}`;
   }
+}
+
+// Writes certificates, keys and revocation lists. Never replaces files of another authority.
+
+interface WriteOptions {
+  readonly authority: Authority;
+  /** Owner of files written by root. @default the current user */
+  readonly owner: Account | undefined;
+}
+
+/** @throws {CliError} if a file exists and is not from this authority */
+async function checkFiles(
+  { pairs, authorities, revoked }: MemberFiles,
+  known: readonly X509Certificate[],
+): Promise<void> {
+  for (const path of authorities) await mustBeOurs(path, (bytes) => areAmong(known, bytes));
+  for (const path of revoked) await mustBeOurs(path, (bytes) => isRevocationListOf(known, bytes));
+  for (const { cert, key } of pairs) {
+    await mustBeOurs(cert, (bytes) => isSignedBy(known, bytes));
+    if (!(await isThere(cert))) await mustBeOurs(key, () => false);
+  }
+}
+
+/**
+ * Writes all files of a holder; without `made`, only authorities and revocation list.
+ * @returns the paths of changed files
+ * @throws {CliError}
+ */
+async function writeFiles(
+  { pairs, authorities, revoked }: MemberFiles,
+  made: MadeCertificate | undefined,
+  { authority, owner }: WriteOptions,
+): Promise<string[]> {
+  // The certificate is written before the key: after a crash in between, it proves that the key may be replaced.
+  const files = [
+    ...authorities.map((path) => ({ path, content: authority.trusted, mode: 0o644 })),
+    ...revoked.map((path) => ({ path, content: authority.revocationList, mode: 0o644 })),
+    ...(made === undefined
+      ? []
+      : pairs.flatMap(({ cert, key }) => [
+          { path: cert, content: made.certificate, mode: 0o644 },
+          { path: key, content: made.key, mode: 0o600 },
+        ])),
+  ];
+  const written: string[] = [];
+  for (const { path, content, mode } of files) {
+    const old = await readFile(path).catch(() => undefined);
+    if (old?.equals(Buffer.from(content)) === true) continue;
+    try {
+      await makeFolder(dirname(path), owner);
+      await replaceFile(path, content, { mode, owner: owner && ownership(owner) });
+    } catch (error) {
+      throw new CliError(exitCodes.io, `cannot write ${path}: ${(error as Error).message}`);
+    }
+    written.push(path);
+  }
+  return written;
+}
+
+function ownership({ uid, gids }: Account): { readonly uid: number; readonly gid: number } {
+  return { uid, gid: gids[0]! };
+}
+
+/** An existing directory keeps its owner and mode. */
+async function makeFolder(path: string, owner: Account | undefined): Promise<void> {
+  if (await isThere(path)) return;
+  await makeDurableDirectory(path, { mode: 0o700 });
+  if (owner !== undefined) await chown(path, owner.uid, owner.gids[0]!);
+}
+
+async function mustBeOurs(path: string, isOurs: (bytes: Buffer) => boolean): Promise<void> {
+  if (!(await isThere(path)) || isOurs(await readFile(path))) return;
+  const advice = "move it away, or configure another path";
+  throw new CliError(
+    exitCodes.error,
+    `${path} was not issued by this authority and is not replaced: ${advice}`,
+  );
+}
+
+function certificatesIn(bytes: Buffer): readonly X509Certificate[] {
+  try {
+    return readCertificates({ setting: "", path: "" }, bytes);
+  } catch {
+    return [];
+  }
+}
+
+function areAmong(known: readonly X509Certificate[], bytes: Buffer): boolean {
+  const found = certificatesIn(bytes);
+  const isKnown = (one: X509Certificate) => known.some(({ raw }) => raw.equals(one.raw));
+  return found.length > 0 && found.every(isKnown);
+}
+
+function isSignedBy(known: readonly X509Certificate[], bytes: Buffer): boolean {
+  const [first] = certificatesIn(bytes);
+  return first !== undefined && known.some(({ publicKey }) => first.verify(publicKey));
 }

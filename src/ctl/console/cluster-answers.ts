@@ -1,6 +1,6 @@
 // What `etcdctl console` knows of the cluster and of this machine.
 import { applianceVersion, etcdErrors } from "../../base/index.ts";
-import type { CliInvocation } from "../../cli/index.ts";
+import type { CliInvocation, FlagValues } from "../../cli/index.ts";
 import type { ClusterGateway } from "../../console/cluster/index.ts";
 import type {
   ConsoleAnswers,
@@ -20,7 +20,6 @@ import type { Setting } from "../connection.ts";
 import { findingsAt } from "../doctor/doctor.ts";
 import { backupsIn } from "./backups.ts";
 import { findCertificates } from "./certificates.ts";
-import { commandOf } from "./command-text.ts";
 import { Members } from "./members.ts";
 import { findWriters } from "./writers.ts";
 
@@ -117,4 +116,24 @@ export class ClusterAnswers implements ConsoleAnswers {
       return (error as Error).message === etcdErrors.UserEmpty.message;
     }
   }
+}
+
+/** Flags that decide which cluster is reached, and as whom. */
+const connecting = [
+  ...["endpoints", "discovery-srv", "discovery-srv-name", "insecure-discovery"],
+  ...["cacert", "cert", "key", "insecure-transport", "insecure-skip-tls-verify"],
+];
+
+/** The beginning of a command for the same cluster, without the password. */
+function commandOf(flags: FlagValues): string {
+  const given = connecting.flatMap((name) =>
+    flags.isGiven(name) ? [`--${name}=${quoted(String(flags.shown(name)))}`] : [],
+  );
+  const [user = ""] = flags.text("user").split(":");
+  return ["etcdctl", ...given, ...(user === "" ? [] : [`--user=${quoted(user)}`])].join(" ");
+}
+
+/** For a shell. */
+function quoted(text: string): string {
+  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

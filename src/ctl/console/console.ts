@@ -1,3 +1,4 @@
+import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import type { Server } from "node:http";
@@ -7,6 +8,7 @@ import {
   badArguments,
   CliError,
   type CliInvocation,
+  type CliWorld,
   exitCodes,
   type FlagValues,
 } from "../../cli/index.ts";
@@ -15,7 +17,6 @@ import { listenUrlOf, openListener, parseListenUrl, RealClock } from "../../host
 import { checkCredentials, type Setting, settingOf } from "../connection.ts";
 import { logWarning } from "../log-line.ts";
 import { ClusterAnswers } from "./cluster-answers.ts";
-import { openBrowser } from "./open-browser.ts";
 
 /** Shorter ones can be guessed. */
 const passwordCharsMin = 12;
@@ -158,4 +159,11 @@ async function orCliError<T>(work: () => Promise<T>): Promise<T> {
     if (error instanceof CliError) throw error;
     throw new CliError(exitCodes.error, (error as Error).message, { cause: error });
   }
+}
+
+/** Asks the desktop; without one, the link that was printed remains. */
+function openBrowser(link: string, { stderr }: CliWorld): void {
+  const child = spawn("xdg-open", [link], { stdio: "ignore", detached: true });
+  child.on("error", ({ message }) => stderr.write(`cannot open a browser: ${message}\n`));
+  child.unref();
 }

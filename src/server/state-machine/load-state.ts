@@ -4,10 +4,15 @@ import type { Backend } from "../../backend/index.ts";
 import type { Clock } from "../../base/index.ts";
 import { type Lessor, loadLessor } from "../../lease/index.ts";
 import { loadMembership, type Membership, type WriteListener } from "../../membership/index.ts";
-import { openStore, type Store, type StoreOptions } from "../../mvcc/index.ts";
+import {
+  decodeKeyValue,
+  openEnd,
+  openStore,
+  type Store,
+  type StoreOptions,
+} from "../../mvcc/index.ts";
 import { loadV2Store, unixNs, type V2Store } from "../../v2store/index.ts";
 import type { MemberOptions } from "../options/member-options.ts";
-import { attachLeasedKeys } from "./leased-keys.ts";
 
 /** All replicated state, and the backend that stores it. */
 export interface LoadedState {
@@ -77,4 +82,29 @@ export async function loadState(backend: Backend, options: StateOptions): Promis
 function minLeaseTtlSeconds({ electionTimeoutMs, heartbeatIntervalMs }: StateOptions): number {
   const electionTicks = Math.floor(electionTimeoutMs / heartbeatIntervalMs);
   return Math.ceil((Math.floor((3 * electionTicks) / 2) * heartbeatIntervalMs) / 1_000);
+}
+
+const sliceRecords = 2_000;
+
+/** Attaches the keys of the loaded key space to their leases: reads all keys, in slices, if there are any leases. */
+async function attachLeasedKeys(
+  { store, lessor }: { readonly store: Store; readonly lessor: Lessor },
+  clock: Clock,
+): Promise<void> {
+  if (lessor.size === 0) return;
+  const everything = { key: "\0", end: openEnd, revision: 0, limit: 0, countOnly: false };
+  const cursor = store.cursor(everything);
+  try {
+    for (;;) {
+      const payloads = await cursor.next(sliceRecords);
+      if (payloads.length === 0) return;
+      for (const payload of payloads) {
+        const { key, lease } = decodeKeyValue(payload);
+        if (lease !== 0n && lessor.has(lease)) lessor.attach(lease, key);
+      }
+      await clock.yield();
+    }
+  } finally {
+    cursor.close();
+  }
 }

@@ -8,11 +8,9 @@ import {
   type FieldDescriptor,
   nestingDepthMax,
 } from "../protobuf/index.ts";
-import { readBase64 } from "./base64.ts";
 import { fieldsByName, jsonName } from "./field-names.ts";
 import { JsonError } from "./json-error.ts";
 import { stringOf, type Token, TokenReader } from "./token-reader.ts";
-import { readWholeNumber } from "./whole-number.ts";
 
 /** Fields and list items read between two yields, in less than a millisecond. */
 const readAtATime = 200;
@@ -172,4 +170,58 @@ function integerOf(
   if ("held" in field && field.held === "bigint") return { value: number };
   const held = Number(number);
   return Number.isSafeInteger(held) ? { value: held } : undefined;
+}
+
+/**
+ * Decodes base64 like protojson: the standard or the URL alphabet, with or without padding.
+ * @returns undefined if the text is invalid
+ */
+function readBase64(text: string): Buffer | undefined {
+  const isUrl = text.includes("-") || text.includes("_");
+  if (isUrl && (text.includes("+") || text.includes("/"))) return undefined;
+  const isPadded = text.length % 4 === 0;
+  // Go ignores line breaks.
+  const digits = /[\r\n]/.test(text) ? text.replace(/[\r\n]/g, "") : text;
+  const paddedAt = digits.indexOf("=");
+  const count = paddedAt < 0 ? digits.length : paddedAt;
+  const padding = digits.length - count;
+  if (padding > 0 && (!isPadded || padding > 2 || (padding === 2 && !digits.endsWith("==")))) {
+    return undefined;
+  }
+  if (isPadded ? digits.length % 4 !== 0 : count % 4 === 1) return undefined;
+  const bytes = Buffer.from(digits, "base64");
+  // Node ignores invalid characters.
+  return bytes.length === Math.floor((count * 3) / 4) ? bytes : undefined;
+}
+
+const numberPattern = /^(-?)(0|[1-9][0-9]*)(?:\.([0-9]+))?(?:[eE]([-+]?[0-9]+))?$/;
+const plainPattern = /^(?:0|-?[1-9][0-9]{0,18})$/;
+/** Digits of the largest uint64. */
+const digitsMax = 20;
+
+/**
+ * Reads a JSON number with an integer value, such as `100`, `1e2` or `100.0`.
+ * @returns undefined if it is no integer or has more digits than a uint64
+ */
+function readWholeNumber(text: string): bigint | undefined {
+  if (plainPattern.test(text)) return BigInt(text);
+  const parts = numberPattern.exec(text);
+  if (parts === null) return undefined;
+  const whole = parts[2] === "0" ? "" : parts[2]!;
+  const fraction = (parts[3] ?? "").replace(/0+$/, "");
+  if (whole === "" && fraction === "") return 0n;
+  const exponent = Number(parts[4] ?? 0);
+  if (Math.abs(exponent) > 0x7fff_ffff) return undefined;
+  const digits = shiftPoint(whole, fraction, exponent);
+  return digits === undefined ? undefined : BigInt(`${parts[1]}${digits}`);
+}
+
+function shiftPoint(whole: string, fraction: string, exponent: number): string | undefined {
+  if (exponent >= 0) {
+    if (fraction.length > exponent || whole.length + exponent > digitsMax) return undefined;
+    return whole + fraction.padEnd(exponent, "0");
+  }
+  const end = whole.length + exponent;
+  if (fraction !== "" || end < 0 || !/^0*$/.test(whole.slice(end))) return undefined;
+  return whole.slice(0, end);
 }

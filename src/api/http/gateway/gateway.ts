@@ -1,7 +1,7 @@
 // The v3 API as JSON over HTTP, compatible with grpc-gateway in upstream etcd 3.7. Requests and responses are JSON objects. Streaming
 // methods accept several requests in the body and return a line `{"result": ...}` per response.
 import type { Readable } from "node:stream";
-import { type Clock, EtcdError } from "../../../base/index.ts";
+import { type Clock, EtcdError, etcdError } from "../../../base/index.ts";
 import {
   type LocalCall,
   type LocalCalls,
@@ -13,12 +13,15 @@ import {
 import type { HeaderField } from "../../../wire/http2/index.ts";
 import { JsonError, readMessage } from "../../../wire/json/index.ts";
 import type { MethodDescriptor } from "../../../wire/protobuf/index.ts";
-import type { HttpAnswer, HttpHandler, HttpRequest } from "../http-handler.ts";
-import { textAnswer } from "../http-handler.ts";
-import { jsonBytesPerMessageByte, pieceBytes } from "../limits.ts";
+import {
+  type HttpAnswer,
+  type HttpHandler,
+  type HttpRequest,
+  textAnswer,
+} from "../http-handler.ts";
+import { answersBytesMax, jsonBytesPerMessageByte, pieceBytes } from "../limits.ts";
 import { escapedForHtml, messageText, unhurried } from "./answer-text.ts";
 import { errorAnswer, errorText, httpStatusOf } from "./errors.ts";
-import { HeldAnswers } from "./held-answers.ts";
 import { jsonValues } from "./json-values.ts";
 import { routes } from "./routes.ts";
 
@@ -250,4 +253,23 @@ function timeoutOf({ headers }: HttpRequest): number | undefined {
     throw new StatusError(StatusCode.invalidArgument, `invalid grpc-timeout: ${text}`);
   }
   return timeoutMs === 0 ? undefined : timeoutMs;
+}
+
+/** Limits the memory of encoded responses whose JSON clients are still reading. */
+class HeldAnswers {
+  #bytes = 0;
+
+  /**
+   * @returns a function to call once, when the response is no longer needed
+   * @throws {EtcdError} if the limit is exceeded. A single response is always allowed.
+   */
+  hold(bytes: number): () => void {
+    if (this.#bytes > 0 && this.#bytes + bytes > answersBytesMax) {
+      throw etcdError("RequestTooManyRequests");
+    }
+    this.#bytes += bytes;
+    return () => {
+      this.#bytes -= bytes;
+    };
+  }
 }

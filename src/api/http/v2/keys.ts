@@ -7,12 +7,12 @@ import {
   isCreation,
   keysRoot,
   V2Error,
+  type V2ErrorKind,
   type V2Event,
 } from "../../../v2store/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { HttpAnswer, HttpRequest } from "../http-handler.ts";
 import { type Headers, jsonLine, keyError, raftHeaders, refuseMethod } from "./answers.ts";
-import { flagIn, numberIn, optionalFlag } from "./fields.ts";
 import { type Form, readForm } from "./form.ts";
 import type { KeyMetrics } from "./key-metrics.ts";
 import { formBytesPerRequestByte } from "./limits.ts";
@@ -138,4 +138,32 @@ function askedFor(
     ...reading,
   });
   return { request, isBrief };
+}
+
+// Fields of a form, as Go's strconv reads them.
+
+const yes = new Set(["1", "t", "T", "TRUE", "true", "True"]);
+const no = new Set(["0", "f", "F", "FALSE", "false", "False"]);
+const numberMax = 2n ** 64n - 1n;
+
+/** undefined if the form does not have it. @throws {V2Error} */
+function optionalFlag(form: Form, name: string, shown = `"${name}"`): boolean | undefined {
+  const value = form.get(name);
+  if (value === undefined) return undefined;
+  if (yes.has(value)) return true;
+  if (no.has(value)) return false;
+  throw new V2Error("invalidField", `invalid value for ${shown}`);
+}
+
+/** @throws {V2Error} */
+function flagIn(form: Form, name: string): boolean {
+  return optionalFlag(form, name) ?? false;
+}
+
+/** 0 if the form does not have it. @throws {V2Error} of the kind */
+function numberIn(form: Form, name: string, kind: V2ErrorKind): bigint {
+  const value = form.get(name) ?? "0";
+  const number = /^\d+$/.test(value) ? BigInt(value) : numberMax + 1n;
+  if (number > numberMax) throw new V2Error(kind, `invalid value for "${name}"`);
+  return number;
 }
