@@ -63,18 +63,23 @@ async function assertWorking(place: Place): Promise<string> {
   assert.match(version, /^etcd Version: 3\.\d+\.\d+$/m);
   assert.match(await run(place, join(bin, "etcdutl"), "version"), /^etcdutl version: 3\./);
   const [client, peer] = [await freePort(), await freePort()].map((n) => `http://127.0.0.1:${n}`);
+  // So long that a thread reads it.
+  const limits = join(place.cwd, "limits.yaml");
+  await writeFile(limits, `${"# comment\n".repeat(10_000)}default:\n  watches: 1000\n`);
   const flags = [
+    ...["--limits-file", limits],
     ...["--listen-client-urls", client!, "--advertise-client-urls", client!],
     ...["--listen-peer-urls", peer!, "--initial-advertise-peer-urls", peer!],
     ...["--initial-cluster", `default=${peer}`, "--data-dir", join(place.cwd, "data")],
   ];
   const server = spawn(join(bin, "etcd"), flags, { env: environment(place), stdio: "ignore" });
+  const exited = once(server, "exit");
   try {
     const put = [join(bin, "etcdctl"), "--endpoints", client!, "--command-timeout=60s", "put"];
     assert.equal(await run(place, ...(put as [string, ...string[]]), "key", "value"), "OK\n");
   } finally {
     server.kill();
-    await once(server, "exit");
+    await exited;
   }
   return /^Node Version: (.*)$/m.exec(version)?.[1] ?? "";
 }

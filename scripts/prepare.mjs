@@ -1,8 +1,9 @@
 // Builds what npm installs of this repository, from a tarball or from git: dist/npm, in JavaScript, as Node runs no TypeScript from
 // an installed package. npm runs this after every installation here and before packing (script `prepare`), on any Node >= 20.
 import { chmod, copyFile, mkdir, rm } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { threadCodeFiles, threadSources } from "./build/threads.mjs";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 const target = join(root, "dist", "npm");
@@ -14,14 +15,15 @@ const { build } = await import("esbuild").catch((error) => {
   process.exit(0);
 });
 
-/** What the threads for passwords run is a file of its own: see src/credentials/password-code.ts. */
-const passwordCodeBeside = {
-  name: "password-code-beside",
+/** What a thread runs is a file of its own: `x-code.ts` exports the place of `x-work.ts` as `xCode`. */
+const threadCodeBeside = {
+  name: "thread-code-beside",
   setup({ onLoad }) {
-    onLoad({ filter: /\/credentials\/password-code\.ts$/ }, () => ({
-      contents: 'export const passwordCode = new URL("./password-work.js", import.meta.url);',
-      loader: "js",
-    }));
+    onLoad({ filter: threadCodeFiles }, ({ path }) => {
+      const name = basename(path, "-code.ts");
+      const place = `new URL("./${name}-work.js", import.meta.url)`;
+      return { contents: `export const ${name}Code = ${place};`, loader: "js" };
+    });
   },
 };
 
@@ -30,7 +32,7 @@ await build({
   absWorkingDir: root,
   entryPoints: {
     ...Object.fromEntries(programs.map((name) => [name, `src/bin/${name}.ts`])),
-    "password-work": "src/credentials/password-work.ts",
+    ...threadSources,
   },
   // At the depth of the sources, as etc/etcd.conf is read from there.
   outdir: join(target, "lib"),
@@ -42,7 +44,7 @@ await build({
   platform: "node",
   target: "node26",
   chunkNames: "chunk-[hash]",
-  plugins: [passwordCodeBeside],
+  plugins: [threadCodeBeside],
   logLevel: "warning",
 });
 const { bundleConsolePage } = await import("./build/console-page.mjs");
@@ -50,7 +52,7 @@ await bundleConsolePage(join(target, "lib", "console"));
 const { buildLibrary } = await import("./build/library.mjs");
 await buildLibrary({ root, target });
 const { buildTestMember } = await import("./build/test-member.mjs");
-await buildTestMember({ root, target, plugins: [passwordCodeBeside] });
+await buildTestMember({ root, target, plugins: [threadCodeBeside] });
 await mkdir(join(target, "bin"));
 for (const name of programs) {
   const launcher = join(target, "bin", name);
