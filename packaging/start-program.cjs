@@ -2,11 +2,12 @@
 // loaded; compiling the functions that are called later would take a third of a start. So save-bytecode.mjs saves that of a whole run.
 const { readFileSync } = require("node:fs");
 const { join, parse } = require("node:path");
-const v8 = require("node:v8");
 const vm = require("node:vm");
 
-// The launcher gives V8 an initial heap size, which V8 reads only once. It rejects bytecode made under other flags, Node's own included.
-v8.setFlagsFromString("--initial-heap-size=0");
+// A launcher may give V8 an initial heap size, which V8 reads only once. It rejects bytecode made under other flags, Node's own included.
+if (process.execArgv.some((flag) => flag.startsWith("--initial-heap-size"))) {
+  require("node:v8").setFlagsFromString("--initial-heap-size=0");
+}
 
 const { name } = parse(__filename);
 const filename = join(__dirname, `${name}.code`);

@@ -28,6 +28,7 @@ import { parseArgs } from "node:util";
 import { build as bundle, type Metafile, type Plugin } from "esbuild";
 import { bundlePrograms } from "./build/bundle-programs.ts";
 import { bundleConsolePage } from "./build/console-page.mjs";
+import { threadCodeFiles } from "./build/threads.mjs";
 import { warmUp, warmUpMember } from "./build/warm-up.ts";
 
 const root = resolve(dirname(fileURLToPath(import.meta.url)), "..");
@@ -40,9 +41,10 @@ const programs = ["etcd", "etcdctl", "etcdutl"];
  * waits for a slow disk. Memory: two malloc arenas instead of one per thread, and a young generation that fits the processor's
  * cache, save 60 to 80 MB of resident memory after a million puts, without costing processor time. V8 collects its whole heap when
  * that exceeds a limit, which is low at first: starting at 64 MB, it does so a fifth as often while many keys are written, which
- * takes a tenth less processor time.
+ * takes a tenth less processor time. etcdctl does without: the flag costs a tenth of a short command's time.
  */
 function launcher(program: string): string {
+  const heap = program === "etcdctl" ? "" : " --initial-heap-size=64";
   return `#!/bin/sh
 self=$0
 [ -h "$self" ] && self=$(readlink -f -- "$self")
@@ -51,7 +53,7 @@ lib=$here/../lib/etcd
 export UV_THREADPOOL_SIZE="\${UV_THREADPOOL_SIZE:-8}"
 export MALLOC_ARENA_MAX="\${MALLOC_ARENA_MAX:-2}"
 export NODE_COMPILE_CACHE="$lib/compile-cache" NODE_COMPILE_CACHE_PORTABLE=1
-exec "$lib/node" --disable-warning=ExperimentalWarning --max-semi-space-size=8 --initial-heap-size=64 "$lib/${program}.js" "$@"
+exec "$lib/node" --disable-warning=ExperimentalWarning --max-semi-space-size=8${heap} "$lib/${program}.js" "$@"
 `;
 }
 
@@ -85,7 +87,7 @@ const shippedConfInside: Plugin = {
 const threadCodeInside: Plugin = {
   name: "thread-code-inside",
   setup({ onLoad }) {
-    onLoad({ filter: /\/src\/.*\/(?:limits|password)-code\.ts$/ }, async ({ path }) => {
+    onLoad({ filter: threadCodeFiles }, async ({ path }) => {
       const { outputFiles } = await bundle({
         absWorkingDir: root,
         entryPoints: [path.replace(/-code\.ts$/, "-work.ts")],
