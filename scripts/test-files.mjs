@@ -10,7 +10,8 @@ run({
   files,
   concurrency: Number(concurrency),
   timeout: Number(timeout),
-  execArgv: [`--import=${first}`, `--test-timeout=${timeout}`],
+  // All processors are busy, so threads that help to collect garbage would only add work.
+  execArgv: ["--single-threaded-gc", `--import=${first}`, `--test-timeout=${timeout}`],
 })
   // The report has them at its end only, which a run that is stopped does not reach.
   .on("test:fail", ({ name, details }) => {

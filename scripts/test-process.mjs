@@ -46,7 +46,9 @@ function followNoPromises() {
 // Programs that a test starts load this file too if they are given its options.
 if (file.endsWith(".test.ts")) {
   followNoPromises();
-  enableCompileCache(join(root, "node_modules/.cache/test-bytecode"));
+  // Also for sources that the test starts: to strip their types anew takes longer than most of them run.
+  process.env.NODE_COMPILE_CACHE = join(root, "node_modules/.cache/test-bytecode");
+  enableCompileCache(process.env.NODE_COMPILE_CACHE);
   process.on("exit", () => {
     if (costs === undefined) return;
     const cost = { file: relative(root, file), ms: performance.now(), processorMs: processorMs() };

@@ -5,6 +5,7 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { after, before, type TestContext, test } from "node:test";
 import { requireOfficial } from "../official.ts";
+import { buildGo } from "../support/build-go.ts";
 import { runCommand } from "../support/command.ts";
 import { TestServer } from "../support/server.ts";
 import { type LineOptions, slowLine } from "../support/slow-line.ts";
@@ -26,10 +27,7 @@ async function goProgram(t: TestContext): Promise<string | undefined> {
     return undefined;
   }
   const program = join(await temporaryDirectory(t), "bad-network");
-  const { exit, stderr } = await runCommand("go", ["build", "-C", folder, "-o", program, "."], {
-    timeoutMs: scenarioMs,
-  });
-  assert.equal(exit, 0, stderr);
+  await buildGo(folder, program);
   return program;
 }
 

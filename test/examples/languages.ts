@@ -1,6 +1,7 @@
 // Builds the example programs of each language, once.
 import { join } from "node:path";
 import type { TestContext } from "node:test";
+import { buildGo } from "../support/build-go.ts";
 import { runCommand } from "../support/command.ts";
 import { skipOutsideCi } from "../support/skip.ts";
 import type { Launcher } from "./session.ts";
@@ -32,8 +33,7 @@ const go: Language = {
   name: "Go",
   needs: [["go", "version"]],
   async build(scratch) {
-    // Nobody debugs them, and each would be linked with its debug information.
-    await run("go", "build", "-C", folder, "-ldflags=-s -w", "-o", `${scratch}/`, "./...");
+    await buildGo(folder, `${scratch}/`);
     return (program, args) => [join(scratch, program), ...args];
   },
 };

@@ -9,9 +9,6 @@ import type { Teardown } from "./machines.ts";
 
 const timeoutMs = 120_000;
 
-/** With it, sources start as fast as a build. Tests have their own there: see `scripts/test-process.mjs`. */
-const compiled = join(import.meta.dirname, "../../node_modules/.cache/test-bytecode");
-
 /** What the operator does when the command prints this. */
 interface Reaction {
   readonly says: RegExp;
@@ -67,7 +64,7 @@ export class Operator {
     writeFileSync(file, "");
     const program = [join(import.meta.dirname, "ended-etcdctl.ts"), file, ...args];
     for (;;) {
-      const env = { ...this.#envFor(args), NODE_COMPILE_CACHE: compiled };
+      const env = this.#envFor(args);
       const command = new Conversation(process.execPath, program, { env });
       if (reaction !== undefined) {
         command.until(reaction.says, timeoutMs).then(reaction.run, () => undefined);

@@ -2,14 +2,14 @@
 // those that it has.
 import { appendFileSync, readFileSync } from "node:fs";
 import { flushCompileCache } from "node:module";
-import { join } from "node:path";
 import { processWorld, runToEnd } from "../../src/cli/index.ts";
 import { runEtcdctl } from "../../src/ctl/index.ts";
 import { onLastingChange } from "../../src/ctl/lasting-changes.ts";
+import { ownScript } from "../support/own-command.ts";
 
 const [file, ...argv] = process.argv.slice(2) as [string, ...string[]];
 // It looks for etcd beside itself.
-process.argv[1] = join(import.meta.dirname, "../../src/bin/etcdctl.ts");
+process.argv[1] = ownScript("etcdctl");
 const known = new Set(readFileSync(file, "utf8").split("\n"));
 
 onLastingChange((change) => {

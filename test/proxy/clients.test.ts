@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { cacheFolder } from "../../scripts/official/build-official.ts";
 import { Cluster, quickElections } from "../cluster/support/cluster.ts";
+import { buildGo } from "../support/build-go.ts";
 import { Conversation, runCommand } from "../support/command.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { ProxyProcess } from "./support/proxy-process.ts";
@@ -35,7 +36,7 @@ const clients: Readonly<Record<string, (t: TestContext) => Promise<Command | und
     if (!isThere("go", "version")) return undefined;
     const program = join(await temporaryDirectory(t), "client");
     const source = join(import.meta.dirname, "../clients/bad-network");
-    await run("go", "build", "-C", source, "-o", program, ".");
+    await buildGo(source, program);
     return [program, "failures"];
   },
   async java(t) {

@@ -10,11 +10,12 @@ export function ownCommand(
   name: ProgramName,
   nodeArgs: readonly string[] = [],
 ): readonly [string, ...string[]] {
-  if (built === undefined) {
-    const source = join(import.meta.dirname, `../../src/bin/${name}.ts`);
-    return [process.execPath, ...nodeArgs, source];
-  }
-  if (nodeArgs.length === 0) return [join(built, "bin", name)];
-  const library = join(built, "lib/etcd");
-  return [join(library, "node"), ...nodeArgs, join(library, `${name}.js`)];
+  if (built !== undefined && nodeArgs.length === 0) return [join(built, "bin", name)];
+  return [process.execPath, ...nodeArgs, ownScript(name)];
+}
+
+/** The file that Node runs for a program. */
+export function ownScript(name: ProgramName): string {
+  if (built === undefined) return join(import.meta.dirname, `../../src/bin/${name}.ts`);
+  return join(built, `lib/etcd/${name}.js`);
 }

@@ -1,0 +1,14 @@
+import assert from "node:assert/strict";
+import { runCommand } from "./command.ts";
+
+/** The first build downloads and compiles the client libraries. */
+const buildWithinMs = 600_000;
+/** These programs run for seconds: inlining and debug information would only make the build longer. */
+const quickly = ["-gcflags=all=-l -dwarf=false", "-ldflags=-s -w"];
+
+/** Builds the programs of a Go module. `target` is a file, or a folder if it ends with a slash. */
+export async function buildGo(module: string, target: string): Promise<void> {
+  const args = ["build", "-C", module, ...quickly, "-o", target, "./..."];
+  const { exit, stderr } = await runCommand("go", args, { timeoutMs: buildWithinMs });
+  assert.equal(exit, 0, stderr);
+}
