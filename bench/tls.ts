@@ -1,12 +1,10 @@
-// What is measured of one member that speaks TLS. Both kinds have the same certificates, of elliptic curves.
+// What is measured of one member that speaks TLS. Both kinds have the same certificates.
 import { execFile, spawnSync } from "node:child_process";
-import { generateKeyPairSync } from "node:crypto";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { issueCertificate } from "../src/tls/index.ts";
 import { runH2load } from "./h2load.ts";
 import { type Measured, used } from "./measured.ts";
 import { paths, putMessage, rangeMessage } from "./messages.ts";
@@ -24,50 +22,42 @@ interface Files {
   readonly key: string;
 }
 
+/** `etcdctl certs` makes the first kind, kubeadm the second. */
+const keyKinds = {
+  "ECDSA P-256": ["ec", "-pkeyopt", "ec_paramgen_curve:P-256"],
+  "RSA 2048": ["rsa:2048"],
+} as const;
+type KeyKind = keyof typeof keyKinds;
+
 /** An authority, and one certificate for the server and its clients. */
-async function makeFiles(): Promise<Files> {
+async function makeFiles(keys: KeyKind): Promise<Files> {
   const folder = mkdtempSync(join(tmpdir(), "etcd-bench-tls-"));
-  const [authority, own] = [keyPair(), keyPair()];
-  const issuer = { subject: [["CN", "bench"]], privateKey: authority.privateKey } as const;
-  const times = { from: new Date(Date.now() - 3_600_000), to: new Date(Date.now() + 86_400_000) };
-  const root = await issueCertificate(
-    { ...times, subject: issuer.subject, publicKey: authority.publicKey, isAuthority: true },
-    issuer,
-  );
-  const certificate = await issueCertificate(
-    {
-      ...times,
-      subject: [["CN", "member"]],
-      hosts: ["127.0.0.1", "localhost"],
-      usages: ["serverAuth", "clientAuth"],
-      publicKey: own.publicKey,
-    },
-    issuer,
-  );
-  const files = {
-    folder,
-    ca: join(folder, "ca"),
-    cert: join(folder, "cert"),
-    key: join(folder, "key"),
-  };
-  writeFileSync(files.ca, root.toString());
-  writeFileSync(files.cert, certificate.toString());
-  writeFileSync(files.key, own.privateKey.export({ type: "sec1", format: "pem" }), { mode: 0o600 });
-  return files;
+  const request = ["req", "-x509", "-nodes", "-newkey", ...keyKinds[keys]];
+  const issue = (args: string[]) => execute("openssl", [...request, ...args], { cwd: folder });
+  await issue(["-subj", "/CN=bench", "-out", "ca", "-keyout", "ca-key"]);
+  await issue([
+    ...["-subj", "/CN=member", "-out", "cert", "-keyout", "key", "-CA", "ca", "-CAkey", "ca-key"],
+    ...["-addext", "subjectAltName=IP:127.0.0.1,DNS:localhost"],
+    ...["-addext", "extendedKeyUsage=serverAuth,clientAuth"],
+    ...["-addext", "basicConstraints=CA:FALSE"],
+  ]);
+  return { folder, ca: join(folder, "ca"), cert: join(folder, "cert"), key: join(folder, "key") };
 }
 
-function keyPair() {
-  return generateKeyPairSync("ec", { namedCurve: "P-256" });
+interface Setup {
+  readonly kind: ServerKind;
+  readonly keys: KeyKind;
+  readonly isMutual: boolean;
 }
 
 async function withServer(
-  kind: ServerKind,
-  flagsOf: (files: Files) => readonly string[],
+  { kind, keys, isMutual }: Setup,
   run: (server: Server, files: Files) => Promise<Measured>,
 ): Promise<Measured> {
-  const files = await makeFiles();
+  const files = await makeFiles(keys);
+  const mutual = isMutual ? [`--trusted-ca-file=${files.ca}`, "--client-cert-auth"] : [];
   try {
-    const flags = [`--cert-file=${files.cert}`, `--key-file=${files.key}`, ...flagsOf(files)];
+    const flags = [`--cert-file=${files.cert}`, `--key-file=${files.key}`, ...mutual];
     const [server] = await Server.startCluster(kind, { members: 1, flags, hasTls: true });
     try {
       return await run(server!, files);
@@ -81,15 +71,11 @@ async function withServer(
 
 function requestsOver(load: { readonly path: string; readonly message: Buffer }): Row["run"] {
   return (kind) =>
-    withServer(
-      kind,
-      () => [],
-      (server) => {
-        const all = { ports: [server.securePort], isTls: true, connections: 10, concurrency: 100 };
-        const run = (requests: number) => runH2load({ ...all, ...load, requests });
-        return run(20_000).then(() => used(server, () => run(200_000)));
-      },
-    );
+    withServer({ kind, keys: "ECDSA P-256", isMutual: false }, (server) => {
+      const all = { ports: [server.securePort], isTls: true, connections: 10, concurrency: 100 };
+      const run = (requests: number) => runH2load({ ...all, ...load, requests });
+      return run(20_000).then(() => used(server, () => run(200_000)));
+    });
 }
 
 const connectionSeconds = 5;
@@ -102,26 +88,32 @@ interface Connections {
   readonly p99Ms: number;
 }
 
-/** Clients that connect, show their certificate, ask for the version and go, over and over again. */
-function newConnections(kind: ServerKind): Promise<Measured> {
-  return withServer(
-    kind,
-    ({ ca }) => [`--trusted-ca-file=${ca}`, "--client-cert-auth"],
-    async (server, { folder, ca, cert, key }) => {
+/** Clients that connect, show their certificate, make one request and go, over and over again. */
+function newConnections(keys: KeyKind, protocol: "gRPC" | "HTTP/1.1"): Row {
+  const run: Row["run"] = (kind) =>
+    withServer({ kind, keys, isMutual: true }, async (server, { folder, ca, cert, key }) => {
       const program = join(folder, "connections");
       await execute("go", ["build", "-C", clientSource, "-o", program, "."]);
       const connect = async (seconds: number) => {
         const { stdout } = await execute(program, [
           ...["-address", `127.0.0.1:${server.securePort}`, "-duration", `${seconds}s`],
-          ...["-ca", ca, "-cert", cert, "-key", key],
+          ...["-ca", ca, "-cert", cert, "-key", key, `-grpc=${protocol === "gRPC"}`],
         ]);
         const { made, ...rest } = JSON.parse(stdout) as Connections;
         return { ...rest, requestsPerSecond: made / rest.seconds };
       };
       await connect(connectionSeconds);
       return used(server, () => connect(connectionSeconds));
-    },
-  );
+    });
+  return {
+    name: `TLS: new connections with client certificates, 100 clients, ${keys}, ${protocol}`,
+    unit: "connections/s",
+    better: "more",
+    target: 1,
+    unavailable: () =>
+      spawnSync("go", ["version"]).status === 0 ? undefined : "go is not installed",
+    run,
+  };
 }
 
 export const rows: readonly Row[] = [
@@ -139,13 +131,7 @@ export const rows: readonly Row[] = [
     target: 2,
     run: requestsOver({ path: paths.range, message: rangeMessage(1) }),
   },
-  {
-    name: "TLS: new connections with client certificates, 100 clients",
-    unit: "connections/s",
-    better: "more",
-    target: 1,
-    unavailable: () =>
-      spawnSync("go", ["version"]).status === 0 ? undefined : "go is not installed",
-    run: newConnections,
-  },
+  newConnections("ECDSA P-256", "gRPC"),
+  newConnections("ECDSA P-256", "HTTP/1.1"),
+  newConnections("RSA 2048", "gRPC"),
 ];

@@ -1,5 +1,5 @@
-// Opens TLS connections with a client certificate, one after another in each of several clients. Each asks for /version and is
-// closed. Prints one line of JSON.
+// Opens TLS connections with a client certificate, one after another in each of several clients. Each makes one request and is
+// closed: for /version by HTTP/1.1, or for a key by gRPC. Prints one line of JSON.
 package main
 
 import (
@@ -7,11 +7,13 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"flag"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"os"
 	"sort"
+	"strings"
 	"sync"
 	"time"
 )
@@ -31,6 +33,7 @@ func main() {
 	keyFile := flag.String("key", "", "PEM file")
 	clients := flag.Int("clients", 100, "at a time")
 	duration := flag.Duration("duration", 5*time.Second, "of the whole run")
+	byGrpc := flag.Bool("grpc", false, "instead of HTTP/1.1")
 	flag.Parse()
 
 	config := tlsConfig(*caFile, *certFile, *keyFile)
@@ -45,7 +48,7 @@ func main() {
 			defer running.Done()
 			for time.Since(start) < *duration {
 				begun := time.Now()
-				err := ask(*address, config)
+				err := ask(*address, config, *byGrpc)
 				ms := float64(time.Since(begun).Microseconds()) / 1000
 				mutex.Lock()
 				took = append(took, ms)
@@ -81,18 +84,34 @@ func tlsConfig(caFile, certFile, keyFile string) *tls.Config {
 	return &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{certificate}}
 }
 
-func ask(address string, config *tls.Config) error {
+// A gRPC message of three bytes: a RangeRequest for the key "k".
+const rangeMessage = "\x00\x00\x00\x00\x03\x0a\x01k"
+
+func ask(address string, config *tls.Config, byGrpc bool) error {
 	transport := &http.Transport{
 		DisableKeepAlives: true,
 		Dial:              func(_, _ string) (net.Conn, error) { return net.Dial("tcp", address) },
-		TLSClientConfig:   config,
+		TLSClientConfig:   config.Clone(),
+		ForceAttemptHTTP2: byGrpc,
 	}
 	defer transport.CloseIdleConnections()
-	answer, err := (&http.Client{Transport: transport, Timeout: 10 * time.Second}).Get("https://" + address + "/version")
+	client := &http.Client{Transport: transport, Timeout: 10 * time.Second}
+	var answer *http.Response
+	var err error
+	if byGrpc {
+		answer, err = client.Post("https://"+address+"/etcdserverpb.KV/Range", "application/grpc", strings.NewReader(rangeMessage))
+	} else {
+		answer, err = client.Get("https://" + address + "/version")
+	}
 	if err != nil {
 		return err
 	}
 	defer answer.Body.Close()
-	_, err = io.Copy(io.Discard, answer.Body)
-	return err
+	if _, err = io.Copy(io.Discard, answer.Body); err != nil {
+		return err
+	}
+	if answer.StatusCode != http.StatusOK || (byGrpc && answer.Trailer.Get("grpc-status") != "0") {
+		return fmt.Errorf("refused: %s %v", answer.Status, answer.Trailer)
+	}
+	return nil
 }
