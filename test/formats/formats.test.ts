@@ -1,0 +1,32 @@
+// What a release has stored opens whole in every later one. record.ts adds a format.
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { startOn } from "../utl/etcdutl.ts";
+import { type Contents, contentsOf, endings, etcdctl } from "./contents.ts";
+
+const testdata = join(import.meta.dirname, "testdata");
+
+for (const archive of readdirSync(testdata)) {
+  for (const ending of endings) {
+    test(`${archive}: a ${ending} member has all its data, and keeps new ones`, async (t) => {
+      const folder = await temporaryDirectory(t);
+      execFileSync("tar", ["--extract", "--no-same-owner", "--file", join(testdata, archive)], {
+        cwd: folder,
+      });
+      const recorded: Contents = JSON.parse(readFileSync(join(folder, `${ending}.json`), "utf8"));
+      const questions = Object.keys(recorded);
+      const { server } = await startOn(t, "ours", join(folder, ending));
+      assert.deepEqual(await contentsOf(server, questions), recorded);
+      assert.ok(!readdirSync(join(folder, ending, "member")).includes("store.damaged"));
+      await etcdctl(server, "put new value");
+      const changed = await contentsOf(server, questions);
+      await server.kill();
+      const again = await startOn(t, "ours", join(folder, ending));
+      assert.deepEqual(await contentsOf(again.server, questions), changed);
+    });
+  }
+}
