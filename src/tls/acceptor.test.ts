@@ -145,7 +145,7 @@ test("connections without TLS are logged once, silent ones not at all", async (t
   assert.equal(log.lines.length, 2, log.lines.join("\n"));
 });
 
-test("stalled handshakes delay nobody and are aborted", async (t) => {
+test("stalled handshakes delay nobody and are aborted (GHSA-6vch-q96h-7gc3)", async (t) => {
   const clock = new ManualClock(Date.now());
   const atOnceMax = 200;
   const { authority, as, log, port } = await guarded(t, { clock, atOnceMax });

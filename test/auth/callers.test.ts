@@ -1,5 +1,6 @@
 // Goal: no request is executed without a check of its user. Method: every request of the API is sent without a user, with a wrong token, by
 // a user without permissions, by one with some, and by root; upstream etcd must respond to each of them in the same way.
+// A call that skips the check, as in CVE-2026-33413, fails here.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {

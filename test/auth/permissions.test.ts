@@ -1,6 +1,6 @@
 // Goal: nobody reads or writes without permission, whatever the request. Method: each request that names keys is sent by users with each
 // kind of permission, for each relation between the granted and the requested keys, also to upstream etcd; all must agree with a model of
-// ten lines.
+// ten lines. Among them are watches beyond the granted key (GHSA-xg4h-6gfc-h4m8) and nested transactions (CVE-2026-33343).
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";

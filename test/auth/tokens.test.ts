@@ -42,6 +42,20 @@ test("a token works on every member at once, and on none after its user is delet
   });
 });
 
+test("tokens cannot be guessed: members with the same history give different ones", async (t) => {
+  const tokensOfNewMember = async () => {
+    const server = await TestServer.start("ours", quickPasswords);
+    t.after(() => server.stop());
+    const { client } = await startUsers(server.endpoint, {});
+    t.after(() => client.close());
+    const logins = await Promise.all(Array.from({ length: 50 }, () => logIn(client, "root")));
+    return logins.map(({ options }) => /"([A-Za-z]{16})\.\d+"/.exec(JSON.stringify(options))![1]);
+  };
+  const tokens = (await Promise.all([tokensOfNewMember(), tokensOfNewMember()])).flat();
+  assert.equal(new Set(tokens).size, 100);
+  assert.equal(new Set(tokens.join("")).size, 52, "all letters are used");
+});
+
 /** Members that sign tokens with one key, upstream etcd's and the appliance's, each with its own users. */
 async function startSigning(t: TestContext, method: string, makeKeys: (dir: string) => string) {
   const dir = await temporaryDirectory(t);

@@ -10,7 +10,7 @@ import { workloads } from "./workloads/index.ts";
 
 /** CRASH_STATES_SEED repeats the choices of a run; the timing of the servers still differs. */
 const seed = Number(process.env.CRASH_STATES_SEED ?? Date.now() % 2 ** 31);
-const statesEach = 10;
+const statesEach = 20;
 
 let opened: Promise<Laboratory> | undefined;
 after(async () => (await opened)?.dispose());

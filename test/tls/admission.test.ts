@@ -7,7 +7,8 @@ import { type IssuedFiles, TestAuthority } from "../../src/tls/testing/test-auth
 import { revocationList } from "../../src/tls/testing/test-revocations.ts";
 import { Cluster } from "../cluster/support/cluster.ts";
 import { requireOfficial } from "../official.ts";
-import { loopbackHost } from "../support/addresses.ts";
+import { freeAddress, loopbackHost } from "../support/addresses.ts";
+import { getText } from "../support/get-text.ts";
 import { isServed } from "./is-served.ts";
 
 /** For members that connect from 127.0.0.1. */
@@ -61,4 +62,26 @@ test("names and revocations admit the same clients and members as at upstream et
   assert.deepEqual(ours, official);
   assert.deepEqual([official.clients.at(-1), official.members.at(-1)], [false, false]);
   assert.ok(official.clients[0] && official.members[0]);
+});
+
+test("a revoked certificate is refused by every listener (GHSA-3wh4-j44w-pg92)", async (t) => {
+  const authority = await TestAuthority.create(t);
+  const { caFile, folder } = authority;
+  const hosts = [loopbackHost, "127.0.0.1", "localhost"];
+  const tls = { caFile, ...(await authority.issue("member", { hosts })) };
+  const revoked = { caFile, ...(await authority.issue("revoked", { hosts })) };
+  const list = join(folder, "revoked.crl");
+  await writeFile(list, revocationList(authority, [revoked.certificate.serialNumber]));
+  const [http, metrics] = [`https://${await freeAddress()}`, `https://${await freeAddress()}`];
+  const args = [
+    ...[`--listen-client-http-urls=${http}`, `--listen-metrics-urls=${metrics}`],
+    ...[`--client-crl-file=${list}`, `--peer-crl-file=${list}`],
+  ];
+  await Cluster.with({ members: [{ kind: "ours", tls }], args }, async ({ members: [member] }) => {
+    const versions = [member!.clientUrl, member!.peerUrl, http].map((url) => `${url}/version`);
+    for (const url of [...versions, `${metrics}/metrics`]) {
+      assert.equal((await getText(url, { tls, withinMs: 30_000 }))?.status, 200, url);
+      assert.equal(await getText(url, { tls: revoked, withinMs: 30_000 }), undefined, url);
+    }
+  });
 });
