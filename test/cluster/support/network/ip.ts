@@ -1,6 +1,7 @@
 // Linux network namespaces, through iproute2.
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
+import { createServer } from "node:net";
 import type { TestContext } from "node:test";
 
 const ipProgram = "/usr/sbin/ip";
@@ -45,9 +46,15 @@ export function freeSubnet(): string {
   const used = spawnSync(ipProgram, ["-o", "-4", "address"], { encoding: "utf8" }).stdout;
   for (let attempt = 0; attempt < 256; attempt++) {
     const subnet = `198.18.${(process.pid + attempt) & 0xff}`;
-    if (!used.includes(`${subnet}.`)) return subnet;
+    if (!used.includes(`${subnet}.`) && reserve(subnet)) return subnet;
   }
   throw new Error("198.18.0.0/16 is in use: want a free /24 for a network of members");
+}
+
+/** Two tests may find the same subnet unused. Only one gets the abstract socket of its name, until its process ends. */
+function reserve(subnet: string): boolean {
+  const server = createServer().on("error", () => undefined);
+  return server.listen(`\0etcd-test-subnet-${subnet}`).unref().listening;
 }
 
 export function inNamespace(namespace: string): readonly string[] {
