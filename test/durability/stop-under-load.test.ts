@@ -1,6 +1,6 @@
 // Goal: SIGTERM ends a busy member cleanly, and a restart has everything it acknowledged. Method: writers without pauses and
-// watchers that never end by themselves, then the signal; the time until the exit is printed (the promise is one second;
-// docs/benchmarks.md has the figure), and after a restart every acknowledged key is read.
+// watchers that never end by themselves, then the signal; the time until the exit is printed (the promise is one second),
+// and after a restart every acknowledged key is read.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
