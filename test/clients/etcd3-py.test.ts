@@ -18,7 +18,7 @@ async function installed(t: TestContext): Promise<string | undefined> {
   const own = join(folder, "bin/python");
   for (const command of [
     [python, "-m", "venv", folder],
-    [own, "-m", "pip", "install", "--quiet", "--no-deps", "--requirement", requirements],
+    [own, "-m", "pip", "install", "--no-compile", "--no-deps", "--requirement", requirements],
   ]) {
     const [program, ...args] = command;
     const { exit, stderr } = await runCommand(program!, args, { timeoutMs: 180_000 });

@@ -48,7 +48,7 @@ test("python-etcd gets the same answers as from upstream etcd", async (t) => {
   const own = join(folder, "bin/python");
   const isThere = await install(t, [
     [python, "-m", "venv", folder],
-    [own, "-m", "pip", "install", "--quiet", "--no-deps", "--requirement", requirements],
+    [own, "-m", "pip", "install", "--no-compile", "--no-deps", "--requirement", requirements],
   ]);
   if (!isThere) return;
   const script = join(here, "v2_operations.py");
