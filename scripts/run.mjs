@@ -85,7 +85,7 @@ function lint(node) {
 const testTimeoutMs = 15 * 60_000;
 
 /** Most tests wait for other programs. */
-const testConcurrency = 2 * availableParallelism() + 1;
+const testConcurrency = 2 * availableParallelism();
 
 /** Besides these, `npm test` runs the unit tests: one member and one cluster beside upstream etcd, and a few simulated clusters. */
 const quickTests = [
