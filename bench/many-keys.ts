@@ -19,11 +19,12 @@ const steps: Readonly<Record<keyof StoreLife, string>> = {
 function rowsOf(keys: number): readonly Row[] {
   const isLarge = keys > million;
   const ofLife = isLarge ? ofLarge : ofSmall;
-  const row = { better: "less", rounds: 1, isLarge } as const;
+  const row = { better: "less", rounds: 1, isLeftOut: isLarge && !options.large } as const;
   const name = `${keys.toLocaleString("en")} keys`;
   const cpu = (step: keyof StoreLife, target: number): Row => ({
     ...row,
     name: `${name}, ${steps[step]}: server CPU`,
+    isLeftOut: row.isLeftOut || isSkipped(step),
     unit: "s",
     target,
     run: ofLife((life) => byCpu(life[step]!)),
@@ -51,8 +52,13 @@ function rowsOf(keys: number): readonly Row[] {
       target: 1,
       run: ofLife((life) => byMemory(life.restart)),
     },
-    ...(options.brief ? [] : [cpu("deleting", 1), cpu("compacting", 1)]),
+    cpu("deleting", 1),
+    cpu("compacting", 1),
   ];
+}
+
+function isSkipped(step: keyof StoreLife): boolean {
+  return options.brief && (step === "deleting" || step === "compacting");
 }
 
 function byCpu(measured: Measured): Measured {
@@ -71,7 +77,7 @@ function growthOf(step: keyof StoreLife): Row {
     target: growthMax,
     targetOf: "appliance",
     rounds: 1,
-    isLarge: true,
+    isLeftOut: !options.large || isSkipped(step),
     async run(kind, round) {
       const small = await ofSmall((life) => life[step]!)(kind, round);
       const large = await ofLarge((life) => life[step]!)(kind, round);
@@ -82,6 +88,8 @@ function growthOf(step: keyof StoreLife): Row {
 
 export const rows: readonly Row[] = [
   ...[million, 10 * million].flatMap(rowsOf),
-  ...[growthOf("writing"), growthOf("restart")],
-  ...(options.brief ? [] : [growthOf("deleting"), growthOf("compacting")]),
+  growthOf("writing"),
+  growthOf("restart"),
+  growthOf("deleting"),
+  growthOf("compacting"),
 ];

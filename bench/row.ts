@@ -10,8 +10,8 @@ export interface Row {
   readonly target: number;
   readonly targetOf?: "ratio" | "appliance";
   readonly rounds?: number;
-  /** Takes minutes: measured only with `--large`. */
-  readonly isLarge?: boolean;
+  /** Not measured with these options: see `--large` and `--brief`. */
+  readonly isLeftOut?: boolean;
   /** Why it cannot be measured on this machine; undefined if it can. */
   unavailable?(): string | undefined;
   /** Starts the servers, measures them, and cleans up. */

@@ -61,8 +61,7 @@ function figuresOf(outcome: Outcome): object {
 
 const order = allRows.map(({ name }) => name);
 const chosen = allRows.filter(
-  ({ name, isLarge }) =>
-    (options.large || !isLarge) && options.only.some((text) => name.includes(text)),
+  ({ name, isLeftOut }) => !isLeftOut && options.only.some((text) => name.includes(text)),
 );
 if (chosen.length === 0) {
   console.error(
