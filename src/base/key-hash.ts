@@ -10,9 +10,11 @@ function scramble(sum: number): number {
   return Math.imul(sum ^ (sum >>> 15), factors[0]! | 1);
 }
 
-/** The highest bits are the best, and maps look at the lowest. */
-function turned(sum: number): number {
-  return (sum >>> 16) | (sum << 16);
+/** Maps look at the lowest bits. Sums of numbered keys have equal distances, and with some factors would leave out many of them. */
+function mixed(sum: number): number {
+  const once = Math.imul(sum ^ (sum >>> 16), 0x85ebca6b);
+  const twice = Math.imul(once ^ (once >>> 13), 0xc2b2ae35);
+  return twice ^ (twice >>> 16);
 }
 
 export function hashOfKey(key: string): number {
@@ -22,7 +24,7 @@ export function hashOfKey(key: string): number {
     sum = (sum + Math.imul(factors[at & lastFactor]!, key.charCodeAt(at) + 1)) | 0;
     if ((at & lastFactor) === lastFactor) sum = scramble(sum);
   }
-  return turned(sum);
+  return mixed(sum);
 }
 
 export function hashOfBytes(key: Uint8Array): number {
@@ -31,7 +33,7 @@ export function hashOfBytes(key: Uint8Array): number {
     sum = (sum + Math.imul(factors[at & lastFactor]!, key[at]! + 1)) | 0;
     if ((at & lastFactor) === lastFactor) sum = scramble(sum);
   }
-  return turned(sum);
+  return mixed(sum);
 }
 
 /** Of an identifier of 64 bits. */
@@ -40,5 +42,5 @@ export function hashOfId(id: bigint): number {
   const high = Number(BigInt.asUintN(32, id >> 32n));
   const sum = Math.imul(factors[0]!, low & 0xffff) + Math.imul(factors[1]!, low >>> 16);
   const more = Math.imul(factors[2]!, high & 0xffff) + Math.imul(factors[3]!, high >>> 16);
-  return turned((sum + more) | 0);
+  return mixed((sum + more) | 0);
 }
