@@ -169,26 +169,29 @@ const injectedModules = new Set([
 /** What other projects import from the package. */
 const publicFiles = new Set(["src/library/index.ts", "src/test-member/index.ts"]);
 
-/** The parts of src/server, each of which knows only those before it. */
-const serverLayers = [
-  "options",
-  "kv",
-  "health",
-  "corruption",
-  "consensus",
-  "membership",
-  "state-machine",
-  "leases",
-  "users",
-  "v2",
-  "peers",
-  "leadership",
-  "snapshots",
-  "upkeep",
-  "member",
-  "runtime",
-  "start",
-];
+/** The folders of these modules, each of which knows only those before it. */
+const layers: Readonly<Record<string, readonly string[]>> = {
+  peer: ["codec", "http", "messages", "snapshots", "queries"],
+  server: [
+    "options",
+    "kv",
+    "health",
+    "corruption",
+    "consensus",
+    "membership",
+    "state-machine",
+    "leases",
+    "users",
+    "v2",
+    "peers",
+    "leadership",
+    "snapshots",
+    "upkeep",
+    "member",
+    "runtime",
+    "start",
+  ],
+};
 /** Nobody reads longer ones through. Generated files are not read. */
 const sourceLinesMax = 500;
 
@@ -264,21 +267,21 @@ function checkImports(file: SourceFile, module: string): string[] {
   return complaints;
 }
 
-/** Imports within the server that lead to a later layer. */
-function checkLayers(file: SourceFile): string[] {
-  const layer = serverLayerOf(file.path);
+/** Imports within a module that lead to a later layer. */
+function checkLayers(file: SourceFile, module: string): string[] {
+  const layer = layerOf(file.path, module);
   if (layer === undefined || isTest(file.path)) return [];
   return importsOf(file.text)
     .filter((specifier) => specifier.startsWith("."))
     .map((specifier) => posix.normalize(posix.join(posix.dirname(file.path), specifier)))
-    .filter((target) => (serverLayerOf(target) ?? -1) > layer)
-    .map((target) => `${file.path}: imports ${target}, which is a later layer of the server`);
+    .filter((target) => (layerOf(target, module) ?? -1) > layer)
+    .map((target) => `${file.path}: imports ${target}, which is a later layer of the ${module}`);
 }
 
-function serverLayerOf(path: string): number | undefined {
-  const [, , part, ...below] = path.split("/");
-  if (!path.startsWith("src/server/") || below.length === 0 || part === "testing") return undefined;
-  return serverLayers.indexOf(part!);
+function layerOf(path: string, module: string): number | undefined {
+  const [, top, part, ...below] = path.split("/");
+  if (top !== module || below.length === 0 || part === "testing") return undefined;
+  return layers[module]?.indexOf(part!);
 }
 
 function checkLength({ path, text }: SourceFile): string[] {
@@ -366,7 +369,11 @@ export function tidy(files: readonly SourceFile[]): string[] {
     }
     const module = moduleOf(file.path);
     if (module === undefined) continue;
-    complaints.push(...checkImports(file, module), ...checkLayers(file), ...checkLength(file));
+    complaints.push(
+      ...checkImports(file, module),
+      ...checkLayers(file, module),
+      ...checkLength(file),
+    );
     if (injectedModules.has(module) && !isTest(file.path))
       complaints.push(...checkLines(file, impurities));
   }

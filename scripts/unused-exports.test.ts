@@ -20,7 +20,11 @@ test("a re-exported name is used if the re-export is", () => {
   assert.deepEqual(unused("export const one = 1;\n", door, use), []);
 });
 
-test("all exports of a module are used by `import *` and `import()`", () => {
+test("all exports of a module are used by `import *`", () => {
   assert.deepEqual(unused("export const one = 1;\n", 'export * from "./a.ts";\n'), []);
-  assert.deepEqual(unused("export const one = 1;\n", 'await import("./a.ts");\n'), []);
+});
+
+test("`import()` uses the exports that another file names", () => {
+  const text = "export const one = 1;\nexport const two = 2;\n";
+  assert.deepEqual(unused(text, '(await import("./a.ts")).one;\n'), ["src/a.ts: two"]);
 });

@@ -21,18 +21,34 @@ export function findUnusedExports(
 ): string[] {
   const used = new Set<string>();
   const usedWhole = new Set<string>();
+  const loadedLater = new Set<string>();
   for (const { path, text } of files) {
     const at = (specifier: string) => posix.normalize(posix.join(posix.dirname(path), specifier));
     for (const [, names, specifier] of text.matchAll(importOrReexport)) {
       if (names === undefined) usedWhole.add(at(specifier!));
       else for (const [name] of namesIn(names)) used.add(`${at(specifier!)}: ${name}`);
     }
-    for (const [, specifier] of text.matchAll(dynamicImport)) usedWhole.add(at(specifier!));
+    for (const [, specifier] of text.matchAll(dynamicImport)) loadedLater.add(at(specifier!));
   }
+  const mentions = filesPerWord(files);
+  // What `import()` returns may be passed on, so any other file that has the name counts as its user.
+  const isUsed = (path: string, name: string): boolean =>
+    used.has(`${path}: ${name}`) || (loadedLater.has(path) && mentions.get(name)! > 1);
   return files
     .filter(({ path }) => isChecked(path) && !usedWhole.has(path))
-    .flatMap(({ path, text }) => exportsOf(text).map((name) => `${path}: ${name}`))
-    .filter((name) => !used.has(name));
+    .flatMap(({ path, text }) =>
+      exportsOf(text)
+        .filter((name) => !isUsed(path, name))
+        .map((name) => `${path}: ${name}`),
+    );
+}
+
+function filesPerWord(files: readonly SourceFile[]): Map<string, number> {
+  const counts = new Map<string, number>();
+  for (const { text } of files) {
+    for (const word of new Set(text.match(/\w+/g))) counts.set(word, (counts.get(word) ?? 0) + 1);
+  }
+  return counts;
 }
 
 function exportsOf(text: string): string[] {

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { parse } from "yaml";
-import { backupMetrics } from "../../src/ctl/backup/backup-metrics.ts";
+import { backupMetrics } from "../../src/ctl/backup/make-backup.ts";
 import { Metrics } from "../../src/host/index.ts";
 import { services } from "../../src/wire/protobuf/index.ts";
 import { root } from "./identity.ts";

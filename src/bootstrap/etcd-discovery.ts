@@ -17,7 +17,7 @@ const { Range, Put } = services["etcdserverpb.KV"];
 const { Watch } = services["etcdserverpb.Watch"];
 const { PutRequest, RangeRequest, WatchRequest, WatchCreateRequest } = etcdserverpb;
 
-export interface EtcdDiscoveryOptions extends ClientOptions {
+interface EtcdDiscoveryOptions extends ClientOptions {
   readonly token: string;
   readonly requestTimeoutMs: number;
 }

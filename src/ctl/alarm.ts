@@ -26,13 +26,13 @@ export async function disarmAlarms(invocation: CliInvocation): Promise<void> {
 }
 
 /** @throws {CliError} */
-export function refuseOperands(args: readonly string[], command: string): void {
+function refuseOperands(args: readonly string[], command: string): void {
   if (args.length === 0) return;
   throw badArguments(`alarm ${command} command accepts no arguments`);
 }
 
 /** All active alarms of all members. */
-export function listAlarms({ caller, options }: Connection): Promise<etcdserverpb.AlarmResponse> {
+function listAlarms({ caller, options }: Connection): Promise<etcdserverpb.AlarmResponse> {
   return caller.unary(Alarm, AlarmRequest.create({ action: AlarmAction.GET }), options);
 }
 
@@ -44,7 +44,7 @@ export function disarm(
   return caller.unary(Alarm, request, options);
 }
 
-export function printAlarms(output: Output, message: etcdserverpb.AlarmResponse): void {
+function printAlarms(output: Output, message: etcdserverpb.AlarmResponse): void {
   printAnswer(output, {
     codec: etcdserverpb.AlarmResponse,
     message,

@@ -3,7 +3,7 @@ import { type TestContext, test } from "node:test";
 import { fakeWorld } from "../cli/testing/fake-world.ts";
 import { answering, FakeServer, Refusal } from "../client/testing/fake-server.ts";
 import { etcdserverpb, services } from "../wire/protobuf/index.ts";
-import { runEtcdctl } from "./run-etcdctl.ts";
+import { runEtcdctl } from "./commands.ts";
 
 const { AuthStatus } = services["etcdserverpb.Auth"];
 const { AuthStatusResponse, ResponseHeader } = etcdserverpb;

@@ -15,12 +15,12 @@ const { AuthEnable, RoleAdd, UserGrantRole, AuthDisable } = services["etcdserver
 const { AuthEnableRequest, AuthRoleAddRequest, AuthUserGrantRoleRequest } = etcdserverpb;
 
 /** A response with a header and sometimes more. */
-export type AuthAnswer = AnyMessage & {
+type AuthAnswer = AnyMessage & {
   readonly header: etcdserverpb.ResponseHeader | undefined;
 };
 
 /** A call, and how its response is printed. */
-export interface AuthCall<Request, Answer extends AuthAnswer> {
+interface AuthCall<Request, Answer extends AuthAnswer> {
   readonly method: MethodDescriptor<Request, Answer>;
   readonly request: Request;
   readonly codec: Codec<Answer>;

@@ -1,6 +1,15 @@
 // The command table of etcdctl. Each entry names the module that does the work; only the one that runs is loaded.
-import { type Command, completionCommand, helpCommand, versionCommand } from "../cli/index.ts";
-import { certs } from "./commands/certs.ts";
+
+import { apiVersion, etcdVersion } from "../base/index.ts";
+import {
+  type CliWorld,
+  type Command,
+  completionCommand,
+  exitCodes,
+  helpCommand,
+  runProgram,
+  versionCommand,
+} from "../cli/index.ts";
 import {
   alarm,
   backup,
@@ -14,8 +23,6 @@ import {
   moveLeader,
   snapshot,
 } from "./commands/cluster.ts";
-import { cluster } from "./commands/cluster-tasks.ts";
-import { webConsole } from "./commands/console.ts";
 import {
   compaction,
   du,
@@ -29,7 +36,7 @@ import {
   txn,
   watch,
 } from "./commands/keys.ts";
-import { restore, undo } from "./commands/recovery.ts";
+import { certs, cluster, restore, undo, webConsole } from "./commands/operations.ts";
 import { del, get, put } from "./commands/typed-within.ts";
 import { auth, role, user } from "./commands/users.ts";
 import { globalFlags } from "./global-flags.ts";
@@ -47,7 +54,7 @@ const migrate: Command = {
     { name: "wal-dir", kind: "string", help: "Path to the WAL directory" },
     { name: "transformer", kind: "string", help: "Path to the user-provided transformer program" },
   ],
-  load: async () => (await import("./migrate.ts")).run,
+  load: async () => (await import("./maintenance.ts")).migrate,
 };
 
 export const etcdctl: Command = {
@@ -94,3 +101,17 @@ export const etcdctl: Command = {
     helpCommand("etcdctl"),
   ],
 };
+
+/** Runs `etcdctl <argv…>` and returns the exit code. */
+export async function runEtcdctl(argv: readonly string[], world: CliWorld): Promise<number> {
+  const api = world.env.ETCDCTL_API ?? "";
+  if (api !== "" && api !== "3") {
+    const text =
+      api === "2"
+        ? "API version 2 is not supported: use etcdctl of etcd 3.4, or curl"
+        : `unsupported API version: ${api}`;
+    world.stderr.write(`${text}\n`);
+    return exitCodes.error;
+  }
+  return runProgram({ root: etcdctl, version: etcdVersion, apiVersion }, argv, world);
+}

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { test } from "node:test";
 import { fakeWorld } from "../cli/testing/fake-world.ts";
-import { runEtcdctl } from "./run-etcdctl.ts";
+import { runEtcdctl } from "./commands.ts";
 
 for (const commandLine of ["lock a", "elect a b", "elect -l a"]) {
   test(`"${commandLine}" ends when interrupted, even if no server answers`, async (t) => {

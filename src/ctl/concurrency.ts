@@ -126,7 +126,7 @@ async function campaign(
 }
 
 /** Prints an owner's key like `get`. */
-export function printOwner(output: Output, message: etcdserverpb.RangeResponse): void {
+function printOwner(output: Output, message: etcdserverpb.RangeResponse): void {
   printAnswer(output, {
     codec: RangeResponse,
     message,
@@ -136,7 +136,7 @@ export function printOwner(output: Output, message: etcdserverpb.RangeResponse):
 }
 
 /** @throws {ClientError} */
-export function readOwner(
+function readOwner(
   client: Client,
   key: string,
   signal: AbortSignal,
@@ -145,7 +145,7 @@ export function readOwner(
 }
 
 /** Resolves when the program is asked to end. @throws {CliError} when the session ends before that */
-export function untilInterrupted(
+function untilInterrupted(
   interrupted: AbortSignal,
   { lost, sentence }: { lost: AbortSignal; sentence: string },
 ): Promise<void> {

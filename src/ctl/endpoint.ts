@@ -267,7 +267,7 @@ function hashJson({ endpoint, answer }: HashAnswer): string {
   return `{"Endpoint":${goJsonString(endpoint)},"HashKV":${messageJson(HashKVResponse, answer)}}`;
 }
 
-export interface EndpointAnswer<T> {
+interface EndpointAnswer<T> {
   readonly endpoint: string;
   readonly answer: T;
 }
@@ -282,7 +282,7 @@ export interface Question<T> {
 }
 
 /** Queries one endpoint after the other. Failures are printed to standard error. */
-export async function askEach<T>({ endpoints, setting, world, what, ask }: Question<T>) {
+async function askEach<T>({ endpoints, setting, world, what, ask }: Question<T>) {
   const answers: EndpointAnswer<T>[] = [];
   let lastError: ClientError | undefined;
   await checkCredentials(setting);

@@ -1,3 +1,3 @@
-export { runEtcdctl } from "./run-etcdctl.ts";
+export { runEtcdctl } from "./commands.ts";
 /** For the console of a member. etcdctl starts without it. */
-export const loadMemberReports = () => import("./console/member-reports.ts");
+export const loadMemberReports = () => import("./console/reports.ts");

@@ -293,7 +293,7 @@ export function keyRangeOf(args: readonly string[], flags: FlagValues): KeyRange
 }
 
 /** @throws {CliError} */
-export function refuseBothRanges(flags: FlagValues): void {
+function refuseBothRanges(flags: FlagValues): void {
   if (flags.bool("prefix") && flags.bool("from-key")) {
     throw badArguments("`--prefix` and `--from-key` cannot be set at the same time, choose one");
   }

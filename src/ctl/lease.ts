@@ -188,7 +188,7 @@ function print(output: Output, message: etcdserverpb.LeaseKeepAliveResponse): vo
 }
 
 /** The single lease operand of a command. @param missing the message if there is none @throws {CliError} */
-export function leaseOperand(args: readonly string[], missing: string): bigint {
+function leaseOperand(args: readonly string[], missing: string): bigint {
   if (args.length !== 1) throw badArguments(missing);
   try {
     return parseGoInt(args[0]!, 16);
@@ -199,7 +199,7 @@ export function leaseOperand(args: readonly string[], missing: string): bigint {
 }
 
 /** 16 digits. */
-export function leaseText(id: bigint): string {
+function leaseText(id: bigint): string {
   return id < 0n ? `-${(-id).toString(16).padStart(15, "0")}` : id.toString(16).padStart(16, "0");
 }
 
@@ -207,7 +207,7 @@ export function leaseText(id: bigint): string {
 // present even if empty (etcd: clientv3 lease.go).
 
 /** @param members such as `"ID":1` */
-export function jsonBesideHeader(
+function jsonBesideHeader(
   header: etcdserverpb.ResponseHeader | undefined,
   members: readonly string[],
 ): string {

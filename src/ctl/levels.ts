@@ -144,14 +144,14 @@ function usageJson({ name, keys, bytes }: Usage): string {
   return `{"name":${goJsonString(name.toString())},"keys":${keys},"bytes":${bytes}}`;
 }
 
-export interface LevelOperands {
+interface LevelOperands {
   readonly levels: Levels;
   /** 0: the current one. */
   readonly revision: number;
 }
 
 /** Parses `[prefix]` with `--separator` and `--rev`. @throws {CliError} */
-export function levelOperandsOf({ args, flags, path }: CliInvocation): LevelOperands {
+function levelOperandsOf({ args, flags, path }: CliInvocation): LevelOperands {
   const [prefix = "", ...others] = args;
   const { name } = path.at(-1)!;
   if (others.length > 0) throw badArguments(`${name} takes one prefix, received ${args.length}`);
@@ -161,7 +161,7 @@ export function levelOperandsOf({ args, flags, path }: CliInvocation): LevelOper
   return { levels: { prefix: Buffer.from(prefix), separator }, revision };
 }
 
-export interface Scan {
+interface Scan {
   readonly caller: UnaryCaller;
   readonly options: CallOptions;
   readonly prefix: Buffer;
@@ -174,7 +174,7 @@ export interface Scan {
  * The pairs below the prefix in the order of keys, all at one revision. The consumer may return a prefix of the pair's key to skip all
  * other keys below it. @throws {ClientError}
  */
-export async function* scanKeys({
+async function* scanKeys({
   caller,
   options,
   prefix,

@@ -7,6 +7,7 @@ import {
   QuietExit,
 } from "../cli/index.ts";
 import { ClientError, officialText } from "../client/light/index.ts";
+import { v2Migration } from "../utl/index.ts";
 import { etcdserverpb, services } from "../wire/protobuf/index.ts";
 import {
   checkCredentials,
@@ -100,7 +101,7 @@ export function cancelDowngrade(invocation: CliInvocation): Promise<void> {
   return askForDowngrade(invocation, "cancel");
 }
 
-export type DowngradeName = "validate" | "enable" | "cancel";
+type DowngradeName = "validate" | "enable" | "cancel";
 
 const actions = {
   validate: DowngradeAction.VALIDATE,
@@ -109,10 +110,7 @@ const actions = {
 } as const satisfies Record<DowngradeName, number>;
 
 /** @throws {CliError} */
-export async function askForDowngrade(
-  invocation: CliInvocation,
-  name: DowngradeName,
-): Promise<void> {
+async function askForDowngrade(invocation: CliInvocation, name: DowngradeName): Promise<void> {
   const version = name === "cancel" ? "" : versionOperand(invocation.args);
   await withConnection(invocation, async ({ caller, output, options }) => {
     const request = etcdserverpb.DowngradeRequest.create({ action: actions[name], version });
@@ -132,4 +130,30 @@ function versionOperand(args: readonly string[]): string {
   if (others.length > 0) throw badArguments("too many arguments");
   if (version === "") throw badArguments("target version not provided");
   return version;
+}
+
+/** Turns the keys of the v2 API of a stopped member into v3 keys. The v2 keys stay. */
+export async function migrate({ flags, world }: CliInvocation): Promise<void> {
+  const dataDir = flags.text("data-dir");
+  if (dataDir === "") {
+    throw new CliError(
+      exitCodes.badArguments,
+      "migrate needs --data-dir: that of a stopped member",
+    );
+  }
+  if (flags.text("transformer") !== "") {
+    throw new CliError(
+      exitCodes.badArguments,
+      "--transformer is not supported: keys keep their values",
+    );
+  }
+  const { migrateV2Keys, memberTools } = await v2Migration();
+  world.stdout.write("using default transformer\n");
+  try {
+    const leavesOutTtls = flags.bool("no-ttl");
+    await migrateV2Keys({ dataDir, leavesOutTtls }, memberTools(world));
+  } catch (error) {
+    throw new CliError(exitCodes.error, error instanceof Error ? error.message : String(error));
+  }
+  world.stdout.write("finished transforming keys\n");
 }

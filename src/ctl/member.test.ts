@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { fakeWorld } from "../cli/testing/fake-world.ts";
 import { answering, FakeServer } from "../client/testing/fake-server.ts";
 import { etcdserverpb, services } from "../wire/protobuf/index.ts";
-import { runEtcdctl } from "./run-etcdctl.ts";
+import { runEtcdctl } from "./commands.ts";
 
 const { MemberList } = services["etcdserverpb.Cluster"];
 

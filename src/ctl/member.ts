@@ -201,7 +201,7 @@ function listJson(texts: readonly string[]): string {
 }
 
 /** The single member operand of a command. @throws {CliError} */
-export function memberOperand(args: readonly string[]): bigint {
+function memberOperand(args: readonly string[]): bigint {
   if (args.length !== 1) throw badArguments("member ID is not provided");
   try {
     return parseGoUint(args[0]!, 16);
@@ -212,7 +212,7 @@ export function memberOperand(args: readonly string[]): bigint {
 }
 
 /** @throws {CliError} if there are none */
-export function peerUrlsOf(flags: FlagValues): string[] {
+function peerUrlsOf(flags: FlagValues): string[] {
   const urls = flags.text("peer-urls");
   if (urls === "") {
     throw badArguments("member peer urls not provided");
@@ -221,7 +221,7 @@ export function peerUrlsOf(flags: FlagValues): string[] {
 }
 
 /** The checks of upstream etcd's client for peer URLs. @throws {CliError} (etcd: types.NewURLs) */
-export function checkPeerUrls(urls: readonly string[]): void {
+function checkPeerUrls(urls: readonly string[]): void {
   for (const url of urls.map((text) => text.trim())) {
     const [, scheme, host = "", path] = /^([a-z]+):\/\/([^/?#]*)(.*)$/i.exec(url) ?? [];
     if (scheme === "unix" || scheme === "unixs") continue;
@@ -240,6 +240,6 @@ function badUrl(text: string, url: string): CliError {
 }
 
 /** Padded to 16 columns with leading spaces. */
-export function paddedId(id: bigint | undefined): string {
+function paddedId(id: bigint | undefined): string {
   return (id ?? 0n).toString(16).padStart(16);
 }

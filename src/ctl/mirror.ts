@@ -152,7 +152,7 @@ function mappingOf({ flags }: CliInvocation): KeyMapping {
 }
 
 /** A client for the destination, with the `--dest-…` flags; all other settings are those of the source. */
-export async function destinationOptions(
+async function destinationOptions(
   { world, flags }: CliInvocation,
   endpoint: string,
   source: ClientOptions,
@@ -231,14 +231,14 @@ function lateAbort(signal: AbortSignal): { readonly signal: AbortSignal; end(): 
 
 // Converts pairs and events of the source to writes at the destination. Pure functions.
 
-export interface KeyMapping {
+interface KeyMapping {
   /** Prefix of the mirrored keys. */
   readonly prefix: Buffer;
   /** Its replacement at the destination. */
   readonly destinationPrefix: Buffer;
 }
 
-export interface BatchLimits {
+interface BatchLimits {
   readonly operationsMax: number;
   readonly bytesMax: number;
 }
@@ -305,7 +305,7 @@ export const pageKeysMax = 100;
 export const batchBytesMax = 1024 * 1024;
 
 /** How often the number of mirrored keys is printed (etcd: make_mirror_command.go). */
-export const reportMs = 30_000;
+const reportMs = 30_000;
 
 /** How long an interrupted mirror waits for the answer to its last write. */
 const lastWriteMs = 2_000;
@@ -314,4 +314,4 @@ const lastWriteMs = 2_000;
  * Pause after a write with an unknown outcome. A server gives up requests after 7 s (etcd: ReqTimeout with default settings), so after
  * this time none can be executed after the following writes.
  */
-export const unknownOutcomePauseMs = 10_000;
+const unknownOutcomePauseMs = 10_000;

@@ -119,7 +119,7 @@ const zeroByte = Buffer.of(0);
 const nothing = Buffer.alloc(0);
 
 /** Parses `<key> [endkey]` with the flags `--prefix` and `--from-key`. @throws {CliError} */
-export function permissionRangeOf([key, end]: readonly string[], flags: FlagValues): KeyRange {
+function permissionRangeOf([key, end]: readonly string[], flags: FlagValues): KeyRange {
   const isPrefix = flags.bool("prefix");
   const isFromKey = flags.bool("from-key");
   const isEndGiven = end !== undefined && key !== "";

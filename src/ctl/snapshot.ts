@@ -15,8 +15,7 @@ import { ClientError } from "../client/light/index.ts";
 import { hostDisk, makeNamesDurable } from "../host/index.ts";
 import { snapshotRestore, snapshotStatus } from "../utl/index.ts";
 import type { etcdserverpb } from "../wire/protobuf/index.ts";
-import { asCliError, type StreamingConnection, withClient } from "./connection.ts";
-import { prepare } from "./globals.ts";
+import { asCliError, prepare, type StreamingConnection, withClient } from "./connection.ts";
 import { logInfo } from "./log-line.ts";
 
 export async function saveSnapshot(invocation: CliInvocation): Promise<void> {

@@ -188,7 +188,7 @@ function skipBlanks(text: string, at: number): number {
 const commands: Command = { name: "", short: "", commands: [put, get, del] };
 
 /** @throws {CliError} with the line, or with the command's own message about its arguments */
-export async function parseRequest(line: string, world: CliWorld): Promise<etcdserverpb.RequestOp> {
+async function parseRequest(line: string, world: CliWorld): Promise<etcdserverpb.RequestOp> {
   const words = wordsOf(line);
   if (words.length < 2) throw badInput(`invalid txn compare request: ${line}`);
   const { command, args, flags } = commandOf(words, line);

@@ -51,10 +51,7 @@ export async function watch(invocation: CliInvocation): Promise<void> {
 // Interactive mode: lines of standard input are "watch …" or "progress", and all watches run concurrently.
 
 /** @param environment from `watchedByEnvironment` @throws {CliError} @throws {QuietExit} */
-export async function watchByLines(
-  place: WatchPlace,
-  environment: readonly string[],
-): Promise<void> {
+async function watchByLines(place: WatchPlace, environment: readonly string[]): Promise<void> {
   const { promise: failed, reject: fail } = Promise.withResolvers<never>();
   const over = new AbortController();
   try {
@@ -112,7 +109,7 @@ function orderOf(words: readonly string[], environment: readonly string[]): Watc
   }
 }
 
-export interface WatchPlace {
+interface WatchPlace {
   readonly client: Client;
   readonly output: Output;
   readonly world: CliWorld;
@@ -124,7 +121,7 @@ export interface WatchPlace {
  * Prints the events, and runs the given program for each, until the server ends the watch, which is reported on standard error.
  * @throws {QuietExit} if the program fails
  */
-export async function followWatch(place: WatchPlace, order: WatchOrder): Promise<void> {
+async function followWatch(place: WatchPlace, order: WatchOrder): Promise<void> {
   const { client, output, world, signal } = place;
   try {
     for await (const answer of client.watch({ ...order.options, signal })) {
@@ -176,13 +173,13 @@ async function runForEvent(
 }
 
 /** The watch defined by a command line, and the program to run for each event. */
-export interface WatchOrder {
+interface WatchOrder {
   readonly options: WatchOptions;
   /** Empty: none. */
   readonly program: readonly string[];
 }
 
-export interface WatchWords {
+interface WatchWords {
   readonly args: readonly string[];
   readonly argsBeforeDash: number | undefined;
   readonly flags: FlagValues;
@@ -250,7 +247,7 @@ function badNumber(more = ""): CliError {
 type Answer = etcdserverpb.WatchResponse;
 
 /** Prints one response of a watch. @throws {CliError} for the format "table" */
-export function printWatchAnswer(output: Output, message: Answer): void {
+function printWatchAnswer(output: Output, message: Answer): void {
   printAnswer(output, {
     codec: WatchResponse,
     message,
@@ -261,7 +258,7 @@ export function printWatchAnswer(output: Output, message: Answer): void {
   });
 }
 
-export function eventTypeName(type: mvccpb.EventType): "PUT" | "DELETE" {
+function eventTypeName(type: mvccpb.EventType): "PUT" | "DELETE" {
   return type === EventType.DELETE ? "DELETE" : "PUT";
 }
 

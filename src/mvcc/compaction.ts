@@ -1,6 +1,6 @@
 import type { Backend } from "../backend/index.ts";
 import type { EntryId, EntryTable } from "./entry-table.ts";
-import type { History } from "./history.ts";
+import { type History, RevisionMarks } from "./history.ts";
 import type { KeyIndex, Remains } from "./key-index.ts";
 import { scheduledCompactKey } from "./load.ts";
 import { olderAt, olderIsTombstone, olderRevision } from "./older-lists.ts";
@@ -8,6 +8,7 @@ import {
   Page,
   pageBytesMax,
   pageKey,
+  pageKeyOf,
   recordEnd,
   recordHeaderBytes,
   recordMain,
@@ -17,7 +18,6 @@ import {
 } from "./page.ts";
 import type { PageCache } from "./page-cache.ts";
 import { encodeEtcdRevision, type Revision } from "./revision.ts";
-import { RevisionMarks } from "./revision-marks.ts";
 import type { Slicer } from "./slicer.ts";
 import type { Key } from "./store-contract.ts";
 
@@ -267,4 +267,114 @@ function fill(
     at += end - offset;
   }
   return page;
+}
+
+/** A compaction that was requested but not carried out yet. */
+export interface CompactionJob {
+  readonly revision: number;
+  /** The compact revision before it. */
+  readonly previous: number;
+  /**
+   * The compaction before it was finished when this one was requested. So this one sees every record since, and its hash can
+   * be compared with other members'.
+   */
+  readonly isWhole: boolean;
+}
+
+/** Jobs that may wait; beyond this, the last one is widened, since a later compaction includes an earlier one. */
+export const compactionJobsMax = 8;
+
+export class CompactionQueue {
+  readonly #jobs: CompactionJob[] = [];
+  #compactRevision: number;
+
+  /** After a restart in the middle of a compaction, its revision is above the finished one. */
+  constructor(compactRevision: number, finishedRevision: number) {
+    this.#compactRevision = compactRevision;
+    if (compactRevision > finishedRevision) {
+      this.#jobs.push({ revision: compactRevision, previous: finishedRevision, isWhole: false });
+    }
+  }
+
+  /** -1 when never compacted. */
+  get compactRevision(): number {
+    return this.#compactRevision;
+  }
+
+  get isEmpty(): boolean {
+    return this.#jobs.length === 0;
+  }
+
+  add(revision: number): void {
+    const previous = this.#compactRevision;
+    this.#compactRevision = revision;
+    const isWhole = this.isEmpty;
+    const last = this.#jobs.length === compactionJobsMax ? this.#jobs.pop() : undefined;
+    this.#jobs.push({ revision, previous: last?.previous ?? previous, isWhole });
+  }
+
+  /** The oldest job; it stays in the queue until `done`. */
+  get first(): CompactionJob | undefined {
+    return this.#jobs[0];
+  }
+
+  done(): void {
+    this.#jobs.shift();
+  }
+}
+
+/** Less removed data than this is not worth reclaiming. */
+const reclaimBytesMin = 16 << 20;
+/** Pages whose range on disk is compacted at a time: at most 16 MiB, so that writes can come in between. */
+const reclaimPages = 256;
+
+interface ReclaimTarget {
+  readonly backend: Backend;
+  readonly history: History;
+  readonly isClosed: () => boolean;
+}
+
+/**
+ * Returns the space of removed records to the file system. LevelDB by itself would never merge the table that holds a removed
+ * page with the table that holds its deletion. Runs once as much was removed as is left: so each byte is rewritten at most once more,
+ * and the disk holds about twice the live data.
+ */
+export class SpaceReclaim {
+  readonly #target: ReclaimTarget;
+  #removedBytes = 0;
+  #isRunning = false;
+
+  constructor(target: ReclaimTarget) {
+    this.#target = target;
+  }
+
+  /** Reports removed bytes of records. Any reclaiming runs in the background. */
+  removed(bytes: number): void {
+    this.#removedBytes += bytes;
+    const isDue = this.#removedBytes >= Math.max(reclaimBytesMin, this.#target.history.bytes);
+    if (!isDue || this.#isRunning) return;
+    this.#removedBytes = 0;
+    this.#isRunning = true;
+    const done = (): void => {
+      this.#isRunning = false;
+    };
+    // The next commit reports a failing disk.
+    this.#run().then(done, done);
+  }
+
+  async #run(): Promise<void> {
+    const { backend, history, isClosed } = this.#target;
+    await backend.commit();
+    const starts: Buffer[] = [];
+    for (let place = 0; place < history.pages.length; place += reclaimPages) {
+      starts.push(pageKeyOf(history.pages[place]!));
+    }
+    // The first and last range also cover what was removed before the first page and after the last.
+    starts[0] = Buffer.alloc(0);
+    for (const [at, from] of starts.entries()) {
+      if (isClosed()) return;
+      const to = starts[at + 1];
+      await backend.reclaim("key", to === undefined ? { from } : { from, to });
+    }
+  }
 }

@@ -1,11 +1,10 @@
 export { bumpRevision } from "./compaction.ts";
 export { CompactedError, CorruptPageError, FutureRevisionError } from "./errors.ts";
-export { hashRevisionPairs } from "./hash-pairs.ts";
+export { hashRevisionPairs } from "./hash.ts";
 export { decodeKeyValue, withoutValue } from "./key-value.ts";
 export { openStore } from "./mvcc-store.ts";
 export type { PageLease, PageRef } from "./page.ts";
-export { createPairImporter } from "./pair-importer.ts";
-export { revisionPairSizes, revisionPairs } from "./revision-pairs.ts";
+export { createPairImporter, revisionPairSizes, revisionPairs } from "./revision-pairs.ts";
 export { Slicer } from "./slicer.ts";
 export type { StoreOptions } from "./store-contract.ts";
 export * from "./store-contract.ts";

@@ -1,12 +1,16 @@
 import { assert } from "../base/index.ts";
-import { type Counted, countAlive } from "./count-keys.ts";
-import type { GatheredRecord } from "./entry-table.ts";
-import { type Appended, type EntryId, EntryTable, type Made } from "./entry-table.ts";
+import {
+  type Appended,
+  type EntryId,
+  EntryTable,
+  type GatheredRecord,
+  type Made,
+} from "./entry-table.ts";
 import type { BatchedKey, KeyBatch } from "./key-batch.ts";
-import { aliveMark, KeyTree, staleMark } from "./key-tree.ts";
+import { aliveMark, KeyTree, staleMark, type Way } from "./key-tree.ts";
 import { payloadKeyEnd, payloadKeyStart } from "./key-value.ts";
-import { KeyWalk, keyBehind } from "./key-walk.ts";
 import type { BlockReader, BlockWriter } from "./memory-blocks.ts";
+import type { NodeId } from "./node-memory.ts";
 import type { Slicer } from "./slicer.ts";
 import type { Key, KeyState, Payload, RangeEnd } from "./store-contract.ts";
 
@@ -268,4 +272,124 @@ export function isStale(number: number): boolean {
 function numberOf(id: EntryId, marks: number): number {
   assert(id < entriesMax, "the tree has room for the number of an entry");
   return id * 4 + marks;
+}
+
+/** First key after a range; undefined if it has no end. Not below `key`, so that an empty range is empty. */
+function keyBehind(key: Key, end: RangeEnd): Key | undefined {
+  if (end === "\0") return undefined;
+  // The smallest key greater than `key` is key + "\0".
+  if (end === "") return `${key}\0`;
+  return end < key ? key : end;
+}
+
+/** Iterates over the keys of a range in order. Any change of the tree invalidates it. */
+export class KeyWalk {
+  readonly #tree: KeyTree;
+  readonly #endLeaf: NodeId;
+  readonly #endSlot: number;
+  #leaf: NodeId;
+  #slot: number;
+  #count: number;
+
+  constructor(tree: KeyTree, key: Key, end: RangeEnd) {
+    this.#tree = tree;
+    const behind = keyBehind(key, end);
+    if (behind !== undefined) tree.find(behind);
+    this.#endLeaf = behind === undefined ? -1 : tree.leaf;
+    this.#endSlot = behind === undefined ? 0 : tree.slot;
+    tree.find(key);
+    this.#leaf = tree.leaf;
+    this.#slot = tree.slot;
+    this.#count = this.#slotsIn(this.#leaf);
+    this.#skipEnds();
+  }
+
+  get isAtEnd(): boolean {
+    return this.#leaf < 0;
+  }
+
+  /** Not allowed at the end, like `key`. */
+  get number(): number {
+    return this.#tree.number(this.#leaf, this.#slot);
+  }
+
+  get key(): Key {
+    return this.#tree.key(this.#leaf, this.#slot);
+  }
+
+  step(): void {
+    this.#slot++;
+    if (this.#slot >= this.#count) this.#skipEnds();
+  }
+
+  #slotsIn(leaf: NodeId): number {
+    return leaf === this.#endLeaf ? this.#endSlot : this.#tree.count(leaf);
+  }
+
+  #skipEnds(): void {
+    while (this.#slot >= this.#count) {
+      this.#leaf = this.#leaf === this.#endLeaf ? -1 : this.#tree.next(this.#leaf);
+      if (this.#leaf < 0) return;
+      this.#slot = 0;
+      this.#count = this.#slotsIn(this.#leaf);
+    }
+  }
+}
+
+/** Which keys are counted. */
+interface Counted {
+  /** For keys without newer records the marks say whether they are alive. */
+  readonly revision: number;
+  /** Called for the other keys, with their number. */
+  readonly isAlive: (number: number) => boolean;
+}
+
+/** A node and the range of its keys to count; undefined: up to the end of the node. */
+interface Part {
+  readonly node: NodeId;
+  readonly level: number;
+  readonly low: Way | undefined;
+  readonly high: Way | undefined;
+}
+
+/** Counts the living keys from `from` on and below `to`; undefined: all from `from` on. */
+export function countAlive(
+  tree: KeyTree,
+  { from, to }: { readonly from: string; readonly to: string | undefined },
+  counted: Counted,
+): number {
+  tree.find(from);
+  const low = tree.way();
+  let high: Way | undefined;
+  if (to !== undefined) {
+    tree.find(to);
+    high = tree.way();
+  }
+  return countIn(tree, { node: tree.root, level: tree.height, low, high }, counted);
+}
+
+function countIn(tree: KeyTree, { node, level, low, high }: Part, counted: Counted): number {
+  const isNow = tree.newestIn(node) <= counted.revision;
+  if (isNow && low === undefined && high === undefined) return tree.aliveIn(node);
+  const first = low?.[level] ?? 0;
+  const last = high?.[level] ?? tree.count(node);
+  let alive = 0;
+  if (level === 0) {
+    for (let slot = first; slot < last; slot++) {
+      const number = tree.number(node, slot);
+      if (isNow) alive += number & aliveMark;
+      else if (counted.isAlive(number)) alive++;
+    }
+    return alive;
+  }
+  for (let at = first; at <= last; at++) {
+    const part = {
+      node: tree.child(node, at),
+      level: level - 1,
+      low: at === first ? low : undefined,
+      high: at === last ? high : undefined,
+    };
+    alive += countIn(tree, part, counted);
+  }
+  return alive;
 }

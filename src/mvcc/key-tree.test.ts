@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../base/testing/seeded-random.ts";
-import { countAlive } from "./count-keys.ts";
+import { countAlive, KeyWalk } from "./key-index.ts";
 import { aliveMark, KeyTree, staleMark } from "./key-tree.ts";
-import { KeyWalk } from "./key-walk.ts";
 
 /** Room for a handful of keys: a few thousand of them make five or more levels. */
 const nodeBytes = 256;

@@ -1,8 +1,7 @@
 import { assert } from "../base/index.ts";
-import { KeyNodes } from "./key-nodes.ts";
+import { isBelow, KeyNodes, SoughtKey, sharedBytes } from "./key-nodes.ts";
 import type { BlockReader, BlockWriter } from "./memory-blocks.ts";
 import type { NodeId } from "./node-memory.ts";
-import { isBelow, SoughtKey, sharedBytes } from "./sought-key.ts";
 
 // A B+ tree of keys in byte order, with a number each. Its leaves are linked. An inner node has a separator between two
 // children: keys from the separator on are in the second one. The first words of a node belong to the tree:

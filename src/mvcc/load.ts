@@ -3,6 +3,7 @@ import type { Clock } from "../base/index.ts";
 import { GatheredRecord } from "./entry-table.ts";
 import { CorruptPageError, IndexImageError } from "./errors.ts";
 import type { History } from "./history.ts";
+import { type ImageRead, readIndexImage } from "./index-image.ts";
 import { KeyBatch } from "./key-batch.ts";
 import type { KeyIndex } from "./key-index.ts";
 import { isBlank, readDeletion, readPut } from "./key-value.ts";
@@ -17,7 +18,6 @@ import {
   recordSub,
 } from "./page.ts";
 import type { PageCache } from "./page-cache.ts";
-import { type ImageRead, readIndexImage } from "./read-index-image.ts";
 import {
   compareRevisions,
   emptyStoreRevision,

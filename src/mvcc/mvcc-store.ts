@@ -1,16 +1,19 @@
 import type { Backend } from "../backend/index.ts";
 import { assert, type Clock } from "../base/index.ts";
 import { readChanges } from "./changes.ts";
-import { removeSuperseded } from "./compaction.ts";
-import { type CompactionJob, CompactionQueue } from "./compaction-queue.ts";
-import { StoreCursor } from "./cursor.ts";
+import {
+  type CompactionJob,
+  CompactionQueue,
+  removeSuperseded,
+  SpaceReclaim,
+} from "./compaction.ts";
+import { Readers, StoreCursor } from "./cursor.ts";
 import {
   CompactedError,
   CorruptPageError,
   FutureRevisionError,
   IndexImageError,
 } from "./errors.ts";
-import { Exclusive } from "./exclusive.ts";
 import { hashBuckets, hashRecords } from "./hash.ts";
 import { History } from "./history.ts";
 import { writeIndexImage } from "./index-image.ts";
@@ -23,15 +26,12 @@ import {
   loadSaved,
   scheduledCompactKey,
 } from "./load.ts";
-import type { PageLease, PageRef } from "./page.ts";
-import { Page } from "./page.ts";
+import { Page, type PageLease, type PageRef } from "./page.ts";
 import { PageCache } from "./page-cache.ts";
 import { pairAt, readRange, readRevision } from "./range.ts";
-import { Readers } from "./readers.ts";
 import { encodeEtcdRevision } from "./revision.ts";
 import { saveIndex } from "./saved-index.ts";
 import { Slicer, thinSliceMs } from "./slicer.ts";
-import { SpaceReclaim } from "./space-reclaim.ts";
 import type {
   ChangesFound,
   ChangesLimits,
@@ -412,4 +412,15 @@ function isMissing(result: unknown): result is Missing {
   return (
     typeof result === "object" && result !== null && "kind" in result && result.kind === "missing"
   );
+}
+
+/** Runs one job at a time, in order of arrival. */
+export class Exclusive {
+  #last: Promise<unknown> = Promise.resolve();
+
+  run<T>(job: () => Promise<T>): Promise<T> {
+    const turn = this.#last.then(job);
+    this.#last = turn.catch(() => undefined);
+    return turn;
+  }
 }

@@ -1,21 +1,29 @@
 // etcd's bucket `key`, which has one record a pair, from the pages in the backend's bucket `key`:
 //
 //   main u64 BE, `_`, sub u64 BE, and `t` for a tombstone   an encoded mvccpb.KeyValue; for a tombstone only the key
-import type { BucketEntry } from "../backend/index.ts";
-import { CorruptPageError } from "./errors.ts";
+import type { Backend, BucketEntry } from "../backend/index.ts";
+import { CorruptPageError, RevisionPairError } from "./errors.ts";
+import { isBlank, readPutHead, readTombstone } from "./key-value.ts";
+import { finishedCompactKey, scheduledCompactKey } from "./load.ts";
 import {
   checkPage,
+  pageBytesMax,
+  pageKey,
   recordEnd,
   recordHeaderBytes,
   recordIsTombstone,
   recordMain,
   recordPayloadStart,
   recordSub,
+  writeRecordHeader,
 } from "./page.ts";
 import {
   compareRevisions,
+  emptyStoreRevision,
   etcdRevisionBytes,
+  neverCompacted,
   type Revision,
+  readEtcdRevision,
   tombstoneMark,
   writeEtcdRevision,
 } from "./revision.ts";
@@ -89,4 +97,100 @@ function writeSizes(page: Buffer, into: Uint32Array): number {
     into[count++] = end - recordPayloadStart(offset);
   }
   return count;
+}
+
+/** Converts the pairs of etcd's `key` bucket to pages, which `openStore` then reads. */
+interface PairImporter {
+  /**
+   * Pairs must come in key order. Their bytes are copied.
+   * @throws {RevisionPairError} if a store cannot continue from the pair
+   */
+  add(key: Buffer, value: Buffer): void;
+  /** Passes the remaining records to the backend. */
+  end(): void;
+}
+
+interface PairImporterOptions {
+  /** An empty backend; or, if pairs are only to be checked, anything that ignores the pages. */
+  readonly backend: Pick<Backend, "put">;
+  /** Reads from bucket `meta` of the source. */
+  meta(key: Buffer): Buffer | undefined;
+}
+
+/** @throws {RevisionPairError} if a compact revision in `meta` is invalid */
+export function createPairImporter(options: PairImporterOptions): PairImporter {
+  const { backend, meta } = options;
+  const revisions = [scheduledCompactKey, finishedCompactKey].map((key) => {
+    const value = meta(key);
+    if (value === undefined) return neverCompacted;
+    const revision = readEtcdRevision(value);
+    if (revision === undefined) throw new RevisionPairError("its value is no revision", key);
+    return revision.main;
+  });
+  return new PagingImporter(backend, Math.max(...revisions));
+}
+
+class PagingImporter implements PairImporter {
+  readonly #backend: Pick<Backend, "put">;
+  /** Revisions up to this one may be missing. */
+  readonly #compactRevision: number;
+  #slab = Buffer.alloc(0);
+  #length = 0;
+  #first: Revision = { main: 0, sub: 0 };
+  #last: Revision = { main: 0, sub: -1 };
+
+  constructor(backend: Pick<Backend, "put">, compactRevision: number) {
+    this.#backend = backend;
+    this.#compactRevision = compactRevision;
+  }
+
+  add(key: Buffer, value: Buffer): void {
+    const isTombstone = key.length === etcdRevisionBytes + 1 && key.at(-1) === tombstoneMark;
+    const revision = readEtcdRevision(isTombstone ? key.subarray(0, etcdRevisionBytes) : key);
+    if (revision === undefined) throw new RevisionPairError("its key is no revision", key);
+    this.#checkOrder(key, revision);
+    if (!this.#isRecord(value, revision, isTombstone)) {
+      throw new RevisionPairError("its value is no KeyValue of that revision", key);
+    }
+    this.#last = revision;
+    const recordBytes = recordHeaderBytes + value.length;
+    if (this.#length + recordBytes > this.#slab.length) this.#begin(revision, recordBytes);
+    const at = this.#length;
+    writeRecordHeader(this.#slab, at, { ...revision, isTombstone, length: value.length });
+    value.copy(this.#slab, at + recordHeaderBytes);
+    this.#length += recordBytes;
+  }
+
+  /** Every revision above the compact revision has at least one record, and none may be missing. */
+  #checkOrder(key: Buffer, revision: Revision): void {
+    const last = this.#last;
+    if (compareRevisions(revision, last) <= 0) {
+      throw new RevisionPairError("it is not behind the one before it", key);
+    }
+    if (revision.main === last.main || revision.main <= this.#compactRevision) return;
+    const before = Math.max(last.main, this.#compactRevision, emptyStoreRevision);
+    if (revision.main !== before + 1) {
+      throw new RevisionPairError(`revision ${before + 1} is missing before it`, key);
+    }
+  }
+
+  #begin(first: Revision, recordBytes: number): void {
+    this.end();
+    this.#first = first;
+    this.#slab = Buffer.allocUnsafeSlow(Math.max(pageBytesMax, recordBytes));
+  }
+
+  #isRecord(value: Buffer, revision: Revision, isTombstone: boolean): boolean {
+    const payload = { bytes: value, start: 0, end: value.length };
+    if (isTombstone) return readTombstone(payload) !== undefined;
+    if (isBlank(payload, revision.main, this.#compactRevision)) return true;
+    return readPutHead(payload)?.modRevision === revision.main;
+  }
+
+  end(): void {
+    if (this.#length === 0) return;
+    this.#backend.put("key", pageKey(this.#first), this.#slab.subarray(0, this.#length));
+    this.#slab = Buffer.alloc(0);
+    this.#length = 0;
+  }
 }

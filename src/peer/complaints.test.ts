@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LogFields } from "../base/index.ts";
 import { ManualClock } from "../base/testing/manual-clock.ts";
-import { Complaints } from "./http-server.ts";
+import { Complaints } from "./http/server.ts";
 import { complaintIntervalMs, complaintSubjectsMax } from "./limits.ts";
 
 function recorded() {

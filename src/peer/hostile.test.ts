@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { type TestContext, test } from "node:test";
 import { MessageType } from "../raft/index.ts";
-import { encodeMessage } from "./message-codec.ts";
+import { encodeMessage } from "./codec/message.ts";
 import { message } from "./testing/messages.ts";
 import { listen, TestPeer, until } from "./testing/test-peer.ts";
 

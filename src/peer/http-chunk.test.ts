@@ -4,7 +4,7 @@ import { createServer, get } from "node:http";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
 import { joinedChunkBytesMax } from "./limits.ts";
-import { writeChunk } from "./stream-writer.ts";
+import { writeChunk } from "./messages/stream-writer.ts";
 
 test("node:http's client reads the written chunks, of any size and in any number of pieces, up to the end of the response", async (t) => {
   const chunks = [1, 15, 16, joinedChunkBytesMax, joinedChunkBytesMax + 1, 300_000].map((bytes) => {

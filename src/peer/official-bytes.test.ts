@@ -3,15 +3,15 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { type Message, MessageType, type ReceivedMessage } from "../raft/index.ts";
-import { encodeMessage } from "./message-codec.ts";
-import { MessageStreamDecoder } from "./message-stream.ts";
+import { encodeMessage } from "./codec/message.ts";
+import { MessageStreamDecoder } from "./codec/message-stream.ts";
 import {
   EntryFrames,
   frameTypes,
   MsgAppDecoder,
   MsgAppEncoder,
   type StreamDecoder,
-} from "./msgapp.ts";
+} from "./codec/msgapp.ts";
 
 function fixture(name: string): Buffer {
   const file = new URL(`./testdata/official-3.4.23-${name}.txt`, import.meta.url);

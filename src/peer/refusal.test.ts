@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isRefusal } from "./reachability.ts";
+import { isRefusal } from "./messages/reachability.ts";
 
 const coded = (code: string): Error => Object.assign(new Error(`connect ${code}`), { code });
 

@@ -1,4 +1,4 @@
-import type { ServerResponse } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import {
   type Clock,
@@ -8,26 +8,52 @@ import {
   type MonotonicMs,
 } from "../base/index.ts";
 import { type Message, MessageType, noMember, type ReceivedMessage } from "../raft/index.ts";
-import { type PeerDialer, peerDialer, type SecureAgentMaker, UrlPicker } from "./http-client.ts";
-import { Complaints, HttpServer } from "./http-server.ts";
-import type { PeerIdentity } from "./identity.ts";
+import { EntryFrames } from "./codec/msgapp.ts";
+import { type PeerDialer, peerDialer, type SecureAgentMaker, UrlPicker } from "./http/client.ts";
+import type { PeerIdentity } from "./http/identity.ts";
+import {
+  answerError,
+  Complaints,
+  HttpServer,
+  notFound,
+  RequestError,
+  type RequestListener,
+} from "./http/server.ts";
 import { strangersMax } from "./limits.ts";
-import { EntryFrames } from "./msgapp.ts";
-import { type LinkModules, PeerLink } from "./peer-link.ts";
-import { noPeerMetrics, type PeerMetrics } from "./peer-metrics.ts";
-import { Pipeline } from "./pipeline.ts";
-import type {
-  PeerCandidate,
-  PeerHandler,
-  PeerQueries,
-  PeerTransport,
-  SnapshotBody,
+import {
+  isAddressed,
+  type PeerDirectory,
+  serveMessage,
+  serveProbe,
+  serveStream,
+} from "./messages/endpoints.ts";
+import { type LinkModules, PeerLink, Pipeline } from "./messages/peer-link.ts";
+import type { StreamKind } from "./messages/stream-reader.ts";
+import {
+  noPeerMetrics,
+  type PeerCandidate,
+  type PeerHandler,
+  type PeerMetrics,
+  type PeerQueries,
+  type PeerTransport,
+  type SnapshotBody,
 } from "./port.ts";
-import { createQueries, Prober } from "./queries.ts";
-import { isAddressed, type PeerDirectory } from "./raft-endpoints.ts";
-import { requestRouter } from "./routes.ts";
-import { SnapshotSender } from "./snapshot-sender.ts";
-import type { StreamKind } from "./stream-reader.ts";
+import {
+  pathOf,
+  serveDowngradeEnabled,
+  serveHash,
+  serveLeaseRenewal,
+  serveLeaseTimeToLive,
+  serveMembers,
+  servePromotion,
+  serveState,
+  serveVersion,
+  statePath,
+} from "./queries/endpoints.ts";
+import { createQueries, Prober } from "./queries/queries.ts";
+import { SnapshotEndpoint, type SnapshotEndpointOptions } from "./snapshots/endpoint.ts";
+import { serveStore, storePath } from "./snapshots/lost-store.ts";
+import { SnapshotSender } from "./snapshots/sender.ts";
 
 interface TransportModules {
   readonly clock: Clock;
@@ -316,4 +342,59 @@ function withoutSupersededAcks(messages: readonly Message[]): readonly Message[]
     kept.push(message);
   }
   return kept.reverse();
+}
+
+type Endpoint = (request: IncomingMessage, response: ServerResponse) => void | Promise<void>;
+
+/** All endpoints of a peer URL. */
+function requestRouter(options: SnapshotEndpointOptions): RequestListener {
+  const snapshots = new SnapshotEndpoint(options);
+  const exact: ReadonlyMap<string, Endpoint> = new Map<string, Endpoint>([
+    ["/raft", (request, response) => serveMessage(options, request, response)],
+    ["/raft/probing", (request, response) => serveProbe(options.clock, request, response)],
+    ["/raft/snapshot", (request, response) => snapshots.serve(request, response)],
+    ["/members", (request, response) => serveMembers(options, request, response)],
+    ["/members/hashkv", (request, response) => serveHash(options, request, response)],
+    ["/leases", (request, response) => serveLeaseRenewal(options, request, response)],
+    ["/leases/internal", (request, response) => serveLeaseTimeToLive(options, request, response)],
+    [
+      "/downgrade/enabled",
+      (request, response) => serveDowngradeEnabled(options, request, response),
+    ],
+    [statePath, (request, response) => serveState(options, request, response)],
+    [storePath, (request, response) => serveStore(options, request, response)],
+    ["/version", (request, response) => serveVersion(options, request, response)],
+  ]);
+  const endpointOf = (path: string): Endpoint | undefined => {
+    if (path.startsWith("/raft/stream/")) {
+      return (request, response) => serveStream(options, request, response);
+    }
+    if (path.startsWith("/members/promote/")) {
+      return (request, response) => servePromotion(options, request, response);
+    }
+    return exact.get(path);
+  };
+  return (request, response) => {
+    // A broken connection ends its request; those who read or write it notice in their own way.
+    request.on("error", () => {});
+    response.on("error", () => {});
+    void serve(endpointOf(pathOf(request)), request, response).catch((error: unknown) => {
+      if (error instanceof RequestError) {
+        answerError(request, response, error);
+        return;
+      }
+      const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
+      options.logger.error("a peer endpoint failed", { path: pathOf(request), error: text });
+      answerError(request, response, { status: 500, message: "Internal Server Error" });
+    });
+  };
+}
+
+async function serve(
+  endpoint: Endpoint | undefined,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  if (endpoint === undefined) throw notFound();
+  await endpoint(request, response);
 }

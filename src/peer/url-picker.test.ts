@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { UrlPicker } from "./http-client.ts";
+import { UrlPicker } from "./http/client.ts";
 
 test("an address is used until it fails, then the next one, in turn", () => {
   const picker = new UrlPicker(["a", "b", "c"]);

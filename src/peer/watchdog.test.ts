@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock } from "../base/testing/manual-clock.ts";
-import { Watchdog } from "./request-body.ts";
+import { Watchdog } from "./http/request-body.ts";
 
 test("silence is reported once it has lasted as long as allowed", async () => {
   const clock = new ManualClock();

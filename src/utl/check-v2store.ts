@@ -6,9 +6,8 @@ import { CliError, type CliInvocation, exitCodes } from "../cli/index.ts";
 import { type MemberPaths, memberPaths } from "../host/index.ts";
 import { decodeV2State } from "../membership/index.ts";
 import { hasV2Keys } from "../v2store/index.ts";
-import { type CopiedLog, copyLog } from "./copied-log.ts";
+import { type CopiedLog, copyLog, isUsersV2Request } from "./copied-log.ts";
 import { memberTools } from "./data-dir.ts";
-import { isUsersV2Request } from "./fit-entry.ts";
 import { copyDatabases, exists } from "./new-directory.ts";
 import { asCliError } from "./output.ts";
 

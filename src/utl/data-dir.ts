@@ -1,8 +1,12 @@
 import { createHash } from "node:crypto";
-import { readFile, stat } from "node:fs/promises";
+import { mkdtemp, readFile, rm, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { openLevelBackend } from "../backend/index.ts";
 import type { Clock, Disk, Logger } from "../base/index.ts";
 import type { CliWorld } from "../cli/index.ts";
-import { type DataDirLock, hostDisk, lockDataDir, RealClock } from "../host/index.ts";
+import { type DataDirLock, hostDisk, lockDataDir, memberPaths, RealClock } from "../host/index.ts";
+import { loadMembership, type Member } from "../membership/index.ts";
+import { copyDatabases, exists } from "./new-directory.ts";
 import { lockNoteMs, lockWaitMs } from "./store-file.ts";
 
 /** The parts of the machine needed to create and read data directories. */
@@ -86,4 +90,35 @@ export async function isFileLocked(path: string): Promise<boolean> {
 /** `1: FLOCK  ADVISORY  WRITE 708 08:01:1234 0 EOF` */
 function hasInode(line: string, inode: bigint): boolean {
   return new RegExp(` [0-9a-f]+:[0-9a-f]+:${inode} `).test(line);
+}
+
+// The members of a cluster as one of them, which does not run, has recorded them.
+
+export { decodeMembers } from "../membership/index.ts";
+
+/** Reads a copy, which shares most of its files. @throws {Error} if a process uses the data, or there are none */
+export async function stoppedMembers(dataDir: string): Promise<readonly Member[]> {
+  const { officialStore, store } = memberPaths(dataDir);
+  if (!(await exists(store))) {
+    const isOfficial = await exists(officialStore);
+    throw new Error(
+      isOfficial ? `${dataDir} has a member of upstream etcd` : `${dataDir} has no member`,
+    );
+  }
+  const tools = memberTools({ stderr: { isTerminal: false, columns: 80, write: () => undefined } });
+  const lock = await takeDataDir(dataDir, tools);
+  const scratch = await mkdtemp(join(dataDir, ".etcd-members-"));
+  try {
+    const copy = join(scratch, "store");
+    await copyDatabases(store, copy);
+    const backend = await openLevelBackend({ path: copy, disk: tools.disk });
+    try {
+      return (await loadMembership({ backend })).members();
+    } finally {
+      await backend.close();
+    }
+  } finally {
+    await rm(scratch, { recursive: true, force: true });
+    lock.release();
+  }
 }

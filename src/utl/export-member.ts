@@ -16,8 +16,7 @@ import { beginBehindStore, confStateOf, copyLog, fitLog, lowerVersion } from "./
 import { type MemberTools, takeDataDir } from "./data-dir.ts";
 import { type MemberImport, type MovedMember, memberNamesOf } from "./import-member.ts";
 import { copyDatabases, exists, makeDirectory } from "./new-directory.ts";
-import { checkSameStore } from "./same-store.ts";
-import { openStoreFile } from "./store-file.ts";
+import { checkSameStore, openStoreFile } from "./store-file.ts";
 
 interface MemberExport extends MemberImport {
   /** Version of the program that will use it, `3.4.0`; undefined: the cluster's version does not change. */

@@ -1,8 +1,8 @@
 /** What a server does with a data directory of upstream etcd. Only loaded if there is one. */
-export const officialData = () => import("./official-data.ts");
+export const officialData = () => import("./import-member.ts");
 /** Only loaded by `etcdctl migrate`. */
 export const v2Migration = async () => ({
-  ...(await import("./migrate-v2.ts")),
+  ...(await import("./migrate.ts")),
   ...(await import("./data-dir.ts")),
 });
 export { runEtcdutl } from "./commands.ts";
@@ -18,9 +18,6 @@ export const pointRestore = async () => ({
   ...(await import("./data-dir.ts")),
 });
 /** Members as recorded on a disk, or told by a peer. Only loaded by commands on whole clusters. */
-export const memberLists = async () => ({
-  ...(await import("./stopped-members.ts")),
-  ...(await import("./data-dir.ts")),
-});
+export const memberLists = () => import("./data-dir.ts");
 export type { Point, RecordedRevision, RestoredPoint } from "./point-restore.ts";
 export type { TestRestore } from "./snapshot.ts";

@@ -36,7 +36,7 @@ function versionOf(text: string): string {
 type Move = (from: MemberImport, tools: MemberTools) => Promise<MovedMember>;
 
 /** Moves the member in the operand to `--data-dir`, and reports the result. @throws {CliError} */
-export async function runMove(invocation: CliInvocation, word: string, move: Move): Promise<void> {
+async function runMove(invocation: CliInvocation, word: string, move: Move): Promise<void> {
   const { args, flags, world } = invocation;
   const [from] = args;
   if (from === undefined || args.length > 1) {

@@ -20,7 +20,7 @@ import { createWal, SnapshotFiles } from "../wal/index.ts";
 import { etcdserverpb, raftpb } from "../wire/protobuf/index.ts";
 import { type MemberTools, sha1 } from "./data-dir.ts";
 import { makeDirectory } from "./new-directory.ts";
-import { checkSameStore } from "./same-store.ts";
+import { checkSameStore } from "./store-file.ts";
 
 interface MemberRestore {
   readonly file: BoltFile;

@@ -191,7 +191,7 @@ async function refuseExisting(path: string): Promise<void> {
 const askTimeoutMs = 3_000;
 
 /** Reports the revision of the cluster to be replaced, if any of its members can be reached. */
-export async function sayWhatIsLost(
+async function sayWhatIsLost(
   revision: bigint,
   invocation: CliInvocation,
   say: (line: string) => void,

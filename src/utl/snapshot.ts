@@ -1,15 +1,21 @@
-import { rm, stat } from "node:fs/promises";
+import { mkdtemp, readdir, rm, stat } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { basename, dirname, join, resolve } from "node:path";
 import { openLevelBackend } from "../backend/index.ts";
 import { humanBytes } from "../base/index.ts";
 import { badArguments, type CliInvocation, formatOf } from "../cli/index.ts";
 import { memberPaths } from "../host/index.ts";
-import type { MemberTools } from "./data-dir.ts";
+import { loadMembership } from "../membership/index.ts";
+import { type MemberTools, memberTools, takeDataDir } from "./data-dir.ts";
+import { writeStoreFile } from "./export-member.ts";
+import { copyDatabases, exists } from "./new-directory.ts";
 import { asCliError, printRow } from "./output.ts";
 import { firstMembers, leftOutOfRestore, restoreMember } from "./restore-member.ts";
-import { checkSameStore, type SameStore } from "./same-store.ts";
 import {
   checkHash,
+  checkSameStore,
   openStoreFile,
+  type SameStore,
   type StoreFile,
   type StoreStatus,
   statusOf,
@@ -60,7 +66,6 @@ export async function save(): Promise<void> {
 export async function openSnapshot(path: string): Promise<StoreFile> {
   const found = await stat(path).catch(() => undefined);
   if (found?.isDirectory() !== true) return openStoreFile(path);
-  const { openStoreDirectory } = await import("./store-directory.ts");
   return openStoreDirectory(path);
 }
 
@@ -115,5 +120,84 @@ async function readBack(
     return await checkSameStore(bolt, backend, { ...tools, leftOut: leftOutOfRestore });
   } finally {
     await backend.close();
+  }
+}
+
+// The store of a member whose log is lost or damaged, which is enough for a new member. It is read like a snapshot, through a copy and a
+// bbolt file, which are removed when it is closed.
+
+/** A file in every database. */
+const databaseMark = "CURRENT";
+
+/**
+ * @param path - `<data-dir>/member/store`, or the data directory. It is only read.
+ * @throws {Error} if it contains no store, or a member uses it
+ */
+async function openStoreDirectory(path: string): Promise<StoreFile> {
+  const inside = memberPaths(path).store;
+  const store = (await exists(inside)) ? inside : resolve(path);
+  if (!(await holdsDatabase(store))) {
+    throw new Error(`${path} is a directory without a store: want a snapshot, or member/store`);
+  }
+  const scratch = await mkdtemp(join(await roomyPlace(store), ".etcd-store-"));
+  const clear = () => rm(scratch, { recursive: true, force: true });
+  try {
+    const file = join(scratch, "db");
+    await writeCopy(store, file, join(scratch, "store"));
+    const opened = await openStoreFile(file);
+    return {
+      ...opened,
+      // It was not transferred, and the comparison after every restore reads all of it.
+      hasSum: true,
+      checkSum: () => Promise.resolve(),
+      writtenAt: (await stat(store)).mtime,
+      async close() {
+        await opened.close();
+        await clear();
+      },
+    };
+  } catch (error) {
+    await clear();
+    throw error;
+  }
+}
+
+/** A store is one database, or a directory of databases of which one is in use. */
+async function holdsDatabase(path: string): Promise<boolean> {
+  const entries = await readdir(path, { withFileTypes: true });
+  if (entries.some(({ name }) => name === databaseMark)) return true;
+  const below = entries.filter((entry) => entry.isDirectory());
+  const found = await Promise.all(below.map(({ name }) => exists(join(path, name, databaseMark))));
+  return found.includes(true);
+}
+
+/** Beside the store, where there is room and tables can be shared; elsewhere if that directory is read-only. */
+async function roomyPlace(store: string): Promise<string> {
+  const beside = dirname(store);
+  try {
+    await rm(await mkdtemp(join(beside, ".etcd-store-")), { recursive: true });
+    return beside;
+  } catch {
+    return tmpdir();
+  }
+}
+
+async function writeCopy(store: string, file: string, copy: string): Promise<void> {
+  const tools = memberTools({ stderr: { isTerminal: false, columns: 80, write: () => undefined } });
+  const member = dirname(store);
+  const lock =
+    basename(member) === "member" ? await takeDataDir(dirname(member), tools) : undefined;
+  try {
+    await copyDatabases(store, copy);
+  } finally {
+    lock?.release();
+  }
+  const backend = await openLevelBackend({ path: copy, disk: tools.disk });
+  try {
+    const membership = await loadMembership({ backend });
+    await writeStoreFile({ backend, membership, v2Store: "with keys" }, file, tools);
+  } finally {
+    await backend.close();
+    await rm(copy, { recursive: true, force: true });
   }
 }

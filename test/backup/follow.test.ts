@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { fakeWorld } from "../../src/cli/testing/fake-world.ts";
 import { TestAuthority } from "../../src/client/testing/certificates.ts";
-import { choosePoint } from "../../src/ctl/backup/changes/recorded.ts";
+import { choosePoint } from "../../src/ctl/backup/recorded.ts";
 import { runEtcdctl } from "../../src/ctl/index.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { startTlsServer } from "../support/tls-server.ts";

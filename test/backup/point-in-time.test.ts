@@ -4,7 +4,7 @@ import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
-import { choosePoint, type Wanted } from "../../src/ctl/backup/changes/recorded.ts";
+import { choosePoint, type Wanted } from "../../src/ctl/backup/recorded.ts";
 import { pointRestore } from "../../src/utl/index.ts";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { EtcdClient } from "../support/etcd-client.ts";

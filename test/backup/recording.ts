@@ -4,7 +4,7 @@ import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { fakeWorld } from "../../src/cli/testing/fake-world.ts";
-import { parseChangeFileName, readFrames } from "../../src/ctl/backup/changes/change-file.ts";
+import { parseChangeFileName, readFrames } from "../../src/ctl/backup/change-file.ts";
 import { runEtcdctl } from "../../src/ctl/index.ts";
 
 export interface Recording {

@@ -9,7 +9,7 @@ import { chown, mkdir, open, readdir, rename, rm, stat, statfs } from "node:fs/p
 import { join } from "node:path";
 import { humanBytes } from "../../base/index.ts";
 import { hostDisk, makeDurableDirectory, makeNamesDurable, tryLock } from "../../host/index.ts";
-import { parseChangeFileName, stemOf } from "./changes/change-file.ts";
+import { parseChangeFileName, stemOf } from "./change-file.ts";
 
 const directoryMode = 0o700;
 const lockName = ".etcd-backup-lock";

@@ -50,12 +50,12 @@ async function follow(invocation: CliInvocation): Promise<void> {
   const settings = readSettings(invocation);
   useAdvertisedEndpoints(invocation);
   const setting = await settingOf(invocation);
-  const { followChanges } = await import("./follow/follow.ts");
+  const { followChanges } = await import("./follow.ts");
   await orFail(() => followChanges({ settings, setting, world: invocation.world }));
 }
 
 /** The default on a machine that runs a member. */
-export function useAdvertisedEndpoints({ flags, world: { env } }: CliInvocation): void {
+function useAdvertisedEndpoints({ flags, world: { env } }: CliInvocation): void {
   const advertised = env.ETCD_ADVERTISE_CLIENT_URLS ?? "";
   if (advertised === "" || flags.isGiven("endpoints")) return;
   if (env.ETCDCTL_ENDPOINTS !== undefined) return;

@@ -1,8 +1,13 @@
 // Makes one backup: the snapshot, its test restore, the removal of old ones, and the metrics.
-import type { CliWorld } from "../../cli/index.ts";
+import { CliError, type CliWorld } from "../../cli/index.ts";
+import { Client } from "../../client/index.ts";
+import { ClientError, officialText } from "../../client/light/index.ts";
+import { replaceFile } from "../../host/index.ts";
 import { snapshotTest, type TestRestore } from "../../utl/index.ts";
-import type { Setting } from "../connection.ts";
+import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { type Setting, withClosed } from "../connection.ts";
 import { tell } from "../log-line.ts";
+import { saveWithSum } from "../snapshot.ts";
 import {
   type Backup,
   type BackupDirectory,
@@ -13,8 +18,6 @@ import {
   openBackupDirectory,
   type Retention,
 } from "./backup-directory.ts";
-import { backupMetricsText, writeMetricsFile } from "./backup-metrics.ts";
-import { download } from "./download.ts";
 import type { BackupSettings } from "./settings.ts";
 
 interface SaveOptions {
@@ -37,7 +40,7 @@ export async function saveBackup({
   const work = async (): Promise<MadeBackup> => {
     const made = await makeBackup(directory, { setting, retention }, { world, signal });
     if (copies === undefined) return made;
-    const { copyMissing, openCopyStore } = await import("./copies/copies.ts");
+    const { copyMissing, openCopyStore } = await import("./copies.ts");
     try {
       const store = await openCopyStore(copies, world.env);
       return { ...made, copied: await unlessAborted(copyMissing(directory.path, store), signal) };
@@ -155,4 +158,175 @@ function unlessAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   signal.addEventListener("abort", onAbort, { once: true });
   if (signal.aborted) onAbort();
   return Promise.race([work, aborted]).finally(() => signal.removeEventListener("abort", onAbort));
+}
+
+const { Range } = services["etcdserverpb.KV"];
+
+/** Attempts at one endpoint before the next one is tried. */
+const attemptsMax = 3;
+/** Room for the log of the restored member, and for data that LevelDB writes twice while it is filled. */
+const restoreExtraBytes = 128 << 20;
+
+interface Download {
+  readonly endpoint: string;
+  readonly bytes: number;
+}
+
+/**
+ * Downloads the snapshot from the first endpoint that succeeds.
+ * @throws {Error} with the reason for every endpoint, or the disk's error
+ */
+async function download(
+  directory: BackupDirectory,
+  setting: Setting,
+  { world, signal }: { readonly world: CliWorld; readonly signal: AbortSignal },
+): Promise<Download> {
+  const refusals: string[] = [];
+  for (const endpoint of setting.clientOptions.endpoints) {
+    try {
+      const bytes = await downloadFrom(endpoint, directory, setting, { world, signal });
+      return { endpoint, bytes };
+    } catch (error) {
+      const refused = signal.aborted ? undefined : refusalOf(error);
+      if (refused === undefined) throw error;
+      refusals.push(`${endpoint}: ${refused}`);
+    }
+  }
+  throw new Error(`no endpoint gave a snapshot: ${refusals.join("; ")}`);
+}
+
+/** The error of a server or connection; undefined for all other errors. */
+function refusalOf(error: unknown): string | undefined {
+  // Errors of the client's work are already converted for the command line.
+  if (!(error instanceof CliError)) return undefined;
+  return error.cause instanceof ClientError ? innermost(error.cause) : error.message;
+}
+
+/** The cause says more than that an endpoint cannot be reached. */
+function innermost(error: ClientError): string {
+  return error.cause instanceof ClientError ? innermost(error.cause) : officialText(error);
+}
+
+async function downloadFrom(
+  endpoint: string,
+  directory: BackupDirectory,
+  { clientOptions, options }: Setting,
+  { world, signal }: { readonly world: CliWorld; readonly signal: AbortSignal },
+): Promise<number> {
+  const own = {
+    ...clientOptions,
+    endpoints: [endpoint],
+    whenUnreachable: "fail",
+    attemptsMax,
+    onFailedAttempt: () => {},
+  } as const;
+  return withClosed(
+    { clientOptions: own, options },
+    () => new Client(own),
+    async (client) => {
+      const reason = await reasonOfNoQuorum(client, options.timeoutMs);
+      const pieces = withRoom(client.snapshot({ signal }), directory);
+      const bytes = await saveWithSum(directory.unverified, pieces, { onOpened: () => {} });
+      if (reason !== undefined) {
+        const text = `warning: no quorum answered (${reason}): what this member has was saved, which may be older`;
+        tell(world, "warn", text);
+      }
+      return bytes;
+    },
+  );
+}
+
+/** A member without a quorum may be behind. Its data is still worth saving. */
+async function reasonOfNoQuorum(
+  client: Client,
+  timeoutMs: number | undefined,
+): Promise<string | undefined> {
+  try {
+    const request = etcdserverpb.RangeRequest.create({ key: Buffer.from("health") });
+    await client.unary(Range, request, { timeoutMs });
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error;
+    const reason = officialText(error);
+    // A user without permission for the key has reached the quorum too.
+    return reason.includes("permission denied") ? undefined : reason;
+  }
+}
+
+/** The chunks, unless there is not enough room for them and the test restore. */
+async function* withRoom(
+  answers: AsyncIterable<etcdserverpb.SnapshotResponse>,
+  directory: BackupDirectory,
+): AsyncGenerator<Buffer> {
+  let isFirst = true;
+  for await (const { blob, remainingBytes } of answers) {
+    if (isFirst) {
+      const bytes = blob.length + Number(remainingBytes);
+      await directory.needRoom(2 * bytes + restoreExtraBytes, "the backup and its test restore");
+    }
+    isFirst = false;
+    yield blob;
+  }
+}
+
+// The metrics file for node_exporter's textfile collector. Everything except the last run is read from the directory, so that a
+// failed run does not forget the last success.
+
+interface BackupState {
+  readonly directory: string;
+  readonly kept: number;
+  /** Undefined: there is none. */
+  readonly newest: (Backup & { readonly sizeBytes: number }) | undefined;
+  readonly run: {
+    readonly isSuccess: boolean;
+    readonly endedAt: Date;
+    readonly durationMs: number;
+  };
+}
+
+/** Gauges, by name. */
+export const backupMetrics = {
+  etcd_backup_last_success_timestamp_seconds:
+    "When the newest verified backup was taken, since 1970; 0 if there is none.",
+  etcd_backup_last_success_size_bytes: "Size of the newest verified backup.",
+  etcd_backup_last_success_revision: "Revision of the newest verified backup.",
+  etcd_backup_kept: "Verified backups that are kept.",
+  etcd_backup_last_run_success: "Whether the last run made and verified a backup: 1 or 0.",
+  etcd_backup_last_run_timestamp_seconds: "When the last run ended, since 1970.",
+  etcd_backup_last_run_duration_seconds: "How long the last run took.",
+} as const;
+
+export function backupMetricsText({ directory, kept, newest, run }: BackupState): string {
+  const values: Readonly<Record<keyof typeof backupMetrics, number>> = {
+    etcd_backup_last_success_timestamp_seconds: (newest?.takenAtMs ?? 0) / 1_000,
+    etcd_backup_last_success_size_bytes: newest?.sizeBytes ?? 0,
+    etcd_backup_last_success_revision: newest?.revision ?? 0,
+    etcd_backup_kept: kept,
+    etcd_backup_last_run_success: run.isSuccess ? 1 : 0,
+    etcd_backup_last_run_timestamp_seconds: run.endedAt.getTime() / 1_000,
+    etcd_backup_last_run_duration_seconds: run.durationMs / 1_000,
+  };
+  const label = `{directory="${escaped(directory)}"}`;
+  return Object.entries(backupMetrics)
+    .map(([name, help]) => {
+      const value = values[name as keyof typeof backupMetrics];
+      return `# HELP ${name} ${help}\n# TYPE ${name} gauge\n${name}${label} ${value}\n`;
+    })
+    .join("");
+}
+
+function escaped(value: string): string {
+  return value.replaceAll("\\", "\\\\").replaceAll('"', '\\"').replaceAll("\n", "\\n");
+}
+
+/** Readable by all: it contains nothing from the cluster. */
+const fileMode = 0o644;
+
+/** Replaced atomically. The collector ignores files whose names do not end in .prom. */
+export async function writeMetricsFile(path: string, text: string): Promise<void> {
+  try {
+    await replaceFile(path, text, { mode: fileMode });
+  } catch (error) {
+    throw new Error(`cannot write ${path}: ${(error as Error).message}`, { cause: error });
+  }
 }

@@ -1,7 +1,7 @@
 import { isAbsolute } from "node:path";
 import { badArguments, type CliInvocation, type Flag } from "../../cli/index.ts";
 import type { Retention } from "./backup-directory.ts";
-import type { CopySettings } from "./copies/copies.ts";
+import type { CopySettings } from "./copies.ts";
 
 /** The directory of etcd-backup.service. */
 export const backupDirectoryDefault = "/var/lib/etcd-backup/default";

@@ -8,7 +8,7 @@ import { type TestContext, test } from "node:test";
 import { fakeWorld } from "../../cli/testing/fake-world.ts";
 import { namesOf, readCertificates, readRevocationList } from "../../tls/index.ts";
 import { TestAuthority } from "../../tls/testing/test-authority.ts";
-import { runEtcdctl } from "../run-etcdctl.ts";
+import { runEtcdctl } from "../commands.ts";
 
 const dayMs = 24 * 3_600_000;
 const conf = `ETCD_NAME=m1

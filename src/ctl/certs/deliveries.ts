@@ -2,8 +2,7 @@
 //
 //   <ca-dir>/members/m2/pki/   to be copied next to the settings file of m2
 //   <ca-dir>/clients/alice/    to be copied to alice
-
-import type { X509Certificate } from "node:crypto";
+import { X509Certificate } from "node:crypto";
 import { chown, readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { CliError, exitCodes } from "../../cli/index.ts";
@@ -15,7 +14,7 @@ import {
   replaceFile,
 } from "../../host/index.ts";
 import { isRevocationListOf, readCertificates } from "../../tls/index.ts";
-import type { Authority, Issued, MadeCertificate } from "./authority.ts";
+import type { Authority, HolderRequest, Issued, MadeCertificate } from "./authority.ts";
 import {
   certificateFolder,
   filesIn,
@@ -199,4 +198,62 @@ function areAmong(known: readonly X509Certificate[], bytes: Buffer): boolean {
 function isSignedBy(known: readonly X509Certificate[], bytes: Buffer): boolean {
   const [first] = certificatesIn(bytes);
   return first !== undefined && known.some(({ publicKey }) => first.verify(publicKey));
+}
+
+// Issues certificates where they are missing, outdated or about to expire.
+
+export interface Outcome {
+  /** One line. */
+  readonly text: string;
+  readonly written: readonly string[];
+}
+
+interface IssueOptions {
+  readonly authority: Authority;
+  readonly deliveries: Deliveries;
+  readonly now: Date;
+  /** Replaces valid certificates, too. */
+  readonly isForced?: boolean;
+}
+
+/** Keeps a certificate that is in place, has the right names and is not due for renewal. */
+export async function provide(request: HolderRequest, options: IssueOptions): Promise<Outcome> {
+  const { authority, deliveries, now, isForced = false } = options;
+  const holder = authority.holders.find(({ name }) => name === request.name);
+  const isKept =
+    !isForced &&
+    holder !== undefined &&
+    holder.isPending !== true &&
+    holder.hosts.join() === request.hosts.join() &&
+    !isDue(holder, now) &&
+    (await isInPlace(holder, deliveries));
+  await deliveries.check(request);
+  const made = isKept ? undefined : await authority.issue(request);
+  const written = await deliveries.give(request, made);
+  if (made !== undefined) await authority.settle(request.name);
+  const end = made === undefined ? holder!.to : new X509Certificate(made.certificate).validToDate;
+  const action = made === undefined ? "Kept the" : "Issued a";
+  const names = request.hosts.length === 0 ? "" : ` (${request.hosts.join(", ")})`;
+  const day = new Date(end).toISOString().slice(0, 10);
+  const text = `${action} certificate for ${request.name}, valid until ${day}${names}`;
+  return { text, written };
+}
+
+/** After two thirds of its lifetime. */
+export function isDue({ from, to }: Issued, now: Date): boolean {
+  const [fromMs, toMs] = [new Date(from).getTime(), new Date(to).getTime()];
+  return now.getTime() - fromMs > ((toMs - fromMs) * 2) / 3;
+}
+
+async function isInPlace(holder: Issued, deliveries: Deliveries): Promise<boolean> {
+  for (const { cert, key } of deliveries.filesOf(holder).pairs) {
+    try {
+      const certificate = new X509Certificate(await readFile(cert));
+      if (certificate.serialNumber !== holder.serialNumber) return false;
+      await readFile(key);
+    } catch {
+      return false;
+    }
+  }
+  return true;
 }

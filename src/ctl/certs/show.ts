@@ -15,7 +15,7 @@ import { serviceFiles } from "../../config/index.ts";
 import { isThere } from "../../host/index.ts";
 import { namesOf } from "../../tls/index.ts";
 import { checkConf } from "../check-conf.ts";
-import { prepare } from "../globals.ts";
+import { prepare } from "../connection.ts";
 import { Authority, type Issued, memberMark } from "./authority.ts";
 import { authorityFolder } from "./certs.ts";
 import { type HostSettings, readHostSettings } from "./host-settings.ts";

@@ -8,9 +8,15 @@ import { bringInStep, recordPeerUrls } from "./bring-in.ts";
 import { ClusterAccess, type Member } from "./cluster-access.ts";
 import { type JoinFile, peerUrlOf, urlAt } from "./join-file.ts";
 import { filesStep, newcomerOf } from "./machine-files.ts";
-import { addressSettings, changeSettings, putText } from "./own-member.ts";
-import { type Own, ownMember, portOf } from "./own-settings.ts";
-import { restarterOf } from "./restart-how.ts";
+import {
+  addressSettings,
+  changeSettings,
+  type Own,
+  ownMember,
+  portOf,
+  putText,
+} from "./own-member.ts";
+import { restarterOf } from "./restart.ts";
 import { carryOut, type Step } from "./steps.ts";
 
 const firstLookMs = 15_000;

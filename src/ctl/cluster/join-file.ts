@@ -4,11 +4,10 @@ import { readFile } from "node:fs/promises";
 import { badArguments, CliError, exitCodes } from "../../cli/index.ts";
 import { type MovedPeers, replaceFile } from "../../host/index.ts";
 import { certificateFolder, filesIn } from "../certs/host-settings.ts";
-import { type Ports, url } from "../init/place.ts";
-import { type JoinPlan, parseHosts } from "../init/plan.ts";
+import { type JoinPlan, type Ports, parseHosts, url } from "../init/plan.ts";
 import { changed } from "../lasting-changes.ts";
 import type { Member } from "./cluster-access.ts";
-import { portOf } from "./own-settings.ts";
+import { portOf } from "./own-member.ts";
 
 export interface JoinFile {
   readonly format: 1;

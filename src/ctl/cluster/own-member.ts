@@ -3,14 +3,13 @@ import { access, readFile, rename } from "node:fs/promises";
 import { join } from "node:path";
 import { CliError, type CliInvocation, exitCodes } from "../../cli/index.ts";
 import { dataDirLockName, tryLock } from "../../host/index.ts";
-import { readHostSettings } from "../certs/host-settings.ts";
-import { checkStaged } from "../init/check-staged.ts";
-import { existingConf, fillConf, quotedValue, StagedConf } from "../init/conf-file.ts";
-import type { HostSettings } from "../init/place.ts";
-import { type JoinPlan, joinSettings } from "../init/plan.ts";
-import { unitOf } from "../init/service-unit.ts";
+import { type HostSettings, readHostSettings } from "../certs/host-settings.ts";
+import { checkStaged, existingConf, fillConf, quotedValue, StagedConf } from "../init/conf-file.ts";
+import { type ConfValues, type JoinPlan, joinSettings } from "../init/plan.ts";
 import { changed } from "../lasting-changes.ts";
 import { runChild } from "../run-child.ts";
+import { serviceOf } from "../service.ts";
+import type { Member } from "./cluster-access.ts";
 
 /** Writes the settings of a joining member. A file for another member is only replaced with --force. @throws {CliError} */
 export async function writeJoinSettings(
@@ -55,7 +54,7 @@ export async function hasData(dataDir: string): Promise<boolean> {
 /** Stops the service, and moves its data aside. @throws {CliError} if another process uses them */
 export async function clearData(invocation: CliInvocation, dataDir: string): Promise<string> {
   const { flags, world } = invocation;
-  const unit = unitOf(flags.text("file"));
+  const unit = serviceOf(flags.text("file"));
   if (unit !== undefined) await systemctl(world, "stop", unit);
   const lock = tryLock(join(dataDir, dataDirLockName));
   if (lock === undefined) {
@@ -73,13 +72,13 @@ export async function clearData(invocation: CliInvocation, dataDir: string): Pro
 }
 
 /** What depends on the addresses of the members. */
-export function addressSettings(plan: JoinPlan, initialCluster: string): HostSettings {
+export function addressSettings(plan: JoinPlan, initialCluster: string): ConfValues {
   const isAddress = /_URLS$|^ETCD_INITIAL_CLUSTER(_STATE)?$/;
   return new Map([...joinSettings(plan, initialCluster)].filter(([name]) => isAddress.test(name)));
 }
 
 /** Changes these settings in the file, and leaves its other lines as they are. @returns the former text */
-export async function changeSettings(file: string, settings: HostSettings): Promise<string> {
+export async function changeSettings(file: string, settings: ConfValues): Promise<string> {
   const before = await readFile(file, "utf8");
   let text = before;
   for (const [variable, value] of settings) {
@@ -109,7 +108,7 @@ export async function startOwn(
   how?: "without waiting",
 ): Promise<string> {
   const file = flags.text("file");
-  const unit = unitOf(file);
+  const unit = serviceOf(file);
   if (unit === undefined) return `start it: etcd --config-file ${file}`;
   await systemctl(world, "enable", unit);
   await systemctl(world, "restart", ...(how === undefined ? [] : ["--no-block"]), unit);
@@ -120,4 +119,33 @@ async function systemctl(world: CliInvocation["world"], ...args: string[]): Prom
   const end = await runChild(["systemctl", ...args], { world, env: {} });
   if (end.kind === "succeeded") return changed(`systemctl ${args.join(" ")}`);
   throw new CliError(exitCodes.error, `systemctl ${args.join(" ")}: ${end.text}`);
+}
+
+// Which member the settings of this machine belong to.
+
+export interface Own {
+  readonly member: Member;
+  readonly settings: HostSettings;
+}
+
+/** The member that the settings of this machine belong to. Another cluster may have a member with the same name. */
+export async function ownMember(
+  { flags }: CliInvocation,
+  members: readonly Member[],
+): Promise<Own | undefined> {
+  const settings = await readHostSettings(flags.text("file"));
+  const member = members.find(({ name }) => name === settings?.name);
+  if (settings === undefined || member === undefined) return undefined;
+  const isListed = member.clientUrls.some((one) => settings.clientUrls.includes(one));
+  // After an interrupted move, its settings are ahead of the member.
+  const knowsOthers = members.some(
+    ({ host, name }) =>
+      name !== member.name &&
+      settings.members.some((other) => other.name === name && other.hosts.includes(host)),
+  );
+  return isListed || knowsOthers ? { member, settings } : undefined;
+}
+
+export function portOf(address: string): number {
+  return Number(new URL(address).port);
 }

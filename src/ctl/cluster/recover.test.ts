@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { fakeWorld } from "../../cli/testing/fake-world.ts";
-import { runEtcdctl } from "../run-etcdctl.ts";
+import { runEtcdctl } from "../commands.ts";
 
 /** Breaks every connection. */
 async function lostUrl(t: TestContext): Promise<string> {

@@ -1,8 +1,7 @@
 // etcdctl cluster restart: one member after the other, each only while the cluster can do without it.
-
-import { mkdir, readFile, rm } from "node:fs/promises";
-import { homedir } from "node:os";
-import { join } from "node:path";
+import { mkdir, readdir, readFile, rm } from "node:fs/promises";
+import { homedir, networkInterfaces } from "node:os";
+import { dirname, join } from "node:path";
 import { formatGoDuration } from "../../base/index.ts";
 import {
   badArguments,
@@ -12,11 +11,13 @@ import {
   exitCodes,
 } from "../../cli/index.ts";
 import { replaceFile } from "../../host/index.ts";
+import { readHostSettings } from "../certs/host-settings.ts";
+import { serviceFile } from "../init/plan.ts";
 import { changed } from "../lasting-changes.ts";
+import { runChild } from "../run-child.ts";
+import { serviceOf } from "../service.ts";
 import { ClusterAccess, leaderOf, type Member, type ProcessFacts } from "./cluster-access.ts";
-import { type Restarter, restarterOf } from "./restart-how.ts";
 import { carryOut, type Step } from "./steps.ts";
-import { versionMistake } from "./version-step.ts";
 
 /** For the checks before anything changes: the cluster should be well already. */
 const firstLookMs = 15_000;
@@ -220,4 +221,113 @@ async function readBegun(path: string): Promise<Begun | undefined> {
   } catch {
     return undefined;
   }
+}
+
+// How a member's process is restarted: by systemd on this machine, by the operator's command on others, or by the operator.
+
+/** Only these are put into a command: members choose their names and URLs themselves. */
+const plainWord = /^[A-Za-z0-9][A-Za-z0-9._:-]*$/;
+
+type Place = Pick<Member, "name" | "host" | "shown">;
+
+export interface Restarter {
+  /** "systemctl restart etcd", for the list of steps; undefined: the operator does it. */
+  commandFor(member: Place): string | undefined;
+  /** @throws {CliError} if the command fails */
+  restart(member: Place): Promise<void>;
+}
+
+/** @throws {CliError} for a command that has no place for the member's machine */
+export async function restarterOf({ flags, world }: CliInvocation): Promise<Restarter> {
+  const given = flags.text("restart-command");
+  const units = await ownUnits();
+  const commandFor = (member: Place) => {
+    const unit = isThisMachine(member.host) ? units.get(member.name) : undefined;
+    if (unit !== undefined) return `systemctl restart ${unit}`;
+    return given === "" ? undefined : filled(given, member);
+  };
+  return {
+    commandFor,
+    async restart(member) {
+      const command = commandFor(member);
+      if (command === undefined) {
+        world.stdout.write(`      restart it there, as with: systemctl restart etcd\n`);
+        return;
+      }
+      const end = await runChild(["/bin/sh", "-c", command], { world, env: {} });
+      if (end.kind === "succeeded") return changed(`${member.name} is restarted`);
+      throw new CliError(exitCodes.error, `"${command}" failed: ${end.text}`);
+    },
+  };
+}
+
+/** `{host}` and `{name}` are replaced. */
+function filled(command: string, { host, name, shown }: Place): string {
+  return command.replace(/\{(host|name)\}/g, (_, what: "host" | "name") => {
+    const word = { host, name }[what];
+    if (plainWord.test(word)) return word;
+    const text = `the ${what} of ${shown} has characters that a shell would interpret`;
+    throw new CliError(exitCodes.error, `${text}: ${JSON.stringify(word)}`);
+  });
+}
+
+/** The units of this machine's members, by the name of the member. */
+async function ownUnits(): Promise<ReadonlyMap<string, string>> {
+  const folder = dirname(serviceFile);
+  const files = (await readdir(folder).catch(() => [])).filter((name) => name.endsWith(".conf"));
+  const units = new Map<string, string>();
+  for (const file of files.map((name) => join(folder, name))) {
+    const unit = serviceOf(file)!;
+    // The unit names the member after the file, unless the file has a name.
+    const settings = await readHostSettings(file).catch(() => undefined);
+    const isNamed = settings?.name !== undefined && settings.name !== "default";
+    const name = isNamed || unit === "etcd" ? settings?.name : unit.replace("etcd@", "");
+    if (name !== undefined) units.set(name, unit);
+  }
+  return units;
+}
+
+export function isThisMachine(host: string): boolean {
+  if (host === "localhost" || host.startsWith("127.")) return true;
+  const own = Object.values(networkInterfaces()).flatMap((addresses = []) => addresses);
+  return own.some(({ address }) => address === host);
+}
+
+// Which release may follow which one on a member. Pure functions.
+
+interface VersionStep {
+  /** `3.6.16` */
+  readonly from: string;
+  readonly to: string;
+  /** The version that all members have in common, `3.6.0`. */
+  readonly cluster: string;
+  /** Appliances work at every cluster version from 3.4 on, so they may skip minor versions. */
+  readonly isAppliance: boolean;
+}
+
+/** Why a member must not take this step; undefined if it may. */
+export function versionMistake({
+  from,
+  to,
+  cluster,
+  isAppliance,
+}: VersionStep): string | undefined {
+  const [fromMinor, toMinor, clusterMinor] = [from, to, cluster].map(minorOf) as [
+    number,
+    number,
+    number,
+  ];
+  if (toMinor < clusterMinor) {
+    const advice = `first run etcdctl downgrade enable 3.${clusterMinor - 1}`;
+    return `${to} cannot be in a cluster of version ${cluster}: ${advice}`;
+  }
+  if (!isAppliance && toMinor - fromMinor > 1) {
+    return `${from} to ${to} is more than one minor version: install 3.${fromMinor + 1} first`;
+  }
+  return undefined;
+}
+
+/** All releases with this API are 3.x. */
+export function minorOf(version: string): number {
+  return Number(version.split(".")[1]);
 }

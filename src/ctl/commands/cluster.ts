@@ -1,9 +1,8 @@
 import type { Command, Flag } from "../../cli/index.ts";
 import { snapshotRestore } from "../../utl/index.ts";
 import { backupFlags, followFlag } from "../backup/settings.ts";
-import { stepFlags } from "../cluster/step-flags.ts";
 import { clusterFlag, consistencyFlag, globalFlags } from "../global-flags.ts";
-import { authorityFlag } from "./certs.ts";
+import { authorityFlag, stepFlags } from "./operations.ts";
 
 export const member: Command = {
   name: "member",
@@ -379,5 +378,5 @@ Without --single, --cluster, --join or --proxy it asks at the terminal. --force 
       help: "with --from and --replace: how long to wait for the cluster",
     },
   ],
-  load: async () => (await import("../cluster/choose-init.ts")).chooseInit,
+  load: async () => (await import("../cluster/init.ts")).chooseInit,
 };

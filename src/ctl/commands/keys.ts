@@ -115,7 +115,7 @@ servers (etcd --audit-log).
       help: "Audit logs of the members; - for standard input",
     },
   ],
-  load: async () => (await import("../history/history.ts")).history,
+  load: async () => (await import("../history.ts")).history,
 };
 
 const separator: Flag = {

@@ -2,26 +2,29 @@
 import { applianceVersion, etcdErrors } from "../../base/index.ts";
 import type { CliInvocation, FlagValues } from "../../cli/index.ts";
 import type { ClusterGateway } from "../../console/cluster/index.ts";
-import type {
-  ConsoleAnswers,
-  ConsoleBackups,
-  ConsoleCertificates,
-  ConsoleFindings,
-  ConsoleHost,
-  ConsoleMembers,
-  ConsoleWriters,
-  ConsoleWritersRequest,
-  Visitor,
+import {
+  type AskedMember,
+  type ConsoleAnswers,
+  type ConsoleBackups,
+  type ConsoleCertificate,
+  type ConsoleCertificates,
+  type ConsoleFindings,
+  type ConsoleHost,
+  type ConsoleMembers,
+  type ConsoleWriters,
+  type ConsoleWritersRequest,
+  shownCertificate,
+  shownMembers,
+  type Visitor,
 } from "../../console/index.ts";
 import { StatusCode, StatusError } from "../../wire/grpc/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { askHttp } from "../ask-http.ts";
 import { backupDirectoryDefault } from "../backup/settings.ts";
+import { certificatesHere } from "../certs/show.ts";
 import type { Setting } from "../connection.ts";
 import { findingsAt } from "../doctor/doctor.ts";
-import { backupsIn } from "./backups.ts";
-import { findCertificates } from "./certificates.ts";
-import { Members } from "./members.ts";
-import { findWriters } from "./writers.ts";
+import { backupsIn, findWriters } from "./reports.ts";
 
 const { Range } = services["etcdserverpb.KV"];
 
@@ -136,4 +139,121 @@ function commandOf(flags: FlagValues): string {
 /** For a shell. */
 function quoted(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+}
+
+// The state of every member, asked at the endpoints of the command line where possible: those may lead through a tunnel or another network
+// than the advertised ones.
+
+const { MemberList } = services["etcdserverpb.Cluster"];
+const { Status } = services["etcdserverpb.Maintenance"];
+
+/** A member that has not answered by then is shown without its state. */
+const statusMs = 3_000;
+
+interface MembersModules {
+  readonly setting: Setting;
+  readonly gateway: ClusterGateway;
+}
+
+interface Asked extends Omit<AskedMember, "member"> {
+  readonly endpoints: readonly string[];
+}
+
+class Members {
+  readonly #modules: MembersModules;
+
+  constructor(modules: MembersModules) {
+    this.#modules = modules;
+  }
+
+  /** @throws {StatusError} if the cluster does not say who its members are */
+  async list(token: string | undefined): Promise<ConsoleMembers> {
+    return shownMembers(await this.#ask(token));
+  }
+
+  /** By which a member is reached; undefined if it is unknown or has not started. @throws {StatusError} */
+  async endpointsOf(id: bigint, token: string | undefined): Promise<readonly string[] | undefined> {
+    const endpoints = (await this.#ask(token)).find(({ member }) => member.id === id)?.endpoints;
+    return endpoints?.length === 0 ? undefined : endpoints;
+  }
+
+  /** One endpoint for each member that has any. @throws {StatusError} */
+  async endpoints(token: string | undefined): Promise<readonly string[]> {
+    return (await this.#ask(token)).flatMap(({ endpoints }) => endpoints.slice(0, 1));
+  }
+
+  async #ask(token: string | undefined): Promise<(Asked & AskedMember)[]> {
+    const { gateway, setting } = this.#modules;
+    const { endpoints } = setting.clientOptions;
+    const request = etcdserverpb.MemberListRequest.create();
+    const [{ members }, asked] = await Promise.all([
+      gateway.ask(MemberList, request, { token, timeoutMs: statusMs }),
+      Promise.all(endpoints.map((endpoint) => this.#status([endpoint], token))),
+    ]);
+    return Promise.all(
+      members.map(async (member) => {
+        const known = asked.find(({ status }) => status?.header?.memberId === member.id);
+        if (known !== undefined) return { ...known, member };
+        if (member.clientUrls.length > 0) {
+          return { ...(await this.#status(member.clientUrls, token)), member };
+        }
+        return { member, endpoints: [], failure: "it has not started yet" };
+      }),
+    );
+  }
+
+  async #status(endpoints: readonly string[], token: string | undefined): Promise<Asked> {
+    const request = etcdserverpb.StatusRequest.create();
+    const asking = { token, endpoints, timeoutMs: statusMs };
+    try {
+      const status = await this.#modules.gateway.ask(Status, request, asking);
+      return { endpoints, status };
+    } catch (error) {
+      return { endpoints, failure: (error as Error).message };
+    }
+  }
+}
+
+// The certificates that members show, and those that this machine's authority has issued.
+
+const answerMs = 3_000;
+
+interface Looking {
+  readonly invocation: CliInvocation;
+  readonly setting: Setting;
+  readonly endpoints: readonly string[];
+}
+
+async function findCertificates(looking: Looking): Promise<ConsoleCertificates> {
+  const failures: string[] = [];
+  const noting = (about: string) => (error: Error) => {
+    failures.push(`${about}: ${error.message}`);
+    return [];
+  };
+  const { invocation, endpoints } = looking;
+  const { world } = invocation;
+  const found = await Promise.all([
+    ...endpoints.map((endpoint) => shownBy(endpoint, looking).catch(noting(endpoint))),
+    certificatesHere(invocation).then(
+      (issued) =>
+        issued.map(({ name, ...one }) =>
+          shownCertificate({ ...one, holder: name }, world.date().getTime()),
+        ),
+      noting("this machine"),
+    ),
+  ]);
+  return { certificates: found.flat(), failures };
+}
+
+/** Without TLS there is none. */
+async function shownBy(
+  endpoint: string,
+  { setting, invocation }: Looking,
+): Promise<ConsoleCertificate[]> {
+  const options = { ...setting.clientOptions, endpoints: [endpoint] };
+  const { certificate } = await askHttp(options, { path: "/version", timeoutMs: answerMs });
+  if (certificate === undefined) return [];
+  const { end, hosts } = certificate;
+  const facts = { holder: endpoint, kind: "server", hosts, end } as const;
+  return [shownCertificate(facts, invocation.world.date().getTime())];
 }

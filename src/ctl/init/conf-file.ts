@@ -1,9 +1,8 @@
 // The settings file on disk: replaced atomically, and never silently if it was edited.
-
 import { link, readFile, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { assert } from "../../base/index.ts";
-import { CliError, exitCodes } from "../../cli/index.ts";
+import { assert, findingText, worstFirst } from "../../base/index.ts";
+import { CliError, type CliInvocation, exitCodes, QuietExit } from "../../cli/index.ts";
 import {
   type FileOptions,
   hostDisk,
@@ -12,7 +11,8 @@ import {
   StagedFile,
   writeNewFile,
 } from "../../host/index.ts";
-import type { HostSettings } from "./place.ts";
+import { type Checked, checkConf } from "../check-conf.ts";
+import type { ConfValues } from "./plan.ts";
 import { shippedConf } from "./shipped-conf.ts";
 
 /** Readable by the owner and the group: it may contain secrets. */
@@ -129,7 +129,7 @@ function failure(what: string, path: string, cause: unknown): CliError {
 }
 
 /** The installed file with these settings enabled; all others stay in their comments. Pure function. */
-export function fillConf(settings: HostSettings, title: string): string {
+export function fillConf(settings: ConfValues, title: string): string {
   let text = `# ${title}\n#\n${shippedConf()}`;
   for (const [variable, value] of settings) {
     const line = new RegExp(`^#${variable}=.*$`, "m");
@@ -143,4 +143,39 @@ export function fillConf(settings: HostSettings, title: string): string {
 export function quotedValue(value: string): string {
   if (/^[\w@%+=:,./[\]-]+$/.test(value)) return value;
   return `"${value.replace(/["\\`$]/g, "\\$&")}"`;
+}
+
+// Has settings checked before they are put in place.
+
+/** The findings worth knowing, the worst first. */
+export function troubles({ findings }: Checked): string[] {
+  return worstFirst(findings)
+    .filter(({ severity }) => severity !== "fine")
+    .map(findingText);
+}
+
+interface Checking {
+  readonly staged: StagedConf;
+  /** Where it will be. */
+  readonly file: string;
+  /** Gets the findings that were printed. */
+  readonly told: Set<string>;
+}
+
+/** Prints the findings. @throws {QuietExit} if no member could start */
+export async function checkStaged(
+  { flags, world }: CliInvocation,
+  { staged, file, told }: Checking,
+): Promise<void> {
+  const checked = await checkConf(["--config-file", staged.path], world);
+  for (const trouble of troubles(checked)) {
+    const line = trouble.replaceAll(staged.path, file);
+    told.add(line);
+    world.stderr.write(`${line}\n`);
+  }
+  if (checked.startable) return;
+  world.stderr.write(
+    `${flags.bool("tls") ? "Only certificates were" : "Nothing was"} written: no member could start so. --skip-check writes all the same, as for another machine.\n`,
+  );
+  throw new QuietExit(exitCodes.error);
 }

@@ -9,7 +9,7 @@ import { fakeWorld } from "../../cli/testing/fake-world.ts";
 import { answering, FakeServer } from "../../client/testing/fake-server.ts";
 import { PowerCut } from "../../host/testing/power-cut.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { runEtcdctl } from "../run-etcdctl.ts";
+import { runEtcdctl } from "../commands.ts";
 import { fillConf, quotedValue, StagedConf } from "./conf-file.ts";
 import { startCommand } from "./init.ts";
 import { refuseUnreachable } from "./join-cluster.ts";

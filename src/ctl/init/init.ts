@@ -7,28 +7,36 @@ import {
   unsupported,
 } from "../../cli/index.ts";
 import { checkConf } from "../check-conf.ts";
-import { prepare } from "../globals.ts";
+import { prepare } from "../connection.ts";
 import type { Output } from "../print.ts";
-import { checkStaged, troubles } from "./check-staged.ts";
-import { existingConf, fillConf, quotedValue, StagedConf, writeOther } from "./conf-file.ts";
+import { serviceOf } from "../service.ts";
+import {
+  checkStaged,
+  existingConf,
+  fillConf,
+  quotedValue,
+  StagedConf,
+  troubles,
+  writeOther,
+} from "./conf-file.ts";
 import { joinCluster } from "./join-cluster.ts";
-import { type HostSettings, url } from "./place.ts";
 import {
   ask,
   askPlan,
   type ClusterPlan,
+  type ConfValues,
   clusterSettings,
   isPlanned,
   joinSettings,
   oneOf,
   type Plan,
+  proxySettings,
   readPlan,
   serviceFile,
   singleSettings,
+  url,
 } from "./plan.ts";
-import { proxySettings } from "./proxy-plan.ts";
 import { isSecure, type Secured, secureJoining, secureNewCluster } from "./secure-cluster.ts";
-import { unitOf } from "./service-unit.ts";
 
 const tokenBytes = 6;
 const certificatesLater =
@@ -130,7 +138,7 @@ async function settingsFor(
   invocation: CliInvocation,
   plan: Plan,
   output: Output,
-): Promise<{ readonly settings: HostSettings; readonly memberId: string | undefined }> {
+): Promise<{ readonly settings: ConfValues; readonly memberId: string | undefined }> {
   switch (plan.kind) {
     case "single":
       return { settings: singleSettings(plan), memberId: undefined };
@@ -182,7 +190,7 @@ function confsOfOthers(plan: Plan, now: Date): ReadonlyMap<string, string> {
 
 // The next steps after the file is written. Pure functions.
 
-export interface Written {
+interface Written {
   readonly plan: Plan;
   readonly file: string;
   /** Id of a joining member; undefined until it is added to the cluster. */
@@ -195,7 +203,7 @@ export interface Written {
   readonly secured: Secured | undefined;
 }
 
-export function nextSteps(written: Written): string[] {
+function nextSteps(written: Written): string[] {
   const { plan, file, secured } = written;
   const login = secured === undefined ? [] : [`export ${secured.credentials}`];
   const start = startCommand(file);
@@ -234,7 +242,7 @@ export function nextSteps(written: Written): string[] {
 }
 
 export function startCommand(file: string): string {
-  const unit = unitOf(file);
+  const unit = serviceOf(file);
   return unit === undefined ? `etcd --config-file ${file}` : `systemctl enable --now ${unit}`;
 }
 

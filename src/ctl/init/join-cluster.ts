@@ -1,11 +1,9 @@
 // Gets the members from the running cluster, and adds this one if requested.
 import { CliError, type CliInvocation, exitCodes } from "../../cli/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { endpointsOf, withCaller } from "../connection.ts";
-import { clientOptions } from "../globals.ts";
+import { clientOptions, endpointsOf, withCaller } from "../connection.ts";
 import type { Output } from "../print.ts";
-import { url } from "./place.ts";
-import type { JoinPlan } from "./plan.ts";
+import { type JoinPlan, url } from "./plan.ts";
 
 const { MemberAdd, MemberList } = services["etcdserverpb.Cluster"];
 

@@ -9,8 +9,6 @@ import {
 } from "../../cli/index.ts";
 import { serviceFiles } from "../../config/index.ts";
 import { certificateFolder, filesIn, tlsSettings } from "../certs/host-settings.ts";
-import { clientListeners, type HostSettings, type Place, type Ports, url } from "./place.ts";
-import { type ProxyPlan, readProxyPlan } from "./proxy-plan.ts";
 
 export interface Host {
   readonly name: string;
@@ -41,7 +39,7 @@ export interface JoinPlan extends Place {
 
 export type Plan = SinglePlan | ClusterPlan | JoinPlan | ProxyPlan;
 
-export function singleSettings(plan: SinglePlan): HostSettings {
+export function singleSettings(plan: SinglePlan): ConfValues {
   const { name, dataDir, address, ports } = plan;
   const localPeerUrl = url(plan, { host: "localhost", port: ports.peer });
   // With an address others can join: a peer URL on localhost would be of no use to them.
@@ -62,7 +60,7 @@ export function singleSettings(plan: SinglePlan): HostSettings {
 }
 
 /** The settings for any machine of the cluster. */
-export function clusterSettings(plan: ClusterPlan, { name, address }: Host): HostSettings {
+export function clusterSettings(plan: ClusterPlan, { name, address }: Host): ConfValues {
   const { dataDir, hosts, ports, token } = plan;
   const peerUrlOf = (host: Host) => url(plan, { host: host.address, port: ports.peer });
   return new Map([
@@ -78,7 +76,7 @@ export function clusterSettings(plan: ClusterPlan, { name, address }: Host): Hos
 }
 
 /** @param initialCluster - All members including this one, as `name=URL,name=URL`. */
-export function joinSettings(plan: JoinPlan, initialCluster: string): HostSettings {
+export function joinSettings(plan: JoinPlan, initialCluster: string): ConfValues {
   const { name, dataDir, address } = plan;
   return new Map([
     ["ETCD_NAME", name],
@@ -379,4 +377,91 @@ export function oneOf(...words: readonly string[]): (answer: string) => void {
   return (answer) => {
     if (!words.includes(answer)) throw badArguments(`one of ${words.join(", ")} is needed`);
   };
+}
+
+// The settings of a proxy: where clients reach it, and where it finds the cluster. Pure functions.
+
+interface ProxyPlan extends Place {
+  readonly kind: "proxy";
+  /** Undefined: listens on localhost only. */
+  readonly address: string | undefined;
+  /** Client URLs of members. */
+  readonly endpoints: readonly string[];
+  readonly isReadonly: boolean;
+  /** Files for connections to members; empty without. */
+  readonly files: { readonly ca: string; readonly cert: string; readonly key: string };
+}
+
+/** @throws {CliError} without endpoints */
+function readProxyPlan(flags: FlagValues, place: Place & Pick<ProxyPlan, "address">): ProxyPlan {
+  if (!flags.isGiven("endpoints")) {
+    throw badArguments("--proxy needs --endpoints: client addresses of members of the cluster");
+  }
+  if (flags.bool("tls")) {
+    const advice = "name the files of certificates in the written file, see docs/proxy.md";
+    throw badArguments(`--tls does not go with --proxy: ${advice}`);
+  }
+  const files = { ca: flags.text("cacert"), cert: flags.text("cert"), key: flags.text("key") };
+  const scheme = Object.values(files).every((file) => file === "") ? "http" : "https";
+  return {
+    kind: "proxy",
+    ...place,
+    endpoints: flags
+      .list("endpoints")
+      .map((endpoint) => (endpoint.includes("://") ? endpoint : `${scheme}://${endpoint}`)),
+    isReadonly: flags.bool("readonly"),
+    files,
+  };
+}
+
+export function proxySettings(plan: ProxyPlan): ConfValues {
+  const { dataDir, endpoints, files, isReadonly, address } = plan;
+  const settings: (readonly [string, string])[] = [
+    ["ETCD_DATA_DIR", dataDir],
+    ["ETCD_LISTEN_CLIENT_URLS", clientListeners(plan, address ?? "localhost")],
+    ["ETCD_PROXY", isReadonly ? "readonly" : "on"],
+    ["ETCD_PROXY_ENDPOINTS", endpoints.join(",")],
+    ["ETCD_TRUSTED_CA_FILE", files.ca],
+    ["ETCD_CLIENT_CERT_FILE", files.cert],
+    ["ETCD_CLIENT_KEY_FILE", files.key],
+  ];
+  return new Map(settings.filter(([, value]) => value !== ""));
+}
+
+// Where a member or a proxy is, and the URLs that follow. Pure functions.
+
+interface Place {
+  readonly name: string;
+  readonly dataDir: string;
+  readonly ports: Ports;
+  /** Folder for certificates; undefined without TLS. */
+  readonly certificates: string | undefined;
+}
+
+export interface Ports {
+  readonly client: number;
+  readonly peer: number;
+}
+
+/** Values of ETCD_* variables, in the order in which they are printed. */
+export type ConfValues = ReadonlyMap<string, string>;
+
+function clientListeners(place: Place, address: string): string {
+  return listenHosts(address)
+    .map((host) => url(place, { host, port: place.ports.client }))
+    .join(",");
+}
+
+/** Includes etcdctl's default address, except for loopback addresses: several members may share the machine then. */
+function listenHosts(address: string): string[] {
+  if (address === "localhost" || address.startsWith("127.")) return [address];
+  return isIP(address) === 0 ? ["0.0.0.0"] : [...new Set([address, "127.0.0.1"])];
+}
+
+export function url(
+  { certificates }: Pick<Place, "certificates">,
+  { host, port }: { readonly host: string; readonly port: number },
+): string {
+  const scheme = certificates === undefined ? "http" : "https";
+  return `${scheme}://${host.includes(":") ? `[${host}]` : host}:${port}`;
 }

@@ -5,9 +5,8 @@ import { badArguments, CliError, type CliInvocation, exitCodes } from "../../cli
 import { isThere, makeDurableDirectory, replaceFile } from "../../host/index.ts";
 import { Authority } from "../certs/authority.ts";
 import { authorityFolder } from "../certs/certs.ts";
-import { Deliveries } from "../certs/deliveries.ts";
+import { Deliveries, provide } from "../certs/deliveries.ts";
 import { filesIn, readHostSettings } from "../certs/host-settings.ts";
-import { provide } from "../certs/issue.ts";
 import type { StagedConf } from "./conf-file.ts";
 import type { JoinPlan, Plan } from "./plan.ts";
 

@@ -3,8 +3,8 @@ import { readFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { CliInvocation } from "../../cli/index.ts";
 import { decodeFileText, scanAssignments, serviceFiles } from "../../config/index.ts";
-import { type ChosenPoint, choosePoint, type Wanted } from "../backup/changes/recorded.ts";
-import { type CopySettings, fetchFor, openCopyStore } from "../backup/copies/copies.ts";
+import { type CopySettings, fetchFor, openCopyStore } from "../backup/copies.ts";
+import { type ChosenPoint, choosePoint, type Wanted } from "../backup/recorded.ts";
 import {
   backupDirectoryDefault,
   backupFlags,

@@ -11,15 +11,14 @@ import {
 } from "../../cli/index.ts";
 import type { Settings } from "../../config/index.ts";
 import { pointRestore, type RestoredPoint } from "../../utl/index.ts";
-import { type ChosenPoint, timeText } from "../backup/changes/recorded.ts";
+import { type ChosenPoint, timeText } from "../backup/recorded.ts";
 import { readMemberSettings } from "../certs/host-settings.ts";
-import { prepare } from "../globals.ts";
+import { prepare } from "../connection.ts";
 import { ask, oneOf } from "../init/plan.ts";
+import { findService, type Service, serviceOf } from "../service.ts";
+import { MemberAddress, refuseOtherData, restoreLike } from "./ask-members.ts";
 import { findPoint } from "./backup-settings.ts";
-import { MemberAddress } from "./member-address.ts";
 import { MemberData, type RestoreNote } from "./member-data.ts";
-import { refuseOtherData, restoreLike } from "./restored-others.ts";
-import { findService, type Service, serviceOf } from "./service.ts";
 import { wantedPoint } from "./wanted.ts";
 
 /** Restores this machine's member, as its settings describe it. */

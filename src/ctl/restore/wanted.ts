@@ -1,6 +1,6 @@
 // What a restore or an undo is to bring back: a revision, a time, or the latest state of the backups.
 import { badArguments, type Flag, type FlagValues } from "../../cli/index.ts";
-import type { Wanted } from "../backup/changes/recorded.ts";
+import type { Wanted } from "../backup/recorded.ts";
 
 export const revisionFlag: Flag = {
   name: "revision",

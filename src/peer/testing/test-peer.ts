@@ -4,8 +4,7 @@ import type { TestContext } from "node:test";
 import type { Clock, LogFields } from "../../base/index.ts";
 import { ManualClock } from "../../base/testing/manual-clock.ts";
 import type { ReceivedMessage } from "../../raft/index.ts";
-import { noPeerMetrics, type PeerMetrics } from "../peer-metrics.ts";
-import type { PeerHandler } from "../port.ts";
+import { noPeerMetrics, type PeerHandler, type PeerMetrics } from "../port.ts";
 import { createTransport, type ServedTransport } from "../transport.ts";
 
 const giveUpMs = 10_000;

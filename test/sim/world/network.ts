@@ -1,6 +1,6 @@
 import type { Random } from "../../../src/base/index.ts";
+import { decodeMessage, encodeMessage } from "../../../src/peer/codec/message.ts";
 import type { PeerHandler } from "../../../src/peer/index.ts";
-import { decodeMessage, encodeMessage } from "../../../src/peer/message-codec.ts";
 import { type Message, MessageType, type ReceivedMessage } from "../../../src/raft/index.ts";
 import { between, chance } from "./dice.ts";
 import type { Life } from "./life.ts";

@@ -1,11 +1,11 @@
 import type { Clock, MonotonicMs, Random } from "../../../src/base/index.ts";
+import { decodeMessage, encodeMessage } from "../../../src/peer/codec/message.ts";
 import type {
   PeerHandler,
   PeerQueries,
   PeerTransport,
   SnapshotBody,
 } from "../../../src/peer/index.ts";
-import { decodeMessage, encodeMessage } from "../../../src/peer/message-codec.ts";
 import type { Message } from "../../../src/raft/index.ts";
 import { chance } from "./dice.ts";
 import type { Life } from "./life.ts";

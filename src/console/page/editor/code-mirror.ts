@@ -14,7 +14,7 @@ import {
 } from "@codemirror/view";
 import { tags } from "@lezer/highlight";
 
-export type EditorLanguage = "plain" | "json" | "yaml";
+type EditorLanguage = "plain" | "json" | "yaml";
 
 export interface EditorOptions {
   readonly label: string;

@@ -4,7 +4,7 @@ import { decodeObject } from "./decode-object.ts";
 import type { FieldTable } from "./field-table.ts";
 import table from "./generated/fields.json" with { type: "json" };
 
-export interface ShownObject {
+interface ShownObject {
   readonly yaml: string;
   readonly isKnown: boolean;
 }

@@ -1,0 +1,150 @@
+import assert from "node:assert/strict";
+import { appendFile, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { mvccpb } from "../../wire/protobuf/index.ts";
+import { backupOf } from "./backup-directory.ts";
+import {
+  type ChangeFrame,
+  ChangeWriter,
+  changeFilePath,
+  readFrames,
+  stemOf,
+} from "./change-file.ts";
+import { choosePoint, type Wanted } from "./recorded.ts";
+
+const noon = Date.UTC(2030, 5, 15, 12);
+const seconds = (count: number): number => noon + count * 1_000;
+
+function changes(atMs: number, revisions: readonly number[], isLate = false): ChangeFrame {
+  const events = revisions.map((modRevision) =>
+    mvccpb.Event.create({
+      kv: mvccpb.KeyValue.create({ key: Buffer.from("k"), modRevision, value: Buffer.alloc(50) }),
+    }),
+  );
+  return { kind: "changes", atMs, isLate, events };
+}
+
+interface Written {
+  readonly atSeconds: number;
+  readonly after: number;
+  readonly clusterId?: bigint;
+  readonly frames: readonly ChangeFrame[];
+}
+
+/** A directory with a backup at `after` and its recorded changes, for each. */
+async function directoryWith(t: TestContext, ...written: readonly Written[]): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), "changes-"));
+  t.after(() => rm(directory, { recursive: true }));
+  for (const { atSeconds, after, clusterId = 1n, frames } of written) {
+    const backup = backupOf(new Date(seconds(atSeconds)), after);
+    await writeFile(join(directory, backup.name), "");
+    const name = { backup: stemOf(backup.name), firstRevision: after + 1 };
+    const path = changeFilePath(directory, name);
+    const writer = await ChangeWriter.create(path, { kind: "begin", clusterId, after });
+    await writer.append(frames);
+    await writer.close();
+  }
+  return directory;
+}
+
+async function revisionOf(directory: string, wanted: Wanted): Promise<[number, number]> {
+  const { backup, revision } = await choosePoint(directory, wanted);
+  return [backup.revision, revision];
+}
+
+test("a time leads to the last revision written until then", async (t) => {
+  const directory = await directoryWith(t, {
+    ...{ atSeconds: 0, after: 10 },
+    frames: [
+      { kind: "quiet", atMs: seconds(1) },
+      changes(seconds(2), [11, 12]),
+      changes(seconds(4), [13]),
+      { kind: "quiet", atMs: seconds(9) },
+      changes(seconds(20), [14, 15], true),
+    ],
+  });
+  const at = (time: number) => revisionOf(directory, { kind: "time", atMs: seconds(time) });
+  assert.deepEqual(await at(1.5), [10, 10]);
+  assert.deepEqual(await at(2), [10, 12]);
+  assert.deepEqual(await at(3.999), [10, 12]);
+  assert.deepEqual(await at(8), [10, 13]);
+  await assert.rejects(
+    at(10),
+    /nobody recorded when revisions 14 to 15 were written, between .*:09Z and .*:20Z/,
+  );
+  await assert.rejects(at(21), /changes are recorded until 2030-06-15T12:00:20Z, revision 15/);
+  await assert.rejects(at(-1), /is before the oldest backup, of 2030-06-15T12:00:00Z/);
+  assert.deepEqual(await revisionOf(directory, { kind: "latest" }), [10, 15]);
+});
+
+test("missing revisions are named, whatever the reason", async (t) => {
+  const directory = await directoryWith(t, {
+    ...{ atSeconds: 0, after: 10 },
+    frames: [changes(seconds(2), [11]), changes(seconds(4), [14])],
+  });
+  const gap = /revisions 12 to 13 were not recorded, between 2030-06-15T12:00:02Z and .*:04Z/;
+  await assert.rejects(revisionOf(directory, { kind: "revision", revision: 14 }), gap);
+  await assert.rejects(revisionOf(directory, { kind: "latest" }), gap);
+  assert.deepEqual(await revisionOf(directory, { kind: "revision", revision: 11 }), [10, 11]);
+});
+
+test("what an incomplete or damaged file lacks comes from that of the next backup, or is missing", async (t) => {
+  const both = [
+    { atSeconds: 0, after: 10, frames: [changes(seconds(2), [11]), changes(seconds(4), [12, 13])] },
+    { atSeconds: 10, after: 12, frames: [changes(seconds(4), [13]), changes(seconds(12), [14])] },
+  ];
+  const directory = await directoryWith(t, ...both);
+  assert.deepEqual(await revisionOf(directory, { kind: "time", atMs: seconds(3) }), [10, 11]);
+  assert.deepEqual(
+    await revisionOf(directory, { kind: "time", atMs: seconds(13) }).catch(String),
+    "Error: what was written until 2030-06-15T12:00:13Z is not known: changes are recorded until 2030-06-15T12:00:12Z, revision 14",
+  );
+  assert.deepEqual(await revisionOf(directory, { kind: "revision", revision: 14 }), [12, 14]);
+  const backup = stemOf(backupOf(new Date(seconds(0)), 10).name);
+  const path = changeFilePath(directory, { backup, firstRevision: 11 });
+  const bytes = await readFile(path);
+  bytes[bytes.length - 1]! ^= 1;
+  await writeFile(path, bytes);
+  await assert.rejects(
+    revisionOf(directory, { kind: "revision", revision: 11 }).then(() =>
+      revisionOf(directory, { kind: "time", atMs: seconds(5) }),
+    ),
+    /revision 12 was not recorded/,
+  );
+});
+
+test("changes of another cluster do not continue a backup", async (t) => {
+  const directory = await directoryWith(
+    t,
+    { atSeconds: 0, after: 10, frames: [changes(seconds(2), [11])] },
+    { atSeconds: 10, after: 11, clusterId: 2n, frames: [changes(seconds(12), [12])] },
+  );
+  const { point } = await choosePoint(directory, { kind: "revision", revision: 12 });
+  assert.match(point.snapshot, /-r11\.db$/);
+  await rm(point.snapshot);
+  await assert.rejects(
+    choosePoint(directory, { kind: "revision", revision: 12 }),
+    /changes are recorded up to revision 11/,
+  );
+});
+
+test("a writer continues after the last complete frame", async (t) => {
+  const directory = await directoryWith(t, {
+    ...{ atSeconds: 0, after: 10 },
+    frames: [changes(seconds(2), [11])],
+  });
+  const backup = stemOf(backupOf(new Date(seconds(0)), 10).name);
+  const path = changeFilePath(directory, { backup, firstRevision: 11 });
+  const whole = await readFile(path);
+  await appendFile(path, whole.subarray(0, 60));
+  await appendFile(path, "torn");
+  let last = 0;
+  for await (const { end } of readFrames(path)) last = end;
+  assert.ok(last >= whole.length);
+  const writer = await ChangeWriter.resume(path, whole.length);
+  await writer.append([changes(seconds(3), [12])]);
+  await writer.close();
+  assert.deepEqual(await revisionOf(directory, { kind: "latest" }), [10, 12]);
+});

@@ -1,0 +1,319 @@
+// Copies in a bucket of S3, or of a server that speaks like it.
+
+import { createHash, createHmac } from "node:crypto";
+import { createWriteStream } from "node:fs";
+import { open, stat } from "node:fs/promises";
+import { type ClientRequest, type IncomingMessage, request as plainRequest } from "node:http";
+import { request as secureRequest } from "node:https";
+import type { LookupFunction } from "node:net";
+import { pipeline } from "node:stream/promises";
+import { setTimeout as pause } from "node:timers/promises";
+import type { Copy, CopyStore } from "./copy-store.ts";
+import { answerBytesMax, attemptsMax, copyRetryMs, idleMsMax, partBytes } from "./limits.ts";
+
+interface S3Target {
+  /** `https://HOST/BUCKET/PREFIX` */
+  readonly url: URL;
+  readonly region: string;
+  /** Whether the bucket is part of the host name instead of the path. */
+  readonly isVirtualHost: boolean;
+  /** PEM; undefined: the authorities that Node knows. */
+  readonly authorities: Buffer | undefined;
+  readonly credentials: S3Credentials;
+}
+
+interface S3Request {
+  readonly method: "GET" | "PUT" | "POST" | "DELETE";
+  /** Undefined: the bucket. */
+  readonly key?: string;
+  readonly query?: Readonly<Record<string, string>>;
+  readonly body?: Buffer;
+}
+
+interface S3Answer {
+  readonly text: string;
+  readonly etag: string;
+}
+
+/** The server refused a request, and would refuse it again. */
+class S3Refusal extends Error {
+  override readonly name = "S3Refusal";
+}
+
+export class S3Store implements CopyStore {
+  readonly place: string;
+  readonly #target: S3Target;
+  readonly #lookup: LookupFunction | undefined;
+  readonly #bucket: string;
+  /** Empty, or ends in a slash. */
+  readonly #prefix: string;
+
+  /** @param lookup finds the address of a host @default the system's */
+  constructor(target: S3Target, { lookup }: { readonly lookup?: LookupFunction } = {}) {
+    this.#target = target;
+    this.#lookup = lookup;
+    const [bucket = "", ...folders] = decodeURIComponent(target.url.pathname)
+      .split("/")
+      .filter((part) => part !== "");
+    this.#bucket = bucket;
+    this.#prefix = folders.map((folder) => `${folder}/`).join("");
+    this.place = target.url.href;
+  }
+
+  async list(): Promise<Copy[]> {
+    const copies: Copy[] = [];
+    for (let token: string | undefined; ; ) {
+      const query = {
+        "list-type": "2",
+        prefix: this.#prefix,
+        ...(token === undefined ? {} : { "continuation-token": token }),
+      };
+      const { text } = await this.#ask({ method: "GET", query });
+      for (const [, content = ""] of text.matchAll(/<Contents>(.*?)<\/Contents>/gs)) {
+        const name = elementOf(content, "Key").slice(this.#prefix.length);
+        if (!name.includes("/"))
+          copies.push({ name, sizeBytes: Number(elementOf(content, "Size")) });
+      }
+      if (elementOf(text, "IsTruncated") !== "true") return copies;
+      token = elementOf(text, "NextContinuationToken");
+    }
+  }
+
+  async put(path: string, name: string): Promise<void> {
+    const key = this.#prefix + name;
+    const { size } = await stat(path);
+    const file = await open(path, "r");
+    const read = async (from: number): Promise<Buffer> => {
+      const body = Buffer.alloc(Math.min(partBytes, size - from));
+      let length = 0;
+      while (length < body.length) {
+        const { bytesRead } = await file.read(body, length, body.length - length, from + length);
+        if (bytesRead === 0) throw new Error(`${path} has become shorter`);
+        length += bytesRead;
+      }
+      return body;
+    };
+    try {
+      if (size <= partBytes) await this.#ask({ method: "PUT", key, body: await read(0) });
+      else await this.#putParts(key, { size, read });
+    } finally {
+      await file.close();
+    }
+  }
+
+  async #putParts(
+    key: string,
+    { size, read }: { readonly size: number; read(from: number): Promise<Buffer> },
+  ): Promise<void> {
+    const begun = await this.#ask({ method: "POST", key, query: { uploads: "" } });
+    const uploadId = elementOf(begun.text, "UploadId");
+    try {
+      const parts: string[] = [];
+      for (let from = 0; from < size; from += partBytes) {
+        const partNumber = String(parts.length + 1);
+        const query = { partNumber, uploadId };
+        const { etag } = await this.#ask({ method: "PUT", key, query, body: await read(from) });
+        parts.push(`<Part><PartNumber>${partNumber}</PartNumber><ETag>${etag}</ETag></Part>`);
+      }
+      const xml = `<CompleteMultipartUpload>${parts.join("")}</CompleteMultipartUpload>`;
+      const body = Buffer.from(xml);
+      const { text } = await this.#ask({ method: "POST", key, query: { uploadId }, body });
+      // It may fail after the status was sent.
+      if (text.includes("<Error>")) throw new Error(errorText(text, 200));
+    } catch (error) {
+      await this.#ask({ method: "DELETE", key, query: { uploadId } }).catch(() => undefined);
+      throw error;
+    }
+  }
+
+  async get(name: string, path: string): Promise<void> {
+    await this.#trying(async () => {
+      const answer = await this.#send({ method: "GET", key: this.#prefix + name });
+      await refuseFailure(answer);
+      await pipeline(answer, createWriteStream(path, { mode: 0o600, flush: true }));
+      const expected = Number(answer.headers["content-length"] ?? Number.NaN);
+      const { size } = await stat(path);
+      if (size !== expected) throw new Error(`${name} ended after ${size} of ${expected} bytes`);
+    });
+  }
+
+  #ask(request: S3Request): Promise<S3Answer> {
+    return this.#trying(async () => {
+      const answer = await this.#send(request);
+      await refuseFailure(answer);
+      return { text: await textOf(answer), etag: answer.headers.etag ?? "" };
+    });
+  }
+
+  async #trying<T>(attempt: () => Promise<T>): Promise<T> {
+    for (let count = 1, waitMs: number = copyRetryMs.first; ; count++) {
+      try {
+        return await attempt();
+      } catch (error) {
+        const { message } = error as Error;
+        if (error instanceof S3Refusal || count === attemptsMax) {
+          throw new Error(`${this.place}: ${message}`, { cause: error });
+        }
+      }
+      await pause(waitMs);
+      waitMs = Math.min(2 * waitMs, copyRetryMs.most);
+    }
+  }
+
+  #send({ method, key = "", query = {}, body = Buffer.alloc(0) }: S3Request) {
+    const { authorities, credentials, isVirtualHost, region, url } = this.#target;
+    const host = isVirtualHost ? `${this.#bucket}.${url.host}` : url.host;
+    const path = encodePath(isVirtualHost ? `/${key}` : `/${this.#bucket}/${key}`);
+    const headers = signedHeaders(
+      { method, host, path, query, headers: { "content-length": `${body.length}` }, body },
+      { credentials, region, now: new Date() },
+    );
+    const search = encodeQuery(query);
+    const options = {
+      ...{ method, headers, timeout: idleMsMax },
+      ...(this.#lookup === undefined ? {} : { lookup: this.#lookup }),
+      host: isVirtualHost
+        ? `${this.#bucket}.${url.hostname}`
+        : url.hostname.replace(/^\[|\]$/g, ""),
+      port: url.port || (url.protocol === "https:" ? 443 : 80),
+      path: search === "" ? path : `${path}?${search}`,
+    };
+    return new Promise<IncomingMessage>((resolve, reject) => {
+      const request: ClientRequest =
+        url.protocol === "https:"
+          ? secureRequest({ ...options, ...(authorities === undefined ? {} : { ca: authorities }) })
+          : plainRequest(options);
+      request.on("response", resolve).on("error", reject);
+      request.on("timeout", () => {
+        request.destroy(new Error(`no answer for ${idleMsMax / 1_000} s`));
+      });
+      request.end(body);
+    });
+  }
+}
+
+async function refuseFailure(answer: IncomingMessage): Promise<void> {
+  const { statusCode: status = 0 } = answer;
+  if (status >= 200 && status < 300) return;
+  const message = errorText(await textOf(answer), status);
+  const mayPass = status >= 500 || status === 429 || status === 408;
+  throw mayPass ? new Error(message) : new S3Refusal(message);
+}
+
+async function textOf(answer: IncomingMessage): Promise<string> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of answer as AsyncIterable<Buffer>) {
+    bytes += chunk.length;
+    if (bytes > answerBytesMax) throw new Error(`an answer of more than ${answerBytesMax} bytes`);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks).toString();
+}
+
+/** `NoSuchBucket: The specified bucket does not exist` */
+function errorText(xml: string, status: number): string {
+  const parts = [elementOf(xml, "Code"), elementOf(xml, "Message")].filter((part) => part !== "");
+  return parts.length === 0 ? `status ${status}` : parts.join(": ");
+}
+
+const entities: Readonly<Record<string, string>> = {
+  ...{ amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" },
+};
+
+/** The text of the first element with this name; empty if there is none. */
+function elementOf(xml: string, name: string): string {
+  const text = new RegExp(`<${name}(?: [^>]*)?>([^<]*)</${name}>`).exec(xml)?.[1] ?? "";
+  return text.replace(/&(#x?[0-9a-fA-F]+|\w+);/g, (whole, entity: string) => {
+    if (!entity.startsWith("#")) return entities[entity] ?? whole;
+    const digits = entity.slice(1);
+    return String.fromCodePoint(Number(digits.startsWith("x") ? `0${digits}` : digits));
+  });
+}
+
+// AWS signature version 4, for S3 and what speaks like it.
+
+export interface S3Credentials {
+  readonly accessKey: string;
+  readonly secretKey: string;
+  /** Of temporary credentials. */
+  readonly sessionToken: string | undefined;
+}
+
+interface RequestToSign {
+  readonly method: string;
+  readonly host: string;
+  /** Encoded by `encodePath`. */
+  readonly path: string;
+  readonly query: Readonly<Record<string, string>>;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: Buffer;
+}
+
+const algorithm = "AWS4-HMAC-SHA256";
+
+/** All headers of the request, in lower case, with the signature. */
+export function signedHeaders(
+  request: RequestToSign,
+  {
+    credentials,
+    region,
+    now,
+  }: { readonly credentials: S3Credentials; readonly region: string; readonly now: Date },
+): Record<string, string> {
+  const time = now.toISOString().replace(/[-:]|\.\d+/g, "");
+  const day = time.slice(0, 8);
+  const { sessionToken } = credentials;
+  const headers: Record<string, string> = {
+    ...request.headers,
+    host: request.host,
+    "x-amz-content-sha256": sha256(request.body),
+    "x-amz-date": time,
+    ...(sessionToken === undefined ? {} : { "x-amz-security-token": sessionToken }),
+  };
+  const names = Object.keys(headers).sort();
+  const canonical = [
+    request.method,
+    request.path,
+    encodeQuery(request.query),
+    ...names.map((name) => `${name}:${headers[name]!.trim()}`),
+    "",
+    names.join(";"),
+    headers["x-amz-content-sha256"],
+  ].join("\n");
+  const scope = `${day}/${region}/s3/aws4_request`;
+  const text = [algorithm, time, scope, sha256(canonical)].join("\n");
+  const key = [day, region, "s3", "aws4_request"].reduce<string | Buffer>(
+    (secret, part) => createHmac("sha256", secret).update(part).digest(),
+    `AWS4${credentials.secretKey}`,
+  );
+  const signature = createHmac("sha256", key).update(text).digest("hex");
+  return {
+    ...headers,
+    authorization: `${algorithm} Credential=${credentials.accessKey}/${scope}, SignedHeaders=${names.join(";")}, Signature=${signature}`,
+  };
+}
+
+function sha256(content: string | Buffer): string {
+  return createHash("sha256").update(content).digest("hex");
+}
+
+/** Slashes stay. */
+function encodePath(path: string): string {
+  return path.split("/").map(encodeWord).join("/");
+}
+
+/** In the order in which it is signed. */
+function encodeQuery(query: Readonly<Record<string, string>>): string {
+  return Object.entries(query)
+    .map(([name, value]) => `${encodeWord(name)}=${encodeWord(value)}`)
+    .sort()
+    .join("&");
+}
+
+function encodeWord(text: string): string {
+  return encodeURIComponent(text).replace(
+    /[!'()*]/g,
+    (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`,
+  );
+}

@@ -1,0 +1,154 @@
+// What the console of a member takes from that of etcdctl: findings, backups and writers.
+
+import { createReadStream } from "node:fs";
+import { readdir, stat } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import { createInterface } from "node:readline/promises";
+import { type Finding, worstFirst } from "../../base/index.ts";
+import type { TlsOptions } from "../../client/light/index.ts";
+import type {
+  ConsoleBackup,
+  ConsoleBackups,
+  ConsoleWriters,
+  ConsoleWritersRequest,
+} from "../../console/index.ts";
+import { StatusCode, StatusError } from "../../wire/grpc/index.ts";
+import { newestFirst, parseBackupName } from "../backup/backup-directory.ts";
+import { backupDirectoryDefault, backupVariable } from "../backup/settings.ts";
+import { gatherFacts } from "../doctor/doctor.ts";
+import { examineBackups, examineCluster, examineServer } from "../doctor/examine.ts";
+import { Writers } from "../history.ts";
+
+const answerMs = 3_000;
+
+interface Examined {
+  readonly endpoints: readonly string[];
+  readonly tls: TlsOptions;
+  /** Of the user who asks. */
+  readonly token: string | undefined;
+  /** Undefined: this user may not know of backups. */
+  readonly backupDirectory: string | undefined;
+}
+
+/** What `etcdctl doctor` would find, the worst first. */
+export async function findingsFor({
+  endpoints,
+  tls,
+  token,
+  backupDirectory: ofService,
+}: Examined): Promise<readonly Finding[]> {
+  const metadata = token === undefined ? [] : [["token", token] as const];
+  const facts = await gatherFacts(
+    { date: () => new Date() },
+    {
+      clientOptions: { endpoints, tls, whenUnreachable: "fail" },
+      options: { timeoutMs: answerMs, metadata },
+    },
+    endpoints,
+  );
+  return worstFirst([
+    ...examineCluster(facts),
+    ...facts.servers.flatMap((server) => examineServer(server, facts.now)),
+    ...(ofService === undefined
+      ? []
+      : [await examineBackups("", facts.now, { ofService, setting })]),
+  ]);
+}
+
+export const backupVariableName = backupVariable("directory");
+const setting = `${backupVariableName}=PATH`;
+
+/** Each member of a machine has its directory for data, and one of the same name for backups. */
+export function backupDirectoryOf(
+  dataDir: string,
+  env: Readonly<Record<string, string | undefined>>,
+): string {
+  const isOfService = dirname(dataDir) === "/var/lib/etcd";
+  const name = isOfService ? basename(dataDir) : basename(backupDirectoryDefault);
+  return env[backupVariableName] || join(dirname(backupDirectoryDefault), name);
+}
+
+/** The newest ones are shown. */
+const shownMax = 1_000;
+
+/** The backups in a directory, whoever has made them. @param options.setting names it @throws {StatusError} */
+export async function backupsIn(
+  place: string,
+  { setting = "--backup" } = {},
+): Promise<ConsoleBackups> {
+  const entries = await readdir(place, { withFileTypes: true }).catch((error: Error) => {
+    const text = `cannot list backups: ${error.message}; ${setting} names another directory`;
+    throw new StatusError(StatusCode.notFound, text);
+  });
+  // Names that begin with a dot are locks, and those with this ending are unfinished.
+  const files = entries.filter((entry) => entry.isFile() && !/^\.|\.part$/.test(entry.name));
+  const backups = await Promise.all(files.map(({ name }) => describe(place, name)));
+  const newest = newestFirst(backups.filter((backup) => backup !== undefined));
+  return { place, backups: newest.slice(0, shownMax).map(shown) };
+}
+
+interface Found {
+  readonly name: string;
+  readonly bytes: number;
+  readonly takenAtMs: number;
+  /** 0: the name does not tell it. */
+  readonly revision: number;
+}
+
+/** Undefined if it has been removed meanwhile. */
+async function describe(place: string, name: string): Promise<Found | undefined> {
+  const facts = await stat(join(place, name)).catch(() => undefined);
+  if (facts === undefined) return undefined;
+  const { takenAtMs, revision } = parseBackupName(name) ?? {
+    takenAtMs: facts.mtimeMs,
+    revision: 0,
+  };
+  return { name, bytes: facts.size, takenAtMs, revision };
+}
+
+function shown({ name, bytes, takenAtMs, revision }: Found): ConsoleBackup {
+  const takenAt = new Date(takenAtMs).toISOString();
+  return { name, bytes, takenAt, ...(revision > 0 && { revision: String(revision) }) };
+}
+
+const changesMax = 1_000;
+
+/**
+ * Reads the audit logs to their end.
+ * @param options.bytesMax - how much of each, counted from its end
+ * @throws {StatusError} for a bad request
+ * @throws the system's error
+ */
+export async function findWriters(
+  files: readonly string[],
+  request: ConsoleWritersRequest,
+  { bytesMax = Number.POSITIVE_INFINITY } = {},
+): Promise<ConsoleWriters> {
+  const changes = checked(request).map(({ revision, type }) => ({
+    revision: Number(revision),
+    type,
+  }));
+  const writers = new Writers(changes);
+  for (const file of files) {
+    // Pipes have no size.
+    const start = Math.max(0, (await stat(file)).size - bytesMax);
+    const input = createReadStream(file, start === 0 ? {} : { start });
+    for await (const line of createInterface({ input })) writers.read(line);
+  }
+  const found = changes.flatMap((change) => {
+    const writer = writers.of(change);
+    if (writer === undefined) return [];
+    const { user, certificate, remote, time } = writer;
+    const names = { ...(user && { user }), ...(certificate && { certificate }) };
+    return [[String(change.revision), { ...names, remote, time }] as const];
+  });
+  return { writers: Object.fromEntries(found) };
+}
+
+function checked({ changes }: Partial<ConsoleWritersRequest>): ConsoleWritersRequest["changes"] {
+  const isList = Array.isArray(changes) && changes.length <= changesMax;
+  if (isList && changes.every((change) => /^\d{1,16}$/.test(String(change?.revision))))
+    return changes;
+  const text = `want a list of at most ${changesMax} changes, each with revision and type`;
+  throw new StatusError(StatusCode.invalidArgument, text);
+}

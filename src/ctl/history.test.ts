@@ -1,0 +1,35 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Writers } from "./history.ts";
+
+const line = (fields: Readonly<Record<string, unknown>>): string =>
+  JSON.stringify({ time: "now", remote: "r", outcome: "OK", ...fields });
+
+test("the writer of a revision is found among other lines with the same revision", () => {
+  const changes = [
+    { revision: 5, type: "PUT" },
+    { revision: 6, type: "DELETE" },
+    { revision: 7, type: "DELETE" },
+  ] as const;
+  const writers = new Writers(changes);
+  const revoke = "/etcdserverpb.Lease/LeaseRevoke";
+  for (const text of [
+    line({ user: "reader", method: "/etcdserverpb.KV/Range", revision: 5 }),
+    line({ user: "refused", method: "/etcdserverpb.KV/Put", revision: 5, outcome: "Unknown" }),
+    line({ user: "ann", method: "/etcdserverpb.KV/Put", revision: 5, wrote: true }),
+    line({ user: "late", method: revoke, revision: 6 }),
+    line({ user: "bob", method: "/etcdserverpb.KV/DeleteRange", revision: 6, wrote: true }),
+    line({ user: "eve", method: revoke, revision: 7 }),
+    line({ user: "late", method: revoke, revision: 7 }),
+    line({ user: "other", method: "/etcdserverpb.KV/Put", revision: 8, wrote: true }),
+    '{"revision":5, and no JSON',
+    "",
+  ]) {
+    writers.read(text);
+  }
+  assert.deepEqual(
+    changes.map((change) => writers.of(change)?.user),
+    ["ann", "bob", "eve"],
+  );
+  assert.equal(writers.of({ revision: 9, type: "PUT" }), undefined);
+});

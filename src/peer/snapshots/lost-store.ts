@@ -1,0 +1,128 @@
+import { createHash } from "node:crypto";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { type Clock, freeMemory, idFromText, idText, type Logger } from "../../base/index.ts";
+import { type PeerDialer, peerUrl } from "../http/client.ts";
+import { headerOf, type PeerIdentity, requestHeaders } from "../http/identity.ts";
+import { RequestBody, Watchdog } from "../http/request-body.ts";
+import { RequestError, requireMethod } from "../http/server.ts";
+import { snapshotKeepAliveMs, snapshotSilenceMaxMs, storePlanTimeoutMs } from "../limits.ts";
+import { admit, type RaftEndpointOptions } from "../messages/endpoints.ts";
+import type { StoreCopy } from "../port.ts";
+
+interface StoreEndpointOptions extends RaftEndpointOptions {
+  readonly logger: Logger;
+}
+
+/** Of a SHA-256. */
+const sumBytes = 32;
+
+/** Only members of the appliance have it. */
+export const storePath = "/appliance/store";
+
+/**
+ * `GET /appliance/store`: this member's store for a member that lost its own, as a bbolt file with its SHA-256 behind it. Users and their
+ * permissions are no concern here: whoever passes as a member gets every entry of the log, too.
+ */
+export async function serveStore(
+  options: StoreEndpointOptions,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  const { handler, clock, logger } = options;
+  requireMethod(request, response, "GET");
+  admit(options, request, response);
+  const fields = { "remote-peer-id": idText(senderOf(options, request)) };
+  const copy = handler.copyStore();
+  if (copy === undefined) throw new RequestError(503, "too many snapshots are being sent");
+  response.on("close", () => copy.close());
+  try {
+    const sizeBytes = await copy.prepare();
+    logger.info("sending the store to a member that lost its own", { ...fields, bytes: sizeBytes });
+    response.writeHead(200, {
+      "Content-Type": "application/octet-stream",
+      "Content-Length": sizeBytes + sumBytes,
+    });
+    await sendChunks(response, copy, clock);
+    logger.info("sent the store", fields);
+  } catch (error) {
+    logger.warn("failed to send the store", { ...fields, error: String(error) });
+    throw error;
+  } finally {
+    copy.close();
+  }
+}
+
+async function sendChunks(response: ServerResponse, copy: StoreCopy, clock: Clock): Promise<void> {
+  const hash = createHash("sha256");
+  const watchdog = new Watchdog(clock, snapshotSilenceMaxMs, () => response.destroy());
+  try {
+    for await (const chunk of copy.chunks()) {
+      hash.update(chunk);
+      watchdog.moved();
+      await written(response, chunk);
+      freeMemory(chunk.buffer);
+    }
+    response.end(hash.digest());
+  } finally {
+    watchdog.stop();
+  }
+}
+
+/** @throws {RequestError} if it is no member */
+function senderOf({ handler, directory }: StoreEndpointOptions, request: IncomingMessage): bigint {
+  const from = idFromText(headerOf(request.headers, "X-Server-From"));
+  if (from === undefined) throw new RequestError(404, "invalid from");
+  if (handler.isRemoved(from)) throw new RequestError(410, "removed member");
+  if (!directory.isMember(from)) throw new RequestError(404, "error sender not found");
+  return from;
+}
+
+function written(response: ServerResponse, chunk: Buffer): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const fail = (): void => reject(new Error("the member broke the connection"));
+    if (response.destroyed) {
+      fail();
+      return;
+    }
+    response.once("close", fail);
+    response.write(chunk, (error) => {
+      response.off("close", fail);
+      if (error) reject(error);
+      else resolve();
+    });
+  });
+}
+
+interface StoreSource {
+  readonly own: PeerIdentity;
+  readonly dial: PeerDialer;
+  readonly clock: Clock;
+}
+
+/**
+ * Asks for the store of another member at one of its peer URLs. The body is a bbolt file with its SHA-256 behind it.
+ * @throws {Error} if the member does not send it: those of upstream etcd cannot
+ */
+export async function fetchPeerStore(url: string, source: StoreSource): Promise<RequestBody> {
+  const { own, dial, clock } = source;
+  const target = peerUrl(url, storePath);
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    const request = dial(target, { method: "GET", headers: requestHeaders(own), pooled: false });
+    const timer = clock.after(storePlanTimeoutMs, () => {
+      request.destroy(new Error(`no answer within ${storePlanTimeoutMs} ms`));
+    });
+    request.setSocketKeepAlive(true, snapshotKeepAliveMs);
+    request.on("close", () => timer.cancel());
+    request.on("error", reject);
+    request.on("response", (incoming) => {
+      timer.cancel();
+      resolve(incoming);
+    });
+    request.end();
+  });
+  if (response.statusCode === 200) return new RequestBody(response, clock);
+  response.destroy();
+  throw new Error(
+    `${target.href} answered ${response.statusCode} to member ${idText(own.memberId)}`,
+  );
+}
