@@ -2,7 +2,7 @@ import type { Settings } from "../config/index.ts";
 import { dataDirLockName, lookAtDataDir } from "../host/index.ts";
 import { storeDir } from "./store-dir.ts";
 
-/** As in etcd: what a data directory holds already counts more than --proxy. */
+/** As in etcd, the existing contents of the data directory take precedence over --proxy. */
 export async function isProxy({ dataDir, proxy }: Settings): Promise<boolean> {
   const options = { lockName: dataDirLockName, ourStore: storeDir };
   // A directory that cannot be read stops the start later, with the reason.

@@ -34,7 +34,7 @@ interface DoorsModules {
   readonly profiler: Profiler | undefined;
   /** undefined: no call is traced. */
   readonly traces: Tracing | undefined;
-  /** Makes the console, which asks through the gateway; undefined: there is none. */
+  /** Creates the console, which sends its requests through the gateway; undefined if the console is disabled. */
   readonly console: ((gateway: HttpHandler) => HttpHandler) | undefined;
 }
 

@@ -1,4 +1,4 @@
-// What `etcd` is in the container image: it makes ready what a container is given, and then becomes the server, with the same process ID.
+// The `etcd` entry point of the container image. Prepares the container, then execs the server under the same process ID.
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
@@ -26,13 +26,13 @@ import { tlsAsClient } from "./member-tls.ts";
 import { rootPasswordVariable } from "./require-logins.ts";
 import { storeDir } from "./store-dir.ts";
 
-/** Of the package, which the image contains. */
+/** Where the package in the image installs its programs. */
 const programs = "/usr/bin";
 
 /** Where people mount settings for Bitnami's image. */
 const configFiles = ["etcd.yaml", "etcd.conf.yml"].map((name) => `/opt/bitnami/etcd/conf/${name}`);
 
-/** After that the container ends, and is started again. */
+/** Timeout for joining a cluster. On expiry the container exits and is restarted. */
 const joinWithinMs = 60_000;
 const joinPauseMs = 1_000;
 
@@ -110,7 +110,7 @@ function neededPaths({ settings, provenance }: RunResolution) {
   };
 }
 
-/** Whoever publishes a port expects an answer there. */
+/** Warns if all client listeners are on loopback, where a published port does not reach them. */
 function warnUnreachable({ listenClientUrls }: Settings): void {
   const isLocal = ({ href }: { readonly href: string }): boolean =>
     /^https?:\/\/(localhost|127\.|\[::1\])/.test(href);
@@ -126,7 +126,7 @@ async function isEmpty({ dataDir }: Settings): Promise<boolean> {
   return (await lookAtDataDir(dataDir, options)).holds === "empty";
 }
 
-/** Gives a member without data what Bitnami's variables ask for: a snapshot, or a place in a running cluster. */
+/** Initializes a member without data as Bitnami's variables specify: restores a snapshot, or joins a running cluster. */
 async function fill(settings: Settings, given: Environment): Promise<Environment> {
   if (isYes(given.ETCD_START_FROM_SNAPSHOT)) {
     restoreSnapshot(settings, given);
@@ -150,7 +150,7 @@ async function fill(settings: Settings, given: Environment): Promise<Environment
   }
 }
 
-/** A cluster changes its members only some seconds after it has lost one. */
+/** Retries for `joinWithinMs`: a cluster refuses membership changes for some seconds after it loses a member. */
 async function repeated<Result>(attempt: () => Promise<Result>): Promise<Result> {
   const endMs = clock.monotonicMs() + joinWithinMs;
   for (;;) {

@@ -1,4 +1,4 @@
-// What the next start and the service manager learn of a start that failed. The unit keeps RuntimeDirectory= between automatic restarts;
+// Records a failed start for the next start and the service manager. The unit keeps RuntimeDirectory= between automatic restarts;
 // without it, nothing is remembered.
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -8,12 +8,12 @@ import { dieOf, type Log, onStopSignals, RealClock, SystemdNotify } from "../hos
 import { startFailure } from "./start-failure.ts";
 import { openLog } from "./start-log.ts";
 
-/** EX_CONFIG of sysexits(3): the unit does not try again, as wrong settings do not mend themselves. */
+/** EX_CONFIG of sysexits(3). The unit does not restart on this code, since a retry cannot fix wrong settings. */
 export const wrongSettingsExitCode = 78;
 
 /**
- * Pauses before the next start, by the number of failures before it, in addition to RestartSec=. An address that comes up late is found
- * soon, and a disk that stays full for days fills no log.
+ * Backoff before the next start, indexed by the number of failures, in addition to RestartSec=. Short at first, for an address that comes
+ * up late. Then long, so that a disk that stays full for days does not flood the log.
  */
 const pausesMs = [0, 0, 5_000, 10_000, 20_000, 40_000, 60_000] as const;
 
@@ -67,7 +67,7 @@ export class FailedStarts {
     this.#path = folder === undefined ? undefined : join(folder, "failed-starts");
   }
 
-  /** Waits the longer the more starts have failed. A stop ends the wait, and the next start has none. */
+  /** Backs off according to the number of failed starts. A stop signal ends the wait and resets the backoff. */
   async pause(): Promise<void> {
     const reasons = this.#reasons();
     const pauseMs = pausesMs[Math.min(reasons.length, pausesMs.length - 1)]!;

@@ -1,5 +1,5 @@
 // Fetches another member's store for a member that lost its own: over its peer URLs, or like `etcdctl snapshot save` from a member of
-// upstream etcd, which has no other way. That one refuses while users have to log in, unless the client certificate is that of a root user.
+// upstream etcd, which has no other way. With authentication enabled, upstream etcd requires the client certificate of a root user.
 import { createHash } from "node:crypto";
 import type { Clock, Logger } from "../base/index.ts";
 import { Client } from "../client/index.ts";
@@ -18,7 +18,7 @@ export interface StoreSources {
   readonly tls: TlsOptions | undefined;
 }
 
-/** SHA-256 of the store, which follows it. */
+/** Size of the SHA-256 checksum that follows the store. */
 const sumBytes = 32;
 
 /** @throws {Error} if the member sends no store, or the checksum is missing or wrong */
@@ -40,7 +40,7 @@ export async function* fetchStore(
   }
 }
 
-/** undefined if the member does not send it there */
+/** undefined if the member does not serve its store at its peer URLs. */
 async function fromPeerUrls(
   urls: readonly string[],
   source: Parameters<typeof fetchPeerStore>[1] & Pick<StoreSources, "logger">,

@@ -18,7 +18,6 @@ interface Network {
 }
 
 /**
- * @throws {ConfigError} for settings that do not fit one another or what was found
  * @throws {ConfigError} for settings that contradict each other or the cluster found
  */
 export async function findClusterFor(

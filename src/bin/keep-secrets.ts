@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { shownArguments } from "../base/index.ts";
 
 /**
- * Keeps passwords, tokens and keys where only this process sees them. Call it first.
+ * Hides passwords, tokens and keys from other processes. Call it first.
  * @returns the arguments after the program's name, as given; `process.argv` and `ps` have them without secrets from now on
  */
 export function keepSecrets(): readonly string[] {
@@ -17,8 +17,8 @@ export function keepSecrets(): readonly string[] {
 }
 
 /**
- * A limit of 0 does not do: programs that the kernel pipes core files to may ignore it. The file is absent without /proc, and not writable in
- * some sandboxes.
+ * A core size limit of 0 is not enough: programs that the kernel pipes core files to may ignore it. The file is absent without /proc, and
+ * not writable in some sandboxes.
  */
 function leaveMemoryOutOfCoreFiles(): void {
   try {

@@ -10,7 +10,7 @@ import type { ProxyTls } from "./proxy-tls.ts";
 
 /** Idle connections to members for plain HTTP (etcd's v2 proxy: 128). */
 const idleConnectionsMax = 128;
-/** They are closed before a firewall forgets them. */
+/** Idle connections are closed before a firewall drops their state. */
 const idleMaxMs = 60_000;
 
 interface MemberConnections extends Pick<ProxyWorld, "dial" | "wayTo"> {
@@ -20,7 +20,7 @@ interface MemberConnections extends Pick<ProxyWorld, "dial" | "wayTo"> {
 type Environment = Readonly<Record<string, string | undefined>>;
 
 export function memberConnections(tls: ProxyTls, env: Environment): MemberConnections {
-  /** As in gRPC for Go, `https_proxy` counts for gRPC, with and without TLS. */
+  /** As in gRPC for Go, `https_proxy` applies to gRPC with and without TLS. */
   const tunnelTo = (target: string): Promise<Duplex> | undefined => {
     const proxy = webProxyFor(new URL(`https://${target}`), env);
     return proxy === undefined ? undefined : openTunnel(proxy, target);
@@ -29,7 +29,7 @@ export function memberConnections(tls: ProxyTls, env: Environment): MemberConnec
   const plain = new Agent(pooling);
   const secure = tls.makeMemberAgent(pooling, tunnelTo);
   const peers = peerDialer((options) => tls.makePeerAgent(options, tunnelTo));
-  /** By the web proxy's URL: it gets whole URLs (RFC 9112 section 3.2.2). */
+  /** Agents by web proxy URL. Requests to a web proxy carry absolute URLs (RFC 9112 section 3.2.2). */
   const throughProxy = new Map<string, Agent>();
   const plainAgentFor = (url: URL): Agent => {
     const proxy = webProxyFor(url, env)?.href;
@@ -44,7 +44,7 @@ export function memberConnections(tls: ProxyTls, env: Environment): MemberConnec
     wayTo(url) {
       if (/^(https|unixs):$/.test(url.protocol)) return { agent: secure, host: undefined };
       const agent = plainAgentFor(url);
-      // A web proxy finds the member by it.
+      // A web proxy needs the host to route the request to the member.
       return { agent, host: agent === plain ? undefined : url.host };
     },
     dialPeer(url, options) {
@@ -54,7 +54,7 @@ export function memberConnections(tls: ProxyTls, env: Environment): MemberConnec
   };
 }
 
-/** Idle time after which the kernel asks whether the member is still there. */
+/** Idle time before the kernel sends TCP keepalive probes. */
 const keepAliveMs = 15_000;
 
 /**

@@ -1,5 +1,5 @@
-// Members whose machines got other addresses while all were down. This one dials them at the new URLs, and once there is a leader, the
-// cluster records those through its log. Who votes never changes, so members that were told different addresses cannot become two clusters.
+// Handles members whose addresses changed while all were down. This member dials the new URLs, and once there is a leader, the cluster
+// commits them through its log. The set of voters never changes, so members given different addresses cannot split into two clusters.
 import { type Clock, EtcdError, idText, type Logger } from "../base/index.ts";
 import {
   forgetMovedPeers,
@@ -9,7 +9,7 @@ import {
 } from "../host/index.ts";
 import type { Member, MemberPlace } from "../server/index.ts";
 
-/** Each member records its own URLs. The others are patient, since its machine may know better; upstream members need them. */
+/** Delay before updating another member's URLs. Each member knows its own best and goes first, but upstream members never update theirs. */
 const patienceMs = 5_000;
 const betweenLooksMs = 1_000;
 
@@ -42,7 +42,7 @@ export class MovedMembers {
     return isFormer ? to! : recorded;
   }
 
-  /** Where a member sends its store, which a snapshot may have recorded long ago. */
+  /** The current URLs for fetching a member's store. Those recorded in a snapshot may be stale. */
   placeOf({ id, peerUrls, clientUrls }: MemberPlace): MemberPlace {
     const to = this.#moved.get(id)?.to;
     if (to === undefined) return { id, peerUrls, clientUrls };
@@ -53,13 +53,13 @@ export class MovedMembers {
     return { id, peerUrls: to, clientUrls: moved };
   }
 
-  /** Call this when the member serves. Resolves when the cluster has recorded all URLs, and they are forgotten here. */
+  /** Call this once the member serves. Resolves when the cluster has recorded all URLs and the local record of the move is deleted. */
   async record({ advertised, member, clock, logger }: Recording): Promise<void> {
     const startedMs = clock.monotonicMs();
     for (;;) {
       const isPatient = clock.monotonicMs() - startedMs < patienceMs;
       const members = await member.members.list({ linearizable: false });
-      // This machine is sure only of its own URLs.
+      // This machine is authoritative only for its own URLs.
       const left = members.flatMap(({ id, peerUrls }) => {
         const last = id === member.id ? advertised : this.urlsOf(id, peerUrls);
         return isSame(last, peerUrls) ? [] : [{ id, peerUrls, last }];
@@ -71,7 +71,7 @@ export class MovedMembers {
           (other) => other.id !== id && other.peerUrls.some((url) => last.includes(url)),
         );
         const to = isTaken ? this.#moved.get(id)?.via : last;
-        // The others have to make room first.
+        // Another member has to release the URL first.
         if (to === undefined || isSame(to, peerUrls)) continue;
         const fields = { "member-id": idText(id), "peer-urls": to };
         try {

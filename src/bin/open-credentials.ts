@@ -10,7 +10,7 @@ const bcryptCostMin = 4;
 const bcryptCostMax = 31;
 const bcryptCostDefault = 10;
 
-/** Opens what identifies users. @throws {Error} if the keys for their tokens cannot be used */
+/** Sets up user authentication. @throws {Error} if the token keys cannot be used */
 export async function openCredentials(
   { authToken, authTokenTtlSeconds, bcryptCost, clientCertAuth }: Settings,
   modules: { readonly clock: Clock; readonly logger: Logger },

@@ -9,8 +9,8 @@ interface OtherMember {
 }
 
 /**
- * Finds a member in another directory that is named anywhere, for a start that would create a new member: an empty one that answers instead
- * of the one with the data is worse than none.
+ * Before a start creates a new member, looks for an existing one in any other directory that the settings name. Serving an empty member in
+ * place of the one with the data is worse than not starting.
  * @param unitFiles - If several of them set a variable, the process sees only the last, and none from a line with `export`.
  */
 export async function otherMember(

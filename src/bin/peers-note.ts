@@ -1,5 +1,5 @@
-// The peer URLs of the other members, in a file beside the data directory. A founder of a cluster that has grown may still be alone in its
-// settings. If it lost its data, it would begin an empty cluster of its own, and its clients would see no keys.
+// The peer URLs of the other members, in a file beside the data directory. The first member of a grown cluster may still list only itself
+// in its settings. After losing its data it would otherwise bootstrap an empty cluster, and its clients would see no keys.
 import { readFile, rm } from "node:fs/promises";
 import type { Clock, Logger } from "../base/index.ts";
 import { replaceFile } from "../host/index.ts";
@@ -44,7 +44,7 @@ export function keepPeersNote(
   again();
 }
 
-/** Peer URLs of the members that a lost one knew; none without a note. */
+/** The peer URLs that this member knew before it lost its data; empty without a note. */
 export async function readPeersNote(dataDir: string): Promise<string[]> {
   const text = await readFile(pathOf(dataDir), "utf8").catch(() => "");
   return text.split("\n").filter((line) => URL.canParse(line));

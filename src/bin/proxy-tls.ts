@@ -39,7 +39,7 @@ export async function openProxyTls(resolved: Resolved, modules: TlsModules): Pro
   ) =>
     new SecureAgent(options, {
       ...{ ...side, ...way, clock },
-      // Names that clients of this proxy must have say nothing about members.
+      // The names allowed for clients of this proxy do not apply to members.
       allowed: side.side === "client" ? { commonNames: [], hostnames: [] } : side.allowed,
       isUnverified: side.isSelfSigned,
     });

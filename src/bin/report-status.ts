@@ -35,7 +35,7 @@ export function statusLine(member: Member): string {
   return [...troubles(member), ...facts, `version ${applianceVersion}`].join(", ");
 }
 
-/** What stops writes. */
+/** Conditions that block writes. */
 function troubles({ alarms, diskTrouble }: Member): string[] {
   if (diskTrouble !== undefined) return [`NOT WRITING: ${diskTrouble}`];
   return alarms.active().map(({ alarm, memberId }) => {

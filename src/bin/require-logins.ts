@@ -4,10 +4,10 @@ import { etcdserverpb } from "../wire/protobuf/index.ts";
 
 const { AuthEnableRequest, AuthUserAddRequest, AuthUserGrantRoleRequest } = etcdserverpb;
 
-/** Set by the container, in which a member never serves a cluster without users if it was given a password. */
+/** Set by the container. A member that is given this password enables authentication before it serves clients. */
 export const rootPasswordVariable = "APPLIANCE_CONTAINER_ROOT_PASSWORD";
 
-/** Between two attempts, as long as the cluster has no leader. */
+/** Retry interval while the cluster has no leader. */
 const pauseMs = 500;
 
 interface Modules {
@@ -16,7 +16,7 @@ interface Modules {
   isStopping(): boolean;
 }
 
-/** Enables authentication, with this password for the user root if there is none. Other members may do the same at the same time. */
+/** Enables authentication, and creates the user root with this password if it is missing. Other members may do the same concurrently. */
 export async function requireLogins(
   { users }: Pick<Member, "users">,
   password: string,

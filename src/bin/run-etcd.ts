@@ -3,7 +3,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { ConfigError, resolveSettings } from "../config/index.ts";
 import { keepSecrets } from "./keep-secrets.ts";
 
-/** First words that start another program than a member. */
+/** First arguments that select a subprogram instead of a member. */
 const subPrograms: readonly (string | undefined)[] = ["gateway", "grpc-proxy"];
 
 export async function runEtcd(): Promise<void> {

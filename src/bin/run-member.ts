@@ -196,7 +196,7 @@ async function serve(
   compileSooner();
 }
 
-/** Its code is loaded only where it is wanted. @throws {Error} without the page */
+/** Loads the console's code only if the console is enabled. @throws {Error} if the page is missing */
 async function consoleOf(modules: MemberConsoleModules) {
   const { openConsole } = await import("./console/open-console.ts");
   return openConsole(modules);
@@ -204,7 +204,7 @@ async function consoleOf(modules: MemberConsoleModules) {
 
 /**
  * Whether the data directory holds no member yet.
- * @throws {Error} if it holds anything else than a member of the appliance
+ * @throws {Error} if it holds anything other than a member of the appliance
  */
 async function checkDataDir(
   settings: Settings,

@@ -39,7 +39,7 @@ import { storeDir } from "./store-dir.ts";
 
 /** How long running requests may take to finish when the proxy stops. */
 const stopGraceMs = 1_000;
-/** Timeout for a question at a peer URL. */
+/** Timeout for a request to a peer URL. */
 const peerAnswerMs = 5_000;
 
 /** Runs a reverse proxy to the cluster until it is told to stop. */
@@ -171,7 +171,7 @@ function worldOf(
 ): ProxyWorld {
   const { dialPeer, ...connections } = memberConnections(tls, process.env);
   const resolver = new Resolver();
-  // The settings are looked at every second as long as no member can be reached; the proxy tells each failure once.
+  // The lookup repeats every second while no member is reachable, so it logs at debug level. The proxy logs each failure once.
   const quiet: Logger = {
     debug: (message, fields) => logger.debug(message, fields),
     info: (message, fields) => logger.debug(message, fields),
@@ -179,7 +179,7 @@ function worldOf(
     error: (message, fields) => logger.error(message, fields),
   };
   const { etcd } = metrics;
-  // Nearly all calls of gRPC: looking for their counters each time would cost more than the counting.
+  // Nearly all gRPC calls use these counters. Looking them up per call would cost more than incrementing them.
   const asked = etcd.etcd_proxy_requests_total.labels("POST");
   const handled = etcd.etcd_proxy_handled_total.labels("POST", "200");
   return {

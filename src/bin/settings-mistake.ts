@@ -10,7 +10,7 @@ const hints = {
 
 /**
  * Writes the report to standard error.
- * @param canHeal - the settings fit each other, but not what was found, which may change
+ * @param canHeal - the settings are consistent, but conflict with external state that may change
  * @returns the exit code
  */
 export async function reportMistake(

@@ -5,7 +5,7 @@ import { officialData } from "../utl/index.ts";
 
 /**
  * Converts the upstream member in the data directory, if the settings allow it. A directory that upstream's `snapshot restore` has just
- * created is always converted: no member has run in it, so none can miss it.
+ * created is always converted: no member has run in it, so none depends on it.
  * @throws {Error} that says what was found, and how to take it over
  */
 export async function takeOverOfficialData(

@@ -1,10 +1,10 @@
 import type { Clock } from "../base/index.ts";
 import type { StageTimes } from "../host/index.ts";
 
-/** A blockage of this length is noticed. A shorter interval wakes an idle member more often. */
+/** Stalls of this length are detected. A shorter interval wakes an idle member more often. */
 const intervalMs = 100;
 
-/** Records when requests had to wait for the event loop, which a late timer shows. */
+/** Records event loop stalls, which delay requests. They are measured by how late a timer fires. */
 export function watchEventLoop(clock: Clock, stages: StageTimes): void {
   let dueMs = clock.monotonicMs() + intervalMs;
   const look = (): void => {

@@ -17,9 +17,9 @@ export interface Flag {
   readonly help: string;
   /** Values that completion offers. */
   readonly choices?: readonly string[];
-  /** The command requires it. */
+  /** The flag must be given. */
   readonly required?: boolean;
-  /** It works, but help does not show it. */
+  /** Accepted, but not shown in help. */
   readonly hidden?: boolean;
 }
 

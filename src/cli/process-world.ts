@@ -58,7 +58,7 @@ function processOutput(descriptor: 1 | 2): CliOutput {
   };
 }
 
-/** Messages often name a URL as given. */
+/** Masks secrets: messages often quote a URL verbatim. */
 function withoutSecrets(output: CliOutput): CliOutput {
   return {
     get isTerminal() {

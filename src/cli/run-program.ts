@@ -23,7 +23,7 @@ export async function runProgram(
   }
 }
 
-/** The command line is invalid. @throws {Error} with cobra's message */
+/** Parses a command line. @throws {Error} with cobra's message if it is invalid */
 export function parseCommandLine(root: Command, argv: readonly string[]) {
   const { path, args } = findCommand(root, argv);
   const { own, inherited } = flagsOf(path);

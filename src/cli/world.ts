@@ -20,8 +20,7 @@ export interface CliInput {
   /** All bytes up to the end. @throws {CliError} if there are more than any request may have */
   readAll(): Promise<Buffer>;
   /**
-   * One line without its end, or undefined at the end of the input. Text after the last "\n" is not a line: use `rest` to get
-   * it.
+   * One line without its terminator, or undefined at the end of the input. Text after the last "\n" is not a line.
    */
   readLine(): Promise<string | undefined>;
   /** One line, which a terminal does not echo; empty at the end of the input. */

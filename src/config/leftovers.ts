@@ -1,5 +1,5 @@
-// Remains of another syntax in a value. Quotes, comments and references are never removed from a value, as systemd and docker do not
-// either. But the message about an unexpected value says that they are part of it.
+// Detects leftover syntax in a value. As in systemd and docker, quotes, comments and references are never stripped from a value.
+// Instead, the message about an unexpected value points out that they are part of it.
 
 interface Leftover {
   readonly pattern: RegExp;
@@ -35,7 +35,7 @@ export function bareText(value: string): string {
   return value.replace(/^["'\u2018-\u201f]+|["'\u2018-\u201f]+$/g, "");
 }
 
-/** What to do about the first remains found; undefined if there are none. */
+/** Advice for the first leftover syntax found; undefined if there is none. */
 export function leftoverIn(value: string): string | undefined {
   return leftovers.find(({ pattern }) => pattern.test(value))?.text;
 }

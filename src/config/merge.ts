@@ -47,7 +47,7 @@ export function parseGiven(given: Given): unknown {
 
 /**
  * Picks one value for every setting.
- * @param givens From the weakest source to the strongest; within a source, in its own order. The last one counts.
+ * @param givens From lowest to highest precedence; within a source, in its own order. The last one wins.
  * @throws {ConfigError} If a value cannot be parsed, or an old and a new name of a setting disagree.
  */
 export function merge(givens: readonly Given[]): Merged {

@@ -121,7 +121,7 @@ interface Sources {
   readonly dataDirs: readonly NamedDataDir[];
 }
 
-/** From the weakest to the strongest. */
+/** From lowest to highest precedence. */
 function givensOf({ environment, file, commandLine }: Omit<Sources, "dataDirs">): Given[] {
   const fileGivens = file.givens.filter(({ setting }) => setting !== "configFile");
   return [...environment.givens, ...fileGivens, ...commandLine.givens];
@@ -237,7 +237,7 @@ function oddTexts({ provenance }: Resolved): ConfigWarning[] {
 }
 
 function oddityOf(given: string, { kind, zeroMeans = "0" }: Setting<unknown>): string | undefined {
-  // In any other value, remains of another syntax are refused.
+  // In any other kind of value, leftover syntax is an error.
   if (kind.name === "text") return leftoverIn(given);
   const isNegative = kind.name === "duration" && given.startsWith("-");
   return isNegative ? `a negative duration counts as ${zeroMeans}` : undefined;

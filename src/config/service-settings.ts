@@ -18,7 +18,7 @@ export interface ServiceFile {
 export interface ServiceSettings {
   readonly environment: Reading;
   readonly argv: readonly string[];
-  /** All that the files name, even if a later line overrides it, or systemd ignores the line. */
+  /** Every data directory that the files name, even if a later line overrides it or systemd ignores the line. */
   readonly dataDirs: readonly NamedDataDir[];
 }
 

@@ -4,7 +4,7 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 
 export interface Translation {
   readonly env: Environment;
-  /** What a variable asks for and does not get, in a sentence each. */
+  /** One sentence for each variable that requests something unsupported. */
   readonly notes: readonly string[];
 }
 
@@ -15,7 +15,7 @@ const readFromFile = [
   ...["ETCD_LISTEN_PEER_URLS", "ETCD_INITIAL_ADVERTISE_PEER_URLS"],
 ] as const;
 
-/** Any of them tells that the file was written for Bitnami's image, so its defaults count too. */
+/** Any of these marks a configuration written for Bitnami's image, so that image's defaults apply too. */
 const signs = ["ALLOW_NONE_AUTHENTICATION", "ETCD_ROOT_PASSWORD", "ETCD_ON_K8S"] as const;
 
 const defaults = {
@@ -24,7 +24,7 @@ const defaults = {
   ETCD_ADVERTISE_CLIENT_URLS: "http://127.0.0.1:2379",
 } as const;
 
-/** For the scripts of that image only. */
+/** Variables used only by the scripts of Bitnami's image. */
 const forItsScripts = new Set([
   ...["ETCD_CLUSTER_DOMAIN", "ETCD_SNAPSHOTS_DIR", "ETCD_SNAPSHOT_HISTORY_LIMIT"],
   ...["ETCD_PREUPGRADE_START_DELAY", "ETCD_EXTRA_AUTH_FLAGS", "ETCD_DISASTER_RECOVERY"],
@@ -32,7 +32,7 @@ const forItsScripts = new Set([
   ...["ETCD_INIT_SNAPSHOTS_DIR", "ETCD_INIT_SNAPSHOT_FILENAME"],
 ]);
 
-/** As Bitnami's scripts read a switch. */
+/** Parses a boolean like Bitnami's scripts. */
 export function isYes(text: string | undefined): boolean {
   return /^(1|yes|true)$/i.test(text ?? "");
 }
@@ -49,12 +49,12 @@ export function withFileContents(env: Environment, readFile: (path: string) => s
   return read;
 }
 
-/** Whether somebody wrote these variables for Bitnami's image. */
+/** Whether these variables were written for Bitnami's image. */
 export function isForBitnami(env: Environment): boolean {
   return signs.some((name) => (env[name] ?? "") !== "");
 }
 
-/** @param configFile the settings file that lies where Bitnami's image expects one, if there is one */
+/** @param configFile the settings file at the path that Bitnami's image uses, if it exists */
 export function translateBitnami(given: Environment, configFile: string | undefined): Translation {
   const env: Record<string, string | undefined> = { ...given };
   for (const [name, value] of Object.entries(given)) {

@@ -1,4 +1,4 @@
-// What ETCD_ON_K8S means when a pod starts with an empty volume while the others run: it was added by scaling, or its volume was lost.
+// Implements ETCD_ON_K8S for a pod that starts with an empty volume while the others run: it was added by scaling, or lost its volume.
 import type { UnaryCaller } from "../client/light/index.ts";
 import type { Settings } from "../config/index.ts";
 import { etcdserverpb, services } from "../wire/protobuf/index.ts";
@@ -6,14 +6,14 @@ import { etcdserverpb, services } from "../wire/protobuf/index.ts";
 const { MemberAdd, MemberList, MemberRemove } = services["etcdserverpb.Cluster"];
 const { MemberAddRequest, MemberListRequest, MemberRemoveRequest } = etcdserverpb;
 
-/** For each request; a cluster that does not answer by then is about to be created. */
+/** Timeout per request. A cluster that does not respond in time is assumed to be bootstrapping. */
 const answerMs = 5_000;
 
 type OwnPlace = Pick<Settings, "name" | "initialAdvertisePeerUrls">;
 
 /**
- * Makes a place for this member in a running cluster. Returns the cluster as --initial-cluster wants it, or undefined if this member has
- * its place from the beginning, as in a new cluster.
+ * Adds this member to a running cluster. Returns the value for --initial-cluster, or undefined if this member is one of the initial
+ * members, as in a new cluster.
  * @throws {ClientError} if the cluster refuses, as when too few members run
  */
 export async function joinCluster(
@@ -30,7 +30,7 @@ export async function joinCluster(
     member.name === name || member.peerUrls.some((url) => peerUrls.includes(url));
   const before = listed.members.find(isSame);
   if (before !== undefined && before.clientUrls.length === 0) {
-    // It has never run. Without a name it was added, and the start after that was interrupted.
+    // The member has never run. An empty name means that it was added, and the start that followed was interrupted.
     return before.name === "" ? describe(listed.members, { name, id: before.id }) : undefined;
   }
   if (before !== undefined) {

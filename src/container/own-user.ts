@@ -4,15 +4,15 @@ import { chmod, chown, lstat, mkdir, mkdtemp, open, readdir, rmdir } from "node:
 import { join } from "node:path";
 import { dataDirMode } from "../host/index.ts";
 
-/** As in Bitnami's image. Files of its group 0 serve platforms that choose a user by themselves. */
+/** As in Bitnami's image. Files owned by group 0 support platforms that assign an arbitrary user. */
 export const ownUser = { uid: 1001, gid: 1001 } as const;
 
 interface NeededPaths {
-  /** Folders with data, which then belong to the user, unless others keep things there; created if missing. */
+  /** Data folders, created if missing. The user becomes their owner unless they contain unrelated files. */
   readonly folders: readonly string[];
   /** Files that are only read. */
   readonly files: readonly string[];
-  /** Runs with the user's rights. It throws if the server would not start with these. */
+  /** Runs with the user's permissions. Throws if the server could not start with them. */
   check(): Promise<void>;
 }
 
@@ -24,7 +24,7 @@ export async function becomeOwnUser({
 }: NeededPaths): Promise<string | undefined> {
   const { uid, gid } = ownUser;
   try {
-    // Groups that a platform adds for its volumes stay.
+    // Keep the supplementary groups that a platform adds for its volumes.
     process.setgroups!([gid, ...process.getgroups!().filter((group) => group !== 0)]);
     await asOwnUser(async () => {
       for (const file of files) await (await open(file, "r")).close();
@@ -42,7 +42,7 @@ export async function becomeOwnUser({
   }
 }
 
-/** Runs something with the user's rights, and takes root's back. */
+/** Runs `work` as the user, then switches back to root. */
 async function asOwnUser(work: () => Promise<void>): Promise<void> {
   process.setegid!(ownUser.gid);
   process.seteuid!(ownUser.uid);
@@ -54,11 +54,11 @@ async function asOwnUser(work: () => Promise<void>): Promise<void> {
   }
 }
 
-/** Names in a data or log folder that only etcd and Bitnami's scripts give. */
+/** Names in a data or log folder that only etcd and Bitnami's scripts create. */
 const ownNames =
   /^(member.*|proxy|fixtures|imported.*|restored.*|new_member_envs|\.lock|[\da-f]+-[\da-f]+\.wal.*)$/;
 
-/** Who mounts a folder with other things in it keeps their owners, and that of the folder. */
+/** Makes the user the owner of etcd's files. Unrelated files keep their owner, and so does a folder that contains any. */
 async function handOver(folder: string): Promise<void> {
   await mkdir(folder, { recursive: true });
   const names = (await readdir(folder)).filter((name) => name !== "lost+found");

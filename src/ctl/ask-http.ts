@@ -21,9 +21,9 @@ export interface HttpAnswer {
   readonly text: string;
   /** The server's clock, in whole seconds; undefined if it does not send it. */
   readonly date: Date | undefined;
-  /** The server's; undefined without TLS. */
+  /** The server's certificate; undefined without TLS. */
   readonly certificate: ServerCertificate | undefined;
-  /** Of a member's peer address, as lower-case hex. */
+  /** The cluster ID in lower-case hex, in responses from a peer address. */
   readonly clusterId: string | undefined;
 }
 
@@ -112,7 +112,7 @@ function certificateOf({ socket }: IncomingMessage): ServerCertificate | undefin
 /** Names with their labels, as on the page: `etcd_server_has_leader`, `…_bucket{le="0.001"}`. */
 export type Metrics = ReadonlyMap<string, number>;
 
-/** Reads them from the first endpoint of the options. @throws {Error} */
+/** Reads the metrics of the first endpoint in the options. @throws {Error} */
 export async function readMetrics(options: ClientOptions, timeoutMs: number): Promise<Metrics> {
   const { status, text } = await askHttp(options, { path: "/metrics", timeoutMs });
   if (status !== 200) throw new Error(`status ${status}`);
@@ -145,7 +145,7 @@ export function quantileOf(metrics: Metrics, name: string, share: number): numbe
   return bounds.find(({ count }) => count >= total * share)?.bound;
 }
 
-// Asks members at their peer addresses, which answer also while there is no majority. It needs no user: with TLS, the certificate of this
+// Queries members at their peer addresses, which respond even without a quorum. No user is needed: with TLS, the certificate of this
 // machine's member is enough.
 
 const answerMs = 3_000;
@@ -161,7 +161,7 @@ export function peerTlsOf({ peerCertFile, peerKeyFile, peerTrustedCaFile }: Sett
   return { caFile: peerTrustedCaFile, certFile: peerCertFile, keyFile: peerKeyFile };
 }
 
-/** @throws {Error} if nobody answers there */
+/** @throws {Error} if there is no response */
 export function askPeer(
   tls: PeerTls | undefined,
   peerUrl: string,
@@ -173,8 +173,8 @@ export function askPeer(
 }
 
 /**
- * Where this machine's member may answer.
- * @param address - One more that the machine has.
+ * Peer URLs at which this machine's member may be listening.
+ * @param address - An additional address of this machine.
  */
 export function ownPeerUrls({ listenPeerUrls }: Settings, address?: string): readonly string[] {
   const places = listenPeerUrls.flatMap(({ href }) => {
@@ -189,14 +189,14 @@ export function ownPeerUrls({ listenPeerUrls }: Settings, address?: string): rea
 
 export interface ListedMember {
   readonly id: bigint;
-  /** Empty until it has started. */
+  /** Empty until the member has started. */
   readonly name: string;
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
   readonly isLearner: boolean;
 }
 
-/** As this member knows them. @throws {Error} */
+/** The member list according to the member at `peerUrl`. @throws {Error} */
 export async function membersAt(
   tls: PeerTls | undefined,
   peerUrl: string,
@@ -206,22 +206,22 @@ export async function membersAt(
   return (await memberLists()).decodeMembers(text);
 }
 
-/** What a member has. Identifiers are hex. */
+/** The state of a member's log and store. IDs are hex. */
 export interface PeerState {
   readonly member: string;
-  /** "0": it knows none. */
+  /** "0" if no leader is known. */
   readonly leader: string;
   readonly lastTerm: number;
   readonly lastIndex: number;
   readonly revision: number;
-  /** What its data were restored from. */
+  /** The restore that produced the member's data. */
   readonly restored?: {
     readonly revision: number;
     readonly raisedTo?: number;
     readonly token: string;
     readonly name: string;
   };
-  /** Members that asked this one for votes, and the ends of their logs then. Older releases do not tell. */
+  /** Members that requested this member's vote, with their last log position at that time. Absent in older releases. */
   readonly candidates?: readonly {
     readonly member: string;
     readonly lastTerm: number;
@@ -231,7 +231,7 @@ export interface PeerState {
   readonly clusterId: string;
 }
 
-/** "silent": nobody answers there. "unknown": a member that does not tell, such as one of upstream etcd. */
+/** "silent": no response. "unknown": the member does not report its state, as with upstream etcd. */
 export async function stateAt(
   tls: PeerTls | undefined,
   peerUrl: string,
@@ -245,7 +245,7 @@ export async function stateAt(
   }
 }
 
-/** Of a member of upstream etcd: `3.5.35`. Undefined for an appliance. @throws {Error} */
+/** The version of an upstream etcd member, such as `3.5.35`. Undefined for an appliance. @throws {Error} */
 export async function upstreamVersionAt(
   tls: PeerTls | undefined,
   peerUrl: string,

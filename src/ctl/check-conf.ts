@@ -1,4 +1,4 @@
-// Has the etcd installed with this etcdctl check settings: `etcd --check-config=json`.
+// Checks settings by running `etcd --check-config=json`, with the etcd that is installed with this etcdctl.
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";

@@ -72,7 +72,7 @@ export async function checkPerf(
   if (!printVerdict(summary, load, world)) throw new QuietExit(exitCodes.error);
 }
 
-/** The share of the load's requests that must be exceeded. */
+/** Throughput must exceed this fraction of the target rate. */
 const throughputShareMin = 0.9;
 const slowestSecondsMax = 0.5;
 const deviationSecondsMax = 0.1;

@@ -60,7 +60,7 @@ export async function lock(invocation: CliInvocation): Promise<void> {
   });
 }
 
-/** The client library then uses its default; the message is that of upstream etcdctl 3.5. */
+/** Warns that the client library's default TTL is used instead. The message is that of upstream etcdctl 3.5. */
 function warnOfTtl(world: CliWorld): void {
   const text = "WithTTL(): TTL should be > 0, preserving current TTL";
   const fields = { logger: "etcd-client", "current-session-ttl": defaultTtlSeconds };

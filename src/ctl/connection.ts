@@ -82,7 +82,7 @@ export function withCaller<T>(
   return withClosed(setting, () => new LightClient({ ...setting.clientOptions, endpoints }), work);
 }
 
-/** Fails if a user is given whom no server accepts; otherwise does nothing. @throws {CliError} */
+/** Fails if credentials are given and no server accepts them. @throws {CliError} */
 export async function checkCredentials(setting: Setting): Promise<void> {
   const { credentials, endpoints } = setting.clientOptions;
   if (credentials !== undefined) await withCaller(setting, endpoints, async () => {});
@@ -139,7 +139,7 @@ async function authenticate(client: UnaryCaller, options: CallOptions): Promise<
 interface CliErrorOptions {
   /** @default 1 */
   readonly exitCode?: number;
-  /** Embeds the server's message in one of the command. */
+  /** Wraps the server's message in the command's own. */
   readonly sentence?: (text: string) => string;
 }
 

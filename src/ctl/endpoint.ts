@@ -85,7 +85,7 @@ async function probe(caller: UnaryCaller, { endpoint, setting, world }: Probe): 
   return { endpoint, took, error };
 }
 
-/** Why a linearizable read failed; empty if it did not. A user without permission has reached the quorum too. */
+/** Why a linearizable read failed; empty if it did not. A permission error also proves that there is a quorum. */
 async function readFault(caller: UnaryCaller, { options }: Setting): Promise<string> {
   const request = RangeRequest.create({ key: probedKey });
   const fault = await faultOf(caller.unary(Range, request, options));
@@ -276,7 +276,7 @@ export interface Question<T> {
   readonly endpoints: readonly string[];
   readonly setting: Setting;
   readonly world: CliWorld;
-  /** `status`, for the message that it could not be read. */
+  /** What is requested, such as `status`, for the error message. */
   readonly what: string;
   ask(caller: UnaryCaller): Promise<T>;
 }

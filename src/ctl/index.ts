@@ -1,3 +1,3 @@
 export { runEtcdctl } from "./commands.ts";
-/** For the console of a member. etcdctl starts without it. */
+/** Lazily loads the reports for a member's console, so that etcdctl starts without them. */
 export const loadMemberReports = () => import("./console/reports.ts");

@@ -43,7 +43,7 @@ export async function get(invocation: CliInvocation): Promise<void> {
   });
 }
 
-/** Pairs as they come, where the form allows it. */
+/** Prints pairs as they arrive if the output format allows it; otherwise buffers them. */
 async function printParts(
   parts: AsyncIterable<etcdserverpb.RangeStreamResponse>,
   output: Output,

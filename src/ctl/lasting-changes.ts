@@ -1,5 +1,5 @@
-// A command on several machines may end at any moment, and its next run continues. So that no such moment is forgotten, every change that
-// outlives the process is reported here, and tests end a command after each of them: see test/operations/interruptions.ts.
+// A multi-machine command may be interrupted at any point, and its next run resumes. To cover every such point, each change that
+// outlives the process is reported here, and tests interrupt the command after each one: see test/operations/interruptions.ts.
 
 type Listener = (change: string) => void;
 
@@ -12,7 +12,7 @@ export function changed(what: string): void {
   listener(what);
 }
 
-/** Runs a step; one that reports no change counts as one. */
+/** Runs a step. A step that reports no change is itself counted as one change. */
 export async function changedBy<T>(step: string, run: () => Promise<T>): Promise<T> {
   const before = count;
   const result = await run();

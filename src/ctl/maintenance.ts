@@ -23,7 +23,7 @@ import { printAnswer } from "./print.ts";
 const { Defragment, MoveLeader, Status, Downgrade } = services["etcdserverpb.Maintenance"];
 const { DowngradeAction } = etcdserverpb;
 
-/** One member after the other, as each is blocked meanwhile. */
+/** Defragments one member at a time, since defragmentation blocks the member. */
 export async function defragment(invocation: CliInvocation): Promise<void> {
   const { world, flags } = invocation;
   const dataDir = flags.text("data-dir");

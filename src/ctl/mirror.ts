@@ -188,8 +188,8 @@ export interface Destination {
 }
 
 /**
- * Writes atomically, and retries until it succeeds: repeating it changes nothing. After an interruption, the write that has begun may end, so
- * that it is known how far the destination is.
+ * Writes atomically, and retries until it succeeds: the write is idempotent. After an interruption, the write in flight may finish, so
+ * that the destination's progress is known.
  * @throws {ClientError} if it is refused
  */
 export async function writeAtDestination(

@@ -8,9 +8,9 @@ export interface Service {
   /** `etcd` or `etcd@NAME` */
   readonly name: string;
   isFailed(): Promise<boolean>;
-  /** Resolves when it has ended. @throws {Error} */
+  /** Resolves when the service has stopped. @throws {Error} */
   stop(): Promise<void>;
-  /** Does not wait until it is ready: that may need other members. @throws {Error} */
+  /** Does not wait for readiness, which may depend on other members. @throws {Error} */
   start(): Promise<void>;
 }
 
@@ -34,7 +34,7 @@ export async function findService(name: string): Promise<Service | undefined> {
       await orComplain(["stop", name]);
     },
     async start() {
-      // It may have failed too often to be started again.
+      // The unit may have hit its start limit.
       await systemctl(["reset-failed", name]);
       await orComplain(["start", "--no-block", name]);
     },

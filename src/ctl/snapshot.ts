@@ -131,7 +131,7 @@ export async function showSnapshotStatus(invocation: CliInvocation): Promise<voi
 const sumBytes = 32;
 /** The size of the store is a multiple of this, the smallest sector of a disk. */
 const sectorBytes = 512;
-/** Only for the user who requested it: it contains all secrets of the cluster. */
+/** Owner only: a snapshot contains all secrets of the cluster. */
 const fileMode = 0o600;
 
 /** Writes the chunks and returns their total size. If it fails, the file of that name is unchanged or absent. @throws {Error} */

@@ -54,7 +54,7 @@ export async function newPassword(
 }
 
 async function firstWord({ stdin }: CliWorld): Promise<string> {
-  // A person does not end the input; a program may end its line without a newline.
+  // A terminal user sends a newline but no EOF. A program may send EOF without a newline.
   const text = stdin.isTerminal ? await stdin.readLine() : (await stdin.readAll()).toString();
   return /^[^\S\n]*(\S*)/.exec(text ?? "")![1]!;
 }

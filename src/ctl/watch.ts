@@ -148,7 +148,7 @@ function lastAnswer(error: ClientError): etcdserverpb.WatchResponse {
 
 interface RevisionEvent {
   readonly event: mvccpb.Event;
-  /** Header of the response with the event. */
+  /** The revision in the header of the response that carried the event. */
   readonly revision: number;
 }
 
@@ -291,7 +291,7 @@ function json({ header, events, compactRevision, canceled, created }: Answer): s
   return `{${members.join(",")}}`;
 }
 
-/** That structure has no watch id. */
+/** The client library's structure has no watch ID. */
 function protobuf({ header, events, compactRevision, canceled, created }: Answer): Buffer {
   return WatchResponse.encode(
     WatchResponse.create({

@@ -27,7 +27,7 @@ async function contentIn(
   const folder = await mkdtemp(join(tmpdir(), "etcdutl-check-"));
   try {
     const to = { wal: join(folder, "wal"), snap: join(folder, "snap") };
-    // Its warnings are about what this command looks for.
+    // Suppress warnings: they concern the v2 content that this command reports itself.
     const logger = { ...tools.logger, warn: () => undefined };
     const content = v2ContentOf(await copyLog({ wal, snap }, to, { ...tools, logger }));
     if (!(await exists(store))) return content;

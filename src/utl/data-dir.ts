@@ -92,11 +92,11 @@ function hasInode(line: string, inode: bigint): boolean {
   return new RegExp(` [0-9a-f]+:[0-9a-f]+:${inode} `).test(line);
 }
 
-// The members of a cluster as one of them, which does not run, has recorded them.
+// Reads the member list from the data of a stopped member.
 
 export { decodeMembers } from "../membership/index.ts";
 
-/** Reads a copy, which shares most of its files. @throws {Error} if a process uses the data, or there are none */
+/** Reads a copy that shares most files with the original. @throws {Error} if the data is in use or missing */
 export async function stoppedMembers(dataDir: string): Promise<readonly Member[]> {
   const { officialStore, store } = memberPaths(dataDir);
   if (!(await exists(store))) {

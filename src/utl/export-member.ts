@@ -76,7 +76,7 @@ export async function exportMember(
   }
 }
 
-/** What the program must find at the beginning of the log; undefined if its own way to the v2 store is fine. */
+/** The v2 state for the snapshot at the start of the exported log; undefined if the target version needs no replacement. */
 async function v2StateFor(
   program: string,
   { backend, membership }: { readonly backend: Backend; readonly membership: Membership },

@@ -124,7 +124,7 @@ async function refuseSecondLog(from: string, walDir: string): Promise<void> {
   );
 }
 
-/** Entries behind the store's position are applied by the member. */
+/** Rebuilds the v2 store up to the store's log position. The member applies later entries itself. */
 async function takeV2Keys(
   backend: Backend,
   { log, place }: SettledStore,
@@ -294,7 +294,7 @@ function apply(entry: Entry, membership: Membership): void {
     membership.validate(change);
     membership.applyConfiguration(change);
   } catch (error) {
-    // It was refused when it was applied, too.
+    // The change was also refused when it was first applied.
     if (!(error instanceof EtcdError)) throw error;
   }
 }
@@ -305,7 +305,7 @@ function apply(entry: Entry, membership: Membership): void {
 const firstTerm = 1;
 const firstTermSnapshot = /^0{15}1-[0-9a-f]{16}\.snap$/;
 
-/** By the names of its files: cheap, but not sufficient. */
+/** Checks only the file names: cheap, but not sufficient. */
 export async function looksJustRestored({ wal, snap }: MemberPaths): Promise<boolean> {
   const [logs, snapshots] = await Promise.all([namesIn(wal, ".wal"), namesIn(snap, ".snap")]);
   return logs.length === 1 && snapshots.length === 1 && firstTermSnapshot.test(snapshots[0]!);
@@ -316,7 +316,7 @@ async function namesIn(path: string, suffix: string): Promise<string[]> {
   return names.filter((name) => name.endsWith(suffix));
 }
 
-/** By the content of its log. */
+/** Checks the contents of the log. */
 function isJustRestored({ snapshot, hardState, lastIndex }: CopiedLog): boolean {
   return (
     snapshot?.metadata.term === firstTerm &&

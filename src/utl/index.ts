@@ -6,18 +6,18 @@ export const v2Migration = async () => ({
   ...(await import("./data-dir.ts")),
 });
 export { runEtcdutl } from "./commands.ts";
-/** The test restore of backups. Only loaded by those who create one. */
+/** The test restore of backups. Only loaded when a backup is made. */
 export const snapshotTest = async () => ({
   ...(await import("./snapshot.ts")),
   ...(await import("./data-dir.ts")),
 });
 export { restore as snapshotRestore, status as snapshotStatus } from "./commands.ts";
-/** Restores to a revision. Only loaded by those who do that. */
+/** Restores to a revision. Loaded on demand. */
 export const pointRestore = async () => ({
   ...(await import("./point-restore.ts")),
   ...(await import("./data-dir.ts")),
 });
-/** Members as recorded on a disk, or told by a peer. Only loaded by commands on whole clusters. */
+/** Member lists, read from disk or from a peer's response. Only loaded by cluster commands. */
 export const memberLists = () => import("./data-dir.ts");
 export type { Point, RecordedRevision, RestoredPoint } from "./point-restore.ts";
 export type { TestRestore } from "./snapshot.ts";

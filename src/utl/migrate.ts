@@ -53,7 +53,7 @@ const pageCacheBytesMax = 1 << 20;
 
 /**
  * Copies the keys of the v2 store of a stopped member to its key space, with their indexes as revisions, as `etcdctl migrate` of 3.4 does.
- * Either all are there afterwards or none. Returns how many there are.
+ * The copy is atomic. Returns the number of keys.
  * @throws {Error} in one line
  */
 export async function migrateV2Keys(
@@ -75,7 +75,7 @@ export async function migrateV2Keys(
       await refuseKeys(backend, dataDir, tools);
       const v2 = await loadV2Store({ backend, nowNs: () => unixNs(tools.clock) });
       const keys = keysOf(v2).filter(({ expires }) => !(expires && leavesOutTtls));
-      // The saved index of the keys does not know them.
+      // The saved key index does not include the migrated keys.
       await rm(join(store, "key-index"), { force: true });
       write(keys, backend);
       await backend.commit({ sync: true });

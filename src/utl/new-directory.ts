@@ -17,7 +17,7 @@ import { basename, join } from "node:path";
 import { hostDisk, makeNamesDurable } from "../host/index.ts";
 
 const unfinishedName = ".partial";
-/** Distinguishes a data directory from an empty one: it is the last to get its name. */
+/** This entry distinguishes a data directory from an empty one, so it is renamed last. */
 const lastName = "member";
 
 /**
@@ -52,7 +52,7 @@ export async function makeDirectory<T>(
       made.push(join(path, name));
     }
     if (isThere) await rmdir(building);
-    // The names in it as well.
+    // Also sync the directory's own entries.
     await makeNamesDurable(hostDisk(), join(path, lastName));
     return result;
   } catch (error) {

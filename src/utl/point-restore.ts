@@ -16,10 +16,10 @@ import { type FirstMembers, firstMembers, restoreMember } from "./restore-member
 import { checkHash, openStoreFile, statusOf } from "./store-file.ts";
 
 const pageCacheBytesMax = 64 << 20;
-/** Changes are written to the database whenever this much has gathered. */
+/** Pending changes are flushed to the database at this size. */
 const pendingBytesMax = 32 << 20;
 const recordsPerStep = 1_000;
-/** The term of a lease that was gone before anybody asked for it: its keys go soon after the restore. */
+/** TTL for a lease that ended before its TTL was recorded. Its keys expire soon after the restore. */
 const unknownTermSeconds = 60n;
 
 /** Everything that one revision has changed, in order. */
@@ -33,7 +33,7 @@ export interface Point {
   readonly snapshot: string;
   /** What was written after the snapshot: every revision up to the point. */
   changes(): AsyncIterable<RecordedRevision>;
-  /** The term of a lease that was granted after the snapshot, in seconds; undefined: unknown. Asked after the changes were read. */
+  /** The TTL in seconds of a lease granted after the snapshot; undefined if unknown. Called after the changes were read. */
   leaseTerm(id: bigint): bigint | undefined;
 }
 
@@ -45,7 +45,7 @@ interface PointRestore {
     readonly initialCluster: string;
     readonly advertisePeerUrls: string;
   };
-  /** The rest of the cluster's token follows from the content: members with other content never form a cluster with this one. */
+  /** The rest of the cluster token is derived from the data, so members with different data never form one cluster. */
   readonly tokenPrefix: string;
   /** The revision after the restore, above the one restored; everything before it counts as compacted. Undefined: not raised. */
   raised(revision: number): number | undefined;
@@ -55,7 +55,7 @@ interface PointRestore {
 }
 
 export interface RestoredPoint {
-  /** The last revision of the old cluster that is in it. */
+  /** The last restored revision of the old cluster. */
   readonly revision: number;
   readonly raisedTo: number | undefined;
   readonly keys: number;
@@ -89,7 +89,7 @@ function membersOf(member: PointRestore["member"], token: string): FirstMembers 
 }
 
 interface Use {
-  /** With the store as it was at the point. */
+  /** Called with the store at the restore point. */
   change(backend: Backend, store: Store): Promise<FirstMembers>;
   closed(backend: Backend): void;
 }
@@ -151,7 +151,7 @@ async function replay(point: Point, { backend, store }: Replay): Promise<void> {
   for (const id of leases) await grantUnlessThere(id, point, backend);
 }
 
-/** The store numbers revisions and versions by itself: they must come out as recorded. */
+/** The store assigns revisions and versions itself. They must match the recorded ones. */
 function apply({ revision, events }: RecordedRevision, store: Store): void {
   const txn = store.write();
   for (const { type, kv } of events) {
@@ -183,7 +183,7 @@ async function grantUnlessThere(id: bigint, point: Point, backend: Backend): Pro
   backend.put("lease", key, leasepb.Lease.encode(leasepb.Lease.create({ id, ttl })));
 }
 
-/** SHA-256 over what the members of a cluster must have in common: living keys, users, and the revision. Shortened. */
+/** Truncated SHA-256 of the state that all members must share: live keys, users and the revision. */
 async function contentSum(
   backend: Backend,
   store: Store,
@@ -260,7 +260,7 @@ export async function readPoint(
   return found;
 }
 
-/** @throws {Error} if the file is no complete snapshot */
+/** @throws {Error} if the file is not a complete snapshot */
 export async function readSnapshotFacts(
   path: string,
 ): Promise<{ readonly revision: number; readonly writtenAt: Date }> {

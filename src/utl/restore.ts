@@ -185,9 +185,9 @@ async function refuseExisting(path: string): Promise<void> {
   if (isThere) throw new Error(`${path} exists: it is not overwritten`);
 }
 
-// Asks the running cluster that the restored one replaces what the snapshot lacks.
+// Queries the running cluster that is being replaced, to report the writes that the snapshot lacks.
 
-/** Time limit for each answer of a cluster that may be gone. */
+/** Timeout per request: the cluster may be gone. */
 const askTimeoutMs = 3_000;
 
 /** Reports the revision of the cluster to be replaced, if any of its members can be reached. */

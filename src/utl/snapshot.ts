@@ -81,7 +81,7 @@ const loneMember = {
 export interface TestRestore {
   /** As `etcdutl snapshot status` prints them. */
   readonly status: StoreStatus;
-  /** HashKV of both, with its revisions. */
+  /** The HashKV shared by the snapshot and the restored store, with its revisions. */
   readonly store: SameStore;
 }
 
@@ -147,7 +147,7 @@ async function openStoreDirectory(path: string): Promise<StoreFile> {
     const opened = await openStoreFile(file);
     return {
       ...opened,
-      // It was not transferred, and the comparison after every restore reads all of it.
+      // No checksum is needed: the store was not transferred, and the comparison after every restore reads all of it.
       hasSum: true,
       checkSum: () => Promise.resolve(),
       writtenAt: (await stat(store)).mtime,

@@ -1,5 +1,5 @@
 // A store as one file: bbolt's pages, followed by their SHA-256 if the file is a snapshot. A file copied from a data directory has no
-// checksum. Pages are larger than a sector, so the length tells.
+// checksum. Pages are larger than a sector, so the file length shows whether there is one.
 import { createHash } from "node:crypto";
 import { type FileHandle, open } from "node:fs/promises";
 import { type BoltFile, openBolt } from "../backend/bolt/index.ts";

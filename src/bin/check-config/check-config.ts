@@ -1,4 +1,4 @@
-// `etcd --check-config`: checks everything about the settings that needs no start. It creates and keeps nothing.
+// `etcd --check-config`: runs every check of the settings that does not need a running server. Leaves nothing behind.
 import { lookup } from "node:dns/promises";
 import { stat } from "node:fs/promises";
 import { join } from "node:path";

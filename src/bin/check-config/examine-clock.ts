@@ -1,6 +1,6 @@
 import { type Finding, fine, found } from "../../base/index.ts";
 
-/** No machine with this release has an earlier date. */
+/** Any earlier date means that the clock is wrong. */
 const earliest = new Date("2026-01-01T00:00:00Z");
 /** Clocks of machines that write to the same disk may differ by some seconds. */
 const aheadMsMax = 60_000;

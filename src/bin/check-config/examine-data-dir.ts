@@ -19,7 +19,7 @@ import { storeDir } from "../store-dir.ts";
 const about = "--data-dir";
 
 interface DataDirFacts {
-  /** undefined if it cannot be read, or another one must be named first */
+  /** undefined if the directory cannot be read, or a different one must be configured first. */
   readonly holds: DataDirReport["holds"] | undefined;
   /** Whether a running process uses it. */
   readonly isRunning: boolean;

@@ -1,4 +1,4 @@
-// What a member knows for its console: the API's answers to whoever asks, its own certificates, backups and audit log.
+// Data for a member's console: API responses with the caller's permissions, and the member's certificates, backups and audit log.
 import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import type { HttpHandler } from "../../api/http/index.ts";
@@ -53,12 +53,12 @@ interface AnswersModules extends MemberConsoleModules {
   readonly env: Readonly<Record<string, string | undefined>>;
 }
 
-/** About 300,000 requests; reading them takes turns with the member's work. */
+/** About 300,000 requests. Reading them is interleaved with the member's other work. */
 const auditBytesMax = 64 * 1024 * 1024;
 
 const elsewhere = "a member acts only for itself; etcdctl console reaches all members";
 
-/** What names those who made the changes of a key. */
+/** The command that shows who changed a key. */
 function writersCommand({ auditLog }: Settings): string {
   return auditLog === "journal"
     ? "journalctl -u etcd ETCD_EVENT=audit -o cat | etcdctl history KEY --audit-log -"
@@ -102,7 +102,7 @@ export class MemberAnswers implements ConsoleAnswers {
     return shownMembers(asked);
   }
 
-  /** With the visitor's rights. */
+  /** Runs with the visitor's permissions. */
   async doctor(visitor: Visitor): Promise<ConsoleFindings> {
     const { gateway, settings, reports } = this.#modules;
     const { members } = await askGateway(gateway, memberList, visitor);
@@ -119,14 +119,14 @@ export class MemberAnswers implements ConsoleAnswers {
     return { findings };
   }
 
-  /** For those who may take snapshots. */
+  /** Requires the root role, like taking a snapshot. */
   async backups(visitor: Visitor): Promise<ConsoleBackups> {
     await this.#admitRoot(visitor);
     const { reports } = this.#modules;
     return reports.backupsIn(this.#backupDirectory, { setting: reports.backupVariableName });
   }
 
-  /** For those who may do everything, as nobody else may know who the others are. */
+  /** Requires the root role: the response reveals the names of other users. */
   async writers(visitor: Visitor, request: ConsoleWritersRequest): Promise<ConsoleWriters> {
     const { settings, reports } = this.#modules;
     await this.#admitRoot(visitor);
@@ -145,11 +145,11 @@ export class MemberAnswers implements ConsoleAnswers {
     return this.#modules.settings.auditLog.includes("/");
   }
 
-  /** @throws {StatusError} unless the visitor may do everything, as everybody may in a cluster without users */
+  /** @throws {StatusError} unless the visitor has the root role or authentication is disabled */
   async #admitRoot(visitor: Visitor): Promise<void> {
     const { member, gateway } = this.#modules;
     const { users } = member;
-    // The pages of all users ask. If the gateway refused them, the audit log would tell of attempts that nobody has made.
+    // Every user's page sends this request. Check here first: a refusal by the gateway would be audited as an attempt by the user.
     if (users.areAsked) {
       const shown = { token: visitor.token, commonName: () => undefined };
       users.check(users.identify(shown), { to: "administer" });
@@ -162,7 +162,7 @@ export class MemberAnswers implements ConsoleAnswers {
     throw new StatusError(StatusCode.unimplemented, elsewhere);
   }
 
-  /** For those who may list the members: with authentication, every user. */
+  /** Requires permission to list members, which every authenticated user has. */
   async certificates(visitor: Visitor): Promise<ConsoleCertificates> {
     const { gateway, settings } = this.#modules;
     await askGateway(gateway, memberList, visitor);
@@ -198,10 +198,10 @@ export class MemberAnswers implements ConsoleAnswers {
 
 const { Status } = services["etcdserverpb.Maintenance"];
 
-/** A member that has not answered by then is shown without its state. */
+/** Status timeout. A member that exceeds it is shown without its state. */
 const answerMs = 3_000;
 
-/** What another member says of itself, which it tells everybody who can connect. */
+/** The status of another member, which is available to any client that can connect. */
 async function statusOf(
   member: etcdserverpb.Member,
   tls: TlsOptions,

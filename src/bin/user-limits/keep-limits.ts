@@ -6,7 +6,7 @@ import { decodeFileText } from "../../config/index.ts";
 /** Interval of checks for changes. A changed file is read once two checks in a row find it the same. */
 const fileLookMs = 1_000;
 const fileBytesMax = 16 * 1024 * 1024;
-/** Larger files are read in a thread of their own. The event loop takes about 5 ms for as many bytes. */
+/** Larger files are parsed in a worker thread. A file of this size blocks the event loop for about 5 ms. */
 const readHereBytesMax = 32 * 1024;
 
 interface LimitsModules {

@@ -9,13 +9,13 @@ export interface LimitsFile {
   readonly path: string;
 }
 
-/** The default comes first, alone, and an empty list of users last. */
+/** The first part holds only the default. An empty list of users marks the end. */
 export type LimitsPart =
   | { readonly default: Limits }
   | { readonly users: readonly (readonly [string, Limits])[] }
   | { readonly mistake: string };
 
-/** The member takes under 2 ms for as many. */
+/** The main thread handles a part of this size in under 2 ms. */
 const usersPerPart = 500;
 
 function* parts({ bytes, path }: LimitsFile): Generator<LimitsPart, LimitsPart> {

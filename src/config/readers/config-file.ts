@@ -45,7 +45,7 @@ async function readStyle(text: string, path: string): Promise<Reading> {
   return readYamlFile(text, path);
 }
 
-/** A comment may have another encoding, but a value would be misread. */
+/** Invalid UTF-8 is tolerated in comments but refused in values, which would be misread. */
 function refuseLostCharacters(givens: readonly Given[]): void {
   const given = givens.find(({ text }) => text.includes(lostCharacter));
   if (given === undefined) return;

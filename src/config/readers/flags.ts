@@ -42,7 +42,7 @@ export function readCommandLine(argv: readonly string[]): CommandLine {
   }
   const leftover = argv[next];
   if (leftover !== undefined) {
-    // After a password, it is the rest of it, written with a space.
+    // A stray word after a password may be the rest of a password that contains a space, so it is masked.
     const last = givens.at(-1);
     throw leftoverWord(last === undefined ? leftover : shownText(last.setting, leftover));
   }

@@ -18,7 +18,7 @@ const withoutEffect: ReadonlySet<string> = new Set([
   ...ignoredFlags.map(variableOf),
 ]);
 
-/** Of the backup service, which reads the same files. */
+/** Prefix of the variables of the backup service, which reads the same files. */
 const backupPrefix = "ETCD_BACKUP_";
 
 /** As in upstream etcd, an empty value counts as not given, and an unknown name only causes a warning. */

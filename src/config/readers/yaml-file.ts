@@ -31,7 +31,7 @@ export function readYamlFile(text: string, path: string): Reading {
   return new YamlReader(withPlainSpaces(text), path).read();
 }
 
-/** Replaces tabs in indentation, which YAML forbids, and the spaces of web pages, which it takes for letters. */
+/** Replaces tabs in indentation, which YAML forbids, and non-breaking spaces pasted from web pages, which YAML treats as text. */
 function withPlainSpaces(text: string): string {
   return text
     .replace(/^[ \t\u00a0]+/gm, (indent) => indent.replaceAll("\t", "  ").replaceAll("\u00a0", " "))
@@ -77,11 +77,11 @@ class YamlReader {
     const reason = mistake.message.split("\n")[0]!.replace(/ at line \d+, column \d+:$/, "");
     const given = this.#text.split("\n")[line - 1]?.trim() ?? "";
     if (!this.#mayHaveSecret(given)) throw this.#refused(reason, { line, given });
-    // The parser quotes what it has not expected.
+    // The parser's message quotes the unexpected text, which may be a secret.
     throw this.#refused(reason.replace(/: ".*/, ""), { line, given: "***" });
   }
 
-  /** In a file with a password, any line that sets nothing else may be a part of it. */
+  /** In a file with a password, any line that does not set another known setting may be part of the password. */
   #mayHaveSecret(line: string): boolean {
     if (!namesSecret.test(this.#text)) return false;
     const key = /^["']?([\w.-]+)["']?\s*:/.exec(line)?.[1] ?? "";

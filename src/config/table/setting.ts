@@ -27,7 +27,7 @@ interface Alias {
   readonly yaml?: string;
 }
 
-/** A setting that is accepted only with values that need nothing that this version lacks. */
+/** A setting for an unsupported feature. Only values that do not need the feature are accepted. */
 interface Later<T> {
   /** What is missing, as the subject of "is not supported yet". */
   readonly feature: string;
@@ -61,7 +61,7 @@ export interface Setting<T> {
   /** False if a variable of this name has no effect. */
   readonly environment?: false;
   readonly aliases?: readonly Alias[];
-  /** A value of zero means this one, which is then the effective value. */
+  /** The effective value when zero is given. */
   readonly zeroMeans?: string;
   /** An empty value means the default. */
   readonly emptyIsDefault?: true;

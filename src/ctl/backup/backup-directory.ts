@@ -2,7 +2,7 @@
 //
 //   etcd-<time>-r<revision>.db    a verified backup
 //   etcd-<time>-r<revision>.<first>.changes
-//                                 what was written after it, see changes/change-file.ts
+//                                 changes written after that backup, see change-file.ts
 //   .etcd-backup-lock             held while one is made
 //   .etcd-backup-in-progress/     the snapshot being verified, and the test restore
 import { chown, mkdir, open, readdir, rename, rm, stat, statfs } from "node:fs/promises";
@@ -47,7 +47,7 @@ export async function openBackupDirectory(path: string): Promise<BackupDirectory
   const clear = () => rm(scratch, { recursive: true, force: true, maxRetries: clearRetriesMax });
   try {
     const owner = await ownerFor(path);
-    // By name: closing a second descriptor of the file would release the lock.
+    // Chown by path: closing a second descriptor of the file would release the lock.
     if (owner !== undefined) await chown(join(path, lockName), owner.uid, owner.gid);
     await clear();
     await mkdir(scratch, { mode: directoryMode });
@@ -76,7 +76,7 @@ export async function openBackupDirectory(path: string): Promise<BackupDirectory
       await makeNamesDurable(hostDisk(), join(path, name));
     },
     async remove({ name }) {
-      // What was recorded after it is of no use without it.
+      // Change files are useless without their backup.
       for (const file of await readdir(path)) {
         if (parseChangeFileName(file)?.backup === stemOf(name)) await rm(join(path, file));
       }
@@ -181,7 +181,7 @@ export interface Retention {
 /** What to do with earlier backups. */
 export type Clearance =
   | { readonly kind: "remove"; readonly surplus: readonly Backup[] }
-  /** One of them is ahead of the new one: that is of another cluster, or the cluster was restored to an earlier state. */
+  /** An earlier backup is ahead of the new one: they are from different clusters, or the cluster was restored to an earlier state. */
   | { readonly kind: "hold"; readonly ahead: Backup };
 
 /**

@@ -63,7 +63,7 @@ function useAdvertisedEndpoints({ flags, world: { env } }: CliInvocation): void 
   if (advertised.includes("https://")) useMemberCertificate({ flags, env });
 }
 
-/** Unless another certificate is configured: those of members are also valid for clients. */
+/** Uses the member's certificate unless another one is configured. Member certificates are also valid for clients. */
 function useMemberCertificate({
   flags,
   env,

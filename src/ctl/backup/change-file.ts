@@ -1,4 +1,4 @@
-// A file with what was written to a cluster after a backup, beside it:
+// A change file holds the writes to a cluster after a backup. It is stored next to the backup:
 //
 //   etcd-<time>-r<revision>.<first revision, 16 digits>.changes
 //
@@ -12,7 +12,7 @@ import { etcdserverpb, type mvccpb } from "../../wire/protobuf/index.ts";
 import { frameBytesMax, readBlockBytes } from "./limits.ts";
 
 export type ChangeFrame =
-  /** The first one: the cluster, and the revision of the backup. */
+  /** The first frame: the cluster ID and the revision of the backup. */
   | { readonly kind: "begin"; readonly clusterId: bigint; readonly after: number }
   /** Whole revisions, in order. Late: written at an unknown time since the frame before. */
   | {
@@ -23,7 +23,7 @@ export type ChangeFrame =
     }
   /** Until this time the cluster had written nothing after the last recorded revision. */
   | { readonly kind: "quiet"; readonly atMs: number }
-  /** The term of a lease in seconds. It comes before the first change that names the lease. */
+  /** The TTL of a lease in seconds. Precedes the first change that uses the lease. */
   | { readonly kind: "lease"; readonly id: bigint; readonly term: bigint };
 
 const kinds = ["begin", "changes", "late changes", "quiet", "lease"] as const;
@@ -87,11 +87,11 @@ function decodeFrame(kind: (typeof kinds)[number], body: Buffer): ChangeFrame {
 
 interface FoundFrame {
   readonly frame: ChangeFrame;
-  /** Where the next one begins. */
+  /** Offset of the next frame. */
   readonly end: number;
 }
 
-/** All complete frames, in order: it ends before the first one that is incomplete or damaged. */
+/** Yields frames in order, and stops at the first incomplete or damaged one. */
 export async function* readFrames(path: string): AsyncGenerator<FoundFrame> {
   const file = await open(path, "r");
   try {
@@ -190,7 +190,7 @@ export class ChangeWriter {
   }
 }
 
-// Names. Those of a backup begin like its own, and sort by revision.
+// File names. Change files share the prefix of their backup, and sort by revision.
 
 export interface ChangeFileName {
   readonly name: string;

@@ -16,7 +16,7 @@ export interface CopySettings {
   readonly to: string;
   readonly region: string;
   readonly isVirtualHost: boolean;
-  /** Empty: the authorities that Node knows. */
+  /** Empty: Node's default certificate authorities. */
   readonly authorityFile: string;
   /** Empty: the systemd credential `backup-copy`. */
   readonly credentialsFile: string;
@@ -94,7 +94,7 @@ export async function fetchFor(
   const backups = newestFirst(names.flatMap((name) => parseBackupName(name) ?? []));
   const first = backups.findIndex((backup) => isBefore(backup, wanted));
   if (first < 0) return [];
-  // For a time just after a backup the one before may be needed, as it was not made in a moment.
+  // A backup is not instantaneous, so a time just after one may need the previous backup.
   const oldest = backups[wanted.kind === "time" ? Math.min(first + 1, backups.length - 1) : first]!;
   const needed = new Set([oldest.name, backups[first]!.name]);
   const fetched: string[] = [];
@@ -105,7 +105,7 @@ export async function fetchFor(
     if (!isNeeded) continue;
     const path = join(directory, name);
     const own = local.has(name) ? (await stat(path)).size : -1;
-    // The file of this machine may have grown since it was copied.
+    // The local file may have grown since it was copied.
     if (own >= (sizeBytes ?? 0)) continue;
     await fetchFile(store, { name, path, directory });
     fetched.push(name);

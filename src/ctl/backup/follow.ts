@@ -1,7 +1,7 @@
 // Records everything that is written to the cluster after the newest backup, until the process is asked to end.
 //
-// It is one watch of all keys. Every write makes one revision and at least one event, so that consecutive revisions prove that nothing is
-// missing. Users, roles and alarms are not in a watch: they are those of the backup.
+// Uses one watch on all keys. Every write produces one revision and at least one event, so consecutive revisions prove that nothing is
+// missing. A watch does not report users, roles or alarms: those come from the backup.
 import { rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
@@ -87,7 +87,7 @@ export async function followChanges(following: Following): Promise<void> {
   }
 }
 
-/** What was recorded is of use when this machine is lost. */
+/** Copies the recorded changes periodically, so that they survive the loss of this machine. */
 function copyRegularly({ settings, world }: Following): NodeJS.Timeout | undefined {
   const { copies, directory } = settings;
   if (copies === undefined) return undefined;
@@ -108,7 +108,7 @@ function reasonOf(error: unknown): string {
   return error instanceof ClientError ? officialText(error) : (error as Error).message;
 }
 
-/** Undefined: it failed, or another process is making one. */
+/** Undefined if the backup failed, or another process is making one. */
 async function makeBackup(
   { settings, setting, world }: Following,
   signal: AbortSignal,
@@ -175,8 +175,8 @@ function lastOf(frame: ChangeFrame): number | undefined {
 }
 
 /**
- * What was recorded while the backup was made belongs to both: it is copied, with its times, since the server may have compacted it. The
- * file gets its name when it is complete.
+ * Changes recorded during a backup belong to both it and the previous one. They are copied with their timestamps, since the server may
+ * have compacted them. The file is renamed into place when complete.
  */
 async function carryOver(
   paths: readonly string[],
@@ -232,7 +232,7 @@ const { LeaseTimeToLive } = services["etcdserverpb.Lease"];
 const { LeaseTimeToLiveRequest, WatchCreateRequest, WatchProgressRequest, WatchRequest } =
   etcdserverpb;
 
-/** Changes are missing and cannot be had: only another backup helps. */
+/** Changes are missing and cannot be fetched. A new backup is required. */
 class GapError extends Error {
   override readonly name = "GapError";
 }
@@ -265,7 +265,7 @@ export class Session {
   /** Changes up to this revision were made before the watch began. */
   #lateUntil = 0;
   #clusterId = 0n;
-  /** The question that is not answered yet: what has been written until now? */
+  /** The pending progress request. */
   #asked: { readonly atMs: number; readonly nowMs: number } | undefined;
 
   constructor(options: SessionOptions) {
@@ -375,7 +375,7 @@ export class Session {
     if (this.#writer!.sizeBytes >= changeFileBytesMax) await this.#nextFile();
   }
 
-  /** The full file is read again: what cannot be read is asked for again by the next session. */
+  /** Verifies the full file and starts a new one. The next session fetches any unreadable changes again. */
   async #nextFile(): Promise<void> {
     const { path, sizeBytes } = this.#writer!;
     await this.#writer!.close();
@@ -406,7 +406,7 @@ export class Session {
     const { grantedTtl, ttl } = await this.#options.client.unary(LeaseTimeToLive, request, {
       timeoutMs: silenceMsMax,
     });
-    // It may be gone already.
+    // The lease may have expired or been revoked.
     return { kind: "lease", id, term: ttl < 0n ? 0n : grantedTtl };
   }
 

@@ -1,34 +1,34 @@
 // Limits of recorded changes.
 
-/** A file that has reached this size is followed by another one. */
+/** Size at which a new change file is started. */
 export const changeFileBytesMax = 64 << 20;
-/** A frame holds one answer of a watch, which no server makes larger than this. */
+/** A frame holds one watch response. No server sends a larger one. */
 export const frameBytesMax = 1 << 30;
 export const readBlockBytes = 1 << 20;
-/** How long recorded changes may stay unsynced: they can be asked for again. */
+/** How long recorded changes may stay unsynced. Lost changes can be fetched again. */
 export const syncEveryMs = 1_000;
-/** How often the server is asked whether there is anything else, which bounds what `restore --at` can reach. */
+/** Interval between progress requests. Bounds how recent a time `restore --at` can reach. */
 export const askEveryMs = 5_000;
-/** A server that says nothing for this long is given up. */
+/** Timeout for a server that sends nothing. */
 export const silenceMsMax = 30_000;
 /** Pauses between attempts to reach a server. */
 export const retryMs = { first: 500, most: 30_000 } as const;
-/** Leases whose terms are remembered as recorded. */
+/** Maximum number of leases tracked as having a recorded TTL. */
 export const knownLeasesMax = 1_000_000;
-/** Questions for terms of leases at a time. */
+/** Maximum number of concurrent lease TTL requests. */
 export const leaseQuestionsMax = 100;
 
-// Limits of copies elsewhere.
+// Limits of remote copies.
 
-/** Larger files are sent in parts of this size, each with its own attempts. S3 takes 10,000 parts. */
+/** Larger files are uploaded in parts of this size, each retried separately. S3 allows 10,000 parts. */
 export const partBytes = 16 << 20;
 export const attemptsMax = 5;
 export const copyRetryMs = { first: 500, most: 10_000 } as const;
-/** A connection on which nothing happens for this long is given up. */
+/** Idle timeout of a connection. */
 export const idleMsMax = 60_000;
-/** Answers other than files. */
+/** Maximum size of a response, except for file downloads. */
 export const answerBytesMax = 16 << 20;
 /** How often a growing file of changes is copied again. */
 export const copyChangesEveryMs = 60_000;
-/** A command may take this long for one file. */
+/** Timeout of the copy command, per file. */
 export const commandMsMax = 6 * 60 * 60 * 1_000;

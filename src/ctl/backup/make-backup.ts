@@ -59,11 +59,11 @@ interface Run {
   readonly begunMs: number;
 }
 
-/** In any case writes the metrics and cleans up the directory. */
+/** Writes the metrics and cleans up the directory, whether or not the backup succeeds. */
 async function making(work: () => Promise<MadeBackup>, backup: Run): Promise<MadeBackup> {
   try {
     const made = await work().catch(async (error: unknown) => {
-      // A failed backup is more important than metrics that cannot be written.
+      // A failure to write the metrics must not hide the backup's error.
       await tellMetrics(false, backup).catch((other: Error) => {
         tell(backup.world, "warn", other.message);
       });
@@ -202,7 +202,7 @@ function refusalOf(error: unknown): string | undefined {
   return error.cause instanceof ClientError ? innermost(error.cause) : error.message;
 }
 
-/** The cause says more than that an endpoint cannot be reached. */
+/** The root cause, which is more specific than an unreachable endpoint. */
 function innermost(error: ClientError): string {
   return error.cause instanceof ClientError ? innermost(error.cause) : officialText(error);
 }
@@ -248,12 +248,12 @@ async function reasonOfNoQuorum(
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
     const reason = officialText(error);
-    // A user without permission for the key has reached the quorum too.
+    // A permission error also proves that there is a quorum.
     return reason.includes("permission denied") ? undefined : reason;
   }
 }
 
-/** The chunks, unless there is not enough room for them and the test restore. */
+/** Passes the chunks through. Fails if there is not enough disk space for them and the test restore. */
 async function* withRoom(
   answers: AsyncIterable<etcdserverpb.SnapshotResponse>,
   directory: BackupDirectory,

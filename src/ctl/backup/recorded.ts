@@ -18,12 +18,12 @@ export async function listChangeFiles(directory: string): Promise<ChangeFileName
   return names.sort().flatMap((name) => parseChangeFileName(name) ?? []);
 }
 
-/** What the cluster had reached at a time. */
+/** The cluster's progress at a point in time. */
 interface Progress {
   readonly atMs: number;
   /** Whole revisions, in order; empty if nothing was written. */
   readonly revisions: readonly RecordedRevision[];
-  /** Whether they were written at an unknown time since the one before. */
+  /** Whether the revisions were written at an unknown time since the previous `Progress`. */
   readonly isLate: boolean;
 }
 
@@ -104,13 +104,13 @@ export function timeText(ms: number): string {
 export type Wanted =
   | { readonly kind: "latest" }
   | { readonly kind: "revision"; readonly revision: number }
-  /** All that was written until then. */
+  /** Includes all writes up to this time. */
   | { readonly kind: "time"; readonly atMs: number };
 
 export interface ChosenPoint {
   readonly backup: Backup;
   readonly revision: number;
-  /** When the cluster is known to have been there; undefined: only the backup's time is known. */
+  /** When the cluster is known to have been at this revision; undefined if only the backup's time is known. */
   readonly atMs: number | undefined;
   readonly point: Point;
 }
@@ -184,7 +184,7 @@ async function atTime(
   for (const backup of before) {
     const found = await lastUntil(directory, backup, atMs);
     if (found.kind === "found") return chosen(directory, backup, found);
-    // A backup may contain what was written just after its time: then the one before is needed.
+    // A backup may contain writes from just after its timestamp. In that case the previous backup is needed.
     known ??= found.reason;
   }
   throw new Error(`what was written until ${timeText(atMs)} is not known: ${known}`);

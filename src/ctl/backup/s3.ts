@@ -1,4 +1,4 @@
-// Copies in a bucket of S3, or of a server that speaks like it.
+// Stores copies in a bucket of S3 or an S3-compatible server.
 
 import { createHash, createHmac } from "node:crypto";
 import { createWriteStream } from "node:fs";
@@ -17,14 +17,14 @@ interface S3Target {
   readonly region: string;
   /** Whether the bucket is part of the host name instead of the path. */
   readonly isVirtualHost: boolean;
-  /** PEM; undefined: the authorities that Node knows. */
+  /** PEM; undefined: Node's default certificate authorities. */
   readonly authorities: Buffer | undefined;
   readonly credentials: S3Credentials;
 }
 
 interface S3Request {
   readonly method: "GET" | "PUT" | "POST" | "DELETE";
-  /** Undefined: the bucket. */
+  /** Undefined for a request on the bucket itself. */
   readonly key?: string;
   readonly query?: Readonly<Record<string, string>>;
   readonly body?: Buffer;
@@ -35,7 +35,7 @@ interface S3Answer {
   readonly etag: string;
 }
 
-/** The server refused a request, and would refuse it again. */
+/** The server refused a request. Not retryable. */
 class S3Refusal extends Error {
   override readonly name = "S3Refusal";
 }
@@ -118,7 +118,7 @@ export class S3Store implements CopyStore {
       const xml = `<CompleteMultipartUpload>${parts.join("")}</CompleteMultipartUpload>`;
       const body = Buffer.from(xml);
       const { text } = await this.#ask({ method: "POST", key, query: { uploadId }, body });
-      // It may fail after the status was sent.
+      // The request can still fail after status 200 was sent.
       if (text.includes("<Error>")) throw new Error(errorText(text, 200));
     } catch (error) {
       await this.#ask({ method: "DELETE", key, query: { uploadId } }).catch(() => undefined);
@@ -231,12 +231,12 @@ function elementOf(xml: string, name: string): string {
   });
 }
 
-// AWS signature version 4, for S3 and what speaks like it.
+// AWS signature version 4, for S3 and compatible servers.
 
 export interface S3Credentials {
   readonly accessKey: string;
   readonly secretKey: string;
-  /** Of temporary credentials. */
+  /** Set for temporary credentials. */
   readonly sessionToken: string | undefined;
 }
 
@@ -298,12 +298,12 @@ function sha256(content: string | Buffer): string {
   return createHash("sha256").update(content).digest("hex");
 }
 
-/** Slashes stay. */
+/** Slashes are not escaped. */
 function encodePath(path: string): string {
   return path.split("/").map(encodeWord).join("/");
 }
 
-/** In the order in which it is signed. */
+/** Encodes the query in the canonical order for signing. */
 function encodeQuery(query: Readonly<Record<string, string>>): string {
   return Object.entries(query)
     .map(([name, value]) => `${encodeWord(name)}=${encodeWord(value)}`)

@@ -73,7 +73,7 @@ export const backupFlags: readonly Flag[] = [
   },
 ];
 
-/** Not a setting: what the process does. */
+/** Selects the mode of the process. Not a setting. */
 export const followFlag: Flag = {
   name: "follow",
   kind: "bool",

@@ -45,7 +45,7 @@ export interface Issued {
   readonly isPending?: boolean;
 }
 
-/** PEM, both. */
+/** Certificate and key, as PEM. */
 interface Signer {
   readonly certificate: string;
   readonly key: string;
@@ -70,7 +70,7 @@ interface RevocationList {
 /** Progress in replacing the authority. */
 type Rotation = "none" | "introduced" | "replaced";
 
-/** PEM, both. */
+/** Certificate and key, as PEM. */
 export interface MadeCertificate {
   readonly certificate: string;
   readonly key: string;
@@ -209,7 +209,7 @@ export class Authority {
     await this.#save({ ...this.#content, issued });
   }
 
-  /** A certificate for a few minutes, to ask members whether they trust the newest authority. It is not recorded. */
+  /** A certificate valid for a few minutes, to test whether members trust the newest authority. It is not recorded. */
   async issueProbe(name: string): Promise<MadeCertificate & { readonly authority: string }> {
     const signer = this.#content.next ?? this.#content.signing;
     const to = new Date(this.#now.getTime() + probeMs);
@@ -306,7 +306,7 @@ async function newContent(now: Date): Promise<Content> {
   return withNewList({ signing, past: [], issued: [], list: { number: 0, der: "" } }, now);
 }
 
-/** A list is valid until it is replaced, so its end is that of the authority. */
+/** A revocation list is valid until it is replaced, so it expires with the authority. */
 function withNewList(content: Content, now: Date): Content {
   const { signing, issued, list } = content;
   const certificate = new X509Certificate(signing.certificate);

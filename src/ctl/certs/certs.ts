@@ -31,7 +31,7 @@ export function authorityFolder({ flags }: Pick<CliInvocation, "flags">): string
   return resolve(flags.text("ca-dir") || join(dirname(flags.text("file")), "ca"));
 }
 
-/** The beginning of a next command, with the same files. */
+/** The prefix of a suggested follow-up command that uses the same files. */
 function again({ flags }: CliInvocation): string {
   const given = ["file", "ca-dir"].filter((flag) => flags.isGiven(flag));
   return ["etcdctl certs", ...given.map((flag) => `--${flag} ${flags.text(flag)}`)].join(" ");
@@ -167,7 +167,7 @@ function tell({ output: { text } }: Work, { text: line, written }: Outcome): voi
 
 const namePattern = /^[A-Za-z0-9][A-Za-z0-9._@-]*$/;
 
-/** The name is also that of a file. */
+/** The name is also used as a file name. */
 function checkedName(name: string): string {
   if (namePattern.test(name)) return name;
   const allowed = "letters, digits, dots, dashes, underscores and @";
@@ -193,7 +193,7 @@ export async function renew(invocation: CliInvocation): Promise<void> {
   });
 }
 
-/** Adds names that have been configured since. */
+/** Renews a certificate, adding host names configured since it was issued. */
 async function renewOne(work: Work, holder: Issued): Promise<void> {
   const { deliveries, host } = work;
   const hosts = deliveries.isHere(holder)

@@ -239,7 +239,7 @@ export async function provide(request: HolderRequest, options: IssueOptions): Pr
   return { text, written };
 }
 
-/** After two thirds of its lifetime. */
+/** A certificate is due for renewal after two thirds of its lifetime. */
 export function isDue({ from, to }: Issued, now: Date): boolean {
   const [fromMs, toMs] = [new Date(from).getTime(), new Date(to).getTime()];
   return now.getTime() - fromMs > ((toMs - fromMs) * 2) / 3;

@@ -62,7 +62,7 @@ function hasAuthorityIn(folder: string): Promise<boolean> {
   return isThere(join(folder, "authority.json"));
 }
 
-/** Those that the authority of this machine has issued, or else that of its member. */
+/** The certificates issued by this machine's authority or, without an authority, the certificate of its member. */
 export async function certificatesHere(invocation: CliInvocation): Promise<Shown[]> {
   const folder = authorityFolder(invocation);
   if (await hasAuthorityIn(folder)) return allIssued(folder, invocation.world.date());

@@ -1,4 +1,4 @@
-// Brings a member into the cluster: as a learner, which votes once it has caught up. Each part can be repeated.
+// Adds a member as a learner, and promotes it once it has caught up. Each step is idempotent.
 import { setTimeout as pause } from "node:timers/promises";
 import { CliError, type CliInvocation, exitCodes } from "../../cli/index.ts";
 import { ClientError, officialText } from "../../client/light/index.ts";
@@ -14,7 +14,7 @@ const betweenAttemptsMs = 300;
 const notYet =
   /in sync with leader|unhealthy cluster|not enough started|timed out|no leader|leader changed|stopped|connect|deadline|transport|EOF/i;
 
-/** @returns its member, added before or now */
+/** @returns the member ID, whether the member is new or was already added */
 export async function addLearner(access: ClusterAccess, peerUrl: string): Promise<bigint> {
   const listed = await findByPeerUrl(access, peerUrl);
   if (listed !== undefined) return listed.id;
@@ -37,7 +37,7 @@ export async function findByPeerUrl(
   return (await access.members()).find(({ peerUrls }) => peerUrls.includes(peerUrl));
 }
 
-/** The cluster records where the others reach the member. @throws {CliError} */
+/** Updates the member's peer URLs in the cluster. @throws {CliError} */
 export async function recordPeerUrls(
   access: ClusterAccess,
   { id }: Pick<Member, "id">,
@@ -47,7 +47,7 @@ export async function recordPeerUrls(
   await access.change(MemberUpdate, request);
 }
 
-/** Waits until it has started and caught up, and makes it a voter. @throws {CliError} */
+/** Waits until the learner has started and caught up, then promotes it. @throws {CliError} */
 export async function promoted(
   access: ClusterAccess,
   id: bigint,
@@ -80,11 +80,11 @@ export interface Newcomer {
   readonly name: string;
   readonly address: string;
   readonly peerUrl: string;
-  /** What to do on its machine meanwhile. */
+  /** Instructions for the operator to follow on the new machine. */
   readonly advice: readonly string[];
 }
 
-/** The whole way into the cluster, while the operator sets up the machine. */
+/** The step that adds and promotes a learner while the operator sets up its machine. */
 export function bringInStep(
   { flags, world }: CliInvocation,
   access: ClusterAccess,
@@ -104,7 +104,7 @@ export function bringInStep(
   };
 }
 
-/** A member that has started stays: it does no harm as a learner, and the next run continues with it. */
+/** Removes a learner that never started. One that has started is harmless and is kept for the next run. */
 export async function removeUnstarted(
   access: ClusterAccess,
   peerUrl: string,

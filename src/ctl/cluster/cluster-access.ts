@@ -1,4 +1,4 @@
-// The cluster as seen from this machine: its members, where each of them answers, and what they say about themselves.
+// The cluster as seen from this machine: its members, their reachable endpoints and their status.
 import { setTimeout as pause } from "node:timers/promises";
 import { CliError, type CliInvocation, exitCodes } from "../../cli/index.ts";
 import {
@@ -16,10 +16,10 @@ const { MemberList } = services["etcdserverpb.Cluster"];
 const { Alarm, HashKV, MoveLeader, Status } = services["etcdserverpb.Maintenance"];
 
 const betweenLooksMs = 200;
-/** Refusals that pass: an election, or members connected for less than five seconds. */
+/** Transient errors: an election, or members connected for less than five seconds. */
 const passingRefusal =
   /unhealthy cluster|not enough started members|leader changed|timed out|no leader|stopped|leadership/;
-/** Within this many entries behind the leader a member has caught up: under load it is never equal. */
+/** A member within this many entries of the leader counts as caught up. Under load the lag is never zero. */
 const entriesBehindMax = 500;
 
 export interface Member {
@@ -27,12 +27,12 @@ export interface Member {
   readonly name: string;
   /** "m1 (10.0.0.1)" */
   readonly shown: string;
-  /** Its machine, by its client URL or, before it has started, its peer URL. */
+  /** The host of the member's client URL or, before it has started, of its peer URL. */
   readonly host: string;
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
   readonly isLearner: boolean;
-  /** Where it answers; undefined if it does not. */
+  /** The endpoint that responded; undefined if none did. */
   readonly endpoint: string | undefined;
   readonly status: etcdserverpb.StatusResponse | undefined;
   /** Why there is no status. */
@@ -47,7 +47,7 @@ export interface ProcessFacts {
 
 export class ClusterAccess {
   readonly #setting: Setting;
-  /** Those of the command line first: others may be advertised for other networks. */
+  /** Endpoints from the command line come first: advertised ones may be on other networks. */
   readonly #endpoints: Set<string>;
 
   constructor(setting: Setting) {
@@ -67,8 +67,8 @@ export class ClusterAccess {
   }
 
   /**
-   * Asks one endpoint after the other until one answers.
-   * @throws {ClientError} the last failure, of a server that was reached if there is one
+   * Tries each endpoint in turn until one responds.
+   * @throws {ClientError} the last error, preferring one from a server that was reached
    */
   async ask<Request, Response>(
     method: MethodDescriptor<Request, Response>,
@@ -95,7 +95,7 @@ export class ClusterAccess {
     return withEndpoint(this.#setting, endpoint, work);
   }
 
-  /** Like `ask`, and again while the refusal is one that passes. @throws {CliError} */
+  /** Like `ask`, but retries transient errors. @throws {CliError} */
   async change<Request, Response>(
     method: MethodDescriptor<Request, Response>,
     request: Request,
@@ -119,7 +119,7 @@ export class ClusterAccess {
     throw new CliError(exitCodes.error, officialText(outcome.refusal!));
   }
 
-  /** @param isAgreed - false also works without a quorum. @throws {CliError} if nobody answers */
+  /** @param isAgreed - false also works without a quorum. @throws {CliError} if no endpoint responds */
   async members(isAgreed = true): Promise<readonly Member[]> {
     const request = etcdserverpb.MemberListRequest.create({ linearizable: isAgreed });
     const list = await this.ask(MemberList, request).catch((error: unknown) => {
@@ -153,7 +153,7 @@ export class ClusterAccess {
     return { endpoint: undefined, status: undefined, failure };
   }
 
-  /** Waits until this member answers there. @throws {CliError} */
+  /** Waits until the member responds at `endpoint`. @throws {CliError} */
   answersAt(endpoint: string, { id, shown }: Member, withinMs: number): Promise<true> {
     return patiently({
       what: `${shown} to answer at ${endpoint}`,
@@ -179,7 +179,7 @@ export class ClusterAccess {
     }
   }
 
-  /** @throws {Error} if it does not tell */
+  /** @throws {Error} if the member does not report these facts */
   async processOf({ endpoint, shown }: Pick<Member, "endpoint" | "shown">): Promise<ProcessFacts> {
     if (endpoint === undefined) throw new Error(`${shown} does not answer`);
     const metrics = await readMetrics(...this.#http(endpoint));
@@ -205,13 +205,13 @@ export class ClusterAccess {
     return [{ ...clientOptions, endpoints: [endpoint] }, options.timeoutMs || 5_000];
   }
 
-  /** Why the cluster must not be touched, one line each; empty if all is well. */
+  /** Reasons why changing the cluster is unsafe, one line each; empty if it is healthy. */
   async troubles(members: readonly Member[]): Promise<string[]> {
     const silent = members.filter(({ status }) => status === undefined);
     if (silent.length > 0) return silent.map(({ shown, failure }) => `${shown}: ${failure}`);
     const leader = leaderOf(members);
     if (leader === undefined) return ["the members do not agree on a leader"];
-    // It is an entry of the log, too: an upstream 3.6 that started from a snapshot counts nothing as applied before it applies one.
+    // This request also appends a log entry. Upstream 3.6, started from a snapshot, reports nothing as applied until it applies one.
     const request = etcdserverpb.AlarmRequest.create({ action: etcdserverpb.AlarmAction.GET });
     const { alarms } = await this.ask(Alarm, request);
     const corrupt = alarms.filter(({ alarm }) => alarm === etcdserverpb.AlarmType.CORRUPT);
@@ -224,9 +224,9 @@ export class ClusterAccess {
   }
 
   /**
-   * Waits until nothing is in the way.
-   * @param except - Members that need not be well.
-   * @throws {CliError} with what is
+   * Waits until all members are healthy and caught up.
+   * @param except - Members that need not be healthy.
+   * @throws {CliError} on timeout, with the remaining problems
    */
   async settled(
     withinMs: number,
@@ -244,7 +244,7 @@ export class ClusterAccess {
     });
   }
 
-  /** Waits for another process than the one that started then. @throws {CliError} */
+  /** Waits until the start time of the member's process differs from `startedAtSeconds`. @throws {CliError} */
   restarted(member: Member, startedAtSeconds: number, withinMs: number): Promise<ProcessFacts> {
     return patiently({
       what: `${member.shown} to come back`,
@@ -256,7 +256,7 @@ export class ClusterAccess {
     });
   }
 
-  /** Makes another voter the leader. @returns the one that leads then */
+  /** Transfers leadership to another voter. @returns the new leader */
   async handOver(from: Member, members: readonly Member[]): Promise<Member> {
     const others = members.filter(({ id, isLearner }) => id !== from.id && !isLearner);
     const [to] = others.toSorted((a, b) => appliedOf(b) - appliedOf(a));
@@ -307,7 +307,7 @@ type Seen = Pick<Member, "endpoint" | "status" | "failure">;
 
 const appliedOf = ({ status }: Member) => status?.raftAppliedIndex ?? 0;
 
-/** Undefined unless all that answer name the same one. */
+/** Undefined unless all responding members agree on the leader. */
 export function leaderOf(members: readonly Member[]): Member | undefined {
   const ids = new Set(members.flatMap(({ status }) => (status ? [status.leader] : [])));
   return ids.size === 1 ? members.find(({ id }) => ids.has(id)) : undefined;
@@ -334,14 +334,14 @@ function hostOf(url: string): string {
 }
 
 interface Patience<T> {
-  /** "Waited for ...". */
+  /** Completes the timeout message "waited N s for ...". */
   readonly what: string;
   readonly withinMs: number;
-  /** Undefined or an error: not yet. A `CliError` ends the wait. */
+  /** Retried if it returns undefined or throws. Permission errors, and any `CliError` but a connection failure, end the wait. */
   look(): Promise<T | undefined>;
 }
 
-/** @throws {CliError} when time is up, with the last reason */
+/** Polls until `look` returns a value. @throws {CliError} on timeout, with the last error */
 export async function patiently<T>({ what, withinMs, look }: Patience<T>): Promise<T> {
   const deadlineMs = performance.now() + withinMs;
   for (let reason = ""; ; ) {

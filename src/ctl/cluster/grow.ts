@@ -60,10 +60,10 @@ interface OwnGrown {
 
 interface Grown {
   readonly isSecure: boolean;
-  /** Only those that are not given up. */
+  /** The current members, except learners that an interrupted run added and that have not started. */
   readonly members: readonly Member[];
   readonly own: Own | undefined;
-  /** For a member that only its own machine reaches. */
+  /** The new address of this machine's member, if its peer URL is on loopback. */
   readonly ownAddress: string | undefined;
   readonly files: readonly JoinFile[];
   readonly initialCluster: string;
@@ -108,7 +108,7 @@ function areAllLocal(hosts: readonly Host[]): boolean {
   return hosts.every(({ address }) => loopbackHosts.has(address));
 }
 
-/** A member that the last run has added is continued with. */
+/** Refuses a name that is in use. A member with the same peer URL was added by an earlier run, and is accepted. */
 function refuseTaken({ name }: JoinFile, members: readonly Member[], peerUrl: string): void {
   const taken = members.find((member) => member.name === name);
   if (taken === undefined || taken.peerUrls.includes(peerUrl)) return;
@@ -119,7 +119,7 @@ function refuseTaken({ name }: JoinFile, members: readonly Member[], peerUrl: st
   );
 }
 
-/** The address from which this machine talks to that one. Nothing is sent. */
+/** The local address that this machine uses to reach `host`. No packet is sent. */
 function sourceAddress(host: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const socket = createSocket(isIP(host) === 6 ? "udp6" : "udp4");
@@ -148,7 +148,7 @@ function notesOn({ initialCluster, members, own, ownAddress }: Grown): string[] 
   ];
 }
 
-/** So that it never begins a cluster of its own again, should it lose its data. */
+/** Writes the grown cluster to the local member's settings, so that it does not bootstrap a new cluster after losing its data. */
 function ownSettingsStep(
   { flags }: CliInvocation,
   access: ClusterAccess,
@@ -170,7 +170,7 @@ function ownSettingsStep(
   };
 }
 
-/** Then the members need each other's addresses. */
+/** Whether a new member has joined. If so, address changes must not be rolled back: the members need them to reach each other. */
 async function hasGrown(access: ClusterAccess, { files }: Grown): Promise<boolean> {
   const members = await access.members();
   return members.some(({ name }) => files.some((file) => file.name === name));
@@ -192,7 +192,7 @@ function ownSettings(
   return addressSettings({ kind: "join", ...place, learner: false, add: false }, initialCluster);
 }
 
-/** A member that listened on localhost restarts with an address for the others, and tells the cluster. */
+/** Restarts a member that listened on localhost on a reachable address, and updates its peer URL in the cluster. */
 async function reachableStep(
   invocation: CliInvocation,
   access: ClusterAccess,
@@ -212,7 +212,7 @@ async function reachableStep(
       await recordPeerUrls(access, member, [peerUrl]);
       return `the others reach it at ${peerUrl}`;
     },
-    /** Its former settings, which are put back after this, apply from its next start on. */
+    /** The previous settings are restored after this, and take effect at the member's next start. */
     async undo() {
       if (await hasGrown(access, grown)) return;
       await recordPeerUrls(access, member, member.peerUrls);

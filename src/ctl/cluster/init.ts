@@ -187,7 +187,7 @@ interface Work {
   readonly access: ClusterAccess;
   readonly plan: JoinPlan;
   readonly peerUrl: string;
-  /** Exists from the removal on until the new member votes. */
+  /** A marker file that exists from the removal of the old member until the new one is promoted. */
   readonly notePath: string;
 }
 
@@ -213,7 +213,7 @@ async function initReplacement(invocation: CliInvocation): Promise<void> {
   const work = { invocation, access, plan, peerUrl, notePath };
   await refuseOtherMember(invocation, name);
   const note = await readFile(notePath, "utf8").catch(() => undefined);
-  // Whoever has the name after the removal, or the address without having started, is the new one.
+  // The replacement has this peer URL, and either has not started or has a different ID than the removed member.
   const isSuccessor = (member: Member) =>
     member.peerUrls.includes(peerUrl) &&
     (member.clientUrls.length === 0 || (note !== undefined && member.id.toString(16) !== note));
@@ -245,7 +245,7 @@ async function takeCertificates(invocation: CliInvocation, name: string): Promis
   await secureJoining(invocation, planOf(invocation, name, undefined));
 }
 
-/** The address of the dead member, if this machine has it. @throws {CliError} */
+/** The address defaults to that of the dead member, if this machine has it. @throws {CliError} */
 function planOf({ flags }: CliInvocation, name: string, former: Member | undefined): JoinPlan {
   flags.set("join", "true");
   flags.set("learner", "true");
@@ -259,7 +259,7 @@ function planOf({ flags }: CliInvocation, name: string, former: Member | undefin
   return readPlan(flags, () => "") as JoinPlan;
 }
 
-/** @throws {CliError} if it is alive, or the cluster cannot do without it */
+/** @throws {CliError} if the member to replace is alive, or the other members are unhealthy */
 async function refuseLiving(
   access: ClusterAccess,
   others: readonly Member[],

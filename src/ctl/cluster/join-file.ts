@@ -1,4 +1,4 @@
-// The file that `etcdctl cluster grow` writes for a machine, and `etcdctl init --from` takes there: where the cluster is, and the
+// The file that `etcdctl cluster grow` writes for a machine, and `etcdctl init --from` reads there: the cluster's addresses and the
 // certificates of the member.
 import { readFile } from "node:fs/promises";
 import { badArguments, CliError, exitCodes } from "../../cli/index.ts";
@@ -17,19 +17,19 @@ export interface JoinFile {
   readonly dataDir: string;
   readonly ports: Ports;
   readonly isSecure: boolean;
-  /** Of members that know whether this one was added. */
+  /** Peer URLs of existing members, used to check whether this one was added. */
   readonly peerUrls: readonly string[];
   /** PEM and DER texts in base64, by the name of the file beside the settings; empty if they must be there already. */
   readonly certificates: Readonly<Record<string, string>>;
-  /** Data of the cluster that was given up may be on the machine: it is moved aside. */
+  /** Whether the machine may hold data of the abandoned cluster, which is then moved aside. */
   readonly replacesData: boolean;
-  /** Only for a member that keeps its data and gets another address: all members with theirs. */
+  /** All members with their addresses. Set only for a member that keeps its data and changes its address. */
   readonly movedCluster?: string;
-  /** Only if all members were down meanwhile. */
+  /** Set only for an offline move, during which all members were down. */
   readonly moved?: MovedPeers;
 }
 
-/** It may contain a private key. */
+/** The file may contain a private key. */
 const fileMode = 0o600;
 
 export async function writeJoinFile(path: string, file: JoinFile): Promise<void> {

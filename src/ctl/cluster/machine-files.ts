@@ -61,7 +61,7 @@ type Machine = { readonly name: string; readonly address: string };
 type Files = Readonly<Record<string, string>>;
 
 /**
- * @param hasOwn - The member of this machine gets one too if its addresses have changed.
+ * @param hasOwn - Also issues a certificate for this machine's member if its addresses have changed.
  * @returns the files by the name of the member; undefined without an authority
  */
 export async function issueForMachines(

@@ -1,4 +1,4 @@
-// etcdctl cluster move: members get other addresses, one after the other, while the cluster runs.
+// etcdctl cluster move: changes member addresses one at a time while the cluster runs.
 
 import { stat } from "node:fs/promises";
 import { isIP } from "node:net";
@@ -118,7 +118,7 @@ function moveStep(work: Work, { clientUrl, file, member, to }: Move<Member>): St
   };
 }
 
-// Who gets which address, for `etcdctl cluster move` with and without --offline.
+// Assigns the new addresses, for `etcdctl cluster move` with and without --offline.
 
 export interface Move<Member extends ListedMember> {
   readonly member: Member;
@@ -129,7 +129,7 @@ export interface Move<Member extends ListedMember> {
   readonly clientUrl: string;
 }
 
-/** In the order of the list. @throws {CliError} for a list that cannot be right */
+/** The moves in list order. @throws {CliError} if the list is invalid */
 export function movesTo<Member extends ListedMember>(
   members: readonly Member[],
   hosts: readonly Host[],
@@ -158,9 +158,9 @@ export function movesTo<Member extends ListedMember>(
 }
 
 interface Order<One> {
-  /** Each one's new addresses are free once those before it have moved. */
+  /** Ordered so that each move's new addresses are free once the earlier moves are done. */
   readonly ordered: readonly One[];
-  /** These exchange their addresses. */
+  /** Moves that form cycles: the members swap addresses. */
   readonly circular: readonly One[];
 }
 
@@ -179,16 +179,16 @@ export function orderOf<One extends Move<ListedMember>>(moves: readonly One[]): 
   }
 }
 
-/** One member of each circle: when it makes room, the others can follow. */
+/** One member of each cycle. Once it releases its address, the others can move. */
 export function roomMakers<One extends Move<ListedMember>>(moves: readonly One[]): readonly One[] {
   const [first, ...others] = orderOf(moves).circular;
   return first === undefined ? [] : [first, ...roomMakers(others)];
 }
 
-// etcdctl cluster move --offline: all members were down, and their machines have other addresses. Each member is told where the others are,
-// and the cluster records it once there is a majority again. As the voters stay the same, no minority can begin alone.
+// etcdctl cluster move --offline: the addresses changed while all members were down. Each member is given the new addresses, and the
+// cluster records them once it has a quorum again. The voters stay the same, so a minority cannot form a cluster of its own.
 
-/** Until a process that has the data answers at its peer address. */
+/** How long to wait for a process that holds the data directory to respond at its peer address. */
 const startMs = 30_000;
 
 async function moveOffline(invocation: CliInvocation): Promise<void> {
@@ -221,7 +221,7 @@ function adviceOf(invocation: CliInvocation, others: readonly JoinFile[]): strin
   return ["on the other machines:", ...others.flatMap((file) => adviceFor(invocation, file))];
 }
 
-/** As this machine's member knows them, running or not. @throws {CliError} */
+/** The member list according to this machine's member, running or stopped. @throws {CliError} */
 async function recordedMembers(
   settings: Settings,
   hosts: readonly Host[],
@@ -240,7 +240,7 @@ async function recordedMembers(
       try {
         return await stoppedMembers(settings.dataDir);
       } catch (error) {
-        // It may be about to start.
+        // The member may be starting: retry.
         if (error instanceof DataInUseError) throw error;
         const text = `cannot read the members of the cluster: ${(error as Error).message}`;
         throw new CliError(exitCodes.error, text, { cause: error });
@@ -249,14 +249,14 @@ async function recordedMembers(
   });
 }
 
-/** One for each member in the list. @throws {CliError} for a list that cannot be right */
+/** One file for each member in the list. @throws {CliError} if the list is invalid */
 function filesFor(members: readonly ListedMember[], hosts: readonly Host[]): readonly JoinFile[] {
   const moves = movesTo(members, hosts);
   const makingRoom = roomMakers(moves);
   const moved: MovedPeers = Object.fromEntries(
     moves.map((move) => {
       const { member, to } = move;
-      // The same place, but for the cluster another URL: port 02380 is 2380.
+      // The same address under a URL that the cluster treats as different: port 02380 is 2380.
       const via = to.map((peerUrl) => peerUrl.replace(/:(\d+)$/, ":0$1"));
       const passing = makingRoom.includes(move) ? { via } : {};
       return [member.id.toString(16), { from: member.peerUrls, to, ...passing }];
@@ -270,7 +270,7 @@ function refuseElsewhere({ address, name }: JoinFile): void {
   throw badArguments(`this machine, that of ${name}, does not have the address ${address}`);
 }
 
-/** @throws {CliError} if the cluster can decide: then members move one after the other */
+/** @throws {CliError} if the cluster has a quorum, in which case members must move one at a time */
 async function refuseRunning(settings: Settings, own: JoinFile): Promise<void> {
   const advertised = settings.initialAdvertisePeerUrls.map(({ href }) => href);
   if (advertised.includes(peerUrlOf(own))) return;
@@ -288,7 +288,7 @@ function stayingNotes(members: readonly ListedMember[], hosts: readonly Host[]):
   return [`at their former addresses: ${staying.map(({ name }) => name).join(", ")}`];
 }
 
-/** On the machine of the member that the file is for. */
+/** The steps to run on the machine that the file is for. */
 export function returnSteps(
   invocation: CliInvocation,
   file: JoinFile,
@@ -302,7 +302,7 @@ export function returnSteps(
       text: `write the addresses to ${settingsFile}`,
       async run() {
         const { dataDir } = await readMemberSettings(settingsFile);
-        // First, as a member with new addresses in its settings only would look for the others at the former ones.
+        // Written first: with only its settings changed, the member would dial the others at their old addresses.
         await writeMoved(dataDir, file.moved!);
         await changeSettings(settingsFile, addressSettings(plan, file.movedCluster!));
         if (file.isSecure) await issueForMachines(invocation, [], true);

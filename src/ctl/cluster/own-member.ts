@@ -71,7 +71,7 @@ export async function clearData(invocation: CliInvocation, dataDir: string): Pro
   return `; the old data are kept in ${aside}`;
 }
 
-/** What depends on the addresses of the members. */
+/** The settings that depend on member addresses. */
 export function addressSettings(plan: JoinPlan, initialCluster: string): ConfValues {
   const isAddress = /_URLS$|^ETCD_INITIAL_CLUSTER(_STATE)?$/;
   return new Map([...joinSettings(plan, initialCluster)].filter(([name]) => isAddress.test(name)));

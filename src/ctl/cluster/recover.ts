@@ -56,7 +56,7 @@ export async function recoverCluster(invocation: CliInvocation): Promise<void> {
   const { members, own, state } = survey;
   const notePath = `${file}.recovering`;
   const begun = await readNote(notePath);
-  // From its restart on it is the only member, or leads one of those that came back.
+  // After its restart, this member is either the only member or in a cluster that has a leader again.
   const isBegun = begun !== undefined && (members.length === 1 || state.leader !== "0");
   const without = flags.list("without");
   const isKept = ({ has, name }: Survivor) => has !== "lost" && !without.includes(name);
@@ -68,7 +68,7 @@ export async function recoverCluster(invocation: CliInvocation): Promise<void> {
   const kept = members.filter((member) => member.id !== own.id && isKept(member));
   const note = isBegun ? begun : noteOf(kept, own, flags.text("data-dir"));
   const lost = members.filter((member) => !isKept(member)).map(({ shown }) => shown);
-  // The other survivors still believe in the old cluster.
+  // The other survivors still have the old membership.
   const alone = { ...setting.clientOptions, endpoints: own.clientUrls };
   const access = new ClusterAccess({ ...setting, clientOptions: alone });
   const appliances = [
@@ -111,7 +111,7 @@ async function readNote(path: string): Promise<Note | undefined> {
   }
 }
 
-/** @throws {CliError} if the cluster can still decide */
+/** @throws {CliError} if a majority of the voters is alive */
 function refuseNeedless(members: readonly Survivor[]): void {
   const voters = members.filter(({ isLearner }) => !isLearner);
   const alive = voters.filter(({ has }) => has !== "lost");
@@ -121,7 +121,7 @@ function refuseNeedless(members: readonly Survivor[]): void {
   throw new CliError(exitCodes.error, text);
 }
 
-/** @throws {CliError} if another of these survivors has more, or may have */
+/** @throws {CliError} if the log of another kept survivor is ahead, or may be */
 function refuseBehind({ members, own }: Survey, isKept: (member: Survivor) => boolean): void {
   const refuse = (text: string) => new CliError(exitCodes.error, text);
   const compared = members.filter(isKept);
@@ -147,7 +147,7 @@ function joinFileOf(member: Survivor, own: Survivor, dataDir: string): JoinFile 
   return { ...file, address, dataDir, peerUrls: own.peerUrls, replacesData: true };
 }
 
-/** With the setting in its file only for this start: each start with it removes all other members. */
+/** Restarts as the only member. The setting is in the file for this start only: every start with it removes all other members. */
 async function aloneStep(work: Work): Promise<Step> {
   const { access, invocation, note, notePath, own, settings } = work;
   const { flags } = invocation;
@@ -203,7 +203,7 @@ function settleStep({ access, appliances, invocation }: Work): Step {
   };
 }
 
-// Members of upstream etcd come back to a cluster that appliances alone have recovered, and which has a newer version than theirs.
+// Rejoins upstream etcd members. The recovered cluster has only appliances, so its version is newer than theirs.
 
 const { Downgrade } = services["etcdserverpb.Maintenance"];
 const { DowngradeAction, DowngradeRequest } = etcdserverpb;
@@ -245,7 +245,7 @@ function returnUpstreamSteps(
   ];
 }
 
-/** One minor version at a time. */
+/** Downgrades the cluster one minor version at a time. */
 function lowerStep(access: ClusterAccess, wanted: number, withinMs: number): Step {
   const look = async () => {
     const members = await access.members();
@@ -258,7 +258,7 @@ function lowerStep(access: ClusterAccess, wanted: number, withinMs: number): Ste
       const request = DowngradeRequest.create({ action: DowngradeAction.ENABLE, version });
       await access.change(Downgrade, request);
     }
-    // Otherwise it is about to rise: appliances alone have a newer one.
+    // Without a downgrade or a member of that version, the cluster version is about to rise to that of the appliances.
     const isHeld = enabled || members.some((one) => minorOf(one.status?.version ?? "") === wanted);
     return current === wanted && isHeld ? `the cluster has version 3.${wanted}` : undefined;
   };
@@ -268,8 +268,8 @@ function lowerStep(access: ClusterAccess, wanted: number, withinMs: number): Ste
   };
 }
 
-// Who is left of a cluster without a majority, and what each of them has. Members that were started after the loss serve no clients, but
-// answer at their peer addresses. Those of upstream etcd do not tell there what they have, but they ask for votes, and with that they do.
+// Finds the survivors of a cluster without a quorum, and their log positions. Members started after the loss serve no clients, but respond
+// at their peer addresses. Upstream etcd members do not report their position there, but their vote requests contain it.
 
 /** The end of a member's log. */
 interface LogEnd {
@@ -281,7 +281,7 @@ export interface Survivor extends ListedMember {
   /** "m1 (10.0.0.1)" */
   readonly shown: string;
   readonly host: string;
-  /** "lost": nobody answers. "mute": it runs, and has not told what it has. */
+  /** "lost": no response. "mute": the member runs, but has not reported its log position. */
   readonly has: LogEnd | "lost" | "mute";
   /** `3.5.35`; undefined for an appliance. */
   readonly upstreamVersion: string | undefined;
@@ -359,7 +359,7 @@ interface Patience {
   readonly withinMs: number;
 }
 
-/** Waits for the mute ones among these survivors to ask for votes. Those that do not in time stay mute. */
+/** Waits for vote requests from the "mute" survivors. Those that send none before the timeout stay "mute". */
 async function heardOut(
   { members: surveyed, ...survey }: Survey,
   settings: Settings,
@@ -375,7 +375,7 @@ async function heardOut(
     const askedMs = performance.now();
     const state = await stateAt(tls, survey.peerUrl);
     const candidates = typeof state === "string" ? [] : (state.candidates ?? []);
-    // It may have got more since it asked another time.
+    // Ignore earlier vote requests: the candidate's log may have grown since.
     const fresh = candidates.filter(({ agoMs }) => askedMs - agoMs > startedMs);
     members = members.map((member) => {
       const candidate = fresh.find((one) => one.member === member.id.toString(16));

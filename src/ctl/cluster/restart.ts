@@ -1,4 +1,4 @@
-// etcdctl cluster restart: one member after the other, each only while the cluster can do without it.
+// etcdctl cluster restart: a rolling restart. Each member restarts only when the cluster can tolerate its absence.
 import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { homedir, networkInterfaces } from "node:os";
 import { dirname, join } from "node:path";
@@ -19,13 +19,13 @@ import { serviceOf } from "../service.ts";
 import { ClusterAccess, leaderOf, type Member, type ProcessFacts } from "./cluster-access.ts";
 import { carryOut, type Step } from "./steps.ts";
 
-/** For the checks before anything changes: the cluster should be well already. */
+/** Timeout of the initial checks. The cluster should already be healthy. */
 const firstLookMs = 15_000;
 
 interface Work {
   readonly access: ClusterAccess;
   readonly restarter: Restarter;
-  /** For one member to come back. */
+  /** Timeout for one member to come back. */
   readonly withinMs: number;
 }
 
@@ -87,7 +87,7 @@ function continuedText({ begunAt }: RestartProgress, done: readonly Member[]): s
   return `this continues the restart that began at ${begunAt}; done already: ${names}`;
 }
 
-/** With one or two voters, nobody else can take over. */
+/** Warns that with one or two voters, a restart loses the quorum and writes wait. */
 function pauses(members: readonly Member[]): string[] {
   const voters = members.filter(({ isLearner }) => !isLearner).length;
   if (voters > 2) return [];
@@ -155,10 +155,10 @@ async function restartOne(member: Running, work: Work): Promise<string> {
   return [took, `version ${version}`, ...(same === undefined ? [] : [same])].join(", ");
 }
 
-// What an interrupted restart of a cluster had reached, so that the next one goes on there. The file has the start time of each member's
-// process when the work began: a member with another one has been restarted since.
+// Progress of a rolling restart, so that an interrupted one can resume. The file holds the start time of each member's process at the
+// beginning. A member with a different start time has been restarted since.
 
-/** Later, another restart is meant. */
+/** Older progress is ignored, and a new restart begins. */
 const validMs = 24 * 3_600_000;
 
 interface Begun {
@@ -179,7 +179,7 @@ class RestartProgress {
     this.isContinued = isContinued;
   }
 
-  /** Changes nothing yet. */
+  /** Loads saved progress, if any. Writes nothing. */
   static async open(
     world: CliWorld,
     clusterId: bigint,
@@ -225,7 +225,7 @@ async function readBegun(path: string): Promise<Begun | undefined> {
 
 // How a member's process is restarted: by systemd on this machine, by the operator's command on others, or by the operator.
 
-/** Only these are put into a command: members choose their names and URLs themselves. */
+/** Only matching values are substituted into a command: names and URLs come from the members and are untrusted. */
 const plainWord = /^[A-Za-z0-9][A-Za-z0-9._:-]*$/;
 
 type Place = Pick<Member, "name" | "host" | "shown">;
@@ -237,7 +237,7 @@ export interface Restarter {
   restart(member: Place): Promise<void>;
 }
 
-/** @throws {CliError} for a command that has no place for the member's machine */
+/** @throws {CliError} if the command has no placeholder for the member's machine */
 export async function restarterOf({ flags, world }: CliInvocation): Promise<Restarter> {
   const given = flags.text("restart-command");
   const units = await ownUnits();
@@ -293,7 +293,7 @@ export function isThisMachine(host: string): boolean {
   return own.some(({ address }) => address === host);
 }
 
-// Which release may follow which one on a member. Pure functions.
+// Allowed version changes of a member. Pure functions.
 
 interface VersionStep {
   /** `3.6.16` */

@@ -1,4 +1,4 @@
-// How every cluster command runs: says what it will do, asks, and carries out its steps one after the other.
+// The flow of every cluster command: print the plan, ask for confirmation, and run the steps in order.
 import {
   badArguments,
   CliError,
@@ -13,21 +13,21 @@ import { changedBy } from "../lasting-changes.ts";
 export interface Step {
   /** An imperative sentence without its full stop: "restart m2 (10.0.0.2)". */
   readonly text: string;
-  /** @returns a line about the result, if there is something worth telling */
+  /** @returns an optional line that describes the result */
   run(): Promise<string | undefined>;
-  /** Takes it back after it or a later step failed. */
+  /** Rolls the step back after it or a later step failed. */
   undo?(): Promise<string | undefined>;
 }
 
 interface Task {
   /** "Restart the 3 members of cluster 1a2b, one after the other" */
   readonly title: string;
-  /** What to know before answering. */
+  /** Shown before the confirmation prompt. */
   readonly notes: readonly string[];
   readonly steps: readonly Step[];
 }
 
-/** @throws {CliError} with the failed step; its predecessors were taken back as far as they can be */
+/** @throws {CliError} naming the failed step, after rolling back the earlier steps as far as possible */
 export async function carryOut({ flags, world }: CliInvocation, task: Task): Promise<void> {
   const { notes, steps, title } = task;
   const say = (line: string) => world.stdout.write(`${line}\n`);

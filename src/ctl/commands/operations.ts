@@ -130,7 +130,7 @@ const settingsFlag: Flag = {
   help: "settings file of this machine's member",
 };
 
-/** What the files for other machines say. */
+/** Flags that set the contents of the files for other machines. */
 const machineFlags: readonly Flag[] = [
   { name: "out", kind: "string", initial: ".", help: "directory for the files, NAME.join" },
   { name: "client-port", kind: "int", initial: "2379", help: "port for clients" },

@@ -1,4 +1,4 @@
-// What `etcdctl console` knows of the cluster and of this machine.
+// Data about the cluster and this machine for `etcdctl console`.
 import { applianceVersion, etcdErrors } from "../../base/index.ts";
 import type { CliInvocation, FlagValues } from "../../cli/index.ts";
 import type { ClusterGateway } from "../../console/cluster/index.ts";
@@ -36,7 +36,7 @@ interface AnswersModules {
 
 const withoutLog = "etcdctl console --audit-log FILE";
 
-/** The page cannot ask for anything before it knows whether a login is needed. */
+/** Timeout for checking whether a login is required. The page cannot send requests until it knows. */
 const userLookMs = 3_000;
 
 export class ClusterAnswers implements ConsoleAnswers {
@@ -93,13 +93,13 @@ export class ClusterAnswers implements ConsoleAnswers {
     throw new StatusError(StatusCode.notFound, text);
   }
 
-  /** One for each member; those of the command line while the cluster does not answer. */
+  /** One endpoint per member. Falls back to the command line's endpoints while the cluster does not respond. */
   async #endpoints(token: string | undefined): Promise<readonly string[]> {
     const { endpoints } = this.#modules.setting.clientOptions;
     return this.#members.endpoints(token).catch(() => endpoints);
   }
 
-  /** With the rights of a user who has logged in. */
+  /** The connection settings for a logged-in user. */
   #settingFor(token: string | undefined): Setting {
     const { setting } = this.#modules;
     if (token === undefined) return setting;
@@ -108,7 +108,7 @@ export class ClusterAnswers implements ConsoleAnswers {
     return { ...setting, clientOptions, options };
   }
 
-  /** Whether the cluster has users, and takes this client for none of them. */
+  /** Whether authentication is enabled and this client is not identified as a user. */
   async #isUserWanted(): Promise<boolean> {
     const request = etcdserverpb.RangeRequest.create({ key: Buffer.from([0]), countOnly: true });
     const asking = { token: undefined, timeoutMs: userLookMs };
@@ -136,7 +136,7 @@ function commandOf(flags: FlagValues): string {
   return ["etcdctl", ...given, ...(user === "" ? [] : [`--user=${quoted(user)}`])].join(" ");
 }
 
-/** For a shell. */
+/** Quotes text for a shell. */
 function quoted(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
@@ -147,7 +147,7 @@ function quoted(text: string): string {
 const { MemberList } = services["etcdserverpb.Cluster"];
 const { Status } = services["etcdserverpb.Maintenance"];
 
-/** A member that has not answered by then is shown without its state. */
+/** Status timeout. A member that exceeds it is shown without its state. */
 const statusMs = 3_000;
 
 interface MembersModules {
@@ -166,12 +166,12 @@ class Members {
     this.#modules = modules;
   }
 
-  /** @throws {StatusError} if the cluster does not say who its members are */
+  /** @throws {StatusError} if the member list cannot be fetched */
   async list(token: string | undefined): Promise<ConsoleMembers> {
     return shownMembers(await this.#ask(token));
   }
 
-  /** By which a member is reached; undefined if it is unknown or has not started. @throws {StatusError} */
+  /** The endpoints of a member; undefined if it is unknown or has not started. @throws {StatusError} */
   async endpointsOf(id: bigint, token: string | undefined): Promise<readonly string[] | undefined> {
     const endpoints = (await this.#ask(token)).find(({ member }) => member.id === id)?.endpoints;
     return endpoints?.length === 0 ? undefined : endpoints;
@@ -214,7 +214,7 @@ class Members {
   }
 }
 
-// The certificates that members show, and those that this machine's authority has issued.
+// The certificates that members present, and those that this machine's authority has issued.
 
 const answerMs = 3_000;
 
@@ -245,7 +245,7 @@ async function findCertificates(looking: Looking): Promise<ConsoleCertificates> 
   return { certificates: found.flat(), failures };
 }
 
-/** Without TLS there is none. */
+/** The certificate that a member presents; none without TLS. */
 async function shownBy(
   endpoint: string,
   { setting, invocation }: Looking,

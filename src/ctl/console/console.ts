@@ -18,7 +18,7 @@ import { checkCredentials, type Setting, settingOf } from "../connection.ts";
 import { logWarning } from "../log-line.ts";
 import { ClusterAnswers } from "./cluster-answers.ts";
 
-/** Shorter ones can be guessed. */
+/** Shorter passwords can be guessed. */
 const passwordCharsMin = 12;
 
 /** Serves the page until a signal ends the program. @throws {CliError} if it cannot start */
@@ -48,7 +48,7 @@ export async function serveConsole(invocation: CliInvocation): Promise<void> {
     serveCluster({ answers, gateway, hostNames, password, port, clock, logger }),
   );
   serve(server);
-  // Whoever has chosen the password knows it.
+  // Only a generated password is printed.
   const shown = flags.text("password-file") === "" ? password : undefined;
   const link = linkOf(listener.url, { password: shown, name: hostNames[0] });
   world.stdout.write(`The console is at ${link}\nPress Ctrl-C to end it.\n`);
@@ -62,7 +62,7 @@ export async function serveConsole(invocation: CliInvocation): Promise<void> {
 /** Where the page is served, and to whom. */
 interface Door {
   readonly url: string;
-  /** Of the page, with https. */
+  /** The console's server certificate, for https. */
   readonly certificate: { readonly cert: Buffer; readonly key: Buffer } | undefined;
   readonly password: string | undefined;
 }
@@ -90,7 +90,7 @@ async function doorOf(flags: FlagValues, { clientOptions }: Setting): Promise<Do
     );
   }
   const { credentials, tls } = clientOptions;
-  // Other users of this machine may not have them.
+  // Other users of this machine may lack these permissions, so a password is required even on loopback.
   const hasRights =
     credentials !== undefined || (tls?.certFile ?? "") !== "" || flags.list("audit-log").length > 0;
   const needsPassword = !isLocal || hasRights || passwordFile !== "";
@@ -161,7 +161,7 @@ async function orCliError<T>(work: () => Promise<T>): Promise<T> {
   }
 }
 
-/** Asks the desktop; without one, the link that was printed remains. */
+/** Opens the link with xdg-open. Without a desktop, the user still has the printed link. */
 function openBrowser(link: string, { stderr }: CliWorld): void {
   const child = spawn("xdg-open", [link], { stdio: "ignore", detached: true });
   child.on("error", ({ message }) => stderr.write(`cannot open a browser: ${message}\n`));

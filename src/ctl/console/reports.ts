@@ -1,4 +1,4 @@
-// What the console of a member takes from that of etcdctl: findings, backups and writers.
+// Reports shared by a member's console and `etcdctl console`: findings, backups and writers.
 
 import { createReadStream } from "node:fs";
 import { readdir, stat } from "node:fs/promises";
@@ -24,9 +24,9 @@ const answerMs = 3_000;
 interface Examined {
   readonly endpoints: readonly string[];
   readonly tls: TlsOptions;
-  /** Of the user who asks. */
+  /** The caller's token. */
   readonly token: string | undefined;
-  /** Undefined: this user may not know of backups. */
+  /** Undefined if the caller is not allowed to see backups. */
   readonly backupDirectory: string | undefined;
 }
 
@@ -68,10 +68,10 @@ export function backupDirectoryOf(
   return env[backupVariableName] || join(dirname(backupDirectoryDefault), name);
 }
 
-/** The newest ones are shown. */
+/** Maximum number of backups shown, newest first. */
 const shownMax = 1_000;
 
-/** The backups in a directory, whoever has made them. @param options.setting names it @throws {StatusError} */
+/** Lists the backups in a directory, made by any tool. @param options.setting the directory's setting, for errors @throws {StatusError} */
 export async function backupsIn(
   place: string,
   { setting = "--backup" } = {},
@@ -80,7 +80,7 @@ export async function backupsIn(
     const text = `cannot list backups: ${error.message}; ${setting} names another directory`;
     throw new StatusError(StatusCode.notFound, text);
   });
-  // Names that begin with a dot are locks, and those with this ending are unfinished.
+  // Dot files are locks, and .part files are incomplete.
   const files = entries.filter((entry) => entry.isFile() && !/^\.|\.part$/.test(entry.name));
   const backups = await Promise.all(files.map(({ name }) => describe(place, name)));
   const newest = newestFirst(backups.filter((backup) => backup !== undefined));
@@ -91,7 +91,7 @@ interface Found {
   readonly name: string;
   readonly bytes: number;
   readonly takenAtMs: number;
-  /** 0: the name does not tell it. */
+  /** 0 if the file name has no revision. */
   readonly revision: number;
 }
 
@@ -115,7 +115,7 @@ const changesMax = 1_000;
 
 /**
  * Reads the audit logs to their end.
- * @param options.bytesMax - how much of each, counted from its end
+ * @param options.bytesMax - maximum bytes to read from the tail of each log
  * @throws {StatusError} for a bad request
  * @throws the system's error
  */

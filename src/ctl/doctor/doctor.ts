@@ -97,7 +97,7 @@ function quiet(setting: Reaching): Reaching {
 async function gatherCluster(caller: UnaryCaller, { options }: Reaching) {
   const listRequest = etcdserverpb.MemberListRequest.create();
   const alarmRequest = etcdserverpb.AlarmRequest.create();
-  // The key need not exist, and a user without permission has reached the quorum too.
+  // The key need not exist. A permission error also proves that there is a quorum.
   const rangeRequest = etcdserverpb.RangeRequest.create({ key: Buffer.from("health") });
   const list = await unlessRefused(caller.unary(MemberList, listRequest, options));
   const alarm = await unlessRefused(caller.unary(Alarm, alarmRequest, options));
@@ -147,7 +147,7 @@ async function gatherServer(
   };
 }
 
-/** Servers report their clocks in whole seconds: this is half of one. */
+/** Servers report their clocks in whole seconds. Half of this is added to offset the truncation. */
 const dateResolutionMs = 1_000;
 
 async function metricsPage(

@@ -65,7 +65,7 @@ function examineEncryption({ endpoint, isEncrypted }: ServerFacts): Finding[] {
 /** Default quota of a member (etcd: DefaultQuotaBytes). */
 const quotaBytesDefault = 2 * 1024 ** 3;
 const fullShareMax = 0.8;
-/** Less free space is not worth blocking the member. */
+/** Reclaiming less than this is not worth blocking the member for a defragmentation. */
 const freeBytesMin = 100 * 1024 ** 2;
 const usedShareMin = 0.5;
 
@@ -228,7 +228,7 @@ async function newestFile(path: string): Promise<FoundFile | undefined> {
   if (!facts.isDirectory()) return { path, writtenAt: facts.mtime };
   const files: FoundFile[] = [];
   for (const entry of await readdir(path, { withFileTypes: true })) {
-    // Files with this ending are incomplete or left by a failed save; the one with this beginning is a lock.
+    // Dot files are locks. A .part file is incomplete or left by a failed save.
     if (!entry.isFile() || /^\.|\.part$/.test(entry.name)) continue;
     const file = join(path, entry.name);
     files.push({ path: file, writtenAt: (await stat(file)).mtime });
@@ -347,7 +347,7 @@ function examineAlarms({ alarms }: ClusterFacts): Finding[] {
   });
 }
 
-/** The worst finding: clients that know all endpoints read and write different data. */
+/** Detects endpoints of different clusters. This is the worst finding: clients that use them all read and write different data. */
 function examineIdentity({ servers }: ClusterFacts): Finding[] {
   const endpoints = new Map<string, string[]>();
   for (const { endpoint, status } of servers) {

@@ -20,7 +20,7 @@ const confMode = 0o640;
 
 type Existing =
   | { readonly kind: "none" }
-  /** Unchanged since the installation: nothing is lost with it. */
+  /** Unchanged since installation, so safe to overwrite. */
   | { readonly kind: "untouched" }
   | { readonly kind: "changed" };
 
@@ -90,8 +90,8 @@ export class StagedConf {
 }
 
 /**
- * Gives the file a second name, so that at every moment there is a file where one is expected.
- * @returns `name`, or with a number behind it if that is taken: a file may be replaced twice within a second
+ * Hard-links the file under a second name, so that the original path is never missing.
+ * @returns `name`, with a numeric suffix if it is taken: a file may be replaced twice within a second
  */
 async function linkAside(path: string, name: string): Promise<string> {
   for (let count = 1; ; count++) {
@@ -145,7 +145,7 @@ export function quotedValue(value: string): string {
   return `"${value.replace(/["\\`$]/g, "\\$&")}"`;
 }
 
-// Has settings checked before they are put in place.
+// Checks settings before they are installed.
 
 /** The findings worth knowing, the worst first. */
 export function troubles({ findings }: Checked): string[] {
@@ -156,9 +156,9 @@ export function troubles({ findings }: Checked): string[] {
 
 interface Checking {
   readonly staged: StagedConf;
-  /** Where it will be. */
+  /** The final path of the settings file. */
   readonly file: string;
-  /** Gets the findings that were printed. */
+  /** Collects the findings that were printed. */
   readonly told: Set<string>;
 }
 

@@ -10,7 +10,7 @@ import type { Service } from "../service.ts";
 const askTimeoutMs = 3_000;
 const pauseMs = 200;
 
-/** How often the other members are asked for their cluster. */
+/** Interval for polling the cluster IDs of the other members. */
 const othersEveryMs = 3_000;
 
 interface Waiting {
@@ -43,7 +43,7 @@ export class MemberAddress {
     return new MemberAddress(await clientOptions(invocation, endpoints), settings);
   }
 
-  /** Undefined if it does not answer. */
+  /** Undefined if the member does not respond. */
   async revision(): Promise<number | undefined> {
     try {
       const { text } = await this.#ask("/metrics");
@@ -74,7 +74,7 @@ export class MemberAddress {
     }
   }
 
-  /** Members at the configured peer addresses that are of another cluster. */
+  /** Members at the configured peer addresses that belong to another cluster. */
   async #strangers(): Promise<string[]> {
     const { initialCluster, name: own } = this.#settings;
     const found = await Promise.all(
@@ -88,7 +88,7 @@ export class MemberAddress {
       .map(({ name }) => name);
   }
 
-  /** Undefined if nobody answers. */
+  /** Undefined if there is no response. */
   async #clusterAt(peerUrl: string): Promise<string | undefined> {
     const asked = askPeer(peerTlsOf(this.#settings), peerUrl, "/members");
     return (await asked.catch(() => undefined))?.clusterId;
@@ -99,15 +99,15 @@ export class MemberAddress {
   }
 }
 
-// What the other members of the settings were restored from, so that all machines get the same data: members with other data never form one
-// cluster.
+// Checks what the other configured members were restored from, so that all machines get the same data. Members with different data never
+// form one cluster.
 
 interface RestoredMember {
   readonly name: string;
   readonly restored: NonNullable<PeerState["restored"]>;
 }
 
-/** Makes this the same restore as that of the member in `--like`. @throws {CliError} if that has no restored data */
+/** Copies the restore parameters of the member in `--like`. @throws {CliError} if that member has no restored data */
 export async function restoreLike(
   { args, flags }: CliInvocation,
   settings: Settings,
@@ -146,13 +146,13 @@ async function restoredOthers(settings: Settings): Promise<readonly RestoredMemb
   if (found.length === 0) return [];
   const own = await Promise.all(ownPeerUrls(settings).map((peerUrl) => stateAt(tls, peerUrl)));
   const ownCluster = own.find((state) => typeof state !== "string")?.clusterId;
-  // Those in the cluster that is to be replaced were restored another time.
+  // Skip members of the cluster being replaced: their data is from an earlier restore.
   return found.filter(({ state }) =>
     ownCluster === undefined ? state.leader === "0" : state.clusterId !== ownCluster,
   );
 }
 
-/** @throws {CliError} if another member has been restored to other data than those with this token */
+/** @throws {CliError} if another member was restored to different data, as shown by its token */
 export async function refuseOtherData(
   settings: Settings,
   { revision, token }: { readonly revision: number; readonly token: string },

@@ -37,7 +37,7 @@ async function backupPlaceOf(
 }
 
 /**
- * The point in the backups of this machine, completed by the copies elsewhere.
+ * Finds the restore point in the local backups, fetching missing files from the remote copies.
  * @throws {Error} saying what can be reached instead
  */
 export async function findPoint(

@@ -1,10 +1,10 @@
-// The data of a stopped member, and those that replace them. Both are in the data directory, which may be a mount point:
+// The data of a stopped member, and its replacement. Both are in the data directory, which may be a mount point:
 //
 //   member                      in use
 //   member.before-<time>        what a restore replaced
 //   restored/member             what is being restored
 //
-// A log directory of its own is replaced in the same way, beside itself.
+// A separate log directory is replaced in the same way, using sibling directories.
 import { chown, lchown, mkdir, readdir, readFile, rename, rm, rmdir, stat } from "node:fs/promises";
 import { join, relative, resolve } from "node:path";
 import {
@@ -22,7 +22,7 @@ import { changed } from "../lasting-changes.ts";
 
 const unfinishedName = "restored";
 
-/** Kept with the data: what they were restored from. */
+/** Stored with the restored data, and records its source. */
 export interface RestoreNote {
   readonly backup: string;
   /** The last revision of the old cluster. */
@@ -78,13 +78,13 @@ export class MemberData {
     if (owner !== undefined) await chown(this.dataDir, owner.uid, owner.gid);
   }
 
-  /** Undefined: the data in use are not those of a restore. */
+  /** Undefined if the current data does not come from a restore. */
   async note(): Promise<RestoreNote | undefined> {
     const text = await readFile(restoreNotePath(this.dataDir), "utf8").catch(() => undefined);
     return text === undefined ? undefined : (JSON.parse(text) as RestoreNote);
   }
 
-  /** Gives the restored data to the account of the service. */
+  /** Makes the service account the owner of the restored data. */
   async finish(note: RestoreNote): Promise<void> {
     const { dataDir, walDir } = this.unfinished;
     await replaceFile(restoreNotePath(dataDir), `${JSON.stringify(note)}\n`, { mode: 0o600 });
@@ -95,9 +95,9 @@ export class MemberData {
   }
 
   /**
-   * Puts the restored data in place of those in use, which stay aside.
-   * @returns how to put them back
-   * @throws {Error} if a member uses them; nothing has changed then
+   * Swaps in the restored data, and keeps the old data under another name.
+   * @returns a function that undoes the swap
+   * @throws {Error} without changing anything, if a member is using the data
    */
   async replace(time: string): Promise<() => Promise<void>> {
     const { memberTools, takeDataDir } = await pointRestore();
@@ -117,7 +117,7 @@ export class MemberData {
       await makeNamesDurable(hostDisk(), join(this.dataDir, "member"));
     };
     try {
-      // By name: closing a second descriptor of the file would release the lock.
+      // Chown by path: closing a second descriptor of the file would release the lock.
       const owner = await this.#owner();
       if (owner !== undefined) {
         await chown(join(this.dataDir, dataDirLockName), owner.uid, owner.gid);
@@ -141,7 +141,7 @@ export class MemberData {
     }
   }
 
-  /** Undefined unless root runs this: then the data belong to the owner of the directory, or to the service. */
+  /** The owner for restored data: the directory's owner, or else the service account. Undefined unless running as root. */
   async #owner(): Promise<Owner | undefined> {
     if (process.getuid!() !== 0) return undefined;
     const found = await stat(this.dataDir).catch(() => undefined);

@@ -41,7 +41,7 @@ interface Plan {
   readonly service: Service | undefined;
   readonly data: MemberData;
   readonly address: MemberAddress;
-  /** Of the running member; undefined if it does not answer. */
+  /** The revision of the running member; undefined if it does not respond. */
   readonly currentRevision: number | undefined;
   readonly note: RestoreNote | undefined;
 }
@@ -50,7 +50,7 @@ class Restore {
   readonly #invocation: CliInvocation;
   readonly #world: CliWorld;
   readonly #file: string;
-  /** Puts the old data in place again; undefined: they are. */
+  /** Puts the old data back; undefined while the old data is in place. */
   #putBack: (() => Promise<void>) | undefined;
 
   constructor(invocation: CliInvocation) {
@@ -159,12 +159,12 @@ class Restore {
     if (answer === "no") throw new CliError(exitCodes.error, "nothing was changed");
   }
 
-  /** The running member is not disturbed until its data are complete. */
+  /** Builds the restored data without disturbing the running member. */
   async #build(plan: Plan): Promise<RestoredPoint> {
     const { chosen, currentRevision, data, initialCluster, note, settings } = plan;
     const token = this.#invocation.flags.text("token");
     const highest = Math.max(currentRevision ?? 0, note?.raisedTo ?? 0);
-    // The same restore again: it must come out the same, to be recognized.
+    // A repeated restore must produce the same result, so that it is recognized as a repeat.
     const isAgain = note?.revision === chosen.revision && note.name === token;
     await data.removeUnfinished();
     const { memberTools, restorePoint } = await pointRestore();
@@ -196,7 +196,7 @@ class Restore {
     throw badArguments(`--raise-to must be above the restored revision ${revision}: ${raisedTo}`);
   }
 
-  /** False if it was interrupted before anything was exchanged. @throws {Error} with the cluster as before */
+  /** Swaps the data. Returns false if interrupted before the swap. @throws {Error} with the cluster unchanged */
   async #exchange({ data, service }: Plan, signal: AbortSignal): Promise<boolean> {
     try {
       await service?.stop();
@@ -215,7 +215,7 @@ class Restore {
       await data.removeUnfinished();
       throw error;
     } finally {
-      // Also with the old data.
+      // Start the service even if the old data is still in place.
       await service?.start();
     }
     if (putBack === undefined) return false;
@@ -282,12 +282,12 @@ function namesIn(initialCluster: string): string[] {
 
 const raiseStep = 1_000_000_000;
 
-/** The same for members that are asked at different moments: a multiple of the step, and far above all known revisions. */
+/** A revision far above all known ones. Rounded to a multiple of the step, so that members restored at different times agree. */
 function raisedAbove(highest: number): number {
   return Math.ceil((highest + raiseStep / 2) / raiseStep) * raiseStep;
 }
 
-/** A snapshot alone. */
+/** The restore point of a snapshot file, without recorded changes. */
 async function pointOfFile(path: string): Promise<ChosenPoint> {
   const { readSnapshotFacts } = await pointRestore();
   const { revision, writtenAt } = await readSnapshotFacts(path);

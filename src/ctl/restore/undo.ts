@@ -20,9 +20,9 @@ import { wantedPoint } from "./wanted.ts";
 
 // Limits of undo.
 
-/** More keys than this are a case for a restore. */
+/** For more keys than this, use a restore. */
 const undoneKeysMax = 100_000;
-/** Keys in one answer. */
+/** Keys per range response. */
 const keysPerRange = 1_000;
 /** Upstream etcd accepts 128 operations in a transaction, and requests of 1.5 MiB. */
 const keysPerTxn = 100;
@@ -35,7 +35,7 @@ const { Range, Txn } = services["etcdserverpb.KV"];
 const { LeaseTimeToLive } = services["etcdserverpb.Lease"];
 const { LeaseTimeToLiveRequest, RangeRequest } = etcdserverpb;
 
-/** Brings back one key or a prefix as it was. */
+/** Reverts a key or a prefix to an earlier state. */
 export async function undo(invocation: CliInvocation): Promise<void> {
   const { args, flags } = invocation;
   const [name, ...others] = args;
@@ -46,7 +46,7 @@ export async function undo(invocation: CliInvocation): Promise<void> {
   const key = Buffer.from(name);
   const range = isPrefix ? prefixRange(key) : { key, rangeEnd: Buffer.alloc(0) };
   const setting = await settingOf(invocation);
-  // That the cluster has compacted a revision is no failure here.
+  // A compacted revision is expected here, so failed attempts are not logged.
   const clientOptions = { ...setting.clientOptions, onFailedAttempt() {} };
   await withClientFor({ ...setting, clientOptions }, async (connection) => {
     const { format, text } = connection.output;
@@ -106,7 +106,7 @@ async function revisionFor(
   const wanted = wantedPoint(flags, world.date());
   if (wanted?.kind === "revision") return wanted.revision;
   if (wanted !== undefined) {
-    // Only the backups know times.
+    // Only the backups can map a time to a revision.
     return (await orCliError(findPoint(invocation, wanted))).revision;
   }
   if (isPrefix) throw badArguments("--prefix needs --revision or --at");
@@ -172,7 +172,7 @@ async function pairsThen(
   const wanted = { kind: "revision", revision } as const;
   const { directory, point } = await orCliError(findPoint(invocation, wanted));
   const { memberTools, readPoint } = await pointRestore();
-  // Beside the backups there is room for a store.
+  // Prefer the backup directory, which has room for a store.
   const parent = await mkdtemp(join(directory, ".etcd-undo-")).catch(() =>
     mkdtemp(join(tmpdir(), "etcd-undo-")),
   );
@@ -196,7 +196,7 @@ async function orCliError<T>(work: Promise<T>): Promise<T> {
   }
 }
 
-/** @throws {CliError} naming the keys that somebody has changed */
+/** @throws {CliError} naming the keys that were modified concurrently */
 async function write(
   { client, options }: StreamingConnection,
   differences: readonly Difference[],
@@ -221,12 +221,12 @@ async function write(
   }
 }
 
-// What has to be written so that keys are as they were. Pure functions.
+// Computes the writes that revert keys. Pure functions.
 
 const { Compare, CompareResult, CompareTarget, DeleteRangeRequest, PutRequest, RequestOp } =
   etcdserverpb;
 
-/** One key that differs. At least one of both is there. */
+/** One key that differs. At least one of `before` and `now` is set. */
 export interface Difference {
   readonly key: Buffer;
   readonly before: mvccpb.KeyValue | undefined;
@@ -287,7 +287,7 @@ export function batchesOf(differences: readonly Difference[]): Difference[][] {
 
 /**
  * Writes nothing unless all keys are as in `now`; otherwise it reads them.
- * @param leases those that still exist
+ * @param leases the leases that still exist
  */
 function txnFor(
   batch: readonly Difference[],
@@ -316,7 +316,7 @@ function txnFor(
   });
 }
 
-/** The keys of a failed transaction that somebody has changed. */
+/** The keys of a failed transaction that were modified concurrently. */
 function changedSince(
   batch: readonly Difference[],
   { responses }: etcdserverpb.TxnResponse,

@@ -1,4 +1,4 @@
-// What a restore or an undo is to bring back: a revision, a time, or the latest state of the backups.
+// The target of a restore or an undo: a revision, a time, or the latest state of the backups.
 import { badArguments, type Flag, type FlagValues } from "../../cli/index.ts";
 import type { Wanted } from "../backup/recorded.ts";
 
