@@ -27,8 +27,8 @@ export interface Backend {
   /** Bytes waiting in the open batch and in batches being written; past `pendingBytesMax` the apply loop waits in `commit`. */
   readonly pendingBytes: number;
   /**
-   * `hook` runs synchronously at the start of every commit, whoever requests it: a writer that collects small changes passes
-   * them on there, so that a batch always contains everything up to its consistent index. Returns how to stop.
+   * `hook` runs synchronously at the start of every commit, whoever requests it: a writer that collects small changes flushes them there,
+   * so that a batch always contains everything up to its consistent index. Returns an unsubscribe function.
    */
   onBeforeCommit(hook: () => void): () => void;
   /**
@@ -38,10 +38,10 @@ export interface Backend {
   commit(options?: { readonly sync: boolean }): Promise<void>;
   /**
    * Stops all writes to the disk until the returned function is called: commits, snapshots and checkpoints wait. For callers that
-   * need more than one turn to pass in changes that belong together; they must always end it. One at a time.
+   * need more than one turn to pass in changes that belong together; they must always release the hold. Only one hold can be active.
    */
   hold(): () => void;
-  /** Called when a commit meets a full disk, and with undefined when it has succeeded. Returns how to stop. */
+  /** Called when a commit hits a full disk, and with undefined when it has succeeded. Returns an unsubscribe function. */
   onDiskFull(listener: (error: Error | undefined) => void): () => void;
   /**
    * All pairs at one moment, including everything passed in before the call. `atMoment` runs synchronously at that moment, so
@@ -53,7 +53,10 @@ export interface Backend {
    * is removed meanwhile, and the files cannot be used for a successor. Rejects if directories cannot share files.
    */
   checkpoint(atMoment?: () => void): Promise<BackendCheckpoint>;
-  /** The current files that never change, by far the most; a later checkpoint shares most of them. Rejects as `checkpoint` does. */
+  /**
+   * The current table files, which are immutable and make up most of the database. A later checkpoint shares most of them. Rejects as
+   * `checkpoint` does.
+   */
   tables(): Promise<SharedFiles>;
   /**
    * Creates a backend that is to replace this one, beside it: empty, or with the files of a checkpoint, which `fill` writes.
@@ -70,13 +73,13 @@ export interface Backend {
    * report failure; does nothing if the backend is no longer open.
    */
   reclaim(bucket: Bucket, range: KeyRange): Promise<void>;
-  /** The same for everything. */
+  /** Like `reclaim`, for the whole database. */
   defragment(): Promise<void>;
   /** Loses uncommitted changes: for a clean stop call `commit({ sync: true })` first. Ends any wait for disk space. */
   close(): Promise<void>;
 }
 
-/** Makes a large value when it is read or written, once for all changes up to then. It must be the value at the time of the call. */
+/** Builds a large value lazily when it is read or written, once for all changes so far. Must return the value as of the call. */
 export type LateValue = () => Buffer;
 
 /** The content of a backend at one moment. Close it soon: until then the disk keeps data overwritten since. */
@@ -89,7 +92,7 @@ export interface BackendSnapshot {
 
 /** Files of a backend. Close it soon: until then the disk keeps data overwritten since. */
 export interface SharedFiles {
-  /** Tables of the same opening with the same name and size are identical. */
+  /** Identifies one open of the database. Within it, tables with the same name and size are identical. */
   readonly opening: object;
   readonly files: readonly SharedFile[];
   open(name: string): Promise<Pick<DiskFile, "read" | "close">>;
@@ -164,7 +167,7 @@ export const buckets = [
   "meta",
 ] as const;
 
-/** Those of upstream etcd, and that of the v2 store, which upstream keeps elsewhere. In name order, as their places are stored. */
+/** Upstream etcd's buckets plus one for the v2 store, which upstream keeps elsewhere. In name order, as their positions are persisted. */
 export const storedBuckets = [...buckets, "v2store"] as const;
 
 export type Bucket = (typeof storedBuckets)[number];

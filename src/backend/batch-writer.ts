@@ -82,7 +82,7 @@ export class BatchWriter {
   }
 }
 
-/** Made while they are read, as there may be a million. */
+/** Generates the operations lazily, as there may be a million. */
 function operationsOf(batch: Batch): Iterable<LevelOperation> {
   return {
     *[Symbol.iterator]() {

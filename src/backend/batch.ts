@@ -55,7 +55,7 @@ export interface PendingChange {
   readonly value: Buffer | undefined;
 }
 
-/** A change whose value is made when somebody wants it. */
+/** A change whose value is computed on demand. */
 export class LateChange implements PendingChange {
   readonly storedKey: Buffer;
   readonly #make: LateValue;

@@ -66,7 +66,7 @@ export class LevelDatabase implements LevelPort {
     operations: Iterable<LevelOperation>,
     options: { readonly sync: boolean },
   ): Promise<void> {
-    // The caller that has the database reopened need not be the only writer.
+    // Another writer may be reopening the database.
     if (this.#reopening !== undefined) await this.#reopening.promise;
     const { clock } = this.#options;
     if (clock === undefined) return this.#database.batch([...operations], { sync: options.sync });

@@ -12,5 +12,5 @@ export const filesAtOnceMax = 32;
 
 /** Bytes of a batch copied for LevelDB's thread before other work gets its turn. */
 export const batchSliceBytesMax = 1 << 20;
-/** An operation takes as long as copying so many bytes, besides its own. */
+/** Fixed cost of an operation, expressed as the number of bytes that take as long to copy. */
 export const operationCostBytes = 512;

@@ -1,12 +1,12 @@
-/** What a key stands for; empty once the key is removed. */
+/** Holds a key's value. Cleared when the key is removed. */
 interface Cell<Value> {
   value: Value | undefined;
 }
 
 /**
- * A map whose values come and go quickly, such as requests that wait for an answer. V8 replaces the table of a `Map` after every few
- * changes, and a replaced one still refers to its values and to the next table. Once a table is old, all requests after it would stay in
- * memory until the whole heap is collected, and each short collection would copy them. Here, only empty cells stay.
+ * A map for short-lived values, such as pending requests. V8 replaces the table of a `Map` every few changes, and a replaced table still
+ * references its values and the next table. Once a table is in the old generation, all later requests would stay in memory until a full GC,
+ * and every minor GC would copy them. This map retains only empty cells.
  */
 export class BriefMap<Key, Value> {
   readonly #cells = new Map<Key, Cell<Value>>();
@@ -32,12 +32,12 @@ export class BriefMap<Key, Value> {
     return this.#cells.delete(key);
   }
 
-  /** In the order of `add`. Values may be removed meanwhile. */
+  /** Iterates in insertion order. Values may be removed during iteration. */
   *values(): Generator<Value, undefined> {
     for (const { value } of this.#cells.values()) yield value!;
   }
 
-  /** In the order of `add`. Values may be removed meanwhile. */
+  /** Iterates in insertion order. Values may be removed during iteration. */
   *[Symbol.iterator](): Generator<[Key, Value], undefined> {
     for (const [key, { value }] of this.#cells) yield [key, value!];
   }

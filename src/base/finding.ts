@@ -1,8 +1,6 @@
 // Results of checking a running cluster (`etcdctl doctor`) or settings before a start (`etcd --check-config`).
 
-/**
- * fine: checked. note: worth knowing, or could not be checked. warning: will be a problem. problem: is one.
- */
+/** fine: checked. note: worth knowing, or could not be checked. warning: will be a problem. problem: already is one. */
 export type Severity = "fine" | "note" | "warning" | "problem";
 
 export interface Finding {

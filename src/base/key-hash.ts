@@ -5,12 +5,12 @@ const factorsBits = 10;
 const factors = Int32Array.from({ length: 2 ** factorsBits }, () => Math.random() * 2 ** 32);
 const lastFactor = factors.length - 1;
 
-/** After each 1,024 characters, as the factors begin again: else, two such parts could be exchanged. */
+/** Applied every 1,024 characters, where the factors repeat. Otherwise swapping two such blocks would not change the hash. */
 function scramble(sum: number): number {
   return Math.imul(sum ^ (sum >>> 15), factors[0]! | 1);
 }
 
-/** Maps look at the lowest bits. Sums of numbered keys have equal distances, and with some factors would leave out many of them. */
+/** Maps use the low bits. Sums of numbered keys are evenly spaced, so with some factors many low-bit values would never occur. */
 function mixed(sum: number): number {
   const once = Math.imul(sum ^ (sum >>> 16), 0x85ebca6b);
   const twice = Math.imul(once ^ (once >>> 13), 0xc2b2ae35);
@@ -20,7 +20,7 @@ function mixed(sum: number): number {
 export function hashOfKey(key: string): number {
   let sum = 0;
   for (let at = 0; at < key.length; at++) {
-    // One more than the code, so that zeros at the end count.
+    // Add 1 to the char code so that trailing zeros affect the hash.
     sum = (sum + Math.imul(factors[at & lastFactor]!, key.charCodeAt(at) + 1)) | 0;
     if ((at & lastFactor) === lastFactor) sum = scramble(sum);
   }
@@ -36,7 +36,7 @@ export function hashOfBytes(key: Uint8Array): number {
   return mixed(sum);
 }
 
-/** Of an identifier of 64 bits. */
+/** Hashes a 64-bit identifier. */
 export function hashOfId(id: bigint): number {
   const low = Number(BigInt.asUintN(32, id));
   const high = Number(BigInt.asUintN(32, id >> 32n));

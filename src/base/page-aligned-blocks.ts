@@ -25,7 +25,7 @@ function alignedMemory(bytes: number): ArrayBuffer {
   try {
     return new WebAssembly.Memory({ initial: pages, maximum: pages }).buffer;
   } catch {
-    // It reserves gigabytes of address space, which a limit of the process may not allow.
+    // WebAssembly memory reserves gigabytes of address space, which may exceed a process limit.
     return new ArrayBuffer(bytes);
   }
 }

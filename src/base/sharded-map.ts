@@ -1,10 +1,10 @@
-/** Up to so many entries are in one map, which then copies itself in a fraction of a millisecond. */
+/** Maximum number of entries kept in a single map. At this size, resizing takes a fraction of a millisecond. */
 const singleMapEntriesMax = 2_048;
-/** Maps beyond it: a million entries make maps of a thousand. */
+/** Number of shards above that size: a million entries give about a thousand per shard. */
 const shards = 1_024;
 /**
- * The map for each end of a hash. The last ones get twice as many entries as the first, so that they do not all grow at the same time: else a
- * thousand new entries in a row would copy everything.
+ * Maps the low bits of a hash to a shard. The last shards get twice as many entries as the first, so that they do not all grow at once.
+ * Otherwise a thousand consecutive inserts would copy everything.
  */
 const shardOfHash = Uint16Array.from({ length: 4 * shards }, (_, end) =>
   Math.floor(shards * Math.log2(1 + end / (4 * shards))),
@@ -17,31 +17,31 @@ interface Entry<Key, Value> {
   readonly next: Entry<Key, Value> | undefined;
 }
 
-/** By the keys' hashes. */
+/** Entries by key hash. */
 type Shard<Key, Value> = Map<number, Entry<Key, Value>>;
 
 /**
  * A map for millions of entries. A single `Map` of that size copies itself whenever it grows or shrinks, which takes up to a tenth of a
  * second; here, only one of many small ones does.
  *
- * V8 keeps strings that are keys of a `Map` in one table of the whole process, which stops everything in the same way: so the keys of those
+ * V8 keeps strings that are keys of a `Map` in one table of the whole process, which causes similar pauses. So the keys of those
  * small maps are numbers.
  */
 export class ShardedMap<Key, Value> {
   #shards: (Shard<Key, Value> | undefined)[] = [undefined];
-  /** Shards that a copy of this map may use, too: they do not change. undefined: none */
+  /** Marks shards that may be shared with a copy of this map and must not be modified. undefined: none. */
   #shared: boolean[] | undefined;
   readonly #hash: (key: Key) => number;
   readonly #isSame: (a: Key, b: Key) => boolean;
   #size = 0;
 
-  /** @param hash - a 32-bit integer; nobody may be able to choose many keys with the same one */
+  /** @param hash - returns a 32-bit integer; an attacker must not be able to choose many colliding keys */
   constructor(hash: (key: Key) => number, isSame = (a: Key, b: Key): boolean => a === b) {
     this.#hash = hash;
     this.#isSame = isSame;
   }
 
-  /** Takes no longer for a million entries than for a thousand: each shard is copied when one of the two changes it. */
+  /** Copy-on-write: a shard is copied when either map changes it, so a million entries take no longer than a thousand. */
   copy(): ShardedMap<Key, Value> {
     const copy = new ShardedMap<Key, Value>(this.#hash, this.#isSame);
     copy.#shards = [...this.#shards];
@@ -87,7 +87,7 @@ export class ShardedMap<Key, Value> {
     return true;
   }
 
-  /** Others may change it while it is read. */
+  /** The map may be modified during iteration. */
   *values(): Generator<Value, void> {
     for (const { value } of this.#entries()) yield value;
   }
@@ -112,7 +112,7 @@ export class ShardedMap<Key, Value> {
     return entry;
   }
 
-  /** The same entries if none has this key. */
+  /** Returns the chain without this key, or the same chain if the key is absent. */
   #without(first: Entry<Key, Value> | undefined, key: Key): Entry<Key, Value> | undefined {
     if (first === undefined) return undefined;
     if (this.#isSame(first.key, key)) return first.next;

@@ -1,4 +1,4 @@
-// What people and other programs may see of texts that can contain secrets. Core files, logs and the list of processes are read by others.
+// Redacts secrets from text. Core files, logs and the process list can be read by other users and programs.
 
 const mask = "***";
 
@@ -9,7 +9,7 @@ const mask = "***";
 const credentialsInUrl =
   /:\/\/(?:[^\s"/?#]*|[^\s"/?#:]*:(?!\d+(?:[/?#,]|$))(?:(?!:\/\/)[^\s"])*)@/g;
 
-/** The same in an endpoint without a scheme. Bounded, as clients choose what is logged. */
+/** Credentials in an endpoint without a scheme. The match is bounded, as clients control the logged text. */
 const credentialsOfHost =
   /(?<![^\s"[(=,])[^\s"/:@[(=,]{1,64}:[^\s"/@,]{1,256}@(?=[\w.-]{1,256}:\d)/g;
 
@@ -19,7 +19,9 @@ export function withoutCredentials(text: string): string {
   return text.replace(credentialsInUrl, `://${mask}@`).replace(credentialsOfHost, `${mask}@`);
 }
 
-/** Programs name these flags alike: `--password`, `--discovery-password`, and `--user`, whose value may be `name:password`. */
+/**
+ * Flags that carry secrets in any of the programs: `--password`, `--discovery-password`, and `--user`, whose value may be `name:password`.
+ */
 const secretFlag = /(?:^|-)(?:user|(?<!^no-)password)$/;
 
 export function mayBeSecret(flag: string): boolean {
@@ -36,7 +38,7 @@ function shownUser(value: string): string {
   return value.replace(/:.+/s, `:${mask}`);
 }
 
-/** A command line, without the program's name, for others than the one who typed it. */
+/** Redacts a command line (without the program name) so that it can be shown to others. */
 export function shownArguments(given: readonly string[]): string[] {
   let awaited: string | undefined;
   const words: string[] = [];

@@ -6,7 +6,7 @@ import { type LogFields, type LogLevel, type LogValue, withoutCredentials } from
 
 /** Longer strings are cut, so that a client's key or value cannot fill a disk with one line. */
 export const logStringCharsMax = 4_096;
-/** Of a URL that begins before the cut. */
+/** Extra characters scanned past the limit, to redact the credentials of a URL that begins before it. */
 const credentialsCharsMax = 1_024;
 /** Fields nested deeper are written as "...". */
 const depthMax = 6;

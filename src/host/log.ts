@@ -49,7 +49,7 @@ export class Log {
   readonly #format: LogFormat;
   readonly #options: LogOptions;
   readonly #sinks: LogSink[] = [];
-  /** Outputs for other lines than those of the log. */
+  /** Outputs for lines that are not part of the log. */
   readonly #others: LogSink[] = [];
   #threshold: number;
   #member: () => MemberContext | undefined = () => undefined;

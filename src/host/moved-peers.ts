@@ -1,13 +1,13 @@
 // `member/MOVED`: new peer URLs of members whose machines were moved while all of them were down. `etcdctl cluster move --offline` writes
-// it, and the member keeps to it until the cluster has recorded the new URLs.
+// it, and the member uses it until the cluster has recorded the new URLs.
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 
-/** Of one member: the URLs that the cluster has recorded, and those that replace them. */
+/** One member's recorded peer URLs and their replacements. */
 export interface MovedPeer {
   readonly from: readonly string[];
   readonly to: readonly string[];
-  /** Recorded in between by one of those that exchange their URLs, as no two members may have the same. */
+  /** Temporary URLs for one of the members that swap URLs, as no two members may have the same ones. */
   readonly via?: readonly string[];
 }
 

@@ -5,7 +5,7 @@ import { mkdir, open, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Disk } from "../base/index.ts";
 
-/** @throws the system's error, if that does not answer the question */
+/** @throws the system error if existence cannot be determined */
 export async function isThere(path: string): Promise<boolean> {
   try {
     await stat(path);

@@ -33,7 +33,7 @@ export function onStopSignals(handlers: StopHandlers): () => void {
 }
 
 /**
- * SIGHUP asks a service to read its files again. A program that was started in a terminal ends with it instead.
+ * SIGHUP asks a service to read its files again. A program started in a terminal exits on it instead.
  * @returns A function that restores the default behaviour.
  */
 export function onReloadSignal(listener: () => void): () => void {

@@ -50,7 +50,7 @@ export class StagedFile {
     return rm(this.path, { force: true });
   }
 
-  /** Durably. @throws the system's error */
+  /** Moves the file into place durably. @throws the system's error */
   async putInPlace(): Promise<void> {
     try {
       await rename(this.path, this.#target);

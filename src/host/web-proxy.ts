@@ -8,7 +8,7 @@ import { withoutCredentials } from "../base/index.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** A web proxy that takes longer to reach a host is of no use. */
+/** Timeout for opening a tunnel through a web proxy. */
 const tunnelWithinMs = 10_000;
 
 /** @throws {Error} if the variable names no web proxy */
@@ -34,7 +34,10 @@ function isThisMachine(host: string): boolean {
   return host === "localhost" || host === "::1" || (isIP(host) === 4 && host.startsWith("127."));
 }
 
-/** @param rule `*`, an address, a range such as `10.0.0.0/8`, or a domain with or without what is below it; the last two may have a port */
+/**
+ * @param rule `*`, a range such as `10.0.0.0/8`, an address, or a domain (subdomains only, if it has a leading dot); the last two may have
+ * a port
+ */
 function isExcepted(rule: string, host: string, port: string): boolean {
   if (rule === "") return false;
   if (rule === "*") return true;

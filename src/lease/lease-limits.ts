@@ -12,7 +12,7 @@ export const expiredRetryMs = 3_000;
 /** Maximum number of leases that may expire within any second after a change of leader (etcd: 3/4 of leaseRevokeRate). */
 export const expiriesPerSecondMax = 750;
 
-/** Leases that a new leader gives their deadlines at a time: two milliseconds. */
+/** Number of leases that a new leader assigns deadlines to per step: about 2 ms of work. */
 export const startStepLeases = 2_000;
 
 /** Time between two checkpoints of a lease (etcd: defaultLeaseCheckpointInterval). */

@@ -18,7 +18,7 @@ export interface Lease {
 }
 
 export interface LeaseTime {
-  /** The PrimaryTimes that it belongs to: that of an earlier term means nothing. */
+  /** The owning PrimaryTimes. A time from an earlier term is ignored. */
   readonly owner: object;
   deadlineMs: MonotonicMs;
   /**

@@ -35,7 +35,7 @@ export type Renewal =
   | { readonly kind: "not-primary" };
 
 export type TimeToLive =
-  /** `ttl` is in whole seconds, truncated: 0 or less once expired. Keys are latin1, in byte order, and those of the moment. */
+  /** `ttl` is in whole seconds, truncated: 0 or less once expired. `keys` are the current keys, latin1, in byte order. */
   | {
       readonly kind: "found";
       readonly ttl: bigint;
@@ -82,7 +82,10 @@ export class Lessor {
     return this.#leases.has(id);
   }
 
-  /** All leases, in any order. `leftMs` is the time left on the primary, and 0 elsewhere. Others may come and go in between. */
+  /**
+   * All leases, in any order. `leftMs` is the time left on the primary, and 0 elsewhere. Leases may be granted and revoked during
+   * iteration.
+   */
   *all(): Generator<LeaseLeft, void> {
     for (const lease of this.#leases.values()) {
       const leftMs = this.#role.kind === "primary" ? this.#role.times.remainingMs(lease) : 0;
@@ -196,7 +199,7 @@ export class Lessor {
     return { kind: "renewed", ttl: BigInt(lease.ttlSeconds), forgetCheckpoint };
   }
 
-  /** Calls back once, when the lease is revoked or this member is no longer the primary. Returns how to stop. */
+  /** Calls back once, when the lease is revoked or this member is no longer the primary. Returns an unsubscribe function. */
   onSettled(id: bigint, listener: () => void): () => void {
     const listeners = this.#settledListeners.get(id) ?? new Set();
     this.#settledListeners.set(id, listeners);

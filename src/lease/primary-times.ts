@@ -21,9 +21,9 @@ export class PrimaryTimes {
   readonly #checkpointIntervalMs: number | undefined;
   readonly #expiries = new DeadlineHeap<Lease>();
   readonly #checkpoints = new DeadlineHeap<Lease>();
-  /** Gives the leases at the start their deadlines. undefined: all have one */
+  /** Assigns deadlines to the leases that existed at promotion. undefined once all have one. */
   #starting: Generator<undefined, void> | undefined;
-  /** Until then, a lease without a deadline has its time from this moment on. */
+  /** A lease that has no deadline yet counts its TTL from this time. */
   #startedMs = 0;
 
   constructor({ clock, checkpointIntervalMs }: PrimaryTimesOptions) {
@@ -32,8 +32,8 @@ export class PrimaryTimes {
   }
 
   /**
-   * Gives every lease its time plus `extendMs`, so that clients have a chance to find the new leader. Begins with `startStepLeases` of
-   * them; `continueStart` has the rest.
+   * Gives every lease its time plus `extendMs`, so that clients have a chance to find the new leader. Handles the first `startStepLeases`
+   * of them; `continueStart` handles the rest.
    */
   addAll(leases: Iterable<Lease>, extendMs: number): void {
     this.#startedMs = this.#clock.monotonicMs() + extendMs;
@@ -41,7 +41,7 @@ export class PrimaryTimes {
     this.continueStart();
   }
 
-  /** Until this returns false, there are leases that cannot expire yet. A million at once would take a second. */
+  /** Assigns the next batch of deadlines; a million at once would take a second. Until this returns false, some leases cannot expire. */
   continueStart(): boolean {
     if (this.#starting?.next().done) this.#starting = undefined;
     return this.#starting !== undefined;
@@ -103,7 +103,7 @@ export class PrimaryTimes {
     return deadlineMs - this.#clock.monotonicMs();
   }
 
-  /** undefined: see `addAll` */
+  /** undefined if the lease has no deadline yet; see `addAll`. */
   #timeOf({ time }: Lease): LeaseTime | undefined {
     return time?.owner === this ? time : undefined;
   }
@@ -124,7 +124,7 @@ export class PrimaryTimes {
     return found;
   }
 
-  /** Short leases need none: they would expire before it. */
+  /** Short leases need no checkpoint: they would expire before it is due. */
   scheduleCheckpoint(lease: Lease): void {
     if (this.#checkpointIntervalMs === undefined) return;
     const time = this.#timeOf(lease);
@@ -156,7 +156,7 @@ export class PrimaryTimes {
 /** Moves ascending deadlines later where needed, so that at most `perSecondMax` of them lie within less than a second. */
 export class SpreadDeadlines {
   readonly #perSecondMax: number;
-  /** The last `perSecondMax` of them, in turn. */
+  /** Ring buffer of the last `perSecondMax` deadlines. */
   readonly #lastMs: number[] = [];
   #count = 0;
 

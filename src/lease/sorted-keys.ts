@@ -1,7 +1,7 @@
 /** Size of a chunk: adding a key moves at most this many others. */
 const chunkKeysMax = 512;
 
-/** Far fewer than a call may have arguments. */
+/** Chunks per `concat` call, well below the limit on function arguments. */
 const joinedChunksMax = 10_000;
 
 /** The keys of a lease in byte order. Most leases have few keys, some a million. */
@@ -42,7 +42,7 @@ export class SortedKeys implements Iterable<string> {
     return chunk[placeOf(chunk, key)] ?? this.#chunks[at + 1]?.[0];
   }
 
-  /** All of them in a moment, however many there are. */
+  /** Copies all keys. Fast even for very many keys. */
   toArray(): string[] {
     let all: string[] = [];
     for (let at = 0; at < this.#chunks.length; at += joinedChunksMax) {

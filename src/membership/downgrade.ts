@@ -8,7 +8,7 @@ export interface DowngradeView {
   readonly downgrade: Downgrade;
 }
 
-/** Then the next downgrade may start: appliance members stay, and work with either version. */
+/** Once the target is reached, the next downgrade may start: appliance members work with either version and need not be replaced. */
 export function hasReachedTarget({ clusterVersion, downgrade }: DowngradeView): boolean {
   return downgrade.enabled && clusterVersion === downgrade.targetVersion;
 }

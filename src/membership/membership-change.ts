@@ -12,7 +12,7 @@ export type ConfigurationChange =
       readonly id: bigint;
       readonly peerUrls: readonly string[];
       /**
-       * Whether it is a learner already. Without this, etcd's members take a learner for a voter from then on; as all members must
+       * Whether it is a learner already. Without this, upstream members treat a learner as a voter from then on; as all members must
        * agree, so does the appliance.
        */
       readonly isLearner: boolean;

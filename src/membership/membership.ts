@@ -15,7 +15,7 @@ import { isNewer } from "./version.ts";
 const removedMark = Buffer.from("removed");
 const versionKey = Buffer.from("clusterVersion");
 const downgradeKey = Buffer.from("downgrade");
-/** The cluster version from which on `learnersMax` applies. */
+/** The first cluster version in which `learnersMax` applies. */
 const firstWithMoreLearners = "3.5.0";
 
 interface MembershipOptions {
@@ -26,8 +26,8 @@ interface MembershipOptions {
 }
 
 /**
- * Called for each write that a change would be in the v2 store of upstream members, who keep the membership there too: its other writes are
- * counted together with these.
+ * Called for each v2 store write that a change causes on upstream members, which also keep the membership there. These writes advance the
+ * same index as other v2 writes.
  */
 export type WriteListener = (action: "create" | "set" | "update" | "delete", path: string) => void;
 
@@ -56,7 +56,7 @@ export class Membership implements MembershipView {
     return this.#members.get(id);
   }
 
-  /** It was a member once and can never be one again. */
+  /** Whether the member was removed. A removed ID can never rejoin. */
   isRemoved(id: bigint): boolean {
     return this.#removed.has(id);
   }

@@ -40,7 +40,7 @@ export function encodeV2State(view: ClusterView): Buffer {
   );
 }
 
-/** Each was written once. */
+/** Counts the files in the tree. Each counts as one write. */
 function countFiles(tree: Tree): number {
   if (typeof tree === "string") return 1;
   return Object.values(tree).reduce((sum, child) => sum + countFiles(child), 0);

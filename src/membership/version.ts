@@ -36,8 +36,8 @@ export function isNewer(text: string, than: string): boolean {
 }
 
 /**
- * Whether a cluster of this version has members of upstream etcd 3.4, which know less. A new cluster says 3.0 before it has asked its
- * members.
+ * Whether a cluster of this version has members of upstream etcd 3.4, which support fewer features. A new cluster reports 3.0 until it has
+ * queried its members.
  */
 export function has34(clusterVersion: string | undefined): boolean {
   const { minor = 0 } = parseVersion(clusterVersion ?? "") ?? {};

@@ -15,7 +15,7 @@ import type { Change, ChangesFound, ChangesLimits } from "./store-contract.ts";
 /** Pages read ahead when a reader of the history needs an evicted one: 512 KiB. */
 const readAheadPages = 8;
 
-/** What reading a small change costs, in bytes of payload that take as long. */
+/** Fixed cost of reading a change, expressed in payload bytes. */
 const changeOverheadBytes = 256;
 
 /** The change recorded at this offset. */

@@ -13,7 +13,7 @@ const keyWords = 4;
 const itemWords = 3;
 const headBytes = 7;
 const moreMark = headBytes + 1;
-/** Fewer keys are sorted by insertion. */
+/** Groups below this size use insertion sort. */
 const fewKeys = 40;
 /** Keys processed between two checks of the clock: a millisecond at most. */
 const lookKeys = 1 << 12;

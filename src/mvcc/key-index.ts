@@ -164,7 +164,7 @@ export class KeyIndex {
   }
 
   /**
-   * Examines the entries in some leaves from the key on from which compaction may remove something. Returns where to continue;
+   * Scans a few leaves, starting at `from`, and examines the entries that compaction may shrink or remove. Returns where to continue;
    * undefined: at the end.
    */
   sweep(from: Key, examine: (id: EntryId) => Remains): Key | undefined {

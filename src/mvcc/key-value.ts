@@ -174,7 +174,7 @@ export interface RecordHead {
   /** Where its key is. */
   keyStart: number;
   keyEnd: number;
-  /** Of a put; both 0 of a tombstone. */
+  /** Create revision and version of a put. Both are 0 for a tombstone. */
   created: number;
   version: number;
 }
@@ -209,7 +209,7 @@ export function readPut(payload: Payload, into: RecordHead): number {
   return at === end ? modRevision : Number.NaN;
 }
 
-/** The same of a tombstone: false if the bytes are none. */
+/** Like `readPut`, for a tombstone. Returns false if the bytes are not a tombstone. */
 export function readDeletion(payload: Payload, into: RecordHead): boolean {
   into.keyEnd = checkKey(payload);
   into.keyStart = payloadKeyStart(payload);
@@ -234,7 +234,7 @@ export function readPutHead(payload: Payload): PutHead | undefined {
   return { key: payloadKey(payload), createRevision, modRevision, version };
 }
 
-/** The key of a tombstone's payload; undefined if the bytes are none. */
+/** The key of a tombstone's payload; undefined if the bytes are not a tombstone. */
 export function readTombstone(payload: Payload): Key | undefined {
   return checkKey(payload) === payload.end ? payloadKey(payload) : undefined;
 }

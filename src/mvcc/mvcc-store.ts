@@ -53,7 +53,7 @@ import type {
 import { StoreWriteTxn, type WriteTarget } from "./write-txn.ts";
 
 const pageCacheBytesDefault = 1 << 30;
-/** As many as etcd remembers. */
+/** Number of compaction hashes kept, as in etcd. */
 const compactionHashesMax = 10;
 
 type ChangesListener = (written: WriteResult) => void;
@@ -115,7 +115,7 @@ class MvccStore implements Store {
   readonly #writeTarget: WriteTarget;
   #currentRevision: number;
   #isWriting = false;
-  /** Resolves for those who wait for the end of a write. */
+  /** Resolves when the write in progress ends. */
   #written: PromiseWithResolvers<void> | undefined;
   #running: Promise<CompactionResult> | undefined;
   /** Slicer of the last compaction started. */

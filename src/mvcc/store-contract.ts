@@ -184,7 +184,7 @@ export interface Store {
   readonly keyCount: number;
 
   write(): WriteTxn;
-  /** Resolves when no write is in progress; undefined: none is now. */
+  /** Resolves when no write is in progress; undefined if there is none now. */
   whenWritten(): Promise<void> | undefined;
   /** @throws {CompactedError | FutureRevisionError} */
   range(query: RangeQuery): Found | Missing;
@@ -204,7 +204,7 @@ export interface Store {
   /** Calls `attempt` until all its pages are loaded; they stay in memory meanwhile. */
   whenLoaded<T>(attempt: () => T | Missing): Promise<T>;
 
-  /** Calls the listener at the end of each txn that wrote something, in revision order. Returns how to stop. */
+  /** Calls the listener at the end of each txn that wrote something, in revision order. Returns an unsubscribe function. */
   onChanges(listener: (written: WriteResult) => void): () => void;
 
   /**

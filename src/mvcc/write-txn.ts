@@ -27,7 +27,7 @@ export interface WriteTarget {
   finish(result: WriteResult): void;
 }
 
-/** Deleted keys are passed over faster than pairs are gathered. */
+/** Index entries examined per requested pair: skipping a deleted key is cheaper than reading a pair. */
 const examinedPerPair = 4;
 
 /** Writes directly to history and index: entries are applied one after the other and none is ever rolled back. */

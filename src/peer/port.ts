@@ -35,7 +35,7 @@ export interface SnapshotBody {
 /** A store being received. */
 export interface ReceivedSnapshotBody {
   readonly format: SnapshotFormat;
-  /** They belong to the reader. */
+  /** The reader owns the chunks. */
   readonly chunks: AsyncIterable<Buffer>;
 }
 
@@ -75,7 +75,7 @@ export interface PeerLease {
   /** Seconds left; -1 for an unknown lease. */
   readonly ttl: bigint;
   readonly grantedTtl: bigint;
-  /** Latin1. May be a million. */
+  /** Latin1. There may be a million keys. */
   readonly keys: readonly string[];
 }
 
@@ -86,30 +86,29 @@ export interface PeerHash {
   readonly revision: number;
 }
 
-/** What a member has, also while it waits for a majority. Identifiers are hex. */
+/** A member's state, available even without a quorum. Identifiers are hex. */
 export interface PeerState {
   readonly member: string;
-  /** "0": it knows none. */
+  /** "0" if no leader is known. */
   readonly leader: string;
-  /** Of the last entry in its log: of two members, the one that compares higher by term, then by index, has more. */
+  /** Term and index of the last log entry. The member with the higher term, then the higher index, is more up to date. */
   readonly lastTerm: number;
   readonly lastIndex: number;
   readonly revision: number;
 }
 
 /**
- * What a member said about its log when it last asked for a vote: the only way to know how much one of upstream etcd has while it waits for a
- * majority.
+ * The log position in a member's last vote request. This is the only way to learn the position of an upstream member that has no quorum.
  */
 export interface PeerCandidate {
   readonly member: string;
   readonly lastTerm: number;
   readonly lastIndex: number;
-  /** How long ago; it may have had a leader since. */
+  /** Age of the vote request. The member may have had a leader since. */
   readonly agoMs: number;
 }
 
-/** The member, as called by the others. */
+/** Handles requests from other members. */
 export interface PeerHandler {
   /** A message for this member; its cluster and sender have been checked. */
   receive(message: ReceivedMessage): void;
@@ -126,7 +125,7 @@ export interface PeerHandler {
    */
   gone(id: bigint): void;
   snapshotSent(id: bigint, ok: boolean): void;
-  /** It was removed, and its ID is never used again: its requests are refused. */
+  /** Whether the member was removed. Its ID is never reused, and its requests are refused. */
   isRemoved(id: bigint): boolean;
   /** Another member says that this one was removed from the cluster. */
   removed(): void;

@@ -375,7 +375,7 @@ function requestRouter(options: SnapshotEndpointOptions): RequestListener {
     return exact.get(path);
   };
   return (request, response) => {
-    // A broken connection ends its request; those who read or write it notice in their own way.
+    // A broken connection ends its request. Readers and writers detect that themselves.
     request.on("error", () => {});
     response.on("error", () => {});
     void serve(endpointOf(pathOf(request)), request, response).catch((error: unknown) => {

@@ -62,7 +62,7 @@ function handleAcknowledgement(
   if (!progress.maybeUpdate(index) && !probed) return;
   moveOn(core, progress, index);
   maybeCommit(core, leader);
-  // While paused it could not be sent a new commit index either.
+  // A paused follower may also have missed a new commit index.
   if (wasPaused || progress.next <= core.log.lastIndex) leader.broadcastDue = true;
   if (from === leader.transferee && progress.match === core.log.lastIndex) {
     core.send({ type: MessageType.timeoutNow, to: from });

@@ -32,7 +32,7 @@ function commitIsNews(core: Core, progress: Progress): boolean {
   return Math.min(core.log.committed, progress.next - 1) > progress.sentCommit;
 }
 
-/** A client of this follower is waiting, or a configuration change is, which members learn of without delay. */
+/** Whether the follower needs the commit index at once: for a waiting client, or for a configuration change. */
 function waitsForCommit(leader: LeaderState, { awaitedCommit, sentCommit }: Progress): boolean {
   return Math.max(awaitedCommit, leader.pendingConfIndex) > sentCommit;
 }

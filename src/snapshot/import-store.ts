@@ -92,7 +92,7 @@ async function importKeys(
   importer.end();
 }
 
-/** Not if an upstream member has used the file since: it does not keep this bucket up to date. */
+/** Skips the v2 store if an upstream member has used the file since it was written: upstream etcd does not update this bucket. */
 async function importV2(
   { file }: StoreImport,
   { meta, writer }: { readonly meta: ReadonlyMap<string, Buffer>; readonly writer: SlicedWriter },

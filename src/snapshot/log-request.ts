@@ -3,12 +3,12 @@ import { etcdserverpb, ProtobufError } from "../wire/protobuf/index.ts";
 
 const { InternalRaftRequest, Request } = etcdserverpb;
 
-/** What an entry of the log asks for. Requests to the v2 store come in several forms. */
+/** The request in a log entry. Requests to the v2 store come in several forms. */
 export type LogRequest =
   | {
       readonly kind: "v2";
       readonly request: etcdserverpb.Request;
-      /** In a form that upstream members pass over. */
+      /** The request is in a form that upstream members ignore. */
       readonly isBesideRange?: boolean;
     }
   | { readonly kind: "v3"; readonly request: etcdserverpb.InternalRaftRequest };

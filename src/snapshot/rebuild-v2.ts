@@ -1,4 +1,4 @@
-// The v2 store from a raft snapshot and the log behind it, which is how upstream members up to 3.5 keep it.
+// Rebuilds the v2 store from a raft snapshot and the entries after it, which is how upstream members up to 3.5 persist it.
 import { EtcdError, type Logger } from "../base/index.ts";
 import {
   decodeClusterRequest,
@@ -14,9 +14,9 @@ import { raftpb } from "../wire/protobuf/index.ts";
 import { requestIn } from "./log-request.ts";
 
 interface LogOfV2 {
-  /** At which the log begins. */
+  /** The snapshot at which the log begins. */
   readonly snapshot: Pick<Snapshot, "data"> | undefined;
-  /** Those behind it that are to be applied. */
+  /** The entries to apply after the snapshot. */
   readonly entries: Iterable<Entry>;
   readonly logger: Logger;
 }
@@ -80,7 +80,7 @@ function applyConfiguration({ type, data }: Entry, membership: Membership): void
     membership.validate(change);
     membership.applyConfiguration(change);
   } catch (error) {
-    // It was refused when it was applied, too.
+    // The change was also refused when it was first applied.
     if (!(error instanceof EtcdError)) throw error;
   }
 }

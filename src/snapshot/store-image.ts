@@ -143,7 +143,10 @@ async function* authPairs(stored: Pairs): AsyncGenerator<readonly BucketEntry[]>
     : inOrder([...pairs, { key: authRevisionKey, value: firstAuthRevision }]);
 }
 
-/** Comes first. An upstream member that uses the file later changes its index, but not these pairs: they then count no more. */
+/**
+ * The index comes first. An upstream member that uses the file later advances the file's index but not this one, which marks these pairs as
+ * stale.
+ */
 async function* v2Pairs(snapshot: BackendSnapshot): AsyncGenerator<readonly BucketEntry[]> {
   yield [{ key: v2PlaceKey, value: bigEndian(snapshot.consistentIndex.index) }];
   yield* snapshot.entries("v2store");

@@ -3,7 +3,7 @@ import type { Clock } from "../base/index.ts";
 import { Slicer } from "../mvcc/index.ts";
 import { loadV2Store, snapshotJson, unixNs } from "../v2store/index.ts";
 
-/** Size of the pieces in which it is built. */
+/** Chunk size for building the serialized v2 store. */
 const pieceBytes = 64 * 1024;
 
 /** The v2 store as members up to 3.5 read it from a snapshot. @param clusterNode - see `encodeV2Cluster` */

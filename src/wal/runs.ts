@@ -1,4 +1,4 @@
-// Large appends, such as a follower gets that was away, are written in runs: while one is written the next one is encoded,
+// Large appends, such as those to a follower that is catching up, are written in runs: while one is written the next one is encoded,
 // in short turns of the event loop and in reused buffers.
 import type { Entry, HardState } from "../raft/index.ts";
 

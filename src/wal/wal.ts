@@ -321,7 +321,7 @@ export class Wal {
     this.#idleEncoder = batch.encoder;
   }
 
-  /** Rejects everyone who waits. The first failure decides the state of the log. */
+  /** Rejects all waiters. The first failure decides the state of the log. */
   #fail(error: unknown): WalError {
     const full = isDiskFull(error);
     this.#state = full ? { kind: "full", cause: error } : { kind: "failed", cause: error };

@@ -61,7 +61,7 @@ export class WatchHub {
   readonly #fragmentBytes: number;
   readonly #toldAtOnceMax: number;
   readonly #streams = new Set<WatchStream>();
-  /** They have ended, and still have watchers. */
+  /** Closed streams whose watchers have not all been removed yet. */
   readonly #endedStreams = new Set<WatchStream>();
   #store: Store;
   #history: WatchHistory;

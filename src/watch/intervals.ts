@@ -79,7 +79,7 @@ function insert<I extends Interval>(tree: Tree<I>, added: Node<I>): Node<I> {
   return updated(tree);
 }
 
-/** The intervals up to this one, and those behind it. */
+/** Splits the tree into the intervals up to `at` and those after it. */
 function split<I extends Interval>(tree: Tree<I>, at: I): [Tree<I>, Tree<I>] {
   if (tree === undefined) return [undefined, undefined];
   if (isBefore(at, tree.interval)) {
@@ -92,7 +92,7 @@ function split<I extends Interval>(tree: Tree<I>, at: I): [Tree<I>, Tree<I>] {
   return [updated(tree), behind];
 }
 
-/** The same tree if the interval is not in it. */
+/** Returns the tree unchanged if the interval is not in it. */
 function remove<I extends Interval>(tree: Tree<I>, interval: I): Tree<I> {
   if (tree === undefined) return undefined;
   if (tree.interval === interval) return join(tree.left, tree.right);

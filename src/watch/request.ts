@@ -25,7 +25,7 @@ interface RefusedWatch {
   readonly reason: string;
 }
 
-/** What a request wants to watch: nobody may be given anything else than this is checked for. */
+/** The range that a request watches. Permission checks and event delivery must use this same range. */
 export function watchedRange({ key, rangeEnd }: etcdserverpb.WatchCreateRequest): {
   readonly key: Key;
   readonly end: RangeEnd;

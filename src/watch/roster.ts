@@ -67,7 +67,7 @@ export class WatchRoster {
     else this.#queue(watcher);
   }
 
-  /** The same for all synced watchers of a group, which may be a hundred thousand. */
+  /** Like `lag`, for all synced watchers of a group. There may be a hundred thousand. */
   lagGroup(group: WatchGroup, nextRevision: number): void {
     if (group.synced.size === 0) return;
     this.#synced -= group.synced.size;
@@ -76,7 +76,7 @@ export class WatchRoster {
     this.announce();
   }
 
-  /** Some of the watchers that fell behind as groups begin to wait for their turn. @returns whether there are more */
+  /** Queues the next batch of watchers that fell behind as a group. @returns whether there are more */
   gather(): boolean {
     let left = watchersPerStep;
     for (const flock of this.#flocks) {

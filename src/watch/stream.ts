@@ -203,7 +203,7 @@ export class WatchStream implements WatcherStream {
     this.#host.ended(this);
   }
 
-  /** Removes some watchers of a closed stream. @returns whether there are no others */
+  /** Removes some watchers of a closed stream. @returns true if none are left */
   removeSome(): boolean {
     let left = watchersPerStep;
     for (const watcher of this.#watchers.values()) {

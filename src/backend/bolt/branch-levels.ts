@@ -12,7 +12,7 @@ const childrenMin = 2;
 
 interface Level {
   readonly children: BranchChild[];
-  /** How many of them, from the first on, go into one page, and their bytes including the page's header. */
+  /** Number of leading children that fit into one page, and their size including the page header. */
   fitting: number;
   fittingBytes: number;
 }

@@ -19,7 +19,7 @@ export class PageChunks {
     return this.#full.shift();
   }
 
-  /** The rest at the end. */
+  /** Takes the remaining chunks after the last page. */
   takeRest(): Buffer[] {
     this.#end(0);
     return this.#full.splice(0);

@@ -20,7 +20,7 @@ export interface Manifest {
 }
 
 interface Edit {
-  /** By their tags. */
+  /** Numeric fields by tag. */
   readonly numbers: ReadonlyMap<number, number>;
   /** Numbers of the tables that the edit adds. */
   readonly tables: readonly number[];

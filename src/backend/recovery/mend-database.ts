@@ -46,7 +46,10 @@ async function namesManifest(disk: Disk, path: string): Promise<boolean> {
   return /^MANIFEST-\d+\n$/.test((await disk.readFile(`${path}/CURRENT`)).toString("latin1"));
 }
 
-/** It was always empty: LevelDB accepts changes only once a manifest is durable. CURRENT is removed last, as it marks the database. */
+/**
+ * Removes a database whose creation was interrupted. It holds no data: LevelDB accepts changes only once a manifest is durable. CURRENT is
+ * removed last, as it marks the database.
+ */
 async function removeUnbegun(disk: Disk, path: string, names: readonly string[]): Promise<void> {
   for (const name of names.filter((one) => one !== "CURRENT")) await disk.remove(`${path}/${name}`);
   await disk.syncDirectory(path);

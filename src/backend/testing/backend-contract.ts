@@ -23,7 +23,7 @@ async function all(entries: AsyncIterable<readonly BucketEntry[]>): Promise<stri
   return pairs;
 }
 
-/** In pieces that do not match the files. */
+/** Copies in chunks that do not align with file boundaries. */
 async function copy(
   checkpoint: SharedFiles,
   files: FilesSink,

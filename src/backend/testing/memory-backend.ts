@@ -9,7 +9,7 @@ interface MemoryHome {
   readonly disk?: Disk;
   /** @default "/store" */
   readonly dir?: string;
-  /** With it, the backend waits when the disk is full. */
+  /** If set, the backend waits when the disk is full. */
   readonly clock?: Clock;
   /** Every write waits for it: simulates a slow disk, or one that never responds if it never resolves. */
   readonly beforeWrite?: () => Promise<void>;

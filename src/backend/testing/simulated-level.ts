@@ -141,7 +141,7 @@ class SimulatedLevel implements LevelPort {
   }
 }
 
-/** It was removed by background work. */
+/** Ignores a file that background work has removed. */
 function ignoreMissing(error: NodeJS.ErrnoException): undefined {
   if (error.code !== "ENOENT") throw error;
 }

@@ -9,7 +9,7 @@ const gatherFirstBytes = 4 * 1024;
  * After `ready` returned false, push another chunk and ask for the same size again.
  */
 export class ByteQueue {
-  /** Buffer with the unit that is ready; it belongs to those who keep views of it. */
+  /** The buffer that holds the ready unit. Callers may keep views of it. */
   bytes: Buffer = Buffer.alloc(0);
   /** Start of the unit. */
   at = 0;

@@ -34,7 +34,7 @@ export class RequestBody implements AsyncIterableIterator<Buffer, void> {
     return this;
   }
 
-  /** Is read before all held chunks. */
+  /** The bytes put back are read before any buffered chunks. */
   putBack(bytes: Buffer): void {
     this.bytes -= bytes.length;
     if (bytes.length > 0) this.#held.unshift(bytes);
@@ -83,7 +83,7 @@ export class RequestBody implements AsyncIterableIterator<Buffer, void> {
   }
 }
 
-/** Calls `onSilence` if nothing has moved for some time. Uses one timer, however often something moves. */
+/** Calls `onSilence` after a period of inactivity. Uses a single timer, however frequent the activity. */
 export class Watchdog {
   readonly #clock: Clock;
   readonly #onSilence: () => void;
@@ -103,7 +103,7 @@ export class Watchdog {
     this.#movedMs = this.#clock.monotonicMs();
   }
 
-  /** From now on this much silence is allowed. */
+  /** Restarts the watchdog with a new idle timeout. */
   restart(limitMs: number): void {
     this.#timer.cancel();
     this.#limitMs = limitMs;

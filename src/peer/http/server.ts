@@ -15,7 +15,7 @@ export type RequestListener = (request: IncomingMessage, response: ServerRespons
 
 interface Connection {
   requests: number;
-  /** Start of the time without a request. */
+  /** When the connection became idle. */
   idleSinceMs: MonotonicMs;
 }
 

@@ -61,7 +61,7 @@ export class PeerLink {
   readonly #pipeline: Pipeline;
   #isStopping = false;
   readonly #readers: readonly StreamReader[];
-  /** What the member last said: see `PeerTransport`. */
+  /** Whether the member last reported that it accepts files: see `PeerTransport`. */
   takesFiles = false;
   /** When it last asked for a vote, and where its log ended. */
   asked: { readonly atMs: MonotonicMs; readonly index: number; readonly term: number } | undefined;

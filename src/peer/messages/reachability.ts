@@ -24,8 +24,8 @@ export class Reachability {
   #openStreams = 0;
   #sinceMs: MonotonicMs | undefined;
   /**
-   * URLs that have refused since the streams broke; undefined while that means nothing: a stream is open, or none has been since the
-   * report.
+   * URLs that have refused a connection since the streams broke. undefined while refusals are not tracked: a stream is open, or none has
+   * opened since the member was reported gone.
    */
   #refusing: Set<string> | undefined;
 
@@ -47,7 +47,7 @@ export class Reachability {
     logger.info("peer became active", { "peer-id": this.#peerId });
   }
 
-  /** Without a reason, this member closed it, and nothing is wrong. */
+  /** No `reason` means that this member closed the stream deliberately. */
   streamClosed(reason?: string): void {
     if (--this.#openStreams === 0 && reason !== undefined) this.#refusing = new Set();
     if (this.#sinceMs === undefined) return;

@@ -50,7 +50,7 @@ type Endpoint = (
   response: ServerResponse,
 ) => Promise<void>;
 
-/** A GET without a question. The answer names the cluster. */
+/** A GET endpoint without parameters. The response carries the cluster ID. */
 function told(
   contentType: string,
   answerOf: (options: Options) => string | Promise<string>,
@@ -65,7 +65,7 @@ function told(
 /** `GET /members` */
 export const serveMembers = told("application/json", ({ handler }) => `${handler.membersJson()}\n`);
 
-/** Only members of the appliance have it. */
+/** Served only by appliance members. */
 export const statePath = "/appliance/state";
 
 /** `GET /appliance/state`: for operators who compare members that cannot serve clients. */

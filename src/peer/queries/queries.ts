@@ -29,7 +29,7 @@ type ToMember = Omit<ProberOptions, "metrics">;
 const protobuf = { "Content-Type": "application/protobuf" };
 const json = { "Content-Type": "application/json" };
 
-/** Of the only field of a LeaseInternalResponse. */
+/** Tag of the only field of a LeaseInternalResponse. */
 export const leaseAnswerTag = 0x0a;
 
 const noLease: PeerLease = { ttl: -1n, grantedTtl: 0n, keys: [] };
@@ -151,7 +151,7 @@ function numberIn(value: unknown, name: string): number {
   throw new Error(`Cannot read ${name} in a member's answer: want a whole number`);
 }
 
-/** A response is just a time. */
+/** A probe response is little more than a timestamp. */
 const answerBytesMax = 4 * 1024;
 
 interface ProberOptions {
@@ -241,7 +241,7 @@ function errorFromText(text: string): EtcdError | undefined {
   return known === undefined ? undefined : etcdError(known[1]);
 }
 
-// Queries of a member before it belongs to a cluster: to URLs, not to members.
+// Queries made before a member joins a cluster. They are addressed by URL, not by member ID.
 
 interface FetchOptions extends AskModules {
   /** @default 2 s */

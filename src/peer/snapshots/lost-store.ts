@@ -13,15 +13,15 @@ interface StoreEndpointOptions extends RaftEndpointOptions {
   readonly logger: Logger;
 }
 
-/** Of a SHA-256. */
+/** Length of a SHA-256 digest. */
 const sumBytes = 32;
 
-/** Only members of the appliance have it. */
+/** Served only by appliance members. */
 export const storePath = "/appliance/store";
 
 /**
- * `GET /appliance/store`: this member's store for a member that lost its own, as a bbolt file with its SHA-256 behind it. Users and their
- * permissions are no concern here: whoever passes as a member gets every entry of the log, too.
+ * `GET /appliance/store`: this member's store for a member that lost its own, as a bbolt file followed by its SHA-256. User permissions are
+ * not checked: any peer accepted as a member also receives every log entry.
  */
 export async function serveStore(
   options: StoreEndpointOptions,
@@ -68,7 +68,7 @@ async function sendChunks(response: ServerResponse, copy: StoreCopy, clock: Cloc
   }
 }
 
-/** @throws {RequestError} if it is no member */
+/** @throws {RequestError} if the sender is not a member */
 function senderOf({ handler, directory }: StoreEndpointOptions, request: IncomingMessage): bigint {
   const from = idFromText(headerOf(request.headers, "X-Server-From"));
   if (from === undefined) throw new RequestError(404, "invalid from");
@@ -100,8 +100,8 @@ interface StoreSource {
 }
 
 /**
- * Asks for the store of another member at one of its peer URLs. The body is a bbolt file with its SHA-256 behind it.
- * @throws {Error} if the member does not send it: those of upstream etcd cannot
+ * Asks for the store of another member at one of its peer URLs. The body is a bbolt file followed by its SHA-256.
+ * @throws {Error} if the member does not send it: upstream members cannot
  */
 export async function fetchPeerStore(url: string, source: StoreSource): Promise<RequestBody> {
   const { own, dial, clock } = source;

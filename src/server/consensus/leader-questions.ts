@@ -7,14 +7,14 @@ import {
 } from "../../base/index.ts";
 import type { LeaderWatch } from "./leader-watch.ts";
 
-/** A question that only the leader can answer. */
+/** A request that only the leader can serve. */
 export interface Question<Answer> {
-  /** Describes the question, for messages. */
+  /** Describes the request, for messages. */
   readonly what: string;
   /** The answer if this member is the leader; undefined if it is not. */
   here(): Promise<Answer | undefined>;
   there(leader: bigint): Promise<Answer>;
-  /** Whether the error is the leader's answer: after other errors the question is repeated. */
+  /** Whether the error is the leader's response. Other errors are retried. */
   isFinal(error: EtcdError): boolean;
 }
 
@@ -23,11 +23,11 @@ interface Modules {
   readonly leaders: LeaderWatch;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Time limit for a question. */
+  /** Timeout for a request. */
   readonly timeoutMs: number;
 }
 
-/** Pause before the question is repeated, while the leader does not answer or has changed (etcd: 50 ms). */
+/** Delay before a retry when the leader does not respond or has changed (etcd: 50 ms). */
 const retryMs = 50;
 
 /** Asks the current leader, which may be this member. */

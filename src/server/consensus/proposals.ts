@@ -8,7 +8,7 @@ import {
   pendingProposalsMax,
 } from "../options/limits.ts";
 
-/** A request of this member's clients without an answer yet. */
+/** A pending request from one of this member's clients. */
 export interface Proposal {
   /** Unique in the cluster, and part of the entry: identifies an entry that was proposed through the leader. */
   readonly id: bigint;
@@ -52,7 +52,7 @@ export class Proposals {
   readonly #options: ProposalsOptions;
   readonly #byIndex = new BriefMap<number, Logged>();
   readonly #byId = new BriefMap<bigint, Proposal>();
-  /** Sent to a leader of this term that has been lost. */
+  /** Proposals forwarded to the leader of `term`, which has since been lost. */
   #orphans: { readonly term: number; readonly proposals: ReadonlySet<Proposal> } | undefined;
   /** Not sent to any leader yet. */
   #leaderless = new Set<Proposal>();
@@ -134,7 +134,7 @@ export class Proposals {
     return undefined;
   }
 
-  /** Some proposals are identified by their id. */
+  /** Whether any forwarded proposals are pending. They are identified by id. */
   get hasForwarded(): boolean {
     return this.#byId.size > 0;
   }
@@ -148,14 +148,14 @@ export class Proposals {
     return proposal;
   }
 
-  /** The leader of `term`, to which they were sent, is lost, with everything it had not replicated. */
+  /** The leader of `term` is lost, and with it any forwarded proposals that it had not replicated. */
   leaderGone(term: number): void {
     if (this.#byId.size > 0) this.#orphans = { term, proposals: new Set(this.#byId.values()) };
   }
 
   /**
    * An entry of `term` is applied, and so is everything that earlier terms left in the log. Requests to a lost leader fail now instead of
-   * at their deadline, as there will hardly be an answer. Whether such a request was executed is unknown, so it is not proposed
+   * at their deadline, as a response is unlikely. Whether such a request was executed is unknown, so it is not proposed
    * again.
    */
   appliedTerm(term: number): void {

@@ -38,7 +38,7 @@ export class Proposer {
   }
 
   /**
-   * @param who - whose permissions count when it is applied
+   * @param who - the identity whose permissions are checked when the request is applied
    * @throws {EtcdError} the client's error if the request is not accepted, refused when applied, or times out.
    */
   request<Asked extends Fields>(
@@ -72,7 +72,7 @@ export class Proposer {
     const data = encodeRequest(request);
     if (data.length > requestBytesMax) return Promise.reject(etcdError("RequestTooLarge"));
     const propose = (raft: RaftNode) => raft.propose(data);
-    // It resolves with what `applyRequest` returns for it.
+    // Resolves with the result of `applyRequest` for this request.
     return this.#start({ id, data, request, asLeader, propose }) as Promise<
       ResultOf<keyof Asked & RequestKind>
     >;
@@ -163,7 +163,7 @@ export class Proposer {
   }
 
   #dropped(proposal: Proposal, reason: DropReason): void {
-    // Once it could be proposed, it might be a decision of an earlier term as leader.
+    // Do not retry: by then the proposal might be a stale decision from an earlier term as leader.
     if (proposal.asLeader) {
       proposal.reject(etcdError("NotLeader"));
       return;

@@ -123,8 +123,8 @@ export class RaftLoop {
   #turn(): void {
     const { raft } = this.#modules;
     const { committedIndex } = raft;
-    // If nothing more is in progress there may be no append for long, and followers' readers would miss the last write. All followers are told
-    // at once: whoever gets the response from one may read at the next.
+    // If nothing more is in progress there may be no append for long, and followers' readers would miss the last write. All followers are
+    // told at once: a client that gets its response from one member may then read from another.
     if (committedIndex === raft.lastIndex && committedIndex > this.#toldIndex) {
       this.#toldIndex = committedIndex;
       raft.tellCommit();

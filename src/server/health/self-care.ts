@@ -104,7 +104,7 @@ export class SelfCare {
 
   #stepAside(nowMs: MonotonicMs, { cause, symptom, lastSeenMs }: State & { kind: "unwell" }): void {
     const { isLeader, successor, logger } = this.#modules;
-    // A symptom that is over is no reason any more; it was acted on when it was seen.
+    // Act only on a current symptom. Earlier ones were handled when they were seen.
     if (!isLeader || lastSeenMs !== nowMs || successor === undefined) return;
     if (!this.#mayHandOver(nowMs)) return;
     logger.warn("leader steps aside", {
@@ -119,7 +119,7 @@ export class SelfCare {
   #mayHandOver(nowMs: MonotonicMs): boolean {
     const sinceMs = this.#handedOverMs === undefined ? pauseMaxMs * 2 : nowMs - this.#handedOverMs;
     if (sinceMs < this.#pauseMs) return false;
-    // After the same time without another transfer, the next one counts as the first.
+    // The backoff resets after twice the pause without a transfer.
     const isFirst = sinceMs >= 2 * this.#pauseMs;
     this.#pauseMs = isFirst ? pauseMinMs : Math.min(pauseMaxMs, this.#pauseMs * 2);
     this.#handedOverMs = nowMs;

@@ -23,7 +23,7 @@ export interface OpenTxn {
   readonly pairs: number;
   /** @throws {EtcdError | CompactedError | FutureRevisionError} */
   choose(clock: Clock): Choice | Promise<Choice>;
-  /** Also while it is read. */
+  /** May be called while a read is in progress. */
   close(): void;
 }
 
@@ -67,7 +67,7 @@ class Branch {
     }
   }
 
-  /** @throws why one of them cannot be read */
+  /** @throws the error of a range that cannot be read */
   get ranges(): readonly OpenRange[] {
     if (this.#error !== undefined) throw this.#error;
     return this.#ranges;

@@ -29,7 +29,7 @@ export class RangeParts {
   #last: Payload | undefined;
 
   /**
-   * @param checkAccess - throws once whoever asks may not read the range any more
+   * @param checkAccess - throws once the caller is no longer allowed to read the range
    * @throws {EtcdError} Compacted, FutureRev
    */
   constructor(

@@ -25,7 +25,7 @@ export class LeaderLoss {
     this.#arm();
   }
 
-  /** `listener` runs once, when the leader is lost. Returns how to stop listening. */
+  /** `listener` runs once, when the leader is lost. Returns an unsubscribe function. */
   onLoss(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);

@@ -183,7 +183,7 @@ export class Leadership {
       activeSinceMs: (id) => peers.activeSinceMs(id),
       moveLeader: (target) => {
         const transfer = (to: bigint): void => this.handOver(to);
-        // Within an election timeout it has succeeded, or the core has given up.
+        // Within an election timeout the transfer has succeeded, or the core has aborted it.
         const timeoutMs = this.#options.electionTimeoutMs;
         return moveLeader({ ownId, cluster, leaders: this.watch, transfer, timeoutMs }, target);
       },

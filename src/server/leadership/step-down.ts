@@ -28,7 +28,7 @@ export async function stepDown(modules: StepDownModules): Promise<void> {
   }
   const target = longestConnected(modules);
   if (target === undefined) {
-    // The last member of a cluster that is shut down; that the others are gone was logged before.
+    // This is the last member of a cluster that is shutting down. The loss of the others was already logged.
     logger.info("skipped leadership transfer; no voter can be reached", fields);
     return;
   }
@@ -50,7 +50,7 @@ export async function stepDown(modules: StepDownModules): Promise<void> {
     "new-leader-member-id": hex(target),
     took: `${Math.round(clock.monotonicMs() - startedMs)}ms`,
   });
-  // Forwards what the others sent here before they knew.
+  // Stay up to forward requests that other members sent before they learned of the new leader.
   await new Promise<void>((resolve) => clock.after(lingerMs, resolve));
 }
 

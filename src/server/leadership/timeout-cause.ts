@@ -16,7 +16,7 @@ export interface TimeoutFacts {
 /** The error for a request, started at this time, that was not answered in time (etcd: parseProposeCtxErr). */
 export function timeoutError(startedMs: MonotonicMs, facts: TimeoutFacts): EtcdError {
   const { electedMs, electionTimeoutMs, leader } = facts;
-  // Within two election timeouts before the election the old leader had failed.
+  // Assume that the old leader failed at most two election timeouts before the election.
   const lostMs = electedMs === undefined ? undefined : electedMs - 2 * electionTimeoutMs;
   if (electedMs !== undefined && startedMs > lostMs! && startedMs < electedMs) {
     return etcdError("TimeoutDueToLeaderFail");

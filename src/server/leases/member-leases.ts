@@ -111,7 +111,7 @@ export class MemberLeases {
     return this.#modules.state.lessor.list();
   }
 
-  /** The same for a client, who must be allowed to read all of their keys. */
+  /** Like `list`, for a client. The client needs read permission on all attached keys. */
   async listFor(who: Identity): Promise<bigint[]> {
     const { state, clock } = this.#modules;
     const { lessor } = state;
@@ -218,7 +218,7 @@ export class MemberLeases {
     if (revision !== state.auth.revision) throw etcdError("AuthOldRevision");
   }
 
-  /** For another member. @throws {EtcdError} NotLeader, Timeout */
+  /** `timeToLive` on behalf of another member. @throws {EtcdError} NotLeader, Timeout */
   async timeToLiveForPeer(query: LeaseQuery): Promise<PeerLease> {
     await this.#catchUp();
     const answer = this.#timeToLiveHere(query);

@@ -99,7 +99,7 @@ export interface MemberModules {
   progressIntervalMs(): number;
   /** Why nothing can be made durable at the moment; undefined if it can. */
   diskTrouble(): string | undefined;
-  /** Lets running work finish. */
+  /** See `Member.isAlive`. */
   isAlive(): boolean;
   /** Why this member should not lead at the moment; undefined for a healthy one. */
   slowness(): string | undefined;
@@ -147,7 +147,7 @@ export class Member {
     return this.#modules.raft;
   }
 
-  /** Entries on their way between members. */
+  /** Statistics of the appends between members. */
   get appendStats(): AppendStats {
     return this.#modules.appendStats;
   }
@@ -162,7 +162,7 @@ export class Member {
     return ResponseHeader.create({ clusterId, memberId: id, revision, raftTerm: raft.term });
   }
 
-  // Key space. Nobody may do anything while authentication is enabled.
+  // Key space. The default identity, `nobody`, has no permissions while authentication is enabled.
 
   /** Answers synchronously if possible, and returns a promise only if it must wait. */
   range(
@@ -180,7 +180,7 @@ export class Member {
     return this.#readFor(who, [needOfRange(request)], () => this.#read(request));
   }
 
-  /** Whoever reads must be allowed to, and nothing may have changed for him by the time that the answer is there. */
+  /** Checks the caller's permissions, then reads. Fails if the auth revision has changed by the time the result is ready. */
   #readFor<Result>(
     who: Identity,
     needs: readonly Need[],
@@ -420,7 +420,7 @@ export class Member {
     this.keyState("");
   }
 
-  /** `listener` runs once, when there has been no leader for a while. Returns how to stop listening. */
+  /** `listener` runs once, when there has been no leader for a while. Returns an unsubscribe function. */
   onLeaderLoss(listener: () => void): () => void {
     return this.#modules.onLeaderLoss(listener);
   }

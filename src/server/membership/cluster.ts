@@ -73,7 +73,7 @@ export class Cluster {
     return members.length > 0 ? members : expected;
   }
 
-  /** It was a member once and can never be one again. */
+  /** Whether the member was removed. A removed ID can never rejoin. */
   isRemoved(id: bigint): boolean {
     return this.#modules.membership.isRemoved(id);
   }
@@ -98,7 +98,7 @@ export class Cluster {
     this.#onStated = listener;
   }
 
-  /** Returns how to stop listening. */
+  /** Returns an unsubscribe function. */
   onChange(listener: (event: ClusterEvent) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -184,7 +184,7 @@ export class Cluster {
     const change = decodeClusterRequest(request);
     if (change === undefined) return false;
     this.#applyChange(change, "new");
-    // It was in transit when the version was lowered: members that join now must not see it either.
+    // The request was in flight when the version was lowered. Members that join now must not see it either.
     if (change.kind === "attributes" && !isKnownToAll(request, this.version)) {
       this.#onVersionLowered();
     }
@@ -237,7 +237,7 @@ export class Cluster {
     return encodeV2State(this.#modules.membership);
   }
 
-  /** The same as the node /0 of a v2 store; undefined for upstream members that have none, as from 3.6 on. */
+  /** The members as node /0 of a v2 store. undefined for upstream members from 3.6 on, which have no v2 store. */
   v2Cluster({ isAppliance }: { readonly isAppliance: boolean }): string | undefined {
     const { version } = this;
     const isLate = version !== undefined && !isNewer(firstWithoutV2, version);

@@ -87,7 +87,7 @@ export class Downgrades {
     return this.#version();
   }
 
-  /** The version was already lowered, so there may be older members: only a higher version tells all of them. */
+  /** The version was already lowered, so there may be older members: only raising it signals the cancellation to all of them. */
   async #riseAgain(): Promise<void> {
     const { cluster, proposer } = this.#modules;
     const { clusterVersion } = cluster.versions;

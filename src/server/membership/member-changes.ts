@@ -126,7 +126,7 @@ export class MemberChanges {
     });
   }
 
-  /** For another member. @throws {EtcdError} also NotLeader */
+  /** `promote` on behalf of another member. @throws {EtcdError} also NotLeader */
   async promoteForPeer(id: bigint): Promise<Members> {
     const members = await this.#promoteHere(id);
     if (members === undefined) throw etcdError("NotLeader");

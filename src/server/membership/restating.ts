@@ -11,12 +11,12 @@ interface RestatingModules {
   readonly logger: Logger;
 }
 
-/** One member publishes it, and the next one only if that has not happened after this time. */
+/** Delay between members' turns. A member republishes a change only if the previous one has not done so by then. */
 const turnMs = 500;
 
 /**
- * Members up to 3.5 publish their attributes and the cluster's version in a form that members of 3.7 ignore, and so does this one as long
- * as there may be members of 3.4. Once all can read the new form, it is published again in that.
+ * Members up to 3.5 publish their attributes and the cluster's version in a form that members of 3.7 ignore, and this member uses that form
+ * while there may be members of 3.4. Once all members can read the new form, the changes are republished in it.
  */
 export class Restating {
   readonly #modules: RestatingModules;

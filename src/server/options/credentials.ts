@@ -1,26 +1,26 @@
 import type { Identity } from "../../auth/index.ts";
 
-/** Hashes passwords with bcrypt, elsewhere than on the event loop. Rejects with an EtcdError when too many wait for it. */
+/** Hashes passwords with bcrypt, off the event loop. Rejects with an EtcdError if too many requests are pending. */
 export interface Passwords {
   hash(password: string): Promise<string>;
   /** Takes the same time for a user without a hash, who never matches. */
   matches(password: string, hash: string | undefined): Promise<boolean>;
 }
 
-/** Tokens that say themselves whose they are, so that no member has to remember them (`--auth-token jwt,...`). */
+/** Self-contained tokens that carry the user's identity, so members need not store them (`--auth-token jwt,...`). */
 interface SignedTokens {
   /** @throws {EtcdError} AuthVerifyOnly, if this member has no key to sign with */
   sign(who: Identity): string;
-  /** undefined if it was not signed with the key, or its time is over. */
+  /** undefined if the token was not signed with the key or has expired. */
   verify(token: string): Identity | undefined;
 }
 
 export interface Credentials {
   readonly passwords: Passwords;
-  /** `simple` ones are kept by every member; with `none` there are only certificates. */
+  /** Every member stores `simple` tokens. With `none`, clients authenticate by certificate only. */
   readonly tokens: "simple" | "none" | SignedTokens;
-  /** Whoever comes without a token is the user that his certificate names, as upstream etcd has it with `--client-cert-auth`. */
+  /** A client without a token is authenticated as the user in its certificate, as in upstream etcd with `--client-cert-auth`. */
   readonly areCertificatesUsers: boolean;
-  /** For which a simple token is valid after its last use. */
+  /** How long a simple token stays valid after its last use. */
   readonly tokenTtlMs: number;
 }

@@ -26,7 +26,7 @@ export const stepKeysDefault = 1_000;
 
 /** If no committed entry was applied for this long, the member is stuck, and the watchdog may restart it. */
 export const applyStallMaxMs = 60_000;
-/** A write to the log that takes longer will never end. Slow disks take seconds at worst. */
+/** A log write that takes longer is considered stuck. Slow disks take seconds at worst. */
 export const walWriteMaxMs = 60_000;
 
 /** Forwarded requests of other members held while there is no leader to take them: bytes and time. */

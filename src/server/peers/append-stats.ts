@@ -6,11 +6,11 @@ interface Append {
   readonly entries: readonly { readonly data: Buffer | undefined }[];
 }
 
-/** Requests of the last moments, to tell how many there are in a second. */
+/** Number of recent requests used to compute the rate. */
 const rateRequests = 200;
 const rateMs = 1_000;
 
-/** How fast requests come, as upstream etcd computes it. */
+/** The request rate, as upstream etcd computes it. */
 interface Rate {
   readonly requestsPerSecond: number;
   readonly bytesPerSecond: number;
@@ -40,7 +40,7 @@ class Traffic {
 
 const noRate: Rate = { requestsPerSecond: 0, bytesPerSecond: 0 };
 
-/** Appends to one follower: how many it answered, and in which time. */
+/** Appends to one follower: response counts and latency. */
 class FollowerStats {
   readonly #waitingSinceMs: MonotonicMs[] = [];
   failures = 0;
@@ -77,7 +77,7 @@ class FollowerStats {
   }
 }
 
-/** What /v2/stats tells about entries on their way between members. Nothing is counted before `begin`. */
+/** Statistics of the appends between members, for /v2/stats. Nothing is counted before `begin`. */
 export class AppendStats {
   readonly sent = new Traffic();
   readonly received = new Traffic();
@@ -98,7 +98,7 @@ export class AppendStats {
     this.#isOn = true;
   }
 
-  /** 0n: unknown, as yet. The last one stays while there is none. */
+  /** The last known leader, even while there is none. 0n until the first one is known. */
   get leader(): { readonly id: bigint; readonly sinceMs: WallMs } {
     return { id: this.#leader, sinceMs: this.#leaderSinceMs };
   }

@@ -21,8 +21,8 @@ interface InboxModules {
 /** Passes other members' messages to the consensus core; those of one turn of the event loop are handled together. */
 export class Inbox {
   readonly #modules: InboxModules;
-  /** Size of the entries received since the current write began. */
   readonly #held: HeldProposals;
+  /** Size of the entries received since the current write began. */
   #unwrittenBytes = 0;
   #writeSeen = 0;
   #stopped = false;
@@ -47,7 +47,7 @@ export class Inbox {
       this.#modules.failed(error);
       return;
     }
-    // A new commit index alone: a read that came after it must find what it commits.
+    // Process a bare commit index at once: a read that arrives after it must see the entries it commits.
     if (message.type === MessageType.app && message.entries.length === 0) loop.run();
     else loop.poke();
   }

@@ -40,8 +40,8 @@ interface ConsequencesModules {
 }
 
 /**
- * Events of a member's parts, and how the others react to them, in which order. It is created before the parts, so that each can get
- * it, and is connected to them last.
+ * Dispatches events between a member's parts, and defines the order in which they react. Created before the parts so that each can
+ * reference it, and connected to them last.
  */
 export class Consequences {
   #modules!: ConsequencesModules;
@@ -164,7 +164,7 @@ export class Consequences {
     this.#isLoneVoter = isLoneVoter(raft);
     peers.membersChanged();
     if (!cluster.isRemoved(ownId)) return;
-    // The others will soon stop hearing from it: this saves them an election timeout.
+    // This member is about to stop. Transferring leadership saves the others an election timeout.
     const { successor } = leadership;
     if (raft.role === "leader" && successor !== undefined) leadership.handOver(successor);
     removal.begin();

@@ -183,7 +183,7 @@ export class MemberRuntime {
   #tick(): void {
     this.#raft.tick();
     this.#leadership.tick();
-    // After a failed transfer it is a leader again without an election.
+    // After a failed transfer the leader accepts proposals again without an election.
     if (this.#raft.canPropose) this.#consequences.retryProposals();
     this.#loop.poke();
   }

@@ -17,7 +17,7 @@ interface ClientSnapshotsModules {
 }
 
 interface ClientSnapshotOptions {
-  /** With the v2 store even if it has no keys. */
+  /** Include the v2 store even if it has no keys. */
   readonly withV2?: boolean;
 }
 

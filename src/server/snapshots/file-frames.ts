@@ -21,7 +21,7 @@ export const endBytes = 1 + 4 + sumBytes;
 export const fileHeadBytes = 2 + 8;
 export const nameBytesMax = 255;
 
-/** Completes the files to a snapshot. */
+/** The metadata that turns the files into a snapshot. */
 export interface Moment {
   readonly snapshot: Snapshot;
   /** Names of earlier files that belong to the snapshot. */

@@ -45,7 +45,7 @@ class SharedStore {
   async begin(): Promise<void> {
     this.#hold(await this.#modules.backend.tables());
     this.#image = this.#modules.store.imageIndex(indexImageBytesMax);
-    // It is awaited later, or never.
+    // Avoid an unhandled rejection: the promise is awaited later, if at all.
     this.#image.catch(() => undefined);
   }
 

@@ -18,7 +18,7 @@ export const fileStreamBlockBytes = 1 << 20;
 export const aheadAgainBytesMin = 16 << 20;
 export const aheadRoundsMax = 4;
 
-/** Names of the files to keep, and the members in the v2 store: a million files of 2 MiB. */
+/** Size limit for the names of the files to keep and the members in the v2 store. Enough for a million files of 2 MiB. */
 export const momentBytesMax = 32 << 20;
 
 /**

@@ -21,7 +21,7 @@ interface SuccessorParts {
 }
 
 /**
- * From a store received as a bbolt file.
+ * Creates a successor from a store received as a bbolt file.
  * @throws {SnapshotRefusedError | BoltError | RevisionPairError | MembershipFormatError} if it is damaged or not the
  *   snapshot's, with nothing left of the successor
  */
@@ -45,8 +45,8 @@ export async function successorOfStoreFile(
 }
 
 /**
- * Fills the v2 store from the snapshot. Upstream members from 3.6 on have none, and send one that only names the members: then this member's
- * own keys stay. Its store has more writes behind it, as it counts those of keys too.
+ * Fills the v2 store from the snapshot. Upstream members from 3.6 on have none, and send one that only names the members: this member then
+ * keeps its own keys. In that case its v2 index is the higher one, as it also counts writes to keys.
  */
 async function takeV2Store(
   { from, to }: { readonly from: Backend; readonly to: Backend },
@@ -66,7 +66,7 @@ async function takeV2Store(
 }
 
 /**
- * From a store received as files of a database, with the snapshot that they belong to.
+ * Creates a successor from a store received as files of a database, with the snapshot that they belong to.
  * @throws {SnapshotRefusedError | BackendError | MembershipFormatError} if it is damaged or not the snapshot's, with nothing
  *   left of the successor
  */
@@ -94,7 +94,7 @@ export async function successorOfFiles(
 }
 
 /**
- * From another member's store, received as a bbolt file without a snapshot. The file contains its log position.
+ * Creates a successor from another member's store, received as a bbolt file without a snapshot. The file contains its log position.
  * @throws {SnapshotRefusedError | BoltError | RevisionPairError | MembershipFormatError} if it is damaged or ends before `begin`,
  *   with nothing left of the successor
  */

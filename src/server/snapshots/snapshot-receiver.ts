@@ -195,7 +195,7 @@ export class SnapshotReceiver {
     await wal.saveSnapshot(snapshot.metadata);
   }
 
-  /** Replaces the running state. After an earlier crash the next start does this. */
+  /** Replaces the running state. If the member crashes before this, the next start does it. */
   async restore({ metadata }: Snapshot): Promise<void> {
     const phase = this.#phase;
     if (phase.kind !== "taken" || phase.prepared.index !== metadata.index) {

@@ -15,7 +15,7 @@ interface SnapshotSenderModules {
   applied(): number;
   /** The membership as a v2 tree without keys. */
   v2State(): Buffer;
-  /** The node /0 of that tree, for members that have a v2 store; undefined if it is no appliance, and upstream etcd of that version has none. */
+  /** Node /0 of that tree. undefined if the receiver is an upstream member of a version without a v2 store. */
   v2Cluster(of: { readonly isAppliance: boolean }): string | undefined;
   readonly takesFiles: PeerTransport["takesFiles"];
   readonly send: PeerTransport["sendSnapshot"];

@@ -38,7 +38,7 @@ export async function* writeFileStream(source: FileStreamSource): AsyncGenerator
       const { done, value } = await next;
       if (done) return;
       next = blocks.next();
-      // It is not awaited until the block was used, or never.
+      // Avoid an unhandled rejection: the promise is awaited only after the block is used, if at all.
       next.catch(() => undefined);
       yield value;
     }

@@ -19,7 +19,7 @@ interface ForceOptions {
   readonly storeIndex: number;
   /** The record of this member, if its own log does not contain it. */
   readonly peerUrls: readonly string[];
-  /** It was a member once and never will be again. */
+  /** Whether the member was removed. A removed ID can never rejoin. */
   isRemoved(id: bigint): boolean;
   /** Whether a change in the store was applied or refused; `learners` are those before it. */
   wasMade(change: raftpb.ConfChange, learners: readonly bigint[]): boolean;
@@ -27,11 +27,11 @@ interface ForceOptions {
 }
 
 /**
- * A log that ends with this member as the only one: behind its entries come committed changes that make this member a voter and remove all
- * others (etcd: createConfigChangeEnts). They are applied like any other change. The log of a single member is not changed.
+ * A log that ends with this member as the only one: its entries are followed by committed changes that make this member a voter and remove
+ * all others (etcd: createConfigChangeEnts). They are applied like any other change. The log of a single member is not changed.
  *
- * Entries not known to be committed are kept, as if this member had won an election: the lost ones may have acknowledged them. Only from an
- * uncommitted change of members on they are replaced.
+ * Entries not known to be committed are kept, as if this member had won an election: the lost members may have acknowledged them. Only the
+ * first uncommitted membership change and the entries after it are replaced.
  *
  * Everything is one append. After a crash in the middle the log either ends with these changes or is unchanged, at most with some of them
  * not committed; a new start with the same setting then repeats it.
@@ -75,7 +75,7 @@ export async function forceNewCluster(log: OpenedLog, options: ForceOptions): Pr
   return { ...log, persisted: { ...kept, hardState, entries: [...kept.entries, ...added] } };
 }
 
-/** All of it is committed then. */
+/** The part of the log to keep, all of it marked as committed. */
 function keptPart(persisted: PersistedState, storeIndex: number): PersistedState {
   const known = Math.max(persisted.hardState.commit, storeIndex);
   const change = persisted.entries.find(

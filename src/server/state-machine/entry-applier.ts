@@ -44,7 +44,7 @@ interface ApplierModules {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly hooks: ApplierHooks;
-  /** The hash of a password that is stored. */
+  /** Hashes a password for storage. */
   hashPassword(password: string): Promise<string>;
   /** Entries up to here are already in the backend: only configuration changes are applied again. */
   readonly consistentIndex: number;
@@ -94,7 +94,7 @@ export class EntryApplier {
   #nowMs = 0;
   /** Pages loaded for the next entry. */
   #pages: PageLease[] = [];
-  /** Of the password in the next entry, if it has one. */
+  /** Hash of the password in the next entry, if it has one. */
   #passwordHash: string | undefined;
 
   constructor(modules: ApplierModules) {
@@ -240,7 +240,7 @@ export class EntryApplier {
     }
     const release = state.backend.hold();
     this.#halfway = { entry, request, proposal, left: result, release };
-    // The result of the earlier entries.
+    // Report the earlier entries as applied.
     this.#endSlice();
   }
 

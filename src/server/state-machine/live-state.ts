@@ -63,7 +63,7 @@ export class LiveState implements ReplicatedState {
     this.#listen();
   }
 
-  /** Calls the listener for every transaction that wrote, in revision order. Returns how to stop. */
+  /** Calls the listener for every transaction that wrote, in revision order. Returns an unsubscribe function. */
   onChanges(listener: ChangesListener): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -81,7 +81,7 @@ export class LiveState implements ReplicatedState {
     this.v2 = loaded.v2;
     if (!this.auth.isEnabled) this.tokens.clear();
     this.#listen();
-    // It may be in the middle of a compaction, which then fails: it is no longer needed.
+    // The old store may be in the middle of a compaction. That compaction fails, but is no longer needed.
     store.close().catch(() => undefined);
     lessor.demote();
     for (const listener of this.#listeners) listener(this.store.currentRevision, undefined);

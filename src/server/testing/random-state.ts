@@ -133,7 +133,7 @@ function randomRequest(
   }
 }
 
-/** Users and roles, of which the n-th change makes one, or adds to it. */
+/** The n-th auth change: adds a user or a role, or grants a role or a permission. */
 function userChange(n: number, index: number): etcdserverpb.InternalRaftRequest {
   const name = `name ${index} ${n >> 2}`;
   const perm = authpb.Permission.create({ key: Buffer.from(name) });

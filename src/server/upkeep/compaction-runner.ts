@@ -33,7 +33,7 @@ export class CompactionRunner {
       },
       (error: unknown) => {
         this.#running = false;
-        // In a store that was replaced it is no longer needed.
+        // Ignore the failure if the store was replaced: its compaction is no longer needed.
         if (state.store === store) failed(error);
         else this.run();
       },

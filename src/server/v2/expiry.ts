@@ -18,11 +18,11 @@ interface ExpiryModules {
 
 /** Minimum time between two requests of a member (etcd: the same). */
 const intervalMs = 500;
-/** Upstream members from 3.6 on have no v2 store: if one leads, another member does this so much later. */
+/** Upstream members from 3.6 on have no v2 store: if one leads, a follower proposes the expiry after this delay. */
 const followerPatienceMs = 3_000;
 const nsPerMs = 1_000_000n;
 
-/** Has the nodes of the v2 store removed when their TTLs have passed: by an entry of the log, so that all members do it at once. */
+/** Removes expired nodes from the v2 store. The removal goes through the log, so that all members apply it at the same point. */
 export class V2Expiry {
   readonly #modules: ExpiryModules;
   #timer: Timer | undefined;
@@ -76,5 +76,5 @@ export class V2Expiry {
   }
 }
 
-/** Timers have 31 bits. */
+/** Timer delays are limited to 31 bits. */
 const timerMsMax = 2 ** 31 - 1;

@@ -42,7 +42,7 @@ export class MemberV2 {
     return this.#modules.credentials.passwords;
   }
 
-  /** As this member knows it. @throws {V2Error} */
+  /** Reads from this member's local state. @throws {V2Error} */
   read(...args: Parameters<V2Store["read"]>): Reading {
     return this.#modules.state.v2.read(...args);
   }

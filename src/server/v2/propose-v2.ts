@@ -7,7 +7,7 @@ const { RangeRequest } = etcdserverpb;
 
 export type V2Proposer = Pick<Proposer, "request" | "v2Request">;
 
-/** Proposes a request to the v2 store in a form that all members of the cluster can read, or at least pass over. */
+/** Proposes a request to the v2 store in a form that all members of the cluster can read, or at least ignore. */
 export async function proposeV2(
   proposer: V2Proposer,
   request: etcdserverpb.Request,

@@ -22,7 +22,7 @@ import type { ServerMethod } from "./server-method.ts";
 import { StatusCode, StatusError } from "./status.ts";
 import { parseTimeoutMs } from "./timeout.ts";
 
-/** What matters to calls, wherever they come from. */
+/** Options for all calls, remote or local. */
 export interface CallOptions {
   readonly clock: Clock;
   readonly logger: Logger;

@@ -91,7 +91,7 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
     this.#greet();
   }
 
-  /** Whether another request can be sent. One stream stays free for the owner's own questions, see `isOpen`. */
+  /** Whether another request can be sent. One stream stays free for the owner's own requests, see `isOpen`. */
   get hasRoom(): boolean {
     return this.isOpen && this.#streams.size < Math.max(1, this.#streamsMax - 1);
   }
@@ -117,7 +117,7 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
     return this.#socket instanceof Socket ? this.#socket.bytesWritten - writableLength : 0;
   }
 
-  /** Sends a request's head. The caller checks `hasRoom` first, or `isOpen` for questions of its own, of which there is one at a time. */
+  /** Sends a request's head. The caller checks `hasRoom` first, or `isOpen` for its own requests, which it sends one at a time. */
   request(headers: OutgoingHeaders, response: ResponseReceiver, isLast: boolean): Http2Stream {
     assert(this.isOpen, "a request needs an open connection");
     const stream = new Exchange(this.#nextStreamId, this, {

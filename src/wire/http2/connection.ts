@@ -25,7 +25,7 @@ import { decodeSettings, encodeSettings } from "./settings.ts";
 import type { SharedTurns } from "./shared-turns.ts";
 import type { Http2Stream } from "./stream.ts";
 
-/** A frame counts as another one for as many bytes: they may be a transaction of a hundred puts. */
+/** A frame counts as one more frame per this many bytes: it may hold a transaction of a hundred puts. */
 const countedFrameBytes = 512;
 
 /** The same for all connections of a server. */
@@ -33,7 +33,7 @@ export interface ConnectionOptions {
   readonly clock: Clock;
   readonly limits: Http2Limits;
   readonly slab: Slab;
-  /** Of all connections of the server. */
+  /** Shared by all connections of the server. */
   readonly turns: SharedTurns;
   readonly handler: RequestHandler;
   readonly firstHeads: FirstHeads<RequestHead>;
@@ -79,7 +79,7 @@ export class Http2Connection implements FrameSink, SenderHost {
   #framesLeft: number;
   #isCountDue = false;
   #isResting = false;
-  /** Chunks that arrived while it rests. */
+  /** Chunks that arrived while reading was paused. */
   readonly #unread: Buffer[] = [];
   #isFlushDue = false;
   #isPumpDue = false;
@@ -110,7 +110,7 @@ export class Http2Connection implements FrameSink, SenderHost {
     this.#sendOpening();
     socket.on("data", this.#onChunk);
     socket.on("drain", this.#onDrain);
-    // Otherwise Node ends it at once, however many clients leave at the same moment.
+    // Otherwise Node ends the socket immediately, however many clients disconnect at once.
     socket.allowHalfOpen = true;
     socket.on("end", this.#onEnd);
     socket.on("error", destroyToo);
@@ -323,7 +323,7 @@ export class Http2Connection implements FrameSink, SenderHost {
     else if (this.#framesLeft < this.#limits.turnFrames / 2) this.#countAnew();
   }
 
-  /** Frames count from the next turn on. Nothing is done for few frames, as that would cost more than reading them. */
+  /** Resets the frame budget in the next turn. Not called after only a few frames, as that would cost more than reading them. */
   #countAnew(): void {
     if (this.#isCountDue) return;
     this.#isCountDue = true;
@@ -337,7 +337,7 @@ export class Http2Connection implements FrameSink, SenderHost {
     return this.#state === "closing" || this.#state === "closed";
   }
 
-  /** Reads on after others had their turn. */
+  /** Pauses reading until other connections have had their turn. */
   #rest(): void {
     this.#isResting = true;
     this.#socket.pause();
@@ -361,7 +361,7 @@ export class Http2Connection implements FrameSink, SenderHost {
     else turns.wait(() => this.#hangUp());
   };
 
-  /** Without TLS, and with all output sent, closing tells the client as much as ending does, at half the cost. */
+  /** Without TLS and with all output sent, `destroy` looks the same to the client as `end`, at half the cost. */
   #hangUp(): void {
     if (this.peer.isEncrypted || this.#socket.writableLength > 0) this.#socket.end();
     else this.#socket.destroy();
@@ -486,7 +486,7 @@ export class Http2Connection implements FrameSink, SenderHost {
   }
 }
 
-// One for each of 10,000 connections would take memory.
+// A shared function: a closure for each of 10,000 connections would waste memory.
 
 function destroyToo(this: Duplex): void {
   this.destroy();

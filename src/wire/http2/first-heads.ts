@@ -1,6 +1,6 @@
 import type { HeaderField } from "./hpack-static-table.ts";
 
-/** What the first header block of a connection means. */
+/** The decoded first header block of a connection. */
 interface FirstHead<Head> {
   readonly head: Head;
   /** What the block added to the dynamic table, oldest first. */
@@ -11,7 +11,7 @@ const headsMax = 64;
 
 /**
  * Heads of first requests, shared by all connections of a server: thousands of clients of one kind begin with the same bytes, and each head
- * takes a kilobyte with what the layers above read in it.
+ * takes a kilobyte including the data that upper layers derive from it.
  */
 export class FirstHeads<Head> {
   readonly #heads = new Map<string, FirstHead<Head>>();

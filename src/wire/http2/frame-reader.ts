@@ -20,7 +20,7 @@ export interface FrameSink {
 export class FrameReader {
   readonly #sink: FrameSink;
   readonly #frameBytes: number;
-  /** Of a frame that was cut; made for the first one. */
+  /** Header of a frame that spans chunks. Allocated on first use. */
   #head: Buffer | undefined;
   #headFilled = 0;
   #cutFrames = 0;

@@ -37,7 +37,7 @@ export class HeadCache<Head> {
   readonly #decoder: HpackDecoder;
   readonly #headOf: (list: HeaderList) => Head;
   readonly #firstHeads: FirstHeads<Head> | undefined;
-  /** Made for the first head: many connections have none that repeats. */
+  /** Allocated on first use: many connections never repeat a head. */
   #places: (CachedHead<Head> | undefined)[] | undefined;
 
   /** `headOf` checks and interprets a list; it may throw a StreamError. */

@@ -31,7 +31,7 @@ interface HpackLimits {
   readonly headerBlockBytes: number;
 }
 
-/** Fields for which a table has room at first: most peers add few, and there may be 10,000 connections. */
+/** Initial capacity of a table, in fields. Most peers add few, and there may be 10,000 connections. */
 const firstRingLength = 8;
 
 /** The newest fields that the peer added to the table; index 0 is the newest. */
@@ -114,7 +114,7 @@ export class HpackDecoder {
   readonly #limits: HpackLimits;
   readonly #table: DynamicTable;
   #tableGeneration = 0;
-  // The block being read. Afterwards it is let go: it may be part of a chunk of 64 kB, and there may be 10,000 connections.
+  // The block being read. Released afterwards: it may be part of a chunk of 64 kB, and there may be 10,000 connections.
   #bytes: Buffer = noBytes;
   #at = 0;
   #end = 0;
@@ -129,12 +129,12 @@ export class HpackDecoder {
     return this.#tableGeneration;
   }
 
-  /** All that is in the dynamic table, oldest first. */
+  /** All fields in the dynamic table, oldest first. */
   get tableFields(): readonly HeaderField[] {
     return this.#table.fields();
   }
 
-  /** Adds to the dynamic table what a known block adds to it. */
+  /** Replays the dynamic table insertions of a cached block. */
   add(fields: readonly HeaderField[]): void {
     for (const field of fields) this.#table.add(field);
     this.#tableGeneration += fields.length;

@@ -37,7 +37,7 @@ export class HpackEncoder {
   readonly #ownTableBytes: number;
   #tableBytesMax: number;
   #tableBytes = 0;
-  /** The fields in the table, oldest first. Copied for each new one: an array that grows would have room for many more. */
+  /** The fields in the table, oldest first. Copied on each insert, as a growing array would over-allocate. */
   #inserted: readonly HeaderPair[] = [];
   readonly #blocks: (Buffer | undefined)[] = [];
   #isSizeUpdateDue = false;

@@ -1,6 +1,6 @@
 const nothing: ReadonlySet<never> = new Set<never>();
 
-/** A set that takes memory only once it has had a member: there may be 10,000 connections, and most of their sets stay empty. */
+/** A set that allocates on the first insert: there may be 10,000 connections, and most of their sets stay empty. */
 export class LazySet<T> implements Iterable<T> {
   #members: Set<T> | undefined;
 
@@ -26,7 +26,7 @@ export class LazySet<T> implements Iterable<T> {
     this.#members?.clear();
   }
 
-  /** In the order of `add`, with members that are added meanwhile. */
+  /** Iterates in insertion order, including members added during iteration. */
   [Symbol.iterator](): Iterator<T> {
     return (this.#members ?? nothing).values();
   }

@@ -26,7 +26,7 @@ export interface Http2Limits {
   readonly headerBlockBytes: number;
   /** CONTINUATION frames per header block (CVE-2024-27316 class). ENHANCE_YOUR_CALM. */
   readonly continuationFrames: number;
-  /** Dynamic table size allowed to the peer's encoder, and the maximum for the own one; RFC 7541's default. */
+  /** Dynamic table size allowed to the peer's encoder, and the maximum for the local encoder; RFC 7541's default. */
   readonly headerTableBytes: number;
   /** Open streams, whatever `maxConcurrentStreams` allows (etcd: 2^32-1): about 1 KiB each. REFUSED_STREAM. */
   readonly openStreams: number;

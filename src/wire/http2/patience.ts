@@ -43,8 +43,8 @@ export class Patience {
   }
 
   /**
-   * Call this once per sweep. `unfinished`: the frame or header block received in part. On a slow line there is nearly always one, but
-   * not the same.
+   * Call this once per sweep. `unfinished`: the frame or header block received in part. On a slow link there is nearly always one, but a
+   * different one each time.
    * @throws {ConnectionError} if it does not end, or the peer's SETTINGS do not arrive
    */
   checkInput({

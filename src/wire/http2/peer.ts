@@ -24,7 +24,7 @@ class SocketPeer implements Peer {
   readonly remoteAddress: string;
   readonly localAddress: string;
   readonly #tls: TLSSocket | undefined;
-  // Looked at once: it stays the same, and every call may ask.
+  // Cached on first use: the certificate does not change, and every call may need it.
   #certificate: PeerCertificate | undefined | null = null;
 
   constructor(socket: Duplex) {

@@ -28,7 +28,7 @@ export class RequestHead {
     this.path = parts.path;
     this.contentType = parts.contentType;
     this.contentLength = parts.contentLength;
-    // A copy has no room for more fields.
+    // Copy to drop the array's spare capacity.
     this.fields = parts.fields.slice();
     this.bytes = list.bytes;
   }

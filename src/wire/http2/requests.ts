@@ -189,7 +189,7 @@ export class Requests implements StreamHost {
     this.#abandon(stream, code);
   }
 
-  /** False if the stream's send window overflows. */
+  /** Resets the stream if the increment is 0 or its send window overflows. */
   onWindowUpdate(streamId: number, increment: number): void {
     this.#checkNotIdle(streamId);
     const stream = this.#streams.get(streamId);

@@ -19,7 +19,7 @@ interface PeerSettings {
   headerTableBytes?: number;
   streamWindowBytes?: number;
   frameBytes?: number;
-  /** Only a server's matters. */
+  /** Only used when sent by a server. */
   maxStreams?: number;
 }
 

@@ -1,8 +1,8 @@
 import type { Clock } from "../../base/index.ts";
 
 /**
- * Thousands of clients may speak or leave at the same moment, and the event loop would serve all of them in one turn. Here only some are served
- * in each, in the order in which they came.
+ * Limits how many connections are served per turn of the event loop, in arrival order. Otherwise thousands of clients that send or
+ * disconnect at once would all be served in one turn.
  */
 export class SharedTurns {
   readonly #clock: Pick<Clock, "soon">;
@@ -20,7 +20,7 @@ export class SharedTurns {
   /** Whether one more may be served now; otherwise it has to `wait`. */
   admits(): boolean {
     if (this.#waiting.length > 0 || this.#served >= this.#servedMax) return false;
-    // Few are counted over several turns, as a callback for each turn would cost more than they do.
+    // Under light load the count carries over turns: resetting it in every turn would cost more than serving the connections.
     if (++this.#served > this.#servedMax / 2) this.#beginNext();
     return true;
   }

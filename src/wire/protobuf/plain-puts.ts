@@ -62,7 +62,7 @@ export class PlainPuts implements etcdserverpb.TxnRequest {
     return this.#place.end - this.#place.start;
   }
 
-  /** A view. */
+  /** The n-th value, as a view of the encoded bytes. */
   value(n: number): Buffer {
     const { bytes, start } = this.#place;
     return bytes.subarray(start + this.#values[2 * n]!, start + this.#values[2 * n + 1]!);
