@@ -28,7 +28,7 @@ function putsOfPut({ key, value, ignoreValue }: etcdserverpb.PutRequest): readon
   return ignoreValue ? [] : [putOf(key, value)];
 }
 
-/** Of both branches: which one runs is not known yet. */
+/** Includes both branches, as it is not yet known which one runs. */
 function* putsOfTxn(request: BoundedTxn): Iterable<AskedPut> {
   if (request === "too many operations") return;
   if (request instanceof PlainPuts) {

@@ -58,7 +58,7 @@ interface ClientServerOptions {
   readonly traces: Required<Pick<CallHooks, "onCallEnd">> | undefined;
 }
 
-/** Serves clients on sockets that others accept. */
+/** Serves clients on sockets that the caller accepts. */
 interface ClientServer {
   accept(socket: Duplex): void;
   /** Lets running calls finish for a while, then ends the rest. */

@@ -48,7 +48,7 @@ class SnapshotSending {
   readonly #call: Call;
   readonly #clock: Clock;
   readonly #logger: Logger;
-  /** Of the file; empty before the cluster has one. */
+  /** The file's storage version; empty until the cluster has one. */
   readonly #storageVersion: string;
   readonly #startMs: MonotonicMs;
   readonly #room: RoomToSend;

@@ -1,9 +1,9 @@
-/** This member has no place in a cluster: one line for the operator. Nothing was written. */
+/** This member cannot join or form a cluster. The message is one line for the operator. Nothing was written. */
 export class BootstrapError extends Error {
   override readonly name: string = "BootstrapError";
 }
 
-/** The discovery service has all members of the cluster, without this one. */
+/** The cluster at the discovery service is already full without this member. */
 export class FullClusterError extends BootstrapError {}
 
 /** The reason of a failure, in one line. */

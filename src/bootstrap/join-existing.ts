@@ -11,7 +11,7 @@ import { AddressBook } from "./same-urls.ts";
 const answerMs = 10_000;
 /** How long the host names of peer URLs may take to resolve (etcd: ValidateClusterAndAssignIDs). */
 const retryForMs = 30_000;
-/** The oldest cluster with everything that this member needs. */
+/** The oldest cluster version that this member supports. */
 const clusterVersionMin = "3.0.0";
 
 export interface JoinWorld {

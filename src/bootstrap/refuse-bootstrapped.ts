@@ -9,7 +9,7 @@ const answerMs = 1_000;
 interface Newcomer {
   readonly memberId: bigint;
   readonly ownPeerUrls: readonly string[];
-  /** Of all other members. */
+  /** The peer URLs of all other members. */
   readonly peerUrls: readonly string[];
 }
 

@@ -59,7 +59,7 @@ export class Client implements UnaryCaller {
       openStream: (signal) => this.stream(LeaseKeepAlive, { signal }),
       abandonStream: (stream, reason) => {
         this.#streams.abandon(stream, reason);
-        // They may be on the same connection, and would notice much later.
+        // Watches may share the dead connection, and would notice much later.
         for (const watcher of this.#watchers) watcher.reopen(reason);
       },
     });

@@ -29,7 +29,7 @@ export interface ConsoleError {
   readonly login?: "visitor";
 }
 
-/** Questions that a host may be unable to answer. */
+/** Queries that a host may not support. */
 export type ConsoleQuestion =
   | "members"
   | "doctor"
@@ -41,17 +41,17 @@ export type ConsoleQuestion =
 
 export interface ConsoleHost {
   readonly servedBy: "member" | "etcdctl";
-  /** Of the program that serves the page. */
+  /** Version of the program that serves the page. */
   readonly version: string;
-  /** Of the member; absent in etcdctl. */
+  /** ID of the serving member; absent in etcdctl. */
   readonly memberId?: string;
   /** The cluster has users, and calls without a token have no user: the page asks for a name and a password. */
   readonly needsLogin: boolean;
-  /** By whose name calls without a token are made, if etcdctl has one. */
+  /** The user for calls without a token, if etcdctl has one. */
   readonly user?: string;
-  /** How to begin a command that does the same, without secrets: `etcdctl --endpoints=10.0.0.1:2379 --cacert=ca.crt`. */
+  /** Prefix for equivalent commands, without secrets: `etcdctl --endpoints=10.0.0.1:2379 --cacert=ca.crt`. */
   readonly command: string;
-  /** Why a question has no answer here, or for `writers` the command that has it; questions that are absent have one. */
+  /** Why each unsupported query is unavailable, or for `writers` the command to run instead. Queries not listed are supported. */
   readonly unanswered: Readonly<Partial<Record<ConsoleQuestion, string>>>;
 }
 
@@ -77,7 +77,7 @@ export interface ConsoleMember {
 export interface ConsoleMemberStatus {
   readonly isLeader: boolean;
   readonly version: string;
-  /** The newest revision that it has. */
+  /** The member's latest revision. */
   readonly revision: string;
   readonly raftTerm: string;
   readonly raftIndex: string;
@@ -96,7 +96,7 @@ export interface ConsoleFindings {
   readonly findings: readonly ConsoleFinding[];
 }
 
-/** As of `etcdctl doctor`. */
+/** A finding of `etcdctl doctor`. */
 export interface ConsoleFinding {
   readonly severity: "fine" | "note" | "warning" | "problem";
   /** An endpoint, or a word such as "cluster". */
@@ -113,19 +113,19 @@ export interface ConsoleCertificates {
 }
 
 export interface ConsoleCertificate {
-  /** Who shows it: an endpoint or a member's name, or a name from etcdctl's authority. */
+  /** The certificate's holder: an endpoint or a member's name, or a name from etcdctl's authority. */
   readonly holder: string;
   readonly kind: "server" | "peer" | "client" | "authority" | "member";
   /** Names and addresses for which it is valid. */
   readonly hosts: readonly string[];
   readonly end: string;
-  /** Whole days; negative after its end. */
+  /** Whole days; negative after expiry. */
   readonly daysLeft: number;
   readonly isRevoked: boolean;
 }
 
 export interface ConsoleBackups {
-  /** Where they lie. */
+  /** Where the backups are stored. */
   readonly place: string;
   /** The newest first. */
   readonly backups: readonly ConsoleBackup[];
@@ -135,7 +135,7 @@ export interface ConsoleBackup {
   readonly name: string;
   readonly takenAt: string;
   readonly bytes: number;
-  /** Absent if the name does not tell it. */
+  /** Absent if the name does not include it. */
   readonly revision?: string;
 }
 

@@ -1,12 +1,12 @@
 import { getServers, resolveSrv } from "node:dns/promises";
 
-/** A server that a domain names for its clients. */
+/** A server from a domain's client SRV records. */
 export interface ClientRecord {
   readonly scheme: "http" | "https";
   /** Absolute, with a final dot. */
   readonly host: string;
   readonly port: number;
-  /** Servers with the lowest one are preferred. */
+  /** Servers with the lowest value are preferred. */
   readonly priority: number;
   /** Share of the clients, among servers of the same priority. */
   readonly weight: number;

@@ -14,11 +14,11 @@ interface Verification {
 
 interface Checked {
   readonly usable: readonly ClientRecord[];
-  /** What is wrong with the others, one sentence each. */
+  /** Why each of the other servers was rejected, one sentence each. */
   readonly mistakes: readonly string[];
 }
 
-/** Separates the servers that can be reached with TLS: others may be somebody's who controls only the DNS. */
+/** Selects the servers reachable over TLS. The others may belong to an attacker who controls only the DNS. */
 export async function secureRecords(
   records: readonly ClientRecord[],
   verification: Verification,

@@ -4,7 +4,7 @@ import type { Clock, Logger, Timer } from "../base/index.ts";
 export interface Endpoint {
   readonly host: string;
   readonly port: number;
-  /** From the DNS: endpoints with the lowest one are preferred. @default 0 */
+  /** From the DNS: endpoints with the lowest value are preferred. @default 0 */
   readonly priority?: number;
   /** From the DNS: share of the connections. @default 0: all get the same */
   readonly weight?: number;
@@ -29,7 +29,7 @@ interface EndpointsOptions {
 export class Endpoints {
   readonly #options: EndpointsOptions;
   readonly #all: readonly Endpoint[];
-  /** Timers until they are tried again. */
+  /** Failed endpoints and their retry timers. */
   readonly #failed = new Map<Endpoint, Timer>();
   #turn = 0;
 
@@ -56,7 +56,7 @@ export class Endpoints {
     this.#retryLater(endpoint);
   }
 
-  /** It has accepted a connection. */
+  /** Records that the endpoint accepted a connection. */
   works(endpoint: Endpoint): void {
     const timer = this.#failed.get(endpoint);
     if (timer === undefined) return;

@@ -30,7 +30,7 @@ export class Forwarder {
     }
     this.#clients.add(client);
     client.once("close", () => this.#clients.delete(client));
-    // The other side is told by "close".
+    // The "close" handler ends the other side.
     client.on("error", () => {});
     void this.#serve(client);
   }
@@ -108,7 +108,7 @@ export function dial(endpoint: Endpoint): Promise<Socket> {
   });
 }
 
-/** Each side may end its direction alone. A lost side takes the other with it. */
+/** Either side may half-close. If one side is lost, the other is closed too. */
 function join(client: Socket, server: Socket, clock: Clock): void {
   let impatience: Timer | undefined;
   const end = (): void => {

@@ -73,7 +73,7 @@ async function serve(flags: FlagValues, { clock, log, logger }: Modules): Promis
 /** For `--retry-delay 0`, as in upstream etcd. */
 const retryDelayDefaultMs = 5 * 60_000;
 
-/** Those of the DNS, or else of `--endpoints`. @throws {Error} */
+/** The endpoints from DNS, or else from `--endpoints`. @throws {Error} */
 async function endpointsOf(flags: FlagValues, logger: Logger): Promise<readonly Endpoint[]> {
   const domain = flags.text("discovery-srv");
   const discovered = domain === "" ? [] : await discoverServers(discoveryOf(flags), logger);
@@ -104,7 +104,7 @@ function readEndpoint(text: string): Endpoint {
   throw new Error(`error parsing endpoint "${text}" (--endpoints): want host:port`);
 }
 
-/** A gateway that forwards to itself would use up its connections. Names may be unknown now and known later. */
+/** A gateway that forwards to itself would use up its connections. A name that does not resolve yet is allowed. */
 async function refuseLoops(
   endpoints: readonly Endpoint[],
   url: string,

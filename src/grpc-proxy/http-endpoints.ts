@@ -54,7 +54,7 @@ function page(body: string): HttpAnswer {
   return { status: 200, headers: { "Content-Type": metricsType }, body };
 }
 
-/** A check resolves with what is wrong, in the words of upstream etcd; with nothing if all is well. */
+/** Each check resolves with the problem in upstream etcd's wording, or with an empty string if healthy. */
 async function healthOf(checks: readonly (() => Promise<string>)[]): Promise<HttpAnswer> {
   for (const check of checks) {
     const reason = await check();
@@ -64,7 +64,7 @@ async function healthOf(checks: readonly (() => Promise<string>)[]): Promise<Htt
   return { ...answer, headers: { "Content-Type": "text/plain; charset=utf-8" } };
 }
 
-/** A cluster that refuses the read for lack of permission is well. */
+/** A cluster that refuses the read for lack of permission is healthy. */
 const refusals: ReadonlySet<string> = new Set([
   etcdErrors.PermissionDenied.message,
   etcdErrors.UserEmpty.message,
@@ -97,7 +97,7 @@ async function checkWatch(cluster: Cluster): Promise<string> {
   }
 }
 
-/** Of the first member that answers. */
+/** The metrics of the first member that responds. */
 async function clusterMetrics(cluster: Cluster): Promise<HttpAnswer> {
   const errors: string[] = [];
   for (const endpoint of cluster.endpoints) {

@@ -6,12 +6,12 @@ export const proxyLimits = {
   receiveBytesMin: 4 * mib,
   /** A member that has not answered a call after this time gets no further ones if others can be reached. */
   slowMemberMs: 1_500,
-  /** Time between pings to a member whose answers are due, and the time for its reply. */
+  /** Ping interval for a member with pending requests, and the ping timeout. */
   pingMs: 10_000,
   pongMs: 3_000,
   /** Watchers that a client may have on one stream. */
   watchersPerStreamMax: 100_000,
-  /** Time for a watch that starts in the past to begin with its history. Until then, watches from now on are not joined with it. */
+  /** Time allowed for a watch at a past revision to start replaying. Until then, watches at the current revision are not merged into it. */
   historyPauseMs: 1_000,
   /** Interval at which watches of one range are joined. */
   joinMs: 1_000,
@@ -19,7 +19,7 @@ export const proxyLimits = {
   fragmentBytes: 1.5 * mib,
   /** A lease is renewed at most once in this time, for all of its clients together. */
   renewalIntervalMs: 200,
-  /** Renewals that a client may have under way on one stream; then no further requests are read. */
+  /** Renewals that a client may have in flight on one stream; then no further requests are read. */
   renewalsPerStreamMax: 1_000,
   /** Ranges and bytes in the cache, and the age of an entry. */
   cachedRangesMax: 2_048,
@@ -27,7 +27,7 @@ export const proxyLimits = {
   cachedAgeMaxMs: 5_000,
   /** Answers above this size are not cached. */
   cachedAnswerBytesMax: mib,
-  /** Among the cached ranges, those with more than one key: each write looks at all of them. */
+  /** Cached ranges that span more than one key. Every write scans all of them. */
   cachedIntervalsMax: 256,
   /** Interval at which a key's owner is checked, after it was asked to give up the key. */
   ownerLookMs: 10,
@@ -36,7 +36,7 @@ export const proxyLimits = {
   /** Keys that a proxy owns, and the longest value that it keeps of them; together 64 MiB. */
   ownedKeysMax: 4_096,
   ownedValueBytesMax: 16 * 1024,
-  /** A key that was given up is not taken again for so long: each time costs a write. */
+  /** Delay before a released key may be acquired again. Each acquisition costs a write. */
   freedKeyMs: 2_000,
   /** Interval at which the TLS files for the cluster are checked for changes. */
   fileLookMs: 10_000,

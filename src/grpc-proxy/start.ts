@@ -167,7 +167,7 @@ async function openCluster(
   return cluster;
 }
 
-/** Those of the DNS, or else of `--endpoints`. @throws {Error} */
+/** The endpoints from DNS, or else from `--endpoints`. @throws {Error} */
 async function endpointsOf(flags: FlagValues, logger: Logger): Promise<readonly string[]> {
   const discovery = discoveryOf(flags);
   const records = discovery.domain === "" ? [] : await discoverServers(discovery, logger);

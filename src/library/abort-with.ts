@@ -1,4 +1,4 @@
-/** Aborts the controller when the signal does. @returns a function that ends this */
+/** Aborts the controller when the signal does. @returns a function to unsubscribe */
 export function abortWith(
   controller: AbortController,
   signal: AbortSignal | undefined,

@@ -15,20 +15,20 @@ export interface Member {
   readonly name: string;
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
-  /** It receives all data, and does not vote. */
+  /** A learner receives all data, but does not vote. */
   readonly isLearner: boolean;
 }
 
 export interface Members {
   list(options?: CallOptions): Promise<readonly Member[]>;
-  /** Makes room for a member, which is started afterwards. */
+  /** Adds a member to the cluster. Start the member afterwards. */
   add(
     peerUrls: readonly string[],
     options?: CallOptions & { readonly isLearner?: boolean | undefined },
   ): Promise<Member>;
-  /** Makes a voter of a learner that has all data. */
+  /** Promotes a learner that has caught up to a voting member. */
   promote(id: MemberId, options?: CallOptions): Promise<void>;
-  /** Changes where other members reach it. */
+  /** Changes a member's peer URLs. */
   update(id: MemberId, peerUrls: readonly string[], options?: CallOptions): Promise<void>;
   remove(id: MemberId, options?: CallOptions): Promise<void>;
 }
@@ -44,10 +44,10 @@ export interface MemberStatus {
   readonly storeBytes: number;
   readonly usedBytes: number;
   readonly raftTerm: number;
-  /** Entries of the log that the cluster has agreed on, and that the member has applied. */
+  /** The committed and applied log indexes. */
   readonly raftIndex: number;
   readonly appliedIndex: number;
-  /** What is wrong with it, such as an alarm. */
+  /** Errors that the member reports, such as an alarm. */
   readonly errors: readonly string[];
 }
 
@@ -66,7 +66,7 @@ export interface Maintenance {
   /** The whole store as a file that `etcdutl snapshot restore` takes, in pieces. @default timeoutMs: none */
   snapshot(options?: MemberCallOptions): AsyncIterableIterator<Uint8Array>;
   alarms(options?: CallOptions): Promise<readonly Alarm[]>;
-  /** Ends all alarms; after the cause is gone. */
+  /** Clears all alarms. Fix the cause first. */
   disarm(options?: CallOptions): Promise<void>;
   /** Hands the leadership to another member. One of the client's endpoints must be the leader's. */
   moveLeader(to: MemberId, options?: CallOptions): Promise<void>;
@@ -77,7 +77,7 @@ export interface LeaseStatus {
   /** Seconds left. */
   readonly leftSeconds: number;
   readonly ttlSeconds: number;
-  /** Keys that end with it. */
+  /** Keys attached to the lease. */
   readonly keys: readonly Uint8Array[];
 }
 
@@ -121,7 +121,7 @@ export interface Roles {
   delete(name: string, options?: CallOptions): Promise<void>;
 }
 
-/** Whether the cluster asks who calls. */
+/** Controls whether authentication is enabled. */
 export interface Auth {
   isEnabled(options?: CallOptions): Promise<boolean>;
   /** Needs a user `root` with the role `root`. */

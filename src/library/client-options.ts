@@ -7,7 +7,7 @@ export interface TlsOptions {
   readonly keyFile?: string | undefined;
   /** The name that servers' certificates must be for. @default that of the endpoint */
   readonly serverName?: string | undefined;
-  /** Accepts any server, also one that only pretends to be etcd: for trials. @default false */
+  /** Skips verification of the server's certificate, which allows impersonation. For testing only. @default false */
   readonly insecureSkipVerify?: boolean | undefined;
 }
 

@@ -38,7 +38,7 @@ import { deleteRequest, deleteResult, putRequest, putResult } from "./write-requ
 const { DeleteRange, Put, Range } = services["etcdserverpb.KV"];
 const { RangeRequest } = etcdserverpb;
 
-/** A cluster of etcd. It connects with the first call, and again whenever a connection breaks. */
+/** A client for an etcd cluster. It connects on the first call, and reconnects whenever a connection breaks. */
 export class Client implements AsyncDisposable {
   /** Members of the cluster. */
   readonly members: Members;
@@ -108,7 +108,7 @@ export class Client implements AsyncDisposable {
     return deleteResult(answer, answer.header?.revision ?? 0);
   }
 
-  /** Makes several reads and writes at once, if the conditions are true. @throws {EtcdError} */
+  /** Runs several reads and writes atomically, if the conditions are true. @throws {EtcdError} */
   transaction<
     const Do extends readonly Operation<unknown>[] = [],
     const Else extends readonly Operation<unknown>[] = [],
@@ -155,12 +155,12 @@ export class Client implements AsyncDisposable {
     return tryAcquire({ calls: this.#calls, leases: this.#leases }, name, options);
   }
 
-  /** An election, for candidates and for those who follow the leader. */
+  /** An election, for candidates and observers. */
   election(name: string): Election {
     return new NamedElection({ calls: this.#calls, leases: this.#leases }, name);
   }
 
-  /** Closes what was opened with this client: leases and locks are given back, other calls and watches end. */
+  /** Closes what was opened with this client: leases and locks are released, other calls and watches end. */
   async close(): Promise<void> {
     await this.#leases.close();
     this.#calls.cluster.close();

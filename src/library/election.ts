@@ -36,7 +36,7 @@ export class NamedElection implements Election {
       const election = new ClusterElection(session, this.name);
       await election.campaign(proclaimed, { signal });
       const { key, revision } = election;
-      // Somebody may have deleted it while it waited.
+      // The key may have been deleted during the wait.
       const own = { if: [compare(key).createRevision("=", revision)] };
       const { succeeded } = await transact(this.#parts.calls, own, { signal });
       if (!succeeded) throw new SessionExpired();
@@ -75,7 +75,7 @@ export class NamedElection implements Election {
         }
         return undefined;
       } catch (error) {
-        // If it was cut off for so long that changes are compacted, the present leader is what counts.
+        // After a disconnect long enough for a compaction, restart from the current leader.
         if (error instanceof ClientError && error.compactRevision !== undefined) continue;
         const told = publicError(error, { isRepeatable: true, signal });
         if (!(told instanceof EtcdError && told.retry === "safe")) throw told;

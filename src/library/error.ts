@@ -6,19 +6,19 @@ export type EtcdErrorCode =
   | "TIMEOUT"
   /** The cluster has no leader, because a majority of its members is missing. */
   | "NO_LEADER"
-  /** The server has too much to do. */
+  /** The server is overloaded. */
   | "TOO_MANY_REQUESTS"
   /** The client was closed. */
   | "CLOSED"
-  /** The revision that was asked for is deleted. */
+  /** The requested revision is compacted. */
   | "COMPACTED"
-  /** The revision that was asked for has yet to come. */
+  /** The requested revision does not exist yet. */
   | "FUTURE_REVISION"
   /** The lease has ended. */
   | "LEASE_NOT_FOUND"
   /** A lease could not be kept alive. */
   | "LEASE_LOST"
-  /** A lock or the leadership ended before it was given back. */
+  /** A lock or the leadership ended before it was released. */
   | "OWNERSHIP_LOST"
   /** The request is larger than the cluster accepts. */
   | "TOO_LARGE"
@@ -32,7 +32,7 @@ export type EtcdErrorCode =
   | "ALREADY_EXISTS"
   | "INVALID_ARGUMENT"
   | "FAILED_PRECONDITION"
-  /** The server does not know the call: it is older. */
+  /** The server is too old to support the call. */
   | "UNIMPLEMENTED"
   /** The members of the cluster disagree about its data. */
   | "CORRUPT"
@@ -56,7 +56,7 @@ export interface EtcdErrorFacts {
 export class EtcdError extends Error {
   override readonly name: string = "EtcdError";
   readonly code: EtcdErrorCode;
-  /** Whether to make the same call again. The library has already repeated what it safely could. */
+  /** Whether the call can be retried. The library has already retried where that is safe. */
   readonly retry: Retry;
   /** The server that was asked; undefined if none was reached. */
   readonly endpoint: string | undefined;

@@ -1,4 +1,4 @@
-// `etcd-appliance/client`: what is exported here keeps its promises from release to release. docs/client.md is its manual.
+// `etcd-appliance/client`: these exports are stable across releases. See docs/client.md.
 export type * from "./admin-types.ts";
 export { Client } from "./client.ts";
 export type * from "./client-options.ts";

@@ -15,48 +15,48 @@ export interface Lease extends AsyncDisposable {
    * or about to go. It never aborts later than the cluster ends the lease.
    */
   readonly lost: AbortSignal;
-  /** Revokes the lease, which deletes its keys. If no server is reached within 5 seconds, they go when its time has passed. */
+  /** Revokes the lease, which deletes its keys. If no server is reached within 5 seconds, they are deleted when it expires. */
   close(): Promise<void>;
 }
 
-/** What lock holders and leaders have: something that only one has at a time. */
+/** Exclusive ownership of a lock or of leadership. */
 export interface Ownership extends AsyncDisposable {
-  /** The key that stands for it. */
+  /** The key that represents the ownership. */
   readonly key: string;
-  /** Grows with every owner: pass it on to systems that must refuse those of before. */
+  /** A fencing token that increases with each owner. Pass it to systems that must reject earlier owners. */
   readonly revision: number;
-  /** Aborts when the ownership ends without having been given back, and before another one can have it. */
+  /** Aborts when the ownership ends without being released, before anyone else can acquire it. */
   readonly lost: AbortSignal;
-  /** For transactions that must only be made while it is owned. */
+  /** A condition for transactions that must only run while the ownership is held. */
   readonly isOwned: Condition;
 }
 
 export interface LockOptions extends LeaseOptions {
-  /** Ends waiting for the lock, and reaches the function that has it. */
+  /** Cancels the wait for the lock, and propagates to the function that holds it. */
   readonly signal?: AbortSignal | undefined;
   /** For how long to wait, in milliseconds. @default as long as it takes */
   readonly timeoutMs?: number | undefined;
 }
 
 export interface Lock extends Ownership {
-  /** If no server is reached within 5 seconds, the lock is free when its lease's time has passed. */
+  /** If no server is reached within 5 seconds, the lock is free when its lease expires. */
   release(): Promise<void>;
 }
 
 export interface Leadership extends Ownership {
   /** Changes the value that followers see. @throws {EtcdError} OWNERSHIP_LOST */
   proclaim(value: string | Uint8Array, options?: CallOptions): Promise<void>;
-  /** Makes room for the next one. */
+  /** Gives up leadership to the next candidate. */
   resign(): Promise<void>;
 }
 
-/** Candidates of the same name choose one leader among them: the one who waits longest. */
+/** Elects one leader among the candidates for a name: the one that has waited longest. */
 export interface Election {
   readonly name: string;
-  /** Waits until it is won. The value tells others about the leader, such as its address. */
+  /** Waits until elected. The value tells others about the leader, such as its address. */
   campaign(value: string | Uint8Array, options?: LockOptions): Promise<Leadership>;
   /**
-   * Waits until it is won, runs the function and resigns. The function's signal aborts when the leadership ends.
+   * Waits until elected, runs the function and resigns. The function's signal aborts when the leadership ends.
    * @throws {EtcdError} OWNERSHIP_LOST if that was before the function ended
    */
   lead<T>(

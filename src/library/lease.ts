@@ -46,7 +46,7 @@ export class HeldLease implements Lease {
   async #revoke(): Promise<void> {
     if (this.lost.aborted) return;
     try {
-      // It is no longer renewed: if no server is reached, it ends by itself.
+      // The lease is no longer renewed, so it expires even if no server is reached.
       await this.session.close({ timeoutMs: libraryLimits.closeMs }).catch(() => {});
     } finally {
       this.#onClose();
@@ -54,7 +54,7 @@ export class HeldLease implements Lease {
   }
 }
 
-/** Grants leases, and closes those that are left with the client. */
+/** Grants leases, and closes the remaining ones when the client closes. */
 export class Leases {
   readonly #calls: Calls;
   readonly #held = new Set<HeldLease>();

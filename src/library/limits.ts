@@ -4,7 +4,7 @@ export const libraryLimits = {
   callMs: 10_000,
   /** How long a lease, lock or leadership outlives its holder. */
   ttlSeconds: 15,
-  /** For giving something back when a server may be out of reach. */
+  /** Timeout for releasing a lease, lock or leadership, as the server may be unreachable. */
   closeMs: 5_000,
   /** Pause before trying again to get a lock or to follow an election. */
   queueAgainMs: 100,

@@ -94,7 +94,7 @@ export class ClusterMaintenance implements Maintenance {
     await this.#at({ endpoint }, (calls) => calls.unary(MoveLeader, request, options));
   }
 
-  /** All are asked at once, as those that are down take until the time limit. */
+  /** Queries all endpoints concurrently, as those that are down take the full timeout. */
   async #leaderEndpoint(options: CallOptions): Promise<string> {
     const { endpoints } = this.#access;
     const found = new AbortController();

@@ -13,11 +13,11 @@ interface Owned {
   readonly what: string;
   readonly lease: HeldLease;
   readonly key: string;
-  /** The one at which the key was created. */
+  /** The key's create revision. */
   readonly revision: number;
 }
 
-/** Has a lock or the leadership: as long as its key exists and its lease is alive. */
+/** Holds a lock or leadership for as long as its key exists and its lease is alive. */
 export class Owner implements Lock, Leadership {
   readonly key: string;
   readonly revision: number;
@@ -70,7 +70,7 @@ export class Owner implements Lock, Leadership {
     await this.release();
   }
 
-  /** Somebody else may delete the key, and the next one in the queue goes on. */
+  /** Watches the key: if another client deletes it, the next waiter takes over. */
   async #followKey(): Promise<void> {
     for await (const { type } of this.#watch) {
       if (type === "delete") this.#lose("its key was deleted");
@@ -85,7 +85,7 @@ export class Owner implements Lock, Leadership {
     const reason = cause instanceof Error ? cause.message : String(cause);
     const message = `${this.#what} is lost: ${reason}`;
     this.#lost.abort(new EtcdError(message, { code: "OWNERSHIP_LOST", retry: "useless", cause }));
-    // Its lease is of no use any more.
+    // The lease is no longer needed.
     this.release().catch(() => {});
   }
 }

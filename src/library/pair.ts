@@ -3,7 +3,7 @@ import type { mvccpb } from "../wire/protobuf/index.ts";
 import { leaseIdOf, textOf } from "./bytes.ts";
 import type { KeyValue, LeaseId } from "./types.ts";
 
-/** A key with its value. The texts are made when they are read. */
+/** A key-value pair. Strings are decoded on access. */
 export class Pair implements KeyValue {
   readonly keyBytes: Uint8Array;
   readonly valueBytes: Uint8Array;

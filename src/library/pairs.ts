@@ -6,7 +6,7 @@ import type { KeyValue, KeyValues, ReadAllOptions } from "./types.ts";
 
 type Part = IteratorResult<etcdserverpb.RangeResponse, void>;
 
-/** The pairs of a range. The next part is read when the last one is taken. */
+/** The pairs of a range. The next page is fetched when the previous one is consumed. */
 export class Pairs implements KeyValues {
   readonly #parts: AsyncGenerator<etcdserverpb.RangeResponse, void, Buffer | undefined>;
   readonly #wantedRevision: number;

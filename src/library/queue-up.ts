@@ -21,15 +21,16 @@ interface Queue {
   /** For messages: `lock "name"`. */
   readonly what: string;
   /**
-   * Queues up and waits for its turn; undefined if it does not want to wait. Leaves the queue if it fails.
-   * @throws {ClientError} @throws {SessionExpired}
+   * Joins the queue and waits for its turn; undefined if a non-blocking attempt loses. Leaves the queue on failure.
+   * @throws {ClientError}
+   * @throws {SessionExpired}
    */
   join(lease: HeldLease, signal: AbortSignal): Promise<Turn | undefined>;
 }
 
 /**
- * Waits until it is this client's turn; undefined if the queue does not want to wait. Each call has a lease of its own, so that it also
- * excludes others of the same process. Who loses the lease or the connection while waiting queues up again.
+ * Waits for this client's turn; undefined if a non-blocking attempt loses. Each call has its own lease, so it also excludes other callers
+ * in the same process. A waiter that loses its lease or connection rejoins the queue.
  * @throws {EtcdError}
  */
 export async function queueUp(queue: Queue, options: LockOptions): Promise<Owner | undefined> {
@@ -65,7 +66,7 @@ async function tryOnce(
     const turn = await untilAborted(join(lease, joining.signal), joining.signal);
     if (turn !== undefined) return new Owner(calls, { ...turn, lease, what });
   } catch (error) {
-    // In the background: its caller has given up, or no server may be in reach.
+    // Not awaited: the caller has given up, or the servers may be unreachable.
     lease.close();
     signal.throwIfAborted();
     const told = publicError(error, { isRepeatable: true, signal });

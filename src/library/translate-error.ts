@@ -2,7 +2,7 @@ import { type EtcdErrorKind, etcdErrors } from "../base/index.ts";
 import { ClientError, Status } from "../client/light/index.ts";
 import { EtcdError, type EtcdErrorCode, type Retry } from "./error.ts";
 
-/** Where the status says too little. */
+/** Errors whose gRPC status is not specific enough. */
 const codesByKind: Partial<Record<EtcdErrorKind, EtcdErrorCode>> = {
   AuthFailed: "UNAUTHENTICATED",
   AuthOldRevision: "UNAUTHENTICATED",
@@ -51,7 +51,7 @@ const codesByMessage: ReadonlyMap<string, EtcdErrorCode | undefined> = new Map(
 const passingRefusals: ReadonlySet<EtcdErrorCode> = new Set(["NO_LEADER", "TOO_MANY_REQUESTS"]);
 
 function retryOf(error: ClientError, code: EtcdErrorCode, isRepeatable: boolean): Retry {
-  // A limit that was reached while no server was has the dialler's error as its cause.
+  // A timeout before any server was reached has the dial error as its cause.
   const isUnsent = error.isUnsent || error.cause instanceof ClientError;
   if (code !== "CLOSED" && (isUnsent || passingRefusals.has(code))) return "safe";
   if (error.isPassing) return isRepeatable ? "safe" : "unsafe";
@@ -64,7 +64,7 @@ function sentenceOf({ message }: ClientError): string {
 }
 
 interface FailedCall {
-  /** Making it twice does no harm. */
+  /** The call is safe to run twice. */
   readonly isRepeatable: boolean;
   readonly signal?: AbortSignal | undefined;
 }

@@ -15,7 +15,7 @@ export type KeyRange =
 /** The ID of a lease, in hexadecimal as etcdctl shows it. */
 export type LeaseId = string;
 
-/** What every call takes. */
+/** Options common to all calls. */
 export interface CallOptions {
   /** Ends the call, which rejects with the signal's reason. Whether a write was made is unknown then. */
   readonly signal?: AbortSignal | undefined;
@@ -37,25 +37,25 @@ export interface KeyValue {
   readonly modRevision: number;
   /** How often it was written since it was created: 1 or more. */
   readonly version: number;
-  /** Deletes the key when it ends. */
+  /** The attached lease. The key is deleted when the lease ends. */
   readonly lease: LeaseId | undefined;
 }
 
 export interface ReadOptions extends CallOptions {
-  /** Reads the past, as far as it is not compacted. @default the present */
+  /** Reads at a past revision, which must not be compacted. @default the current revision */
   readonly revision?: number | undefined;
-  /** Takes what the server reached knows, which may be a moment old. Works without a majority too. @default false */
+  /** Reads the server's local state, which may be stale. Works without a quorum. @default false */
   readonly serializable?: boolean | undefined;
 }
 
 export interface ReadAllOptions extends ReadOptions {
   /** Leaves the values out. @default false */
   readonly keysOnly?: boolean | undefined;
-  /** Ends after so many keys. @default all */
+  /** The maximum number of keys. @default all */
   readonly limit?: number | undefined;
 }
 
-/** Pairs in the order of their keys, all of one revision, read in parts while they are taken. Can be taken once. */
+/** Pairs in key order at one revision, fetched in pages during iteration. Can be iterated once. */
 export interface KeyValues extends AsyncIterable<KeyValue> {
   /** The revision that is read, once the first part has come. Watch from the next one on to miss nothing. */
   revision(): Promise<number>;
@@ -64,7 +64,7 @@ export interface KeyValues extends AsyncIterable<KeyValue> {
 }
 
 export interface PutOptions extends CallOptions {
-  /** The key ends with this lease. @default never */
+  /** The key is deleted when this lease ends. @default no lease */
   readonly lease?: { readonly id: LeaseId } | LeaseId | undefined;
   /** The result has the pair that was replaced. @default false */
   readonly withPrevious?: boolean | undefined;

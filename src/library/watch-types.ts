@@ -3,11 +3,11 @@ import type { KeyValue } from "./types.ts";
 /** A key was written: the event has the new pair. */
 export interface PutEvent extends KeyValue {
   readonly type: "put";
-  /** That of the change, as in `modRevision`. */
+  /** The revision of the change, equal to `modRevision`. */
   readonly revision: number;
   /** With `withPrevious`: the pair before, if there was one. */
   readonly previous: KeyValue | undefined;
-  /** The last change of its revision that this watch tells: a transaction has been told whole. False for pairs of `withCurrent`. */
+  /** This is the watch's last event for its revision, so the transaction is complete. False for pairs from `withCurrent`. */
   readonly endsRevision: boolean;
 }
 
@@ -20,21 +20,20 @@ export interface DeleteEvent {
   readonly keyBytes: Uint8Array;
   /** With `withPrevious`: the deleted pair, unless it is compacted. */
   readonly previous: KeyValue | undefined;
-  /** The last change of its revision that this watch tells: a transaction, or a lease's end, has been told whole. */
+  /** This is the watch's last event for its revision, so the transaction or the end of the lease is fully delivered. */
   readonly endsRevision: boolean;
 }
 
 /**
- * Changes up to `revision` can no longer be told, because the cluster has deleted its history: the watch began too far in the past, or was
- * cut off for long. What the reader knows may be out of date. The watch goes on after `revision`; with `withCurrent` it first tells all
- * present pairs again.
+ * Changes up to `revision` are compacted and cannot be delivered: the watch started too far in the past, or was disconnected for too long.
+ * The reader's state may be stale. The watch resumes after `revision`; with `withCurrent` it first delivers all current pairs again.
  */
 export interface CompactedEvent {
   readonly type: "compacted";
   readonly revision: number;
 }
 
-/** With `withCurrent`: all pairs that exist at `revision` have been told. Changes follow. */
+/** With `withCurrent`: all pairs that exist at `revision` have been delivered. Changes follow. */
 export interface SyncedEvent {
   readonly type: "synced";
   readonly revision: number;
@@ -49,7 +48,7 @@ export interface WatchOptions {
   readonly withCurrent?: boolean | undefined;
   /** Events have the pair before the change. @default false */
   readonly withPrevious?: boolean | undefined;
-  /** Leaves the other kind out. @default both */
+  /** Delivers only this kind of event. @default both */
   readonly only?: "put" | "delete" | undefined;
   /** Ends the watch: its loop ends without an error. */
   readonly signal?: AbortSignal | undefined;
@@ -60,7 +59,7 @@ export interface WatchOptions {
  * signal or the client, and with an error only if the cluster refuses it.
  */
 export interface Watch extends AsyncIterableIterator<WatchEvent>, AsyncDisposable {
-  /** Resolves when the cluster has begun to watch: later changes are told. @throws {EtcdError} if it refuses */
+  /** Resolves when the cluster has begun to watch: later changes are delivered. @throws {EtcdError} if it refuses */
   ready(): Promise<void>;
   return(): Promise<IteratorResult<WatchEvent, undefined>>;
 }

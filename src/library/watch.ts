@@ -51,7 +51,7 @@ class DeleteOfKey implements DeleteEvent {
   }
 }
 
-/** Answers have whole revisions: the client below joins those that a server has split. */
+/** Responses contain whole revisions: the underlying client joins fragments. */
 function* eventsOf({ events }: etcdserverpb.WatchResponse): Generator<PutEvent | DeleteEvent> {
   for (const [at, { kv, prevKv: previous, type }] of events.entries()) {
     const endsRevision = events[at + 1]?.kv?.modRevision !== kv!.modRevision;
@@ -62,18 +62,18 @@ function* eventsOf({ events }: etcdserverpb.WatchResponse): Generator<PutEvent |
   }
 }
 
-/** Pairs that exist are no changes; the event `synced` ends them. */
+/** Existing pairs are not changes. The `synced` event marks their end. */
 const present: EventFacts = { previous: undefined, endsRevision: false };
 
 /** Events without a gap: until the end of the watch, or until a compaction makes one. */
 interface Stretch {
-  /** Resolves when all later changes are sure to be told. */
+  /** Resolves once delivery of all later changes is guaranteed. */
   readonly begun: Promise<unknown>;
   events(): AsyncGenerator<WatchEvent, void, void>;
 }
 
 function stretch(begun: Promise<unknown>, events: Stretch["events"]): Stretch {
-  // Who reads the events gets the error; `ready` need not be asked.
+  // The reader of the events gets the error, so calling `ready` is optional.
   begun.catch(() => {});
   return { begun, events };
 }

@@ -4,7 +4,7 @@ import { pprof } from "../wire/protobuf/index.ts";
 interface CallFrame {
   readonly functionName: string;
   readonly url: string;
-  /** From 0 on. */
+  /** Zero-based. */
   readonly lineNumber: number;
 }
 
@@ -18,7 +18,7 @@ export interface SampledCall {
 interface ProfileFacts {
   /** Name and unit of each value. */
   readonly valueTypes: readonly (readonly [name: string, unit: string])[];
-  /** Name, unit and number of what passes between two samples. */
+  /** The sampling period: name, unit and amount. */
   readonly period: readonly [name: string, unit: string, count: number];
   readonly program: string;
   readonly startMs: number;
@@ -33,7 +33,7 @@ export function toPprof(root: SampledCall, facts: ProfileFacts): Buffer {
     pprof.ValueType.create({ type: tables.text(name), unit: tables.text(unit) });
   const samples: pprof.Sample[] = [];
   const visit = ({ callFrame, values, children }: SampledCall, outer: readonly number[]): void => {
-    // V8's root is no function.
+    // V8's root is not a function.
     const isRoot = callFrame.functionName === "(root)";
     const stack = isRoot ? outer : [tables.location(callFrame), ...outer];
     if (values.some((value) => value > 0)) {

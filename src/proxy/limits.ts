@@ -3,23 +3,23 @@ import { type Http2Limits, http2Limits } from "../wire/http2/index.ts";
 const kib = 1024;
 const mib = 1024 * kib;
 
-/** Towards members. */
+/** Limits for connections to members. */
 export const upstreamLimits = {
   /** How often a member is asked for its state. This also keeps firewalls from forgetting the connection. */
   probeMs: 1_000,
-  /** A member that sends nothing for this long after such a question is disconnected. */
+  /** A member that sends nothing for this long after a probe is disconnected. */
   silenceMs: 5_000,
   /** Connections to one member; another is opened when a member allows no more streams on the first ones. */
   connectionsMax: 16,
   /** Pause before the next attempt to connect if no member can be reached, whatever --proxy-failure-wait says. */
   redialMs: 250,
-  /** How often each stream that can move learns how far it has come, in units of `probeMs`. */
+  /** Interval between progress requests on each movable stream, in units of `probeMs`. */
   progressProbes: 30,
-  /** Time for the response to a question about members. */
+  /** Timeout for the proxy's own requests to a member. */
   answerMs: 5_000,
-  /** Largest response to such a question. */
+  /** Largest response to such a request. */
   answerBytesMax: 1 * mib,
-  /** Log entries that a member may lack of those that the cluster had a moment ago (etcd: 5,000 between committed and applied). */
+  /** How many log entries a member may lag behind the cluster's recent index (etcd: 5,000 between committed and applied). */
   behindEntriesMax: 5_000,
   /** Consecutive bad reports after which streams leave a member. */
   badReportsMax: 3,
@@ -33,13 +33,13 @@ export const callLimits = {
   waitingMax: 20_000,
   /** Attempts to send one request. */
   attemptsMax: 5,
-  /** Of a request, kept until a member responds, so that it can be sent again. Longer ones are not repeated. */
+  /** Request bytes buffered for a retry until a member responds. Larger requests are not retried. */
   keptBytesMax: 2 * mib,
-  /** Of a transaction that a read-only proxy checks; within a stream's window. */
+  /** Largest transaction that a read-only proxy inspects. Must fit in a stream's window. */
   checkedBytesMax: 1 * mib,
   /** Response bytes held for all clients that do not read, beyond their windows. Past it, the next such response ends. */
   heldBytesMax: 512 * mib,
-  /** Messages of watches and lease renewals up to this size are followed; larger ones pass, but their stream cannot move. */
+  /** Watch and lease renewal messages up to this size are tracked. Larger ones are forwarded, but their stream cannot move. */
   followedBytesMax: 1 * mib,
   /** Lease renewals of one stream without a response. */
   renewalsMax: 10_000,
@@ -56,8 +56,8 @@ export const httpLimits = {
 } as const;
 
 /**
- * Of connections to members. Each stream has a window of its own. The connection's is larger than all of them need, or a client that reads
- * nothing would stop the others.
+ * Limits for member connections. The connection window exceeds the sum of the stream windows; otherwise one client that does not read would
+ * block the others.
  */
 export const memberHttp2Limits: Http2Limits = {
   ...http2Limits,
@@ -65,5 +65,5 @@ export const memberHttp2Limits: Http2Limits = {
   streamQueuedBytes: 256 * kib,
 };
 
-/** Of clients' connections. */
+/** Limits for client connections. */
 export const clientHttp2Limits: Partial<Http2Limits> = { streamQueuedBytes: 256 * kib };

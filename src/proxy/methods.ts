@@ -1,11 +1,11 @@
-// What the proxy has to know of each RPC: whether it only reads, and how its stream goes on at another member.
+// Classifies each RPC: whether it is read-only, and how its stream resumes on another member.
 import { etcdserverpb } from "../wire/protobuf/index.ts";
 
 const { AlarmAction, AlarmRequest, DowngradeAction, DowngradeRequest, TxnRequest } = etcdserverpb;
 
 /**
- * "read": may be repeated. "write": never repeated once a member may have it. "depends": only its message tells. "watch" and "renewals":
- * streams that can be continued at another member.
+ * "read": may be retried. "write": never retried once a member may have received it. "depends": decided by the message. "watch" and
+ * "renewals": streams that can resume on another member.
  */
 type MethodKind = "read" | "write" | "depends" | "watch" | "renewals";
 

@@ -21,15 +21,15 @@ import { MemberPool } from "./members/member-pool.ts";
 export interface ProxyOptions {
   readonly clock: Clock;
   readonly logger: Logger;
-  /** This proxy's own name, unique among all proxies: by it, requests that come back are recognized. */
+  /** Unique among all proxies. Used to detect forwarding loops. */
   readonly id: string;
-  /** Refuses what writes. */
+  /** Writes are refused. */
   readonly isReadonly: boolean;
-  /** Of plain HTTP requests. */
+  /** Access rules for plain HTTP requests. */
   readonly access: ProxyAccess;
   readonly failureWaitMs: number;
   readonly refreshIntervalMs: number;
-  /** These three: 0 is for ever. */
+  /** For these three timeouts, 0 means none. */
   readonly dialTimeoutMs: number;
   readonly readTimeoutMs: number;
   readonly writeTimeoutMs: number;
@@ -45,9 +45,9 @@ export interface ProxyWorld {
   dial(url: string): Promise<Duplex>;
   /** Connects to a client URL for HTTP/1.1. */
   wayTo(url: URL): WayToMember;
-  /** Where the settings say that the cluster is. @throws {Error} as long as that cannot be found out */
+  /** Resolves the configured seed URLs. @throws {Error} while they cannot be resolved */
   findSeeds(): Promise<Seeds>;
-  /** Asks a member at its peer URL for the members. */
+  /** Requests the member list from a peer URL. */
   askPeer(url: string): Promise<ListedCluster>;
   save(known: KnownCluster): Promise<void>;
   /** Prometheus text. */
@@ -56,7 +56,7 @@ export interface ProxyWorld {
   answered(method: string, status: number, trouble?: StatusCode): void;
 }
 
-/** A reverse proxy to all members of a cluster, on sockets that others accept. */
+/** A reverse proxy to all members of a cluster. The caller accepts the sockets. */
 export class ClusterProxy {
   readonly #pool: MemberPool;
   readonly #follower: ClusterFollower;
@@ -104,12 +104,12 @@ export class ClusterProxy {
     });
   }
 
-  /** Looks for the members, and follows them from then on. */
+  /** Discovers the members, then tracks membership changes. */
   start(): void {
     this.#follower.start();
   }
 
-  /** `listener` runs whenever a member can serve, or no longer. */
+  /** `listener` runs whenever a member becomes available or unavailable. */
   onChange(listener: () => void): void {
     this.#listeners.push(listener);
   }

@@ -4,14 +4,14 @@ import { guardedDirVariable } from "./guarded.ts";
 import { memberProgram } from "./program.ts";
 
 const logCharactersMax = 100_000;
-/** A member that hangs is killed. */
+/** A member that takes longer to exit is killed. */
 const endMsMax = 5_000;
 const readyMessage = "ready to serve client requests";
 
 interface MemberPlace {
   readonly flags: readonly string[];
   readonly directory: string;
-  /** None of the flags is the test's own. */
+  /** The test passed no custom flags. */
   readonly isUsual: boolean;
 }
 
@@ -29,7 +29,7 @@ export class MemberProcess {
     this.#child = spawn(node, [...args, ...flags], {
       env: { ...env, [guardedDirVariable]: directory },
       stdio: ["ignore", "ignore", "pipe", "pipe"],
-      // Out of reach of Ctrl-C, which is for the test.
+      // Ctrl-C should reach only the test.
       detached: true,
     });
     this.#gone = new Promise((resolve) => {
@@ -49,12 +49,12 @@ export class MemberProcess {
     for (const handle of this.#handles()) handle.unref();
   }
 
-  /** Resolves when it serves; with false if it ended first, and the log says why. */
+  /** Resolves when the member is serving, or with false if it exited first. The log says why. */
   ready(): Promise<boolean> {
     return this.#awaited(this.#ready);
   }
 
-  /** Ends it and removes its directory: see guard.ts. */
+  /** Stops the member and removes its directory: see guard.ts. */
   async end(): Promise<void> {
     const impatience = setTimeout(() => this.#child.kill("SIGKILL"), endMsMax);
     (this.#child.stdio[3] as Socket | null)?.destroy();
@@ -62,13 +62,13 @@ export class MemberProcess {
     clearTimeout(impatience);
   }
 
-  /** Ends it like a crash. */
+  /** Kills the member to simulate a crash. */
   async kill(): Promise<void> {
     this.#child.kill("SIGKILL");
     await this.#awaited(this.#gone);
   }
 
-  /** Keeps this process alive as long as somebody waits. */
+  /** Keeps this process alive while the promise is pending. */
   async #awaited<T>(promise: Promise<T>): Promise<T> {
     for (const handle of this.#handles()) handle.ref();
     try {

@@ -13,7 +13,7 @@ interface Program {
 
 const nodeMajorMin = 26;
 
-/** @param isUsual - it gets no flags of the test's own @throws {Error} if there is no Node for it */
+/** @param isUsual - the test passes no custom flags @throws {Error} if no suitable Node is found */
 export function memberProgram(isUsual: boolean): Program {
   const { node, version } = nodeProgram();
   const files = filesOf(isUsual, version);
@@ -21,10 +21,10 @@ export function memberProgram(isUsual: boolean): Program {
   return {
     node,
     args: ["--disable-warning=ExperimentalWarning", ...files],
-    // As packaging/npm/launcher sets it; nothing that the test's own process was given.
+    // The same environment as packaging/npm/launcher sets. Nothing is inherited from the test's process.
     env: {
       UV_THREADPOOL_SIZE: "8",
-      // Nothing is written among the sources.
+      // Do not write a cache into the source tree.
       ...(!main.endsWith(".ts") && { NODE_COMPILE_CACHE: join(dirname(main), "compile-cache") }),
     },
   };

@@ -2,15 +2,15 @@ import { ThrowAwayMember } from "./throw-away-member.ts";
 import type { TestEtcd, TestEtcdOptions } from "./types.ts";
 
 /**
- * A member that nobody has asked for yet. The first one starts when this module is imported, while the test loads the others. Whoever
- * starts two will start more: from then on, the next one is always on its way.
+ * A member started in advance. The first starts when this module is imported, while the test loads its other modules. A test that starts
+ * two is likely to start more, so from then on a spare is always started.
  */
 let next: Promise<ThrowAwayMember> | undefined = prepared();
 let calls = 0;
 
 function prepared(): Promise<ThrowAwayMember> {
   const member = ThrowAwayMember.begin({});
-  // Who takes it gets the error.
+  // The caller that takes this member gets the error.
   member.catch(() => {});
   return member;
 }
@@ -36,7 +36,7 @@ async function takeNext(): Promise<ThrowAwayMember> {
     await member?.ready();
     if (member !== undefined) return member;
   } catch {
-    // Its port was taken, or whatever it was: a new one will tell.
+    // The spare failed, perhaps because its port was taken. A new member will report any persistent error.
     await (await taken?.catch(() => undefined))?.stop();
   } finally {
     if (calls > 1) next ??= prepared();

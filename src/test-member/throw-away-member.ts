@@ -6,7 +6,7 @@ import { MemberProcess } from "./member-process.ts";
 import type { TestEtcd, TestEtcdOptions } from "./types.ts";
 
 const host = "127.0.0.1";
-/** Ports that were free may be taken by others before the member has them. */
+/** Another process may take a free port before the member binds it. */
 const attemptsMax = 5;
 
 interface Place {
@@ -27,7 +27,7 @@ async function findPlace({ args = [], tls = false }: TestEtcdOptions): Promise<P
     ...["--listen-client-urls", endpoint, "--advertise-client-urls", endpoint],
     ...["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer],
     ...["--initial-cluster", `default=${peer}`],
-    // Hashing passwords is slow on purpose; here it has no purpose.
+    // Tests do not need slow password hashing.
     ...["--bcrypt-cost", "4"],
     ...(tls ? ["--auto-tls"] : []),
     ...args,
@@ -48,7 +48,7 @@ export class ThrowAwayMember implements TestEtcd {
     this.#process = new MemberProcess(place);
   }
 
-  /** It may not serve yet. */
+  /** Starts the member without waiting until it serves. */
   static async begin(options: TestEtcdOptions): Promise<ThrowAwayMember> {
     return new ThrowAwayMember(await findPlace(options));
   }
@@ -113,7 +113,7 @@ export class ThrowAwayMember implements TestEtcd {
 
   async stop(): Promise<void> {
     await this.#process.end();
-    // If it was killed before, it could not.
+    // A killed member could not remove its own directory.
     await rm(this.#place.directory, { recursive: true, force: true });
   }
 

@@ -7,7 +7,7 @@ export interface TestEtcdOptions {
   readonly tls?: boolean | undefined;
 }
 
-/** A member of its own, in a process of its own, with data that end with it. */
+/** A dedicated member in a separate process, with temporary data. */
 export interface TestEtcd extends AsyncDisposable {
   /** `http://127.0.0.1:41375`, or `https://` with TLS. */
   readonly endpoint: string;
@@ -19,10 +19,10 @@ export interface TestEtcd extends AsyncDisposable {
   };
   /** The end of its log. */
   readonly log: string;
-  /** Ends its process like a crash. Its data stay for `restart`. */
+  /** Kills the process to simulate a crash. The data is kept for `restart`. */
   kill(): Promise<void>;
   /** Starts it again with its data, at the same endpoint. Kills it first if it runs. */
   restart(): Promise<void>;
-  /** Ends it and removes its data. It also ends when the process that started it does, even if that was killed. */
+  /** Stops the member and removes its data. It also stops when its parent process exits or is killed. */
   stop(): Promise<void>;
 }

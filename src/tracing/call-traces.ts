@@ -4,7 +4,7 @@ import type { Span, SpanAttributes } from "./span.ts";
 import { parseTraceparent } from "./trace-context.ts";
 
 interface CallTracesOptions {
-  /** Of calls whose clients do not say whether they record the trace. */
+  /** Sampling rate for calls without a sampling decision from the client. */
   readonly samplesPerMillion: number;
   readonly clock: Clock;
   readonly random: Random;
@@ -32,7 +32,7 @@ export class CallTraces {
     this.#options = options;
   }
 
-  /** Client's choices count for their calls; the others are chosen at random. */
+  /** Follows the client's sampling decision if there is one; otherwise samples at random. */
   readonly onCallEnd = (report: CallReport, call: ServerCall): void => {
     const { samplesPerMillion, clock, random, onSpan } = this.#options;
     const parent = parseTraceparent(call.metadata.get("traceparent"));
@@ -53,7 +53,7 @@ export class CallTraces {
   };
 }
 
-/** Those of upstream etcd 3.7, and of 3.5 and 3.6 where the names differ. */
+/** The attributes of upstream etcd 3.7, plus those of 3.5 and 3.6 where the names differ. */
 function attributesOf({ path, code }: CallReport, { peer }: ServerCall): SpanAttributes {
   const name = path.slice(1);
   return {

@@ -16,7 +16,7 @@ interface ExporterOptions {
   readonly logger: Logger;
 }
 
-/** Sends spans to a collector, many at a time. Spans that it does not take are lost: requests never wait for it. */
+/** Sends spans to a collector in batches. Spans that it does not accept are dropped: requests never wait for it. */
 export class Exporter {
   readonly #options: ExporterOptions;
   readonly #client: LightClient;

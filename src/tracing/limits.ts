@@ -4,7 +4,7 @@ export const tracingLimits = {
   queuedSpansMax: 2_048,
   /** Spans in one message. */
   batchSpansMax: 512,
-  /** Longest time that a span waits for others. */
+  /** Longest time that a span waits for its batch to fill. */
   batchMs: 5_000,
   /** Time for the collector to accept a message. */
   exportMaxMs: 10_000,

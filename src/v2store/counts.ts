@@ -1,4 +1,4 @@
-// What /v2/stats/store tells.
+// The counters of /v2/stats/store.
 
 /** In the order in which they are shown. */
 const names = [

@@ -24,7 +24,7 @@ const errors = {
 
 export type V2ErrorKind = keyof typeof errors;
 
-/** As clients get it. The subject is shown without `root`. */
+/** The error as sent to clients. The subject is shown without `root`. */
 export function errorJson({ number, message, subject, index }: V2Error, root: string): string {
   const cause = subject.startsWith(root) ? subject.slice(root.length) : subject;
   const shown = cause === "" ? "" : `,"cause":${textJson(cause)}`;

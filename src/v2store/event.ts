@@ -1,4 +1,4 @@
-// What clients, watchers and the history get to know about a change, and its JSON.
+// Change events for clients, watchers and the history, and their JSON encoding.
 import { type Clock, goJsonString } from "../base/index.ts";
 
 export type Action =
@@ -29,7 +29,7 @@ export interface V2Event {
   readonly action: Action;
   readonly node: NodeView;
   readonly previous?: NodeView | undefined;
-  /** Only the TTL has changed: watchers are not told. */
+  /** Only the TTL has changed: watchers are not notified. */
   readonly isRefresh?: boolean;
 }
 
@@ -44,13 +44,10 @@ export function eventJson({ action, node, previous }: V2Event, root: string): st
   return `{"action":"${action}","node":${nodeJson(node, root)}${before}}`;
 }
 
-/** What Go writes in another way than JavaScript. */
+/** Characters that Go encodes differently from JavaScript. */
 const special = /[<>&\u2028\u2029\ufffd]|\\[bf]/;
 
-/**
- * A text as Go's encoding/json writes it. Bytes that are no UTF-8 are replaced by a character when they are read, which Go writes as
- * `\ufffd`.
- */
+/** Encodes a string like Go's encoding/json. Invalid UTF-8 is decoded to the replacement character, which Go writes as `\ufffd`. */
 export function textJson(text: string): string {
   const json = JSON.stringify(text);
   return special.test(json) ? goJsonString(text).replaceAll("\ufffd", "\\ufffd") : json;
@@ -60,7 +57,7 @@ function nodeJson(node: NodeView, root: string): string {
   return `{${[...fieldsBeforeNodes(node, root), ...fieldsBehindNodes(node)].join(",")}}`;
 }
 
-/** The fields before the list of the nodes below it. */
+/** The fields before the list of children. */
 export function fieldsBeforeNodes(node: NodeView, root: string): string[] {
   const { key, value, isDirectory, expiresNs, ttlSeconds } = node;
   const shown = key.startsWith(root) ? key.slice(root.length) : key;
@@ -73,7 +70,7 @@ export function fieldsBeforeNodes(node: NodeView, root: string): string[] {
   return fields;
 }
 
-/** The fields behind it. A directory that was always there has none. */
+/** The fields after the list of children. Built-in directories have none. */
 export function fieldsBehindNodes({ modifiedIndex, createdIndex }: NodeView): string[] {
   const fields: string[] = [];
   if (modifiedIndex > 0) fields.push(`"modifiedIndex":${modifiedIndex}`);

@@ -14,7 +14,7 @@ export interface Interest {
 
 const none: readonly V2Event[] = [];
 
-/** The earlier value is that of an earlier event, or of the tree. */
+/** The previous value is not counted: it is shared with an earlier event or the tree. */
 function bytesOf({ node }: V2Event): number {
   return node.value?.length ?? 0;
 }
@@ -34,7 +34,7 @@ export class History {
     return this.#events[0]?.node.modifiedIndex ?? 0;
   }
 
-  /** Returns the events that it no longer has. */
+  /** Returns the evicted events. */
   add(event: V2Event): readonly V2Event[] {
     this.#events.push(event);
     this.#bytes += bytesOf(event);

@@ -6,7 +6,7 @@ import { walk } from "./tree.ts";
 export interface V2Key {
   readonly key: string;
   readonly value: string;
-  /** It has a TTL. */
+  /** The key has a TTL. */
   readonly expires: boolean;
   readonly createdIndex: number;
   readonly modifiedIndex: number;

@@ -18,10 +18,10 @@ export function viewOf(key: string, node: TreeNode, nowNs: bigint): NodeView {
 }
 
 export interface ListingOptions {
-  /** With all nodes below, not only the next ones. */
+  /** Include all descendants, not only direct children. */
   readonly isRecursive: boolean;
   readonly isSorted: boolean;
-  /** Paths are shown without it. */
+  /** This prefix is stripped from paths. */
   readonly root: string;
   readonly nowNs: bigint;
 }

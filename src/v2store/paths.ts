@@ -44,7 +44,7 @@ export function compareText(a: string, b: string): number {
     const one = a.charCodeAt(at);
     const other = b.charCodeAt(at);
     if (one === other) continue;
-    // Surrogates stand for characters behind all others.
+    // Surrogates encode code points above all others.
     const isOneHigh = one >= 0xd800 && one < 0xe000;
     const isOtherHigh = other >= 0xd800 && other < 0xe000;
     return isOneHigh === isOtherHigh ? one - other : isOneHigh ? 1 : -1;

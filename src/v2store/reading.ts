@@ -6,13 +6,13 @@ import type { TreeNode } from "./tree.ts";
 interface Found {
   readonly path: string;
   readonly node: TreeNode;
-  /** Of the store when it was read. */
+  /** The store's index at the time of the read. */
   readonly index: number;
   /** Keeps the nodes as they are. */
   freeze(): void;
 }
 
-/** A node that was read, with all below it as they were at that moment. */
+/** A point-in-time view of a node and its descendants. */
 export class Reading {
   readonly index: number;
   readonly #node: TreeNode;
@@ -37,7 +37,7 @@ export class Reading {
     freeze();
   }
 
-  /** Its JSON takes no time and no memory worth mentioning. */
+  /** Whether encoding the JSON takes negligible time and memory. */
   get isShort(): boolean {
     return this.#isShort;
   }
@@ -53,7 +53,7 @@ export class Reading {
     return names.filter((name) => !isHiddenName(name)).sort(compareText);
   }
 
-  /** Its JSON. Others may run between two pieces. */
+  /** Yields the JSON in pieces. Other work may run between them. */
   *json(): Generator<string> {
     yield `{"action":"get","node":${this.#begin}`;
     yield* this.#nodes;

@@ -4,7 +4,7 @@
 //    "WatcherHub":{"EventHistory":{"Queue":{"Events":[..],"Size":3,"Front":0,"Back":3,"Capacity":1000},"StartIndex":1,"LastIndex":3}},
 //    "CurrentIndex":3,"Stats":{"getsSuccess":0,..},"CurrentVersion":2}
 //
-// `Children` is null for a key. The node /0 has what members say about themselves; it comes from the membership, and goes there.
+// `Children` is null for a key. The node /0 holds member attributes. It is built from, and restored to, the membership.
 import type { Counts } from "./counts.ts";
 import { eventJson, type NodeView, parseTime, textJson, timeText, type V2Event } from "./event.ts";
 import { historyEvents } from "./limits.ts";
@@ -130,7 +130,7 @@ export function* recordsIn(state: Buffer): Generator<StoredRecord> {
   yield { kind: "state", state: { index: json.CurrentIndex ?? 0, counts: json.Stats ?? {} } };
 }
 
-/** The number of writes behind such a state. @throws {SyntaxError} */
+/** The store index (number of writes) of such a state. @throws {SyntaxError} */
 export function v2IndexOf(state: Buffer): number {
   return (JSON.parse(state.toString()) as StateJson).CurrentIndex ?? 0;
 }

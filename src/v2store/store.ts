@@ -14,7 +14,7 @@ import { type Watcher, Watchers } from "./watchers.ts";
 
 type Request = etcdserverpb.Request;
 
-/** What became of a request; undefined for one that nobody waits for. */
+/** The result of a request; undefined if no caller waits for it. */
 export type V2Result = V2Event | Reading | V2Error | undefined;
 
 /** Yields where it may be interrupted: the tree is changed by then, but not everything is passed to the backend. */
@@ -26,7 +26,7 @@ export interface V2StoreModules {
   nowNs(): bigint;
 }
 
-/** What a client wrote when it set a TTL, or none. */
+/** The TTL options of a request. */
 interface Lifetime {
   readonly expiresNs: bigint | undefined;
   /** Only the TTL changes. */
@@ -37,7 +37,7 @@ interface Change extends Lifetime {
   readonly value: string;
 }
 
-/** Times before this are taken for none (2000-01-01). */
+/** Times before this (2000-01-01) mean no expiration. */
 const expiresNsMin = 946_684_800_000_000_000n;
 
 /**
@@ -61,7 +61,7 @@ export class V2Store {
     this.#tree.set(keysRoot, this.#tree.directory(never));
   }
 
-  /** The number of writes: that of the last one. */
+  /** The index of the last write, which equals the number of writes. */
   get index(): number {
     return this.#index;
   }
@@ -79,7 +79,7 @@ export class V2Store {
     return this.#expirations.first?.atNs;
   }
 
-  /** Takes a record that the backend has. Parents come first. */
+  /** Restores a record from the backend. Parents must come first. */
   restore(record: StoredRecord): void {
     switch (record.kind) {
       case "node": {
@@ -107,7 +107,7 @@ export class V2Store {
     }
   }
 
-  /** The directory above all. What the members say about themselves is not in it. */
+  /** The root directory. It does not contain member attributes. */
   get root(): TreeNode {
     return this.#tree.get("/")!;
   }
@@ -123,7 +123,7 @@ export class V2Store {
   }
 
   /**
-   * Adds a watcher. One that begins in the past is first told what it has missed: one event, or all if it is a stream.
+   * Adds a watcher. One that starts in the past first receives what it missed: one event, or all if it is a stream.
    * @throws {V2Error} eventIndexCleared
    */
   watch(watcher: Watcher): void {
@@ -166,7 +166,7 @@ export class V2Store {
 
   // Writing
 
-  /** Applies a request from the log. Errors of the client are results. */
+  /** Applies a request from the log. Client errors are returned, not thrown. */
   *apply(request: Request, clusterVersion: string | undefined): Steps<V2Result> {
     try {
       return yield* this.#apply(request, clusterVersion);
@@ -237,7 +237,7 @@ export class V2Store {
     return event;
   }
 
-  /** Puts a node in place of none or, for "set", of a key. */
+  /** Creates a node. "set" may replace an existing key. */
   #place(
     action: "create" | "set",
     path: string,
@@ -261,7 +261,7 @@ export class V2Store {
     return { action, node: viewOf(path, node, nowNs), previous, isRefresh };
   }
 
-  /** Creates the directories above. Returns the key that is to be replaced. */
+  /** Creates the parent directories. Returns the key that is to be replaced. */
   #makeRoom(action: "create" | "set", path: string, index: number): TreeNode | undefined {
     const parts = partsOf(path);
     parts.pop();
@@ -367,7 +367,7 @@ export class V2Store {
     return undefined;
   }
 
-  /** Takes a node out of the tree, with all below it, and tells the watchers. */
+  /** Removes a node and its descendants from the tree, and notifies watchers. */
   #gone(action: Action, path: string, node: TreeNode): V2Event {
     const previous = viewOf(path, node, this.#nowNs());
     this.#index++;
@@ -381,7 +381,7 @@ export class V2Store {
     return event;
   }
 
-  /** Removes a node that has left the tree from the backend, with all below it. */
+  /** Deletes a removed node and its descendants from the backend. */
   *#forget(path: string, node: TreeNode): Steps<void> {
     let nodes = 0;
     for (const [gone, { expiresNs }] of walk(path, node)) {

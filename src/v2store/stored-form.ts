@@ -93,7 +93,7 @@ export type StoredRecord =
   | { readonly kind: "event"; readonly event: V2Event }
   | { readonly kind: "state"; readonly state: StoredState };
 
-/** The records in order: events by their indexes, then nodes, each behind its parent, then the state. */
+/** The records in order: events by their indexes, then nodes, each after its parent, then the state. */
 export async function* storedRecords(
   backend: Pick<BackendSnapshot, "entries">,
 ): AsyncGenerator<readonly StoredRecord[]> {
@@ -102,7 +102,7 @@ export async function* storedRecords(
   }
 }
 
-/** Whether clients have written any. */
+/** Whether clients have written any v2 keys. */
 export async function hasV2Keys(backend: Pick<BackendSnapshot, "entries">): Promise<boolean> {
   for await (const chunk of backend.entries(bucket)) {
     if (chunk.some(({ key }) => key[0] === nodeMark)) return true;

@@ -11,16 +11,16 @@ export interface TreeNode {
   readonly value: string | undefined;
   /** undefined for a key. */
   readonly children: ShardedMap<string, TreeNode> | undefined;
-  /** That of the tree when the directory was created or copied. */
+  /** The tree's generation when the directory was created or copied. */
   readonly generation: number;
 }
 
 type NodeFields = Omit<TreeNode, "children" | "generation">;
 
-/** Where a path ends before its last part. */
+/** Where a path lookup stopped early. */
 interface DeadEnd {
   readonly path: string;
-  /** It is a key, so there is nothing below. Otherwise it does not exist. */
+  /** True: the node is a key, so it has no children. False: it does not exist. */
   readonly isKey: boolean;
 }
 
@@ -29,7 +29,7 @@ export class Tree {
   #generation = 0;
   #root: TreeNode = this.directory({ createdIndex: 0, modifiedIndex: 0 });
 
-  /** What is there now stays as it is for those who hold one of its nodes. */
+  /** Makes the current nodes immutable, so that readers holding one keep a consistent view. */
   freeze(): void {
     this.#generation++;
   }

@@ -5,15 +5,15 @@ import { childPath, isBelow, isHiddenFrom, partsOf } from "./paths.ts";
 export interface Watcher extends Interest {
   /** Also set when another store takes over. */
   since: number;
-  /** It gets all events, not only the first one. */
+  /** The watcher receives all events, not only the first. */
   readonly isStream: boolean;
   /** Called synchronously; must not throw. */
   tell(event: V2Event): void;
-  /** It may have missed an event, and is told nothing more. */
+  /** Called when the watcher may have missed an event. It receives no more. */
   lost(): void;
 }
 
-/** Those who wait for events, by the path that they watch. */
+/** Watchers, indexed by path. */
 export class Watchers {
   readonly #byPath = new Map<string, Set<Watcher>>();
   #size = 0;
@@ -40,7 +40,7 @@ export class Watchers {
     if (watchers.size === 0) this.#byPath.delete(watcher.path);
   }
 
-  /** Tells those who watch the node, or a directory above it. */
+  /** Notifies the watchers of the node and of its ancestors. */
   notify(event: V2Event): void {
     if (this.#size === 0) return;
     let path = "/";
@@ -52,8 +52,8 @@ export class Watchers {
   }
 
   /**
-   * Tells those who watch a node that is gone with the event's: itself, or below it. `notify` tells a stream of the node itself once more, as
-   * upstream etcd does.
+   * Notifies the watchers of a removed node and of its descendants. `notify` sends the event a second time to a stream on the node itself,
+   * as upstream etcd does.
    */
   notifyGone(event: V2Event, wasThere: (path: string) => boolean): void {
     if (this.#size === 0) return;

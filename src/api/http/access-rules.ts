@@ -18,7 +18,7 @@ export function withAccessRules(rules: AccessRules, handler: HttpHandler): HttpH
   };
 }
 
-/** To a browser that asks what it may do; the headers say it. */
+/** The response to a CORS preflight request. Only the headers matter. */
 export const allowedAnswer: HttpAnswer = { status: 200, headers: {}, body: "" };
 
 /** Prevents web pages from talking to the member through a name that resolves to it (DNS rebinding). */

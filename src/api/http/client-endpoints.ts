@@ -65,7 +65,7 @@ export function clientEndpoints(source: EndpointSource, rules: AccessRules): Htt
   const open = withAccessRules(rules, (request) => routed(withPathOfToday(request)));
   return {
     answer(request) {
-      // It answers its own page only: --cors does not count.
+      // The console serves only its own page, so --cors does not apply.
       if (console === undefined || !/^\/console(\/|$)/.test(request.path)) return open(request);
       return hostRefusal(rules, request) ?? console(request);
     },

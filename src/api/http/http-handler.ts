@@ -7,7 +7,7 @@ export interface HttpRequest {
   /** Without the query. */
   readonly path: string;
   readonly query: URLSearchParams;
-  /** The same as it was sent, without the question mark. */
+  /** The query as sent, without the question mark. */
   readonly rawQuery: string;
   /** Names in lower case. */
   readonly headers: ReadonlyMap<string, string>;
@@ -17,7 +17,7 @@ export interface HttpRequest {
   readonly peer: Peer;
   /** Chunks are Buffers. Handlers may leave it unread. */
   readonly body: Readable;
-  /** It is a websocket that was accepted; most of its headers are gone. */
+  /** The request stands for an accepted websocket. Most of its headers are dropped. */
   readonly isWebsocket?: boolean;
   /** `listener` runs once if the client disconnects before the response is complete. */
   onGone(listener: () => void): void;

@@ -36,7 +36,7 @@ export class Mutex {
     return this.#place.key.toString();
   }
 
-  /** Create revision of the key, once it was tried to get the lock: it grows from owner to owner. */
+  /** Create revision of the key, set after a lock attempt. It increases with each owner. */
   get revision(): number {
     return this.#revision;
   }

@@ -20,7 +20,7 @@ export interface CallTime {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** What a place needs of a session. */
+/** The part of a session that a `Place` needs. */
 export type Holder = Pick<Session, "client" | "leaseId">;
 
 /** A session's key in a queue: there is one per session and queue. */
@@ -59,7 +59,7 @@ export function oldestUnder(prefix: Buffer): etcdserverpb.RangeRequest {
 
 interface Claim {
   readonly header: etcdserverpb.ResponseHeader | undefined;
-  /** Create revision of the key, now or before. */
+  /** Create revision of the key, whether new or existing. */
   readonly revision: number;
   /** Its value, if it existed before. */
   readonly value: Buffer | undefined;

@@ -14,8 +14,9 @@ interface Waiting {
 }
 
 /**
- * Waits until no key under the prefix is older: always for the youngest of the older ones, so that each deletion wakes only one
- * waiter (etcd: client/v3/concurrency/key.go). @throws {ClientError}
+ * Waits until no older key is left under the prefix. Always watches the newest of the older keys, so that each deletion wakes only one
+ * waiter (etcd: client/v3/concurrency/key.go).
+ * @throws {ClientError}
  */
 export async function waitDeletes(client: Client, waiting: Waiting): Promise<void> {
   const { prefix, createdUpTo, signal } = waiting;

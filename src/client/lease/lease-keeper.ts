@@ -1,5 +1,5 @@
 // Keeps leases alive on one stream: each is renewed when a third of its time has passed. If there is no answer for another third, the
-// stream is reopened over another connection, as connections may be lost without a word. A lease whose time passes without an answer is
+// stream is reopened over another connection, as connections may be lost silently. A lease whose time passes without an answer is
 // given up.
 import type { Timer } from "../../base/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";

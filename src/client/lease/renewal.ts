@@ -42,7 +42,7 @@ export interface Renewal {
   readonly readers: Set<RenewalReader>;
   /** When to renew it. */
   dueMs: number;
-  /** When the request without an answer was sent, if there is one. */
+  /** When the pending request was sent, if there is one. */
   sentMs: number | undefined;
   ttlMs: number;
   /**

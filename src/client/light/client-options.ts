@@ -34,7 +34,7 @@ export interface ClientOptions {
   readonly keepaliveTimeMs?: number;
   /** The light client sends pings too, on connections that are silent although responses are due. @default false */
   readonly pingsSilentServers?: boolean;
-  /** Pings are also sent while no call is under way. Servers refuse clients that do so too often. @default false */
+  /** Pings are also sent while no call is in flight. Servers refuse clients that do so too often. @default false */
   readonly pingsIdleServers?: boolean;
   /** A connection is closed when a ping has no answer after this long; 0 or less: the default. @default 6000 */
   readonly keepaliveTimeoutMs?: number;

@@ -32,14 +32,14 @@ import type { ClientWorld } from "./world.ts";
 
 const { receiveWindowBytes } = clientLimits;
 
-/** When a connection counts as lost although it was not closed: a cut cable closes nothing. */
+/** Timeouts that detect a dead connection: a network failure does not close it. */
 export interface Patience {
   readonly world: ClientWorld;
   /** A ping is sent if responses are due and nothing arrived for this long. */
   readonly silenceMs: number;
-  /** The time for its response. */
+  /** The ping timeout. */
   readonly pongMs: number;
-  /** Also if no response is due. */
+  /** Ping even if no request is pending. */
   readonly isAlways: boolean;
 }
 
@@ -63,7 +63,7 @@ export class Http2Session implements FrameSink {
   readonly #encoder = new HpackEncoder(http2Limits.headerTableBytes);
   readonly #exchanges = new Map<number, Exchange>();
   readonly #bodies: RequestBodies;
-  /** They start once the server allows another stream. */
+  /** Requests queued until the server allows another stream. */
   #waiting: Request[] = [];
   #assembly: HeaderAssembly | undefined;
   #nextStreamId = 1;
@@ -77,7 +77,7 @@ export class Http2Session implements FrameSink {
   /** Runs while responses are due. */
   #silenceTimer: Timer | undefined;
 
-  /** `patience`: undefined to wait as long as the system does */
+  /** `patience`: undefined to rely on the operating system's timeouts */
   constructor(socket: Duplex, events: SessionEvents, patience?: Patience) {
     this.#socket = socket;
     this.#patience = patience;
@@ -323,7 +323,7 @@ export class Http2Session implements FrameSink {
     }
   }
 
-  /** Begins to notice silence; the first response due counts from now. */
+  /** Starts the silence timer, unless it is already running. */
   #listen(): void {
     if (this.#patience === undefined || this.#silenceTimer !== undefined) return;
     const { world, silenceMs } = this.#patience;

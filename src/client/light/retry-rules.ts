@@ -31,7 +31,7 @@ const repeatable: ReadonlySet<string> = new Set([
   "/etcdserverpb.Auth/RoleList",
 ]);
 
-/** Whether a method may be repeated if it is unknown what a server made of it. */
+/** Whether a method may be retried when the outcome of an attempt is unknown. */
 export function isRepeatable(path: string): boolean {
   return repeatable.has(path);
 }

@@ -19,16 +19,16 @@ interface Connected {
 }
 
 interface Asking {
-  /** Of a visitor who has logged in. */
+  /** The token of a logged-in visitor. */
   readonly token: string | undefined;
   readonly timeoutMs: number;
-  /** Of one member; the whole cluster by default. */
+  /** One member's endpoints; the whole cluster by default. */
   readonly endpoints?: readonly string[];
 }
 
 /**
- * The API of a cluster as JSON. Its members need no gateway, whose versions differ: calls go to them by gRPC. Without a visitor's token
- * they are made as the user of the options.
+ * A cluster's API as JSON. Calls go to members over gRPC, so their own gateways, which differ by version, are not needed. Calls without a
+ * visitor's token run as the user in the options.
  */
 export class ClusterGateway {
   readonly #options: ClientOptions;
@@ -46,7 +46,7 @@ export class ClusterGateway {
     return (request) => {
       const sent = request.headers.get("authorization");
       if (sent === undefined) return this.#connect(sent, endpoints).handler(request);
-      // Websockets send it with this word.
+      // Websockets send the token with this prefix.
       const token = sent.replace(/^Bearer /, "");
       const headers = new Map(request.headers).set("authorization", token);
       return this.#connect(token, endpoints).handler({ ...request, headers });

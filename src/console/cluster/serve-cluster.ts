@@ -21,7 +21,7 @@ interface ServeOptions {
   readonly gateway: ClusterGateway;
   /** Names in lower case by which browsers may reach it, besides addresses and localhost. */
   readonly hostNames: readonly string[];
-  /** What visitors must know; undefined: nothing. */
+  /** The password that visitors must give; undefined if none is required. */
   readonly password: string | undefined;
   readonly port: number;
   readonly clock: Clock;
@@ -30,7 +30,7 @@ interface ServeOptions {
 
 const toTheConsole: HttpAnswer = { status: 307, headers: { Location: "console/" }, body: "" };
 
-/** Takes connections by its event "connection". @throws {Error} without the page */
+/** The server receives sockets through its "connection" event. @throws {Error} without the page */
 export async function serveCluster(options: ServeOptions): Promise<Server> {
   const { answers, gateway, hostNames, password, port, clock, logger } = options;
   const files = await PageFiles.read(await pageFolder());
@@ -39,7 +39,7 @@ export async function serveCluster(options: ServeOptions): Promise<Server> {
   const cluster = gateway.answer();
   const answer: HttpHandler = async (request) => {
     const { host, isWebsocket, path } = request;
-    // It has been let in already.
+    // A websocket was already authorized at the upgrade.
     if (isWebsocket) return cluster(request);
     if (!isKnownHost(host, hostNames)) {
       return {

@@ -1,18 +1,18 @@
-// Who may use the console of an etcdctl that has rights of its own: those who know its password, from the link that it prints or typed.
+// Access control for the console of an etcdctl with its own credentials. Visitors need its password, typed or from the printed link.
 import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
 import type { HttpAnswer, HttpRequest } from "../../api/http/index.ts";
 import type { Clock } from "../../base/index.ts";
 import { type ConsoleError, pageHeaders } from "../index.ts";
 
-/** A wrong password is answered this late, and only one at a time, so that nobody can try many. */
+/** Wrong passwords are answered one at a time after this delay, to slow down guessing. */
 const wrongPauseMs = 1_000;
-/** Further ones are refused at once while these wait. */
+/** Maximum number of delayed attempts. Further attempts are refused immediately. */
 const waitingMax = 100;
 const formBytesMax = 4_096;
 
 interface VisitorsOptions {
   readonly password: string;
-  /** Browsers show a cookie to all ports of a host. */
+  /** Browsers send a cookie to all ports of a host. */
   readonly port: number;
   readonly clock: Clock;
 }
@@ -27,7 +27,7 @@ export class Visitors {
     this.#options = options;
   }
 
-  /** Whoever opens the link again is received again, so that the password leaves the address. */
+  /** A request with the password in its URL always logs in again, so that the password is removed from the address bar. */
   isKnown({ headers, query }: HttpRequest): boolean {
     if (query.has("password")) return false;
     const cookies = (headers.get("cookie") ?? "").split(/;\s*/);
@@ -36,7 +36,7 @@ export class Visitors {
     return shown !== undefined && isEqual(shown.slice(prefix.length), this.#session);
   }
 
-  /** For those who are not known yet: `/console/?password=...` and the form of `/console/`. */
+  /** Handles unauthenticated visitors: `/console/?password=...` and the form at `/console/`. */
   async receive(request: HttpRequest): Promise<HttpAnswer> {
     if (request.path !== "/console/") return unknownVisitor;
     const isForm = request.method === "POST";
@@ -68,7 +68,7 @@ export class Visitors {
   }
 }
 
-/** Takes as long for any text. */
+/** Constant-time comparison. */
 function isEqual(given: string, wanted: string): boolean {
   const digest = (text: string) => createHash("sha256").update(text).digest();
   return timingSafeEqual(digest(given), digest(wanted));

@@ -20,14 +20,14 @@ import type {
 import { type PageFiles, pageHeaders } from "./page-files.ts";
 import { foreignRequest } from "./same-site.ts";
 
-/** Who asks: the page, for a user who may have logged in there. */
+/** The caller: the page, on behalf of a user who may have logged in. */
 export interface Visitor {
   /** The token of a login in the page. */
   readonly token: string | undefined;
   readonly request: HttpRequest;
 }
 
-/** The answers to the page's questions. Those that are absent cannot be given here; `host` says why. */
+/** Handlers for the page's queries. Absent ones are unsupported here; `host` says why. */
 export interface ConsoleAnswers {
   host(visitor: Visitor): Promise<ConsoleHost>;
   members?(visitor: Visitor): Promise<ConsoleMembers>;
@@ -109,7 +109,7 @@ async function answerOf(
   return { status: 200, headers: { "Content-Type": "application/json" }, body };
 }
 
-/** Far above the largest question: a list of revisions. */
+/** Far above the largest request: a list of revisions. */
 const questionBytesMax = 1024 * 1024;
 
 /** @throws {StatusError} */
@@ -131,7 +131,7 @@ async function readJson({ body }: HttpRequest): Promise<unknown> {
   }
 }
 
-/** Errors of calls have gRPC's code; those of other work have none. */
+/** RPC errors have a gRPC code; other errors do not. */
 function statusOf(error: unknown): { readonly code: StatusCode; readonly message: string } {
   const { code, message } = error as { readonly code?: unknown; readonly message: string };
   const isCall = typeof code === "number";

@@ -17,7 +17,7 @@ interface PageFile {
   readonly tag: string;
   /** The name changes with the content. */
   readonly isHashed: boolean;
-  /** Made when it is first asked for. */
+  /** Compressed on first use. */
   packed?: Promise<Buffer>;
 }
 
@@ -28,7 +28,7 @@ const types: Readonly<Record<string, string>> = {
   ".svg": "image/svg+xml",
 };
 
-/** The page loads nothing from elsewhere, runs nothing that is written into it, and appears in no other page. */
+/** The page loads nothing from other origins, runs no inline scripts, and cannot be framed. */
 export const pageHeaders = {
   "Content-Security-Policy":
     "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' data:; " +

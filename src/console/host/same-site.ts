@@ -1,4 +1,4 @@
-// Which requests come from the page, and not from another one that the browser shows.
+// Distinguishes the console's own requests from cross-site requests.
 import { isIP } from "node:net";
 import type { HttpRequest } from "../../api/http/index.ts";
 import { consoleHeader } from "../contract.ts";
@@ -16,13 +16,13 @@ export function foreignRequest(request: HttpRequest): string | undefined {
   return undefined;
 }
 
-/** Websockets cannot have headers of the page, but browsers always tell where they come from. */
+/** Websockets cannot carry custom headers, but browsers always send their origin. */
 export function foreignWebsocket(request: HttpRequest): string | undefined {
   const isTold = request.headers.has("origin") || request.headers.has("sec-fetch-site");
   return isTold && isSameOrigin(request) ? undefined : "the websocket comes from another site";
 }
 
-/** Browsers only send `Sec-Fetch-Site` to localhost and over TLS. Behind a reverse proxy it is right, and the host may be another one. */
+/** Browsers send `Sec-Fetch-Site` only to localhost and over TLS. It stays correct behind a reverse proxy, where the host may differ. */
 function isSameOrigin({ headers, host }: HttpRequest): boolean {
   const site = headers.get("sec-fetch-site");
   if (site !== undefined) return site === "same-origin" || site === "none";
@@ -35,8 +35,8 @@ function hostOf(origin: string): string | undefined {
 }
 
 /**
- * Whether the console may be reached by this `Host`: an address, or a known name. A name that somebody else has given to this machine would
- * make their pages its own (DNS rebinding).
+ * Whether this `Host` is allowed: an IP address or a known name. Otherwise an attacker could point a name at this machine and make their
+ * pages same-origin (DNS rebinding).
  */
 export function isKnownHost(host: string, names: readonly string[]): boolean {
   const name = host

@@ -4,7 +4,7 @@ import type { ConsoleCertificate, ConsoleMemberStatus, ConsoleMembers } from "..
 
 type StatusResponse = etcdserverpb.StatusResponse;
 
-/** A member, and what it said of itself. */
+/** A member and its reported status. */
 export interface AskedMember {
   readonly member: etcdserverpb.Member;
   readonly status?: StatusResponse;

@@ -130,7 +130,7 @@ export function Page() {
         {host === undefined ? (
           <p class="pad faint">{error === undefined ? t.loading : describeError(app, error)}</p>
         ) : (
-          // Another user sees other things.
+          // Remount when the user changes, as permissions differ.
           <CurrentView key={app.user} />
         )}
       </main>

@@ -19,11 +19,11 @@ const { Range } = services["etcdserverpb.KV"];
 interface ClusterModules {
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Callers are told why no member can be reached, instead of the log. Upstream's clients would not repeat their requests then. */
+  /** Report why no member is reachable to the caller instead of the log. Upstream clients would not retry on such an error. */
   readonly givesReasons?: boolean;
 }
 
-/** They wait for other clients, or for the disk: a member without an answer is not slow. */
+/** These methods wait for other clients or for the disk, so a late response does not mean a slow member. */
 const slowMethods: ReadonlySet<string> = new Set(
   [
     services["v3lockpb.Lock"].Lock,
@@ -40,7 +40,7 @@ interface Connections {
   /** For calls with one request and one answer. */
   readonly light: LightClient;
   readonly streams: Client;
-  /** Calls under way. */
+  /** Calls in flight. */
   calls: number;
 }
 
@@ -75,7 +75,7 @@ export class Cluster {
     return this.#current.tls;
   }
 
-  /** Uses these endpoints from now on. Calls under way keep their connections. @throws as the constructor */
+  /** Uses these endpoints from now on. Calls in flight keep their connections. @throws as the constructor */
   reconnect(endpoints = this.endpoints): void {
     const old = this.#current;
     this.#current = this.#connect(endpoints);
@@ -155,7 +155,7 @@ export class Cluster {
     await client.unary(Range, request).catch(() => {});
   }
 
-  /** What a client is told. Upstream's clients repeat even a write after the text for a request that was not sent. */
+  /** The error returned to the client. Upstream clients retry even a write if the message says that the request was not sent. */
   statusOf(error: unknown): unknown {
     if (!(error instanceof ClientError)) return error;
     if (!error.isUnsent) return new StatusError(error.code as StatusCode, error.message);

@@ -4,7 +4,7 @@ import type { Metadata, ServerCall } from "../../wire/grpc/index.ts";
 /** Metadata by which members know a user. */
 const credentialNames = ["token", "authorization"];
 
-/** Who makes a call: calls of different callers never share anything. */
+/** A caller's identity. Calls from different callers never share state. */
 export interface Caller {
   /** Equal for calls with the same credentials; empty without any. */
   readonly key: string;

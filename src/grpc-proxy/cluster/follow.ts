@@ -77,8 +77,10 @@ export function followMembers(
 }
 
 /**
- * Members take the common name of a certificate for a user. With one, every client without a login would have that user's permissions.
- * @throws {Error} @param file - empty if there is none
+ * Members treat a certificate's common name as a user. If the proxy's certificate had one, every unauthenticated client would get that
+ * user's permissions.
+ * @throws {Error}
+ * @param file - empty if there is none
  */
 export async function refuseNamedCertificate(file: string): Promise<void> {
   if (file === "") return;

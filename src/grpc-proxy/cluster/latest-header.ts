@@ -25,7 +25,7 @@ export function revisionIn(answer: Buffer): number {
   }
 }
 
-/** What the proxy puts into the headers of its own answers: the newest that it knows of the cluster. */
+/** The newest header seen from the cluster, used in responses that the proxy builds itself. */
 export class LatestHeader {
   #header = ResponseHeader.create();
 

@@ -20,7 +20,7 @@ export interface Conversion {
   readonly response: (bytes: Buffer) => Buffer;
 }
 
-/** By the paths of the methods; the others need no conversion. */
+/** Conversions by method path. Other methods need none. */
 export function conversionsTo(namespace: Namespace): ReadonlyMap<string, Conversion> {
   if (namespace.isWhole) return new Map();
   const { Range, RangeStream, Put, DeleteRange, Txn } = services["etcdserverpb.KV"];

@@ -19,7 +19,7 @@ const { Watch } = services["etcdserverpb.Watch"];
 const { LeaseKeepAlive } = services["etcdserverpb.Lease"];
 const { MemberList } = services["etcdserverpb.Cluster"];
 
-/** The services of a proxy, in upstream etcd too. */
+/** The services that the proxy serves, as in upstream etcd. */
 export const servedMethods: readonly MethodDescriptor[] = [
   services["etcdserverpb.KV"],
   services["etcdserverpb.Watch"],

@@ -28,7 +28,7 @@ export const encoded: MessageCodec<Buffer> = {
   decode: (bytes, start, end) => bytes.subarray(start, end),
 };
 
-/** Calls that change on their way to the cluster and back. */
+/** Converts requests to the cluster, and their responses. */
 export function converting(
   forward: Forward,
   conversions: ReadonlyMap<string, Conversion>,

@@ -1,4 +1,4 @@
-// Key-value calls. Serializable reads may be answered from the cache; whatever the proxy learns of changes drops entries.
+// Key-value calls. Serializable reads may be served from the cache. Any change that the proxy sees invalidates the affected entries.
 import type { Clock } from "../../base/index.ts";
 import type { CallOptions } from "../../client/light/index.ts";
 import { etcdserverpb, type mvccpb, ProtobufError, services } from "../../wire/protobuf/index.ts";
@@ -64,7 +64,7 @@ export class KeyValue {
     const request = decoded(message, RangeRequest.decode);
     if (request === undefined) return send();
     if (!request.serializable) return send();
-    // A member checks what a user may read, so answers to users are not kept.
+    // Members check read permissions, so responses to authenticated users are not cached.
     const id = options.metadata?.length === 0 ? message.toString("latin1") : undefined;
     const known = id === undefined ? undefined : this.#cache.get(id);
     const { metrics } = this.#modules;
@@ -83,7 +83,7 @@ export class KeyValue {
     return answer;
   }
 
-  /** The member that was asked is behind another one that answered before. */
+  /** Retries as a linearizable read, because the member is behind a revision that was already seen. */
   #newer(request: etcdserverpb.RangeRequest, options: CallOptions): Promise<Buffer> {
     const message = RangeRequest.encode({ ...request, serializable: false });
     return this.#modules.cluster.forward(Range.path, message, options);

@@ -18,10 +18,10 @@ interface RenewalModules {
 
 /** The renewals of one lease. */
 interface Lease {
-  /** When the last one began. */
+  /** When the last renewal began. */
   sentMs: number;
   running: Promise<Buffer> | undefined;
-  /** Begins after the running one: requests that arrive meanwhile share it. */
+  /** The renewal after the one in flight. Requests that arrive meanwhile share it. */
   next: Promise<Buffer> | undefined;
 }
 

@@ -1,5 +1,5 @@
-// --experimental-leasing-prefix: proxies with this prefix own keys, and answer reads of them alone. A write first takes the keys from their
-// owners.
+// --experimental-leasing-prefix: proxies with this prefix own keys and serve reads of them locally. A write first revokes the ownership of
+// its keys.
 import type { Clock } from "../../base/index.ts";
 import { etcdserverpb, type mvccpb, services } from "../../wire/protobuf/index.ts";
 import { proxyLimits } from "../limits.ts";
@@ -29,9 +29,9 @@ interface Keys {
 
 interface LeasedKeysModules {
   readonly clock: Clock;
-  /** In the namespace, in which the owners' keys are, too. */
+  /** Forwards within the namespace, which also holds the ownership keys. */
   readonly forward: Forward;
-  /** Those of this proxy. */
+  /** The keys that this proxy owns. */
   readonly owned: OwnedKeys;
 }
 
@@ -105,7 +105,7 @@ function answerOf({ header, responses }: etcdserverpb.TxnResponse): Buffer {
   return TxnResponse.encode({ ...responseTxn!, header });
 }
 
-/** Resolves when the owner has given up its key, or has vanished with its lease. */
+/** Resolves when the owner has released the key, or its lease has expired. */
 async function takeFrom(
   { key, createRevision }: mvccpb.KeyValue,
   { clock, forward }: LeasedKeysModules,

@@ -1,4 +1,4 @@
-// The proxies in front of a cluster, which are its members for their clients.
+// The proxies in front of a cluster. Their clients see them as the members.
 import type { Clock, Logger, Timer } from "../../base/index.ts";
 import { type ServerMethod, unary } from "../../wire/grpc/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
@@ -93,7 +93,7 @@ export class Registration {
     this.#modules = modules;
   }
 
-  /** Resolves after the first attempt; the others follow by themselves. */
+  /** Resolves after the first attempt. Further attempts run in the background. */
   async start(): Promise<void> {
     const { logger } = this.#modules;
     const { advertised, ttlSeconds } = this.#group;

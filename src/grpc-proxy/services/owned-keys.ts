@@ -1,5 +1,5 @@
-// The other half of --experimental-leasing-prefix. Whoever has created <prefix>k, with its lease, owns key k: nobody else writes k, so that
-// its owner can answer reads alone. Others put REVOKE into the owner's key, and write when the owner has deleted it or its lease has ended.
+// The other half of --experimental-leasing-prefix. The proxy that creates <prefix>k with its lease owns key k. Nobody else writes k, so the
+// owner can serve reads locally. A writer puts REVOKE into <prefix>k, then waits until the owner deletes it or its lease expires.
 import type { Clock, Logger, MonotonicMs } from "../../base/index.ts";
 import { etcdserverpb, type mvccpb, services } from "../../wire/protobuf/index.ts";
 import type { Cluster, Hold } from "../cluster/cluster.ts";
@@ -30,16 +30,16 @@ const renewalMs = proxyLimits.ownerTtlSeconds * 250;
 interface OwnedKey {
   /** The owner's key was created at this revision. */
   readonly revision: number;
-  /** What a read finds; undefined if that is too long to be kept. */
+  /** The cached read result; undefined if it is too large to cache. */
   readonly kvs: readonly KeyValue[] | undefined;
 }
 
-/** As long as its lease lasts, this proxy owns what it has taken. */
+/** The proxy owns the keys it has acquired for as long as this lease lasts. */
 interface Session {
   readonly leaseId: bigint;
   readonly hold: Hold;
   readonly ended: AbortController;
-  /** Before the lease can end. */
+  /** Always earlier than the lease can expire. */
   validUntilMs: MonotonicMs;
 }
 
@@ -49,7 +49,7 @@ interface OwnedKeysModules {
   readonly logger: Logger;
   readonly namespace: Namespace;
   readonly prefix: string;
-  /** No member is asked for a read. */
+  /** Called when a read is served locally. */
   readonly onHit: () => void;
 }
 
@@ -61,7 +61,7 @@ export class OwnedKeys {
   readonly #prefix: string;
   /** By key, with one char per byte; the oldest first. */
   readonly #keys = new Map<string, OwnedKey>();
-  /** Keys that are being taken, and whether somebody wants them back already. */
+  /** Keys being acquired, and whether their release has already been requested. */
   readonly #taking = new Map<string, boolean>();
   /** When keys were given up; the oldest first. */
   readonly #freedAtMs = new Map<string, MonotonicMs>();
@@ -74,7 +74,7 @@ export class OwnedKeys {
     this.#prefix = idOf(Buffer.from(modules.prefix));
   }
 
-  /** Takes the keys that are read, as long as the cluster lets everybody read. Tries again by itself. */
+  /** Starts acquiring keys as they are read, provided the cluster allows anonymous reads. Retries automatically. */
   async start(): Promise<void> {
     const { cluster, clock, logger } = this.#modules;
     const sentMs = clock.monotonicMs();
@@ -102,7 +102,7 @@ export class OwnedKeys {
     if (this.#session !== undefined) await this.#end(this.#session);
   }
 
-  /** The answer to a read; undefined if a member has to give it. */
+  /** Serves a read; undefined if it must go to a member. */
   async answer(request: RangeRequest, call: Call): Promise<Buffer | undefined> {
     const { clock, cluster } = this.#modules;
     const session = this.#session;
@@ -161,7 +161,7 @@ export class OwnedKeys {
     }
   }
 
-  /** Only keys that exist, and do so without a lease: those of locks and elections come and go without asking. */
+  /** Acquires only existing keys without a lease: lock and election keys are created and deleted without revoking ownership. */
   #takeRequest(clientKey: Buffer, { leaseId: lease }: Session): etcdserverpb.TxnRequest {
     const place = this.#placeOf(idOf(clientKey));
     const key = this.#modules.namespace.key(clientKey);
@@ -296,7 +296,7 @@ function idOf(key: Buffer): string {
   return key.toString("latin1");
 }
 
-/** Whether it asks for the present value of one key. */
+/** Whether the request reads the current value of a single key. */
 function isPlain(request: RangeRequest): boolean {
   const { key, serializable, limit } = request;
   const plain = RangeRequest.encode(RangeRequest.create({ key, serializable, limit }));

@@ -3,7 +3,7 @@ import { proxyLimits } from "../limits.ts";
 
 interface Entry {
   readonly id: string;
-  /** One char per byte, as the ends. */
+  /** One char per byte, like `end`. */
   readonly key: string;
   /** undefined: only the key */
   readonly end: string | undefined;
@@ -31,7 +31,7 @@ export class RangeCache {
   readonly #byKey = new Map<string, Set<Entry>>();
   readonly #intervals = new Set<Entry>();
   #bytes = 0;
-  /** Counts changes: an answer that was under way during one is not kept. */
+  /** Counts changes. A response that was in flight during a change is not cached. */
   #changes = 0;
 
   constructor(clock: Clock) {
@@ -77,7 +77,7 @@ export class RangeCache {
     this.#limit();
   }
 
-  /** Something changes: answers that are under way are not kept. */
+  /** Records a change, so that responses in flight are not cached. */
   noteChange(): void {
     this.#changes += 1;
   }

@@ -12,7 +12,7 @@ type CreateRequest = etcdserverpb.WatchCreateRequest;
 type Answer = etcdserverpb.WatchResponse;
 type Call = BidiCall<etcdserverpb.WatchRequest, Buffer>;
 
-/** A watch that the client does not know to exist yet. */
+/** A watch not yet confirmed to the client. */
 interface Creating {
   readonly watcher: ClientWatcher | undefined;
   answer: Answer | undefined;
@@ -24,7 +24,7 @@ interface ClientWatchesOptions {
   /** The hub of the client's credentials. It may be another one after its last watcher has left. */
   readonly hub: () => WatchHub;
   readonly namespace: Namespace;
-  /** For answers that the cluster does not make. */
+  /** The header for responses that the proxy builds itself. */
   readonly header: () => etcdserverpb.ResponseHeader;
   /** Receives encoded messages. */
   readonly log:
@@ -37,9 +37,9 @@ export class ClientWatches {
   readonly #call: Call;
   readonly #options: ClientWatchesOptions;
   readonly #watchers = new Map<bigint, ClientWatcher>();
-  /** Not confirmed yet, in the order of the requests, with the answers that are known already: clients expect them in this order. */
+  /** Unconfirmed watches, with any responses already received. Kept in request order, which is the order clients expect. */
   readonly #creating: Creating[] = [];
-  /** They left the hub because the client is slow. */
+  /** Watchers removed from the hub because the client is slow. */
   readonly #parked = new Set<ClientWatcher>();
   /** IDs of watches that a compaction has ended: at a member they stay taken until the client cancels them too. */
   readonly #spentIds = new Set<bigint>();
@@ -78,7 +78,7 @@ export class ClientWatches {
 
   onCreated(watcher: ClientWatcher, answer: Answer): void {
     const place = this.#creating.find((creating) => creating.watcher === watcher);
-    // Otherwise the watcher has resumed.
+    // A resumed watcher has no pending create request.
     if (place === undefined) return;
     place.answer = answer.canceled ? answer : this.#admit(watcher, answer);
     this.#sendCreated();

@@ -16,7 +16,7 @@ export interface WatchedRange {
 /** A watch of a client. The hub changes `nextRevision` and `source`. */
 export interface Watcher {
   readonly range: WatchedRange;
-  /** The client has everything before; 0: from now on, until the cluster has said which revision that is. */
+  /** The first revision that the client has not received. 0 for a watch from now on, until the cluster reports its revision. */
   nextRevision: number;
   /** The watch at the cluster that it shares. */
   source: ClusterWatch | undefined;
@@ -48,7 +48,7 @@ export class ClusterWatch {
   joinableFrom = Number.POSITIVE_INFINITY;
   /** The cluster's revision when it accepted the watch. */
   #acceptedAt = 0;
-  /** Until then it may be busy with its history, which would delay others. */
+  /** Until this time the watch may be replaying history, which would delay other watchers. */
   #historyUntilMs: MonotonicMs = 0;
 
   constructor(first: Watcher) {

@@ -1,5 +1,5 @@
-// The watches of all clients with the same credentials, on one stream to the cluster. A watch begins at the cluster as the client asked for
-// it. As soon as another one of the same range has come as far, both go on as one. When the stream breaks, watches resume at another member
+// Multiplexes the watches of all clients with the same credentials on one stream to the cluster. Each watch starts as the client requested
+// it. Watches on the same range are merged once one has caught up with the other. When the stream breaks, watches resume on another member
 // at the revision after the last one delivered.
 import { assert, type Clock, etcdErrors, type Timer } from "../../base/index.ts";
 import { type ClientStream, isHalting, isStaleToken, StreamLoop } from "../../client/index.ts";
@@ -42,7 +42,7 @@ interface Progress {
 /** The watches of one range at the cluster. */
 interface RangeWatches {
   readonly all: Set<ClusterWatch>;
-  /** The one that others join. */
+  /** The watch that others are merged into. */
   main: ClusterWatch | undefined;
 }
 
@@ -51,7 +51,7 @@ interface OpenStream {
   /** Requested and not confirmed yet: the cluster confirms in the order of the requests. */
   readonly creating: ClusterWatch[];
   readonly active: Map<bigint, ClusterWatch>;
-  /** It ends as soon as there is another token. */
+  /** The stream is cancelled as soon as the token is renewed. */
   isTokenStale: boolean;
 }
 
@@ -69,7 +69,7 @@ export class WatchHub {
   #hold: Hold | undefined;
   #open: OpenStream | undefined;
   #pauseMs: number = pauseMs.first;
-  /** Since the last watch that was accepted: a member that refuses each new token would be asked for ever. */
+  /** The token was renewed since the last accepted watch. Prevents endless retries if a member refuses every new token. */
   #isTokenNew = false;
   /** Members without a leader that were asked in a row. */
   #leaderless = 0;
@@ -162,7 +162,7 @@ export class WatchHub {
     return this.#pauseMs;
   }
 
-  /** No other stream would help. */
+  /** Handles an error that a new stream would not fix. */
   #fail(error: Error): void {
     this.#loop.stop();
     this.#leaderless = 0;
@@ -227,7 +227,7 @@ export class WatchHub {
     return true;
   }
 
-  /** On a later stream, the client has to ask again: its token may have been valid for the first stream only. */
+  /** If a resumed watch is refused, the client must recreate it: its token may have been valid for the first stream only. */
   #onRefused(watch: ClusterWatch, answer: WatchResponse): void {
     const wasAccepted = watch.joinableFrom !== Number.POSITIVE_INFINITY;
     if (wasAccepted && answer.compactRevision === 0) {
@@ -246,7 +246,7 @@ export class WatchHub {
     watch.state = { kind: "waiting" };
     for (const watcher of [...watch.watchers]) {
       this.remove(watcher);
-      // Others of the same watch may be ahead of the compaction.
+      // Some watchers of this watch may be ahead of the compaction.
       const isSpared = answer.compactRevision > 0 && watcher.nextRevision >= answer.compactRevision;
       if (isSpared) this.add(watcher);
       else watcher.onCanceled(answer);
@@ -303,7 +303,7 @@ export class WatchHub {
     range?.all.delete(watch);
     if (range?.main === watch) range.main = undefined;
     if (range?.all.size === 0) this.#ranges.delete(watch.range.id);
-    // Perhaps only until a watcher has been added again.
+    // Deferred, because a watcher may be about to be added again.
     if (this.#watches.size === 0) this.#modules.clock.soon(() => this.#stopIfIdle());
   }
 
@@ -318,7 +318,7 @@ export class WatchHub {
     this.#onIdle();
   }
 
-  /** Lets two watches of a range go on as one, if one of them has all that the other still needs. */
+  /** Merges two watches on a range if one will deliver every event that the other still needs. */
   #join(watch: ClusterWatch): void {
     const range = this.#ranges.get(watch.range.id);
     if (range === undefined || watch.state.kind !== "active") return;
@@ -345,7 +345,7 @@ export class WatchHub {
     this.#end(from);
   }
 
-  /** A watch that gets no more events has no other occasion to find that it has caught up. */
+  /** Retries merging on a timer: an idle watch would otherwise never notice that it has caught up. */
   #joinLater(): void {
     this.#joining ??= this.#modules.clock.after(proxyLimits.joinMs, () => {
       this.#joining = undefined;

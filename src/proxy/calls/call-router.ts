@@ -26,7 +26,7 @@ import { WatchRelay } from "./watch-relay.ts";
 
 interface RouterOptions extends CallWorld {
   readonly headers: HeaderForwarder;
-  /** Refuses what writes. */
+  /** Writes are refused. */
   readonly isReadonly: boolean;
   /** Requests that are not gRPC. */
   readonly onPlainRequest: RequestHandler["onRequest"];
@@ -48,7 +48,7 @@ class ReadHead {
   }
 }
 
-/** Takes requests over HTTP/2, and passes each on in the way that its method needs. */
+/** Routes each HTTP/2 request to the relay for its method. */
 export class CallRouter implements RequestHandler {
   readonly #options: RouterOptions;
   readonly #sessions = new WeakMap<Peer, ClientSession>();
@@ -122,7 +122,7 @@ class ReadRequest implements CallRequest {
     method: ProxiedMethod,
     options: { readonly timeoutMs: number | undefined; readonly headers: HeaderForwarder },
   ) {
-    // Compressed messages cannot be followed, so that such streams are passed on as they are.
+    // Compressed messages cannot be tracked, so such streams are forwarded unchanged.
     const encoding = head.get("grpc-encoding") ?? "identity";
     const isFollowed = method.kind === "watch" || method.kind === "renewals";
     this.head = head;

@@ -15,12 +15,12 @@ export interface CallWorld {
   ended(status: StatusCode | undefined): void;
 }
 
-/** What the headers of a request say; the same for all requests with equal headers. */
+/** Parsed request headers, shared by all requests with equal headers. */
 export interface CallRequest {
   readonly head: RequestHead;
   readonly method: ProxiedMethod;
   readonly timeoutMs: number | undefined;
-  /** For a member with TLS, or without. */
+  /** The headers to send to a member, with or without TLS. */
   headers(isSecure: boolean): OutgoingHeaders;
 }
 
@@ -79,5 +79,5 @@ export function isCrowded({ pool }: CallWorld): boolean {
 export const crowdedText = "etcdproxy: too many requests wait for a member";
 export const lostText = "etcdproxy: the connection to the member was lost";
 export const heldText = "etcdproxy: too many clients do not read their responses";
-/** With HTTP's 501 in etcd's v2 proxy, which gRPC calls UNIMPLEMENTED. */
+/** etcd's v2 proxy returns HTTP 501 here, which corresponds to gRPC's UNIMPLEMENTED. */
 export const readonlyText = "etcdproxy: this proxy is read-only (--proxy=readonly)";

@@ -8,15 +8,15 @@ import { responseHeaders, withTimeout } from "./headers.ts";
 import { MemberStay, Relay } from "./relay.ts";
 
 /**
- * One call, of any kind: bytes pass in both directions as they come. The request is kept until a member responds, and is sent again only if
- * no member can have executed it, or if it reads.
+ * A call of any kind, streamed in both directions. The request is buffered until a member responds. It is retried only if it is a read, or
+ * if no member can have executed it.
  */
 export class ForwardedCall extends Relay<Attempt> {
   /** The request so far; undefined once it cannot be sent again. */
   #kept: Buffer[] | undefined = [];
   #keptBytes = 0;
   #isWhole: boolean;
-  /** Once the request has had to wait. */
+  /** Set when the request first has to wait. */
   #deadlineMs: MonotonicMs | undefined;
 
   constructor(start: CallStart, world: CallWorld, isWhole: boolean) {
@@ -71,7 +71,7 @@ export class ForwardedCall extends Relay<Attempt> {
     else this.fail(StatusCode.unavailable, lostText);
   }
 
-  /** The member cannot serve now, and another one can: worth another attempt for what only reads. */
+  /** Whether to retry a read: this member is unavailable and another one is available. */
   mayAskAnother(upstream: Upstream): boolean {
     return this.#isRead && this.#isRepeatable && this.world.pool.hasBetterThan(upstream);
   }

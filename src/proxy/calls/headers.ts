@@ -1,4 +1,4 @@
-// Header lists on their way through the proxy. They pass as they are, except for the marks of this proxy, by which it recognizes a loop.
+// Header forwarding. Headers pass unchanged, except for the marks that this proxy adds to detect loops.
 import {
   ConstantHeaders,
   type HeaderField,
@@ -22,7 +22,7 @@ const commonNames = new Set([
   "user-agent",
 ]);
 
-/** Lists made only of common fields are sent compressed. Each of them stays for good, so their number is limited. */
+/** Lists made only of common fields are sent compressed. They are never evicted, so their number is limited. */
 class CommonHeaders {
   readonly #known = new Map<string, ConstantHeaders>();
 
@@ -43,15 +43,15 @@ const common = new CommonHeaders();
 export const viaField = "via";
 
 /**
- * With authentication, members take a client without a token for the user in its certificate, which here is the proxy's. This field, which
- * etcd's own JSON gateway sets for the same reason, prevents that.
+ * With authentication enabled, members identify a client without a token by its certificate, which here is the proxy's. This field prevents
+ * that. etcd's JSON gateway sets it for the same reason.
  */
 const certificateIsNoUser: HeaderPair = ["grpcgateway-accept", "application/grpc"];
 
 export class HeaderForwarder {
   readonly #mark: string;
 
-  /** `id`: this proxy's own, unique among all proxies. */
+  /** `id` identifies this proxy, and is unique among all proxies. */
   constructor(id: string) {
     this.#mark = `2 ${id}`;
   }
@@ -75,7 +75,7 @@ export class HeaderForwarder {
       [":authority", head.authority],
     ];
     const via = head.get(viaField);
-    // The length has been compared with the body. Without it, requests with different messages have the same headers.
+    // The length is already checked against the body. Dropping it lets requests with different messages share headers.
     const fields = head.fields.filter(({ name }) => name !== "content-length");
     addFields(pairs, fields);
     pairs.push([viaField, this.via(via)]);

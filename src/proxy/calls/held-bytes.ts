@@ -1,6 +1,6 @@
 import { callLimits } from "../limits.ts";
 
-/** Bytes that wait for clients or members that do not read, of all calls together. */
+/** Bytes buffered for clients or members that do not read, over all calls. */
 export class HeldBytes {
   #bytes = 0;
 

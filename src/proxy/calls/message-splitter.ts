@@ -15,7 +15,7 @@ export class MessageSplitter {
   readonly #sink: MessageSink;
   #partial: Buffer | undefined;
   #filled = 0;
-  /** Still to come of a long message. */
+  /** Remaining bytes of a long message. */
   #longBytes = 0;
 
   constructor(sink: MessageSink) {

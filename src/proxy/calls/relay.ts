@@ -1,5 +1,4 @@
-// What all requests share on their way through the proxy: each side reads only as fast as the other, and a request waits for a member if none
-// can serve.
+// Common to all proxied requests: backpressure in both directions, and waiting when no member is available.
 import { StatusCode } from "../../base/index.ts";
 import {
   ErrorCode,
@@ -21,12 +20,12 @@ import {
 } from "./call-world.ts";
 import { responseHeaders } from "./headers.ts";
 
-/** A client's request, which may be at several members, one after the other. */
+/** A client's request, which may be sent to several members in turn. */
 export abstract class Relay<Stay extends MemberStay<ClientSide>> implements StreamReceiver {
   protected readonly start: CallStart;
   protected readonly client: Http2Stream;
   protected readonly world: CallWorld;
-  /** At the present member. */
+  /** The request's stream to the current member. */
   protected stay: Stay | undefined;
   /** Members that were tried. */
   protected attempts = 0;
@@ -59,7 +58,7 @@ export abstract class Relay<Stay extends MemberStay<ClientSide>> implements Stre
     this.stay?.returnOwed();
   }
 
-  /** The member takes more. */
+  /** The member can accept more data. */
   memberDrained(): void {
     this.client.consume(this.owedBytes);
     this.owedBytes = 0;
@@ -97,7 +96,7 @@ export abstract class Relay<Stay extends MemberStay<ClientSide>> implements Stre
   }
 }
 
-/** What a member's side needs of the client's. */
+/** The client side of a relay, as seen by the member side. */
 interface ClientSide {
   memberDrained(): void;
   fail(code: StatusCode, message: string): void;

@@ -8,21 +8,21 @@ import { responseHeaders } from "./headers.ts";
 import { type MessageSink, MessageSplitter, prefixBytes } from "./message-splitter.ts";
 import { MemberStay, Relay } from "./relay.ts";
 
-/** Follows a stream as far as needed to continue it at another member. Messages are `bytes[start..end)`, without their prefix. */
+/** Tracks enough of a stream to resume it on another member. Messages are `bytes[start..end)`, without their prefix. */
 export interface StreamFollower {
-  /** The client has sent this. */
+  /** Called for each message from the client. */
   asked(bytes: Buffer, start: number, end: number): void;
-  /** The member has sent this. "drop": the client does not get it. "broken": the stream cannot go on here. */
+  /** Called for each message from the member. "drop": do not forward it. "broken": the stream cannot continue on this member. */
   answered(bytes: Buffer, start: number, end: number): "pass" | "drop" | "broken";
   /** Part of a message that is too long to be followed. */
   missed(): void;
   /** Messages, with prefixes, that bring another member to the same point; undefined if that is impossible. */
   restore(): readonly Buffer[] | undefined;
-  /** A question with its prefix whose answer tells how far the stream has come; undefined: none is needed. */
+  /** A progress request, with its prefix; undefined if none is needed. */
   askProgress(): Buffer | undefined;
 }
 
-/** A stream that goes on at another member when its own fails, leaves, or loses sight of the cluster. */
+/** A stream that resumes on another member when its member fails, leaves, or loses contact with the cluster. */
 export class StreamRelay extends Relay<Leg> implements Movable, MessageSink {
   readonly #follower: StreamFollower;
   readonly #fromClient = new MessageSplitter(this);

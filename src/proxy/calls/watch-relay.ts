@@ -11,35 +11,35 @@ import {
   type WatchAnswer,
 } from "./watch-position.ts";
 
-/** The ID in the answer to a request for progress. */
+/** The watch ID in the response to a progress request. */
 const everyWatcher = -1;
 
 interface Watcher {
   readonly body: Buffer;
-  /** From here on the client has no events. */
+  /** The first revision that the client has not received. */
   nextRevision: number;
   /** The client has only a part of a response. */
   isMidResponse: boolean;
   isCancelAsked: boolean;
-  /** It was there at the last progress of all watchers. */
+  /** The watcher existed at the last stream-wide progress notification. */
   hasSeenProgress: boolean;
 }
 
-/** A request to create a watcher that has no answer yet. Members answer them in order. */
+/** A pending request to create a watcher. Members respond in order. */
 type Creation =
   | { readonly kind: "new"; readonly body: Buffer; readonly startRevision: number }
-  /** At another member: the client knows this watcher. */
+  /** Recreates, on another member, a watcher that the client already knows. */
   | { readonly kind: "again"; readonly watchId: number };
 
-/** The watchers of a stream and how far each has come. */
+/** The watchers of a stream and their positions. */
 export class Watchers implements StreamFollower {
   readonly #watchers = new Map<number, Watcher>();
   #creations: Creation[] = [];
-  /** Answers that the client waits for. */
+  /** The client's pending progress requests. */
   #progressAsked = 0;
-  /** The proxy itself has asked. */
+  /** The proxy's own progress request is pending. */
   #isOwnAsked = false;
-  /** Revision of the last progress of all watchers at this member. */
+  /** Revision of this member's last stream-wide progress notification. */
   #progressRevision = 0;
   #isFollowed = true;
 
@@ -121,8 +121,8 @@ export class Watchers implements StreamFollower {
   }
 
   /**
-   * All watchers have everything up to this revision. Some releases of upstream etcd say so too early, so only the revision of the time before
-   * counts. Without this, an idle watcher would have to continue at a revision that was compacted long ago.
+   * Handles a stream-wide progress notification. Some upstream etcd releases send it too early, so only the previous notification's
+   * revision is trusted. Without progress, an idle watcher would have to resume at a revision compacted long ago.
    */
   #progressed(revision: number): "pass" | "drop" {
     const before = this.#progressRevision;
@@ -159,7 +159,7 @@ export class Watchers implements StreamFollower {
   }
 }
 
-/** Watch: its watchers go on at another member without a gap and without a duplicate. */
+/** Watch: watchers resume on another member without gaps or duplicates. */
 export class WatchRelay extends StreamRelay {
   constructor(start: CallStart, world: CallWorld, isWhole: boolean) {
     super(start, world, { follower: new Watchers(), isWhole });

@@ -21,7 +21,7 @@ interface ForwardedRequest {
   readonly body: Readable;
   /** undefined: unknown. */
   readonly bodyBytes: number | undefined;
-  /** It may be sent again after a member has had it. */
+  /** The request may be retried even after a member has received it. */
   readonly isRead: boolean;
   readonly session: ClientSession;
   /** `listener` runs once if the client disconnects before the response is complete. */
@@ -39,7 +39,7 @@ interface HttpForwarderOptions {
   readonly pool: MemberPool;
   readonly clock: Clock;
   wayTo(url: URL): WayToMember;
-  /** How long a member may take for a response, or for the next part of it; 0: for ever. */
+  /** How long a member may take for a response, or for the next part of it; 0: no timeout. */
   readonly readTimeoutMs: number;
 }
 

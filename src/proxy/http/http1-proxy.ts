@@ -26,7 +26,7 @@ export class Http1Proxy extends Server {
     });
     this.#proxy = proxy;
     this.on("request", (incoming, outgoing) => {
-      // What a member answers may be nothing that can be passed on.
+      // The member's response may be impossible to forward.
       this.#serve(incoming, outgoing).catch(() => outgoing.destroy());
     });
     this.on("upgrade", (incoming, socket, head) => {
@@ -93,7 +93,7 @@ export class Http1Proxy extends Server {
     return known;
   }
 
-  /** Websockets, and whatever else a member agrees to. */
+  /** Tunnels websockets, and any other upgrade that a member accepts. */
   #tunnel(incoming: IncomingMessage, client: Duplex, head: Buffer): void {
     client.on("error", () => client.destroy());
     this.#tunnels.add(client);

@@ -13,7 +13,7 @@ export function http2Proxy(proxy: PlainProxy): RequestHandler["onRequest"] {
   return (stream, head, isLast) => {
     const body = new Http2Body(stream, isLast);
     const outlet = new Http2Outlet(stream);
-    // What a member answers may be nothing that can be passed on.
+    // The member's response may be impossible to forward.
     serve({ proxy, stream, head, isLast, body, outlet }).catch(() => {
       stream.reset(ErrorCode.internalError);
     });

@@ -25,7 +25,7 @@ interface PlainRequest {
   readonly fields: readonly (readonly [string, string])[];
   readonly host: string;
   readonly isTls: boolean;
-  /** The client's, without its port. */
+  /** The client's address, without the port. */
   readonly address: string;
   readonly body: Readable;
   /** undefined: unknown. */

@@ -7,7 +7,7 @@ import type { MemberPool } from "./member-pool.ts";
 const { MemberList } = services["etcdserverpb.Cluster"];
 const { MemberListRequest } = etcdserverpb;
 
-/** Where the settings say that the cluster is. */
+/** The cluster's URLs according to the settings. */
 export interface Seeds {
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
@@ -17,7 +17,7 @@ interface FollowerWorld {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly via: string;
-  /** @throws {Error} as long as a name server or discovery service is not there */
+  /** @throws {Error} while the name server or discovery service is unavailable */
   findSeeds(): Promise<Seeds>;
   /** Asks at a peer URL. */
   askPeer(url: string): Promise<ListedCluster>;
@@ -29,8 +29,8 @@ interface FollowerWorld {
 const searchMs = 1_000;
 
 /**
- * Keeps the pool's members those of the cluster. The first answer binds the proxy to a cluster for good: members of others are not used,
- * whatever settings, name servers and members say later.
+ * Keeps the pool in sync with the cluster's membership. The first response binds the proxy to that cluster permanently: members of other
+ * clusters are never used, whatever settings, name servers or members report later.
  */
 export class ClusterFollower {
   readonly #world: FollowerWorld;
@@ -49,7 +49,7 @@ export class ClusterFollower {
     this.#known = known ?? { clusterId: undefined, peerUrls: [], clientUrls: [] };
   }
 
-  /** undefined as long as no member has named it. */
+  /** undefined until a member has reported it. */
   get clusterId(): bigint | undefined {
     return this.#known.clusterId;
   }
@@ -71,7 +71,7 @@ export class ClusterFollower {
     this.#timer?.cancel();
   }
 
-  /** False for another cluster than the one that this proxy belongs to. */
+  /** False unless this is the cluster that the proxy is bound to. */
   accepts(clusterId: bigint): boolean {
     const own = this.#known.clusterId;
     if (own !== undefined || clusterId === 0n) return own === undefined || own === clusterId;
@@ -102,7 +102,7 @@ export class ClusterFollower {
     this.#later(isFound ? Math.max(this.#world.refreshIntervalMs, searchMs) : searchMs);
   }
 
-  /** The list of a member that sees a leader. */
+  /** Fetches the member list from a member that has a leader. */
   async #askMembers(): Promise<ListedCluster | undefined> {
     for (const upstream of this.#pool.fit) {
       const connection = upstream.connection();
@@ -125,7 +125,7 @@ export class ClusterFollower {
     return undefined;
   }
 
-  /** No member is known that serves: asks at every peer URL ever heard of. */
+  /** Queries every peer URL seen so far. Used when no known member is available. */
   async #search(): Promise<ListedCluster | undefined> {
     try {
       this.#seeds = await this.#world.findSeeds();
@@ -177,7 +177,7 @@ export class ClusterFollower {
     this.#pool.use([...members, ...singles]);
   }
 
-  /** The same failure is told once. */
+  /** Logs a repeated failure only once. */
   #tell(where: string, error: unknown): void {
     const text = error instanceof Error ? error.message : String(error);
     if (text === this.#failure) return;

@@ -7,9 +7,9 @@ export interface ClientSession {
 }
 
 interface PoolOptions extends UpstreamWorld {
-  /** False: it belongs to another cluster. */
+  /** False if the ID is that of another cluster. */
   isOfCluster(clusterId: bigint): boolean;
-  /** A member can serve, or no longer. */
+  /** Called when a member becomes available or unavailable. */
   changed(): void;
 }
 
@@ -19,7 +19,7 @@ export class MemberPool {
   #upstreams: readonly Upstream[] = [];
   readonly #waiting = new Set<() => void>();
   #turn = 0;
-  /** The highest log index reported, and the one before the current round of questions. */
+  /** The highest log index reported, and the one before the current round of probes. */
   #reachedIndex = 0;
   #roundStartMs = 0;
   #roundIndex = 0;
@@ -89,7 +89,7 @@ export class MemberPool {
     });
   }
 
-  /** Members are asked at about the same time: what one of them reached in this round, another may not know yet. */
+  /** Uses an index from an earlier round: members are probed at about the same time, and may not have this round's highest yet. */
   #expectedIndex(): number {
     const nowMs = this.#options.clock.monotonicMs();
     if (nowMs - this.#roundStartMs >= roundMs) {
@@ -116,5 +116,5 @@ export class MemberPool {
   }
 }
 
-/** Longer than the time between two questions to one member. */
+/** Longer than the interval between two probes of one member. */
 const roundMs = 1_000;

@@ -3,7 +3,7 @@ import { upstreamLimits } from "../limits.ts";
 
 /** A member's answer to a Status request. */
 interface MemberReport {
-  /** 0: it sees none. */
+  /** 0 if the member knows no leader. */
   readonly leader: bigint;
   readonly memberId: bigint;
   readonly isLearner: boolean;
@@ -13,8 +13,8 @@ interface MemberReport {
 }
 
 /**
- * "fit": serves everything. "behind" and "leaderless": only if no other does. "unfit": cannot serve clients. A member that does not say is
- * "fit".
+ * "fit": serves everything. "behind" and "leaderless": used only as a fallback. "unfit": cannot serve clients. A member that does not
+ * report its status is "fit".
  */
 export type Fitness = "fit" | "behind" | "leaderless" | "unfit";
 
@@ -33,7 +33,7 @@ interface Candidate {
   readonly openStreams: number;
 }
 
-/** The fittest of the candidates, of these the one with the fewest streams. Equal ones take turns. */
+/** Picks the fittest candidate, then the one with the fewest streams. Ties are broken round-robin. */
 export function choose<C extends Candidate>(candidates: readonly C[], turn: number): C | undefined {
   let best: C | undefined;
   for (let n = 0; n < candidates.length; n++) {

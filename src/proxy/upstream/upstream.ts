@@ -23,7 +23,7 @@ export const loopText = "etcdproxy: the request has come back to this proxy";
 export interface Movable {
   /** Leaves this member, if there is another one that can serve. */
   move(): void;
-  /** Finds out how far it has come, so that it can continue there even if nothing has happened for long. */
+  /** Refreshes the stream's position, so that it can resume even after a long idle period. */
   keepUp(): void;
 }
 
@@ -32,21 +32,21 @@ export interface UpstreamWorld {
   readonly logger: Logger;
   /** Connects to a client URL, with TLS if its scheme asks for it. */
   dial(url: string): Promise<Duplex>;
-  /** The value of `via` for this proxy's own questions. */
+  /** The value of `via` for this proxy's own requests. */
   readonly via: string;
-  /** Zero: the proxy waits as long as the system does. */
+  /** 0: the operating system's timeout applies. */
   readonly dialTimeoutMs: number;
   readonly failureWaitMs: number;
-  /** How long a member may accept no data; 0: for ever. */
+  /** How long a member may accept no data; 0: no timeout. */
   readonly writeTimeoutMs: number;
-  /** How long a member with running requests may send nothing; 0: for ever. */
+  /** How long a member with running requests may send nothing; 0: no timeout. */
   readonly readTimeoutMs: number;
 }
 
 interface UpstreamEvents {
-  /** The member can serve, or no longer. */
+  /** Called when the member becomes available or unavailable. */
   changed(): void;
-  /** Log index that the cluster had reached before this round of questions. */
+  /** Log index that the cluster had reached before this round of probes. */
   expectedIndex(): number;
   reached(index: number): void;
   /** False: the member belongs to another cluster, and must not be used. */
@@ -54,7 +54,7 @@ interface UpstreamEvents {
 }
 
 interface DialAttempt {
-  /** It has a connection, or has failed. */
+  /** The attempt has connected or failed. */
   isOver: boolean;
   timer: Timer | undefined;
   connection: Http2ClientConnection | undefined;
@@ -63,7 +63,7 @@ interface DialAttempt {
 /** One member, as far as the proxy uses it: its addresses, the connections to it, and its state. */
 export class Upstream {
   readonly urls: readonly string[];
-  /** Streams that run there. */
+  /** Streams open on this member. */
   readonly movables = new Set<Movable>();
   /** Called with the reason when the member is given up, although its connections may be open. */
   readonly onFailure = new Set<(reason: string) => void>();
@@ -128,10 +128,10 @@ export class Upstream {
     return undefined;
   }
 
-  /** Nobody else can serve: a member that failed is tried at once. */
+  /** Redials a failed member early. Called when no other member is available. */
   hurry(): void {
     if (this.isConnected || this.#isDialling || this.#isStopped) return;
-    // Every waiting request asks for this: the time must not move on.
+    // Every waiting request calls this, so it must not postpone the redial.
     const soonMs = this.#world.clock.monotonicMs() + upstreamLimits.redialMs;
     if (soonMs < this.#redialAtMs) this.#dialIn(upstreamLimits.redialMs);
   }
@@ -143,13 +143,13 @@ export class Upstream {
     this.#dialTimer = clock.after(delayMs, () => this.#dial());
   }
 
-  /** It failed in another way than by its connection. */
+  /** Marks the member as failed for a reason other than a closed connection. */
   failed(reason: string): void {
     for (const connection of [...this.#connections]) connection.destroy(reason);
     for (const listener of [...this.onFailure]) listener(reason);
   }
 
-  /** Running requests may finish, streams move on. */
+  /** Lets in-flight requests finish, and moves streams to other members. */
   stop(): void {
     this.#isStopped = true;
     this.#dialTimer?.cancel();
@@ -158,7 +158,7 @@ export class Upstream {
     for (const connection of [...this.#connections]) connection.leave();
   }
 
-  /** Cuts everything. */
+  /** Closes all connections immediately. */
   destroy(): void {
     this.#isStopped = true;
     this.#dialTimer?.cancel();
@@ -217,7 +217,7 @@ export class Upstream {
     attempt.connection?.destroy(reason);
     this.#isDialling = false;
     if (this.isConnected) {
-      // It was to be one more.
+      // Only an additional connection failed.
       this.#redialAtMs = this.#world.clock.monotonicMs() + upstreamLimits.redialMs;
       return;
     }
@@ -231,7 +231,7 @@ export class Upstream {
     this.#fitness = "unfit";
     this.#probeTimer?.cancel();
     this.#out(reason);
-    // A member that says goodbye still serves its streams for a moment.
+    // A member that is going away still serves its streams briefly.
     for (const movable of [...this.movables]) movable.move();
   }
 
@@ -246,7 +246,7 @@ export class Upstream {
     this.#events.changed();
   }
 
-  /** Asks for the member's state, again and again as long as it is connected. */
+  /** Polls the member's status while it is connected. */
   async #probe(): Promise<void> {
     const { clock } = this.#world;
     for (const one of [...this.#connections]) this.#checkVitals(one);
@@ -257,7 +257,7 @@ export class Upstream {
     const expected = this.#events.expectedIndex();
     const authority = new URL(this.url).host;
     const question = { ...this.#world, authority, method: Status, request: StatusRequest.create() };
-    // Of the others only a sign of life is wanted.
+    // The other connections only need a liveness check.
     for (const other of others) ask(other, question).catch(() => undefined);
     try {
       const answer = await ask(connection, question);
@@ -271,7 +271,7 @@ export class Upstream {
       const facts = { committed: answer.raftIndex, applied: answer.raftAppliedIndex };
       this.#judged(judge({ ...report, ...facts }, expected));
     } catch (error) {
-      // It lives, but does not tell everybody how it is.
+      // A refusal shows that the member is alive, although it withholds its status.
       if (!(error instanceof RefusalError)) return;
       if (error.message === loopText) this.failed("it leads back to this proxy");
       else this.#judged(error.code === StatusCode.unavailable ? "leaderless" : "fit");
@@ -285,7 +285,7 @@ export class Upstream {
     else connection.destroy(reason);
   }
 
-  /** An equal part of the streams each time. */
+  /** Refreshes the positions of an equal share of the streams on each probe. */
   #keepUp(): void {
     this.#dueStreams += this.movables.size / upstreamLimits.progressProbes;
     for (; this.#dueStreams >= 1; this.#dueStreams--) {

@@ -3,7 +3,7 @@ import type { Http2ClientConnection } from "../../wire/http2/index.ts";
 import { upstreamLimits } from "../limits.ts";
 
 interface Patience {
-  /** How long a member may accept no data; 0: for ever. */
+  /** How long a member may accept no data; 0: no timeout. */
   readonly writeTimeoutMs: number;
   /** How long a member may send nothing, although it is asked every second; 0: the default. */
   readonly readTimeoutMs: number;
@@ -24,7 +24,7 @@ export class Vitals {
     this.#patience = patience;
   }
 
-  /** Why it has to be given up; undefined if it lives. Call this before each question. */
+  /** Why the connection must be closed; undefined if it is alive. Call this before each probe. */
   check(nowMs: MonotonicMs): string | undefined {
     const { readTimeoutMs, writeTimeoutMs } = this.#patience;
     const { receivedChunks: chunks, acceptedBytes: bytes } = this.#connection;

@@ -40,7 +40,7 @@ export function errorAnswer(error: Pick<StatusError, "code" | "message">): HttpA
   };
 }
 
-/** The text may come from a cluster elsewhere. */
+/** Sanitizes a header value, as the text may come from a remote cluster. */
 function headerText(text: string): string {
   return text.replace(/[^\x20-\x7e]/g, "?");
 }

@@ -1,7 +1,7 @@
 // Users and roles of the v2 API as JSON: as they are stored, sent and shown.
 import { goJsonString } from "../../../base/index.ts";
 
-/** A user's roles, or the paths of a permission. Go tells an empty list from none. */
+/** A user's roles, or the paths of a permission. Go distinguishes an empty list from nil. */
 type Names = readonly string[] | null;
 
 export interface V2User {
@@ -35,7 +35,7 @@ export const rootRole: V2Role = {
   revoke: undefined,
 };
 
-/** The role of those who do not log in, as long as nobody changes it. */
+/** The default role for unauthenticated clients. */
 export const guestRole: V2Role = { ...rootRole, role: "guest" };
 
 // Reading. Fields that are missing or null are empty; anything of another type is an error.

@@ -90,7 +90,7 @@ export class Accounts {
     return asUser(name, reading);
   }
 
-  /** Whether there is such a user, with this password; otherwise undefined. */
+  /** The user, if the name and password match; otherwise undefined. */
   async login(name: string, password: string): Promise<V2User | undefined> {
     let user: V2User | undefined;
     try {

@@ -6,7 +6,7 @@ import { type HttpAnswer, textAnswer } from "../http-handler.ts";
 /** Headers of every answer of the v2 API that is about the cluster. */
 export type Headers = Readonly<Record<string, string>>;
 
-/** Where the store and the log are. */
+/** Headers with the positions of the store and the raft log. */
 export function raftHeaders(
   { raft }: Pick<Member, "raft">,
   index: number,
@@ -23,7 +23,7 @@ export function jsonLine(status: number, json: string, headers: Headers = {}): H
   return { status, headers: { ...headers, "Content-Type": "application/json" }, body: `${json}\n` };
 }
 
-/** Anything but a refusal by the store becomes "Raft Internal Error", with its text. @throws {Error} if it is no client's error */
+/** An `EtcdError` becomes "Raft Internal Error", with its text. @throws {Error} if it is neither that nor a `V2Error` */
 export function keyError(error: unknown, headers: Headers): HttpAnswer {
   const refusal = error instanceof EtcdError ? new V2Error("raftInternal", error.message) : error;
   if (!(refusal instanceof V2Error)) throw error;
@@ -32,7 +32,7 @@ export function keyError(error: unknown, headers: Headers): HttpAnswer {
   return jsonLine(httpStatus, errorJson(refusal, keysRoot), { ...headers, ...indexHeader });
 }
 
-/** How everything but the keys reports an error. */
+/** The error format of all endpoints except /v2/keys. */
 export function messageAnswer(status: number, message: string, headers: Headers = {}): HttpAnswer {
   return {
     status,

@@ -23,7 +23,7 @@ export async function readForm(request: HttpRequest, bytesMax: number): Promise<
   return form;
 }
 
-/** undefined if it is larger. */
+/** undefined if the body exceeds `bytesMax`. */
 export async function readBody(body: Readable, bytesMax: number): Promise<Buffer | undefined> {
   const chunks: Buffer[] = [];
   let bytes = 0;
@@ -95,7 +95,7 @@ function unescaped(text: Buffer, failures: string[]): string | undefined {
   return into.toString("utf8", 0, length);
 }
 
-/** -1 if it is none. */
+/** -1 if the byte is not a hex digit. */
 function hexDigit(byte: number | undefined): number {
   if (byte === undefined) return -1;
   if (byte >= 48 && byte <= 57) return byte - 48;

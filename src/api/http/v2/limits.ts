@@ -1,12 +1,12 @@
 /** Maximum size of a form, relative to the largest request: every byte of a value may be escaped, as `%00`. */
 export const formBytesPerRequestByte = 3;
-/** Clients that wait for a change at a time. Further ones get the error "too many requests". */
+/** Maximum number of concurrent waits. Further ones get the error "too many requests". */
 export const waitsMax = 100_000;
 /** Events that a client may be behind; then its stream ends, as in upstream etcd. */
 export const waitingEventsMax = 2_000;
 /** Their size; a single event may be larger. */
 export const waitingBytesMax = 8 * 1024 * 1024;
-/** Long answers that clients are still reading: each keeps the nodes of its moment in memory. */
+/** Large responses that clients are still reading. Each keeps a snapshot of its nodes in memory. */
 export const longReadingsMax = 100;
 /** Maximum size of a body about members, users or roles. */
 export const jsonBytesMax = 1024 * 1024;

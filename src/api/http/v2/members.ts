@@ -93,7 +93,7 @@ function remove(
   });
 }
 
-/** Makes a change. While users of the v3 API count, nobody may do so here, as nobody can log in as one of them. */
+/** Runs a membership change. Refused while v3 authentication is enabled, as v2 clients cannot log in as v3 users. */
 async function changed(
   { members, users }: MembersModules["member"],
   { headers, id }: { readonly headers: Headers; readonly id?: bigint },

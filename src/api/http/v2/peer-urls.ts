@@ -1,4 +1,4 @@
-// The body of a request that adds or changes a member, {"peerURLs":["http://10.0.0.4:2380"]}, with Go's words for what is wrong in it.
+// The body of a request that adds or changes a member, {"peerURLs":["http://10.0.0.4:2380"]}, with Go's error messages.
 import type { HttpRequest } from "../http-handler.ts";
 import { readBody } from "./form.ts";
 import { jsonBytesMax } from "./limits.ts";

@@ -59,7 +59,7 @@ async function serveMachines({ members }: Member, method: string): Promise<HttpA
   return { status: 200, headers, body: urls.join(", ") };
 }
 
-/** undefined if a percent sign stands alone. Bytes that are no UTF-8 are replaced. */
+/** undefined if a percent sign stands alone. Bytes that are not UTF-8 are replaced. */
 function decoded(path: string): string | undefined {
   if (!path.includes("%")) return path;
   if (/%(?![0-9a-fA-F]{2})/.test(path)) return undefined;
@@ -78,7 +78,7 @@ function cleaned(path: string): string {
   return `/${parts.join("/")}${end}`;
 }
 
-/** As Go's ServeMux sends clients to the clean path. */
+/** Redirects to the clean path, like Go's ServeMux. */
 function moved(method: string, path: string, query: string): HttpAnswer {
   const escaped = encodeURI(path).replace(/[#?]/g, encodeURIComponent);
   const target = query === "" ? escaped : `${escaped}?${query}`;

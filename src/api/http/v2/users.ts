@@ -1,4 +1,4 @@
-// /v2/auth: users, roles, and whether they count; and who may do what.
+// /v2/auth: users, roles, enabling authentication, and permission checks.
 import { EtcdError, goJsonString, idText } from "../../../base/index.ts";
 import type { Member } from "../../../server/index.ts";
 import { V2Error } from "../../../v2store/index.ts";
@@ -24,7 +24,7 @@ export const usersPath = "/v2/auth";
 
 interface UsersModules {
   readonly member: Pick<Member, "clusterId" | "v2">;
-  /** `--client-cert-auth`: who does not log in is the user that the certificate names. */
+  /** `--client-cert-auth`: a client that does not log in is identified by its certificate. */
   readonly areCertificatesUsers: boolean;
 }
 
@@ -37,7 +37,7 @@ export class V2Users {
     this.#accounts = new Accounts(modules.member.v2);
   }
 
-  // Who may do what
+  // Permission checks
 
   async mayUseKey(request: HttpRequest, key: string, isRecursive: boolean): Promise<boolean> {
     if (!this.#accounts.areEnabled) return true;
@@ -52,7 +52,7 @@ export class V2Users {
     return roles.some((role) => mayUse(role, { key, isWrite, isRecursive }));
   }
 
-  /** Whether a client may change members and users. Everybody may, as long as users do not count. */
+  /** Whether a client may change members and users. Everybody may, while authentication is disabled. */
   async mayAdminister(request: HttpRequest): Promise<boolean> {
     if (!this.#accounts.areEnabled) return true;
     const user = await this.#userOf(request);
@@ -60,7 +60,7 @@ export class V2Users {
     return user.roles?.includes(rootRole.role) ?? false;
   }
 
-  /** undefined: the client does not say who it is. */
+  /** undefined for an anonymous client. */
   async #userOf(request: HttpRequest): Promise<V2User | "refused" | undefined> {
     const sent = request.headers.get("authorization") ?? "";
     if (sent === "") return this.#modules.areCertificatesUsers ? this.#namedBy(request) : undefined;
@@ -147,7 +147,7 @@ export class V2Users {
     return jsonLine(200, `{"roles":[${roles}]}`, headers);
   };
 
-  /** With its roles, not only their names. */
+  /** The user's JSON with full roles, not only their names. */
   #shown({ user, roles }: V2User): string {
     const known = this.#rolesOf(roles ?? []).map(roleJson);
     const shown = known.length === 0 ? "" : `,"roles":[${known}]`;
@@ -240,7 +240,7 @@ function orNone<Result>(read: () => Result): Result | undefined {
   }
 }
 
-/** undefined if it is no such JSON. */
+/** undefined if the body is not JSON of the expected form. */
 async function bodyAs<Result>(
   { body }: HttpRequest,
   parse: (text: string) => Result,

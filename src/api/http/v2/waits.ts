@@ -15,7 +15,7 @@ export class KeyWaits {
     this.#member = member;
   }
 
-  /** The headers leave at once, the event when there is one. @throws {V2Error | EtcdError} */
+  /** Sends the headers immediately, and the event when it occurs. @throws {V2Error | EtcdError} */
   answer(
     { path, recursive, stream, since }: etcdserverpb.Request,
     { onGone }: Pick<HttpRequest, "onGone">,
@@ -35,7 +35,7 @@ export class KeyWaits {
     };
     v2.watch(watcher);
     this.#open++;
-    // It may have ended already, if it was told too much at once.
+    // The queue may have ended already, if the initial events overflowed it.
     events.onEnd(() => {
       this.#open--;
       v2.unwatch(watcher);
@@ -57,7 +57,7 @@ function bytesOf({ node, previous }: V2Event): number {
   return (node.value?.length ?? 0) + (previous?.value?.length ?? 0);
 }
 
-/** Events between the store and a client, who may be slow. */
+/** Buffers events for a client that may be slow. */
 class EventQueue {
   readonly #events: V2Event[] = [];
   #bytes = 0;
@@ -81,7 +81,7 @@ class EventQueue {
     this.#wake();
   }
 
-  /** Nothing more comes; what is there may still be read. */
+  /** Accepts no more events. Queued events can still be read. */
   end(): void {
     if (this.#isEnded) return;
     this.#isEnded = true;

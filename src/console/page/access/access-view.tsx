@@ -1,4 +1,4 @@
-// Users and roles, the changes that administrators make, and the question what somebody may do.
+// Users and roles: listing, administration and permission checks.
 import { useState } from "preact/hooks";
 import type { Role, User } from "../model/permissions.ts";
 import { readAccounts } from "../model/users.ts";
@@ -17,7 +17,7 @@ import { AccountForm, type AccountFormKind, grantableRoles } from "./account-for
 import { describePermission, PermissionText } from "./permission-text.tsx";
 import { QuestionBox } from "./question-box.tsx";
 
-/** What is open above the view: a change that needs no more than a yes, or one with fields. */
+/** The open dialog: a confirmation or a form. */
 type Pending = { readonly action: Action } | { readonly form: AccountFormKind };
 
 interface TableProps {

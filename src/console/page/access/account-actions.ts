@@ -1,4 +1,4 @@
-// Changes of users, roles and authentication: the calls, and the commands that do the same. Passwords are in no command: etcdctl asks for them.
+// User, role and authentication changes: the API calls and equivalent commands. Commands never contain passwords; etcdctl prompts for them.
 import { type ByteText, toBase64 } from "../model/bytes.ts";
 import type { KeyRange } from "../model/kv.ts";
 import { extentOf, type Permission } from "../model/permissions.ts";
@@ -10,7 +10,7 @@ import { describePermission } from "./permission-text.tsx";
 
 export interface AccountContext {
   readonly t: Texts;
-  /** How a command begins. */
+  /** The command prefix. */
   readonly command: string;
   readonly accounts: Accounts;
 }
@@ -20,7 +20,7 @@ interface Step {
   readonly path: string;
   readonly request: object;
   readonly words: string;
-  /** For a shell; undefined if no command can have it. */
+  /** Shell-quoted; undefined if the operand cannot be passed on a command line. */
   readonly operands?: readonly (string | undefined)[];
   readonly flag?: string | undefined;
 }
@@ -30,7 +30,7 @@ function commandOf(
   { command }: AccountContext,
 ): string | undefined {
   if (operands.includes(undefined)) return undefined;
-  // What begins with a dash is no flag behind "--".
+  // After "--", an operand that starts with a dash is not parsed as a flag.
   const end = operands.some((operand) => operand!.startsWith("-")) ? ["--"] : [];
   return [command, words, ...(flag === undefined ? [] : [flag]), ...end, ...operands].join(" ");
 }
@@ -50,7 +50,7 @@ function actionOf(steps: readonly Step[], described: Described, context: Account
   };
 }
 
-/** etcd refuses what would leave authentication without the user root. */
+/** etcd refuses changes that would leave authentication enabled without the root user. */
 function keepingRoot(isAboutRoot: boolean, { t, accounts }: AccountContext): string | undefined {
   return isAboutRoot && accounts.isAuthEnabled ? t.rootMustStay : undefined;
 }
@@ -171,7 +171,7 @@ export function createRole(name: string, context: AccountContext): Action {
   return actionOf([step], described, context);
 }
 
-/** Who has a role, in a sentence. */
+/** A sentence that lists the users with this role. */
 function holders(role: string, { t, accounts }: AccountContext): string {
   const users = accounts.users.filter(({ roles }) => roles.includes(role));
   return users.length === 0 ? t.nobodyHas : t.theseHave(users.map(({ name }) => name).join(", "));

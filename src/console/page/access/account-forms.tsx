@@ -1,4 +1,4 @@
-// Changes of users and roles that need more than a yes.
+// Forms for user and role changes that need input.
 import { useState } from "preact/hooks";
 import type { Role, User } from "../model/permissions.ts";
 import type { Accounts } from "../model/users.ts";

@@ -13,12 +13,12 @@ const lastEnd = "\0" as ByteText;
 
 interface Typed {
   readonly extent: Extent;
-  /** Undefined if it has a mistake. */
+  /** Undefined if the input is invalid. */
   readonly key: ByteText | undefined;
   readonly end: ByteText | undefined;
 }
 
-/** Undefined until what was typed names keys. */
+/** Undefined until the input is a valid key or range. */
 function rangeOf({ extent, key, end }: Typed): KeyRange | undefined {
   if (extent === "everything") return { key: lastEnd, end: lastEnd };
   if (key === undefined || key === "") return undefined;

@@ -1,4 +1,4 @@
-// Changes as they come.
+// Live view of changes.
 import { useEffect, useRef, useState } from "preact/hooks";
 import { type ByteText, noBytes, prefixEnd } from "../model/bytes.ts";
 import { parseBytes, showBytes } from "../model/escapes.ts";
@@ -16,7 +16,7 @@ interface SeenEvent {
   readonly time: Date;
 }
 
-/** Older ones leave the list. */
+/** Older events are dropped from the list. */
 const eventsMax = 1000;
 
 function useEvents(prefix: ByteText, isPaused: boolean) {

@@ -1,4 +1,4 @@
-// What operators change in a cluster: the calls, and the commands that do the same.
+// Cluster operations: the API calls and equivalent commands.
 import type { ConsoleMember } from "../../contract.ts";
 import type { Gateway } from "../model/gateway.ts";
 import { quoted } from "../model/shell.ts";
@@ -12,12 +12,12 @@ interface Alarm {
 
 export interface ActionContext {
   readonly t: Texts;
-  /** How a command begins. */
+  /** The command prefix. */
   readonly command: string;
   readonly members: readonly ConsoleMember[];
 }
 
-/** As etcdctl shows and takes it. */
+/** The ID in etcdctl's format. */
 export function memberHex(id: string): string {
   return BigInt.asUintN(64, BigInt(id)).toString(16);
 }
@@ -36,7 +36,7 @@ function commandAt(command: string, { clientUrls }: ConsoleMember): string {
   return `${bare} ${endpoints}`;
 }
 
-/** How many members can fail before the cluster stops, after the change. */
+/** The number of voting members. */
 function voters(members: readonly ConsoleMember[]): number {
   return members.filter(({ isLearner }) => !isLearner).length;
 }

@@ -39,7 +39,7 @@ export function ClusterView() {
   const alarms = useLoad(() => readAlarms(gateway), []);
   const [action, setAction] = useState<Action>();
   const [isAdding, setAdding] = useState(false);
-  // What was refused is not asked again and again: nor is whoever did not want to log in.
+  // Do not poll after an error: that would repeat refused requests and dismissed login prompts.
   const reload = () => {
     for (const loaded of [members, alarms]) if (loaded.error === undefined) loaded.reload();
   };

@@ -11,7 +11,7 @@ import { code, RefusedError } from "../model/gateway.ts";
 import { type App, type Loaded, useApp, useLoad } from "../ui/app.ts";
 import { Button, describeError, Failure, Note } from "../ui/widgets.tsx";
 
-/** What this machine does not have, or this user may not see, is no fault of the cluster. */
+/** "Not found" and "permission denied" are not cluster failures. */
 function missingBecause(app: App, error: unknown): string | undefined {
   if (!(error instanceof RefusedError)) return undefined;
   if (error.code === code.notFound) return error.message;

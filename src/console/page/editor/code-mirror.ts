@@ -1,4 +1,4 @@
-// CodeMirror for values. It lives in a shadow root: there it takes its styles as objects, where the page's policy forbids style elements.
+// CodeMirror for values. It runs in a shadow root, where it uses constructed style sheets: the page's policy forbids style elements.
 import { defaultKeymap, history, historyKeymap } from "@codemirror/commands";
 import { json } from "@codemirror/lang-json";
 import { yaml } from "@codemirror/lang-yaml";
@@ -51,7 +51,7 @@ const colours = HighlightStyle.define([
   { tag: tags.comment, color: "var(--faint)" },
 ]);
 
-/** Colours for longer texts cost more than they tell. */
+/** Longer texts are too expensive to highlight. */
 const colouredLengthMax = 2_000_000;
 
 function extensionsFor({ label, language, isReadOnly }: EditorOptions, length: number): Extension {
@@ -78,7 +78,7 @@ export function openEditor(
     state: EditorState.create({
       doc: options.text,
       extensions: [
-        // Only these end a line: all others stay in the text, and can be seen.
+        // Only "\n" ends a line. Other line separators stay in the text and are visible.
         EditorState.lineSeparator.of("\n"),
         EditorState.phrases.of(options.phrases),
         lineNumbers(),

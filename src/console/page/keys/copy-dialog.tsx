@@ -12,9 +12,9 @@ import { TransferForm } from "./transfer-form.tsx";
 
 interface CopyDialogProps {
   readonly range: KeyRange;
-  /** The key, or the beginning of all keys. */
+  /** The source key or prefix. */
   readonly from: ByteText;
-  /** The old keys go. */
+  /** The source keys are deleted. */
   readonly isMove: boolean;
   readonly onClose: () => void;
   readonly onChange: () => void;
@@ -55,7 +55,7 @@ export function CopyDialog({ range, from, isMove, onClose, onChange }: CopyDialo
         onClose={onClose}
         onChange={(isWhole) => {
           onChange();
-          // Otherwise the report stays to be read.
+          // After a partial copy, the report stays open.
           if (isWhole && to !== undefined)
             goTo("keys", { kind: isPrefix ? "prefix" : "key", bytes: to });
         }}

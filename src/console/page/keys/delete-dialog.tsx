@@ -12,7 +12,7 @@ interface DeleteDialogProps {
   readonly onChange: () => void;
 }
 
-/** Writes what is missing of a range as it was before its deletion. */
+/** Restores the missing keys of a range to their state before the deletion. */
 async function undoDeletion(
   { gateway, notify, t, format }: App,
   { range, revision }: { readonly range: KeyRange; readonly revision: bigint },

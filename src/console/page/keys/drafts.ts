@@ -6,7 +6,7 @@ import type { Entry } from "../model/kv.ts";
 export interface Draft {
   readonly format: Format;
   readonly text: string;
-  /** What was changed; undefined for a new key. */
+  /** The entry being edited; undefined for a new key. */
   readonly base: Entry | undefined;
 }
 

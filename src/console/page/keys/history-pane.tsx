@@ -1,4 +1,4 @@
-// The versions of a key that are kept, what each changed, and the way back to any of them.
+// A key's retained versions, with diffs and restore.
 import { useRef, useState } from "preact/hooks";
 import type { ConsoleWriters } from "../../contract.ts";
 import { type ByteText, noBytes } from "../model/bytes.ts";
@@ -26,7 +26,7 @@ interface HistoryPaneProps {
 const versionsPerStep = 20;
 
 interface History extends Versions {
-  /** The time before the key's present life was looked through too. */
+  /** The history before the key's latest creation was searched too. */
   readonly isWhole: boolean;
 }
 
@@ -60,7 +60,7 @@ function useHistory(name: ByteText, before: bigint) {
       const step = { name, before, signal };
       const last = known.current?.before === before ? known.current.history : undefined;
       let history = await readMore(gateway, last, step);
-      // Of a key that is gone, only its earlier lives are left.
+      // A deleted key has only versions from before its deletion.
       const isGone = history.versions.length === 0 && history.before === "absent";
       if (isGone && !history.isWhole) history = await readMore(gateway, history, step);
       known.current = { before, history };

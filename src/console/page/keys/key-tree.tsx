@@ -1,4 +1,4 @@
-// The tree of keys. Only the rows on the screen exist in the page, and a row "more" that comes into view has the next keys read.
+// The key tree. Only visible rows are rendered. The next keys load when a "more" row scrolls into view.
 import { useEffect, useId, useRef, useState } from "preact/hooks";
 import type { Child } from "../model/children.ts";
 import { type KeyTree, type Row, rowId } from "../model/tree.ts";
@@ -27,7 +27,7 @@ function isSelected(row: Row, selected: Target | undefined): boolean {
   return target.kind === selected.kind && target.bytes === selected.bytes;
 }
 
-/** Most times the row is where it was: to look through a million would hold the page. A row that is gone leaves its place. */
+/** Checks the previous index first, as scanning a million rows would block the page. If the row is gone, the index is kept. */
 function useActiveRow(rows: readonly Row[], isActive: (row: Row) => boolean): number {
   const last = useRef(0);
   const known = rows[last.current];
@@ -89,7 +89,7 @@ export function KeyTreeView({ tree, label, selected, onSelect }: KeyTreeViewProp
   const onClick = (event: MouseEvent) => {
     const element = event.target instanceof Element && event.target.closest("[data-row]");
     if (!(element instanceof HTMLElement)) return;
-    // Rows come and go, so the tree keeps the focus.
+    // Rows are unmounted on scrolling, so the tree holds the focus.
     list.current?.focus();
     const row = rows[Number(element.dataset.row)];
     if (row?.kind === "child" && row.child.kind === "folder") {

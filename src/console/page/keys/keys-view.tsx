@@ -39,7 +39,7 @@ async function findRoots({ gateway, user }: App, signal: AbortSignal): Promise<T
 function useKeyTree(roots: TreeRoots | undefined, separator: ByteText): KeyTree | undefined {
   const { gateway } = useApp();
   const [, render] = useReducer((turn: number) => turn + 1, 0);
-  // The same roots, read again after a loss of the connection, leave open what was open.
+  // Roots are compared by value, so that folders stay open after a reconnect.
   const tree = useMemo(
     () => roots && new KeyTree(gateway, { roots, separator, onChange: () => render(undefined) }),
     [gateway, JSON.stringify(roots), separator],

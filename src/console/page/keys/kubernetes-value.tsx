@@ -3,7 +3,7 @@ import { type ByteText, toArray } from "../model/bytes.ts";
 import { useApp, useLoad } from "../ui/app.ts";
 import { Failure, Note } from "../ui/widgets.tsx";
 
-/** Read only: whoever wants to change such an object asks Kubernetes, which checks it. */
+/** Read-only: these objects should be changed through Kubernetes, which validates them. */
 export function KubernetesValue({ value }: { readonly value: ByteText }) {
   const { t } = useApp();
   const { value: shown, error } = useLoad(async () => {

@@ -1,4 +1,4 @@
-// The key that is open, as it is at every moment.
+// Keeps the open key up to date.
 import { useEffect, useState } from "preact/hooks";
 import type { ByteText } from "../model/bytes.ts";
 import { type Entry, readRange } from "../model/kv.ts";
@@ -9,7 +9,7 @@ export interface KeyState {
   /** Undefined if there is no such key. */
   readonly entry: Entry | undefined;
   readonly revision: bigint;
-  /** It changed while the page showed it. */
+  /** The key changed while it was displayed. */
   readonly isNews: boolean;
 }
 

@@ -1,4 +1,4 @@
-// All keys that begin alike: how many they are, and what can be done with them at once.
+// The keys under a prefix: their count and bulk actions.
 import { useState } from "preact/hooks";
 import { type ByteText, prefixEnd } from "../model/bytes.ts";
 import { showBytes } from "../model/escapes.ts";

@@ -1,4 +1,4 @@
-// Keys as they were at an earlier revision: what was deleted comes back, and what was changed, if wanted.
+// Restores keys to an earlier revision: deleted keys, and optionally modified ones.
 import { useState } from "preact/hooks";
 import { type ByteText, prefixEnd } from "../model/bytes.ts";
 import { showBytes } from "../model/escapes.ts";

@@ -1,4 +1,4 @@
-// What a search finds: keys that begin with the text at once; keys and values that contain it only when asked for, as everything is read.
+// Search results. Prefix matches appear immediately. Substring search in keys and values runs only on request, as it reads everything.
 import { useEffect, useMemo, useReducer, useRef, useState } from "preact/hooks";
 import { type ByteText, fromText, keyAfter, noBytes, prefixEnd } from "../model/bytes.ts";
 import type { Folder } from "../model/children.ts";
@@ -26,7 +26,7 @@ interface SearchState {
   readonly error?: unknown;
 }
 
-/** Whoever has more finds nothing among them: the search stops. */
+/** The search stops at this many results; more would not be useful. */
 const foundMax = 10_000;
 
 /** One range for each place that this user may read. */

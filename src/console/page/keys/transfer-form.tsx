@@ -1,4 +1,4 @@
-// The steps that a copy, a move, an import and a return to the past have in common: look what will be written, ask, write, report.
+// The steps shared by copy, move, import and restore: preview, confirm, write, report.
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { showBytes } from "../model/escapes.ts";
@@ -16,12 +16,12 @@ interface TransferFormProps {
   readonly children: ComponentChildren;
   /** What to write; undefined while the input is not complete. */
   readonly plan: (() => Promise<WantedPages>) | undefined;
-  /** A change of it makes a preview worthless. */
+  /** Changing this invalidates the preview. */
   readonly input: string;
   readonly actionLabel: string;
   /** Runs after the writing, and returns what to add to the report. @param isWhole no key was left out */
   readonly finish?: ((isWhole: boolean) => Promise<string | undefined>) | undefined;
-  /** Runs instead of the writing in parts, if it can do all at once. */
+  /** Replaces the batched writes if everything can be done at once. */
   readonly atOnce?: () => Promise<boolean>;
   readonly onClose: () => void;
   readonly onChange: (isWhole: boolean) => void;
@@ -89,7 +89,7 @@ export function TransferForm(props: TransferFormProps) {
       props.onChange(isWhole && note === undefined);
     });
 
-  /** What was interrupted after the last key was written still has to be finished. */
+  /** A transfer interrupted after its last write still needs `finish`. */
   const hasWork = ({ created, overwritten, same }: Preview) =>
     created > 0 ||
     (overwritten > 0 && overwrites) ||

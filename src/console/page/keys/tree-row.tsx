@@ -5,7 +5,7 @@ import type { Row } from "../model/tree.ts";
 import { useApp } from "../ui/app.ts";
 import { describeError } from "../ui/widgets.tsx";
 
-/** All rows are equally high, so that their places are known without them. */
+/** Rows have a fixed height, so positions are known without rendering. */
 export const rowPixels = 26;
 
 interface TreeRowProps {
@@ -16,7 +16,7 @@ interface TreeRowProps {
   readonly isSelected: boolean;
 }
 
-/** The tree takes the clicks and keys. */
+/** The tree handles mouse and keyboard events. */
 export function TreeRow({ row, id, index, isActive, isSelected }: TreeRowProps) {
   const isFolder = row.kind === "child" && row.child.kind === "folder";
   const states = [isActive && "active", isSelected && "selected", row.kind !== "child" && "faint"];

@@ -1,4 +1,4 @@
-// The value of a key: shown, edited, reviewed, saved. What somebody else changed meanwhile is shown before anything is overwritten.
+// Shows, edits, reviews and saves a value. Concurrent changes are shown before anything is overwritten.
 import { useEffect, useState } from "preact/hooks";
 import { CodeEditor } from "../editor/code-editor.tsx";
 import { type ByteText, noBytes } from "../model/bytes.ts";
@@ -17,7 +17,7 @@ import type { KeyState } from "./live-entry.ts";
 interface ValuePaneProps {
   readonly name: ByteText;
   readonly state: KeyState;
-  /** @param isListChanged there is a key more or less */
+  /** @param isListChanged a key was created or deleted */
   readonly onSaved: (isListChanged: boolean) => void;
 }
 
@@ -131,7 +131,7 @@ function DraftPane({ name, draft, entry, onDraft, onSaved }: DraftPaneProps) {
   const baseValue = base?.value ?? noBytes;
   const value = editedForm(baseValue, format).toValue(text);
   const mistake = useMistake(format, text);
-  // One's own change may come back by the watch before the answer does.
+  // The watch may report the user's own change before the response arrives.
   const isOutdated = base?.modRevision !== entry?.modRevision && entry?.value !== value;
   if (isOutdated && value !== undefined) {
     const decide = (draft: Draft | undefined) => {
@@ -219,7 +219,7 @@ function Review({ name, draft, value, onDraft, onSaved, onBack }: ReviewProps) {
       const outcome = await change(gateway, [{ kind: "put", key: name, value, seenRevision }]);
       const current = outcome.kind === "conflict" ? outcome.current.get(name) : undefined;
       if (outcome.kind === "conflict" && current?.value !== value) {
-        // What others wrote comes with the key as it is, and is shown beside the draft.
+        // The conflicting value arrives with the live entry, and is shown beside the draft.
         notify({ text: t.notSavedChanged });
         return onSaved(false);
       }

@@ -16,13 +16,13 @@ interface StoredObject {
 }
 
 const markBytes = 4;
-/** Schemas in custom resource definitions contain each other, but no object goes deeper. */
+/** Schemas in custom resource definitions are recursive, but no object nests deeper than this. */
 const depthMax = 100;
 
 const lenientUtf8 = new TextDecoder();
 const strictUtf8 = new TextDecoder("utf-8", { fatal: true });
 
-/** @throws {RangeError} if the bytes are no such object */
+/** @throws {RangeError} if the bytes are not such an object */
 export function decodeObject(stored: Uint8Array, table: FieldTable): StoredObject {
   const unknown = readFields(stored.subarray(markBytes));
   const typeMeta = readFields(bytesOf(unknown, 1));
@@ -93,7 +93,7 @@ class Decoder {
         for (const [name, item] of inner) content.set(name, item);
       } else {
         const decoded = this.#value(value, field, depth);
-        // Kubernetes stores a text that nobody set as an empty one, and a structure likewise.
+        // Kubernetes stores unset strings and structs as empty ones.
         if (!isEmpty(decoded)) content.set(field.name, decoded);
       }
     }

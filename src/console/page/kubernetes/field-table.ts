@@ -1,7 +1,7 @@
 // The names of the fields of Kubernetes' stored objects. scripts/console-kubernetes-fields.ts writes the table.
 
 export interface FieldTable {
-  /** What it was made from, and whose that is. */
+  /** The table's source and attribution. */
   readonly source: string;
   /** Index of the message of an object, by its `apiVersion kind`. */
   readonly kinds: Readonly<Record<string, number>>;

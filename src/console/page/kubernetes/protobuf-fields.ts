@@ -10,7 +10,7 @@ export interface WireField {
   readonly value: WireValue;
 }
 
-/** @throws {RangeError} if the bytes are no message */
+/** @throws {RangeError} if the bytes are not a valid message */
 export function readFields(message: Uint8Array): readonly WireField[] {
   const fields: WireField[] = [];
   let at = 0;

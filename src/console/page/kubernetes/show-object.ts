@@ -1,4 +1,4 @@
-// Loaded when the first such value is shown, as the table and the writer of YAML are large.
+// Loaded when the first such value is shown, as the table and the YAML serializer are large.
 import { stringify } from "yaml";
 import { decodeObject } from "./decode-object.ts";
 import type { FieldTable } from "./field-table.ts";

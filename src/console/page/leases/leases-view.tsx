@@ -1,4 +1,4 @@
-// Leases with what hangs on them, and the locks and elections that stand on them.
+// Leases, their attached keys, and the locks and elections built on them.
 import { useEffect, useState } from "preact/hooks";
 import type { ByteText } from "../model/bytes.ts";
 import { showBytes } from "../model/escapes.ts";
@@ -67,7 +67,7 @@ async function readLeases(
   };
 }
 
-/** The present, once a second. */
+/** The current time, updated every second. */
 function useNow(): number {
   const [now, setNow] = useState(Date.now);
   useEffect(() => {

@@ -19,7 +19,7 @@ export function toArray(bytes: ByteText): Uint8Array<ArrayBuffer> {
   return array;
 }
 
-/** More arguments than this are too many for a function in some browsers. */
+/** Some browsers reject calls with more arguments. */
 const argumentsMax = 16_384;
 
 export function fromArray(array: Uint8Array): ByteText {
@@ -60,7 +60,7 @@ export function keyAfter(key: ByteText): ByteText {
   return `${key}\0` as ByteText;
 }
 
-/** Undefined if the text is no list of pairs of hexadecimal digits. White space may stand between them. */
+/** Undefined unless the text consists of hex digit pairs, optionally separated by white space. */
 export function fromHex(text: string): ByteText | undefined {
   const digits = text.replace(/\s+/g, "");
   if (digits.length % 2 !== 0 || /[^0-9a-f]/i.test(digits)) return undefined;

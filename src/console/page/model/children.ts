@@ -1,12 +1,12 @@
-// The children of a folder of keys, read by skipping: from a key inside a subfolder, the next question begins behind the subfolder. So a
-// million keys in ten subfolders cost some ten small answers.
+// Lists a folder's children with a skip scan: after a key inside a subfolder, the next request starts past that subfolder. A million keys
+// in ten subfolders take about ten small responses.
 import { type ByteText, keyAfter, prefixEnd } from "./bytes.ts";
 import type { CallOptions, Gateway } from "./gateway.ts";
 import { type KeyRange, readRange } from "./kv.ts";
 
 export interface Folder {
   readonly kind: "folder";
-  /** What the names of its children do not repeat. */
+  /** The common prefix, omitted from the children's names. */
   readonly prefix: ByteText;
   readonly range: Required<KeyRange>;
 }
@@ -39,15 +39,15 @@ export function childPrefix(
 interface ChildrenQuery extends CallOptions {
   /** Empty for a flat list. */
   readonly separator: ByteText;
-  /** Where to go on; the folder's beginning at first. */
+  /** Where to continue; initially the start of the folder. */
   readonly from: ByteText;
-  /** Stop once there are so many. */
+  /** Stop after this many children. */
   readonly wanted: number;
 }
 
 interface Children {
   readonly children: readonly Child[];
-  /** Where to go on; undefined at the end. */
+  /** Where to continue; undefined at the end. */
   readonly next: ByteText | undefined;
 }
 

@@ -2,7 +2,7 @@
 // shown can be typed again and gives the same bytes.
 import { type ByteText, fromText, toText } from "./bytes.ts";
 
-/** Characters that cannot be seen, or that change how others are seen; a private use is as good as unseen. */
+/** Invisible characters, and those that affect how others render. Private-use characters count as invisible. */
 const unseen = /[\p{C}\p{Zl}\p{Zp}\u00a0\u2000-\u200a\u202f\u205f\u3000\ufffd]/u;
 const plainAscii = /^[ -[\]-~]*$/;
 
@@ -22,7 +22,7 @@ function escapeCharacter(character: string): string {
   return `\\u{${code.toString(16)}}`;
 }
 
-/** How many bytes the character that begins with this one has in UTF-8. */
+/** Length of the UTF-8 sequence that starts with this byte. */
 function lengthByFirst(byte: number): number {
   if (byte < 0x80) return 1;
   if (byte < 0xe0) return 2;
@@ -54,7 +54,7 @@ const shortMeanings: Readonly<Record<string, string>> = { "\\": "\\", n: "\n", r
 
 type ParsedBytes =
   | { readonly kind: "bytes"; readonly bytes: ByteText }
-  /** @param at position of the backslash that begins no escape */
+  /** @param at position of the invalid escape */
   | { readonly kind: "mistake"; readonly at: number };
 
 export function parseBytes(text: string): ParsedBytes {

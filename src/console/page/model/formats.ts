@@ -1,5 +1,5 @@
-// How a value can be shown and edited. Whatever the format, what is saved is what was typed: a format adds colours and checks, and JSON that
-// was stored without white space is spread for reading and packed again.
+// Display and edit formats for values. Every format saves what was typed, and only adds highlighting and validation. JSON stored without
+// white space is pretty-printed for reading and compacted again on saving.
 import { type ByteText, fromHex, fromText, toHex, toText } from "./bytes.ts";
 import { jsonMistake, packJson, spreadJson } from "./json-layout.ts";
 
@@ -7,10 +7,10 @@ export type Format = "text" | "json" | "yaml" | "hex" | "kubernetes";
 
 const kubernetesMark = "k8s\0";
 
-/** Larger values are not looked into before the user asks for it. */
+/** Larger values are not inspected until the user asks. */
 const guessedBytesMax = 4 * 1024 * 1024;
 
-/** Formats in which the value can be shown, the most telling one first. */
+/** Formats in which the value can be shown, the most informative first. */
 export function formatsOf(value: ByteText, key: string): readonly Format[] {
   if (value.startsWith(kubernetesMark)) return ["kubernetes", "hex"];
   const text = toText(value);
@@ -25,18 +25,18 @@ export function formatsOf(value: ByteText, key: string): readonly Format[] {
   return ["text", "json", "yaml", "hex"];
 }
 
-/** Control characters that no text has would be lost when it is edited as one. */
+/** Control characters that do not occur in text would be lost in a text editor. */
 function hasControls(text: string): boolean {
   return /[^\P{Cc}\t\n\r]/u.test(text);
 }
 
-/** A value as editable text, and the way back. */
+/** Converts a value to editable text and back. */
 interface EditedForm {
   readonly text: string;
   readonly toValue: (text: string) => ByteText | undefined;
 }
 
-/** Every line ends with "\r\n": then people need not see it. */
+/** Whether every line ends with "\r\n", in which case the "\r" can be hidden. */
 function isWindowsText(text: string): boolean {
   return text.includes("\r\n") && !/(^|[^\r])\n|\r(?!\n)/.test(text);
 }
@@ -59,7 +59,7 @@ export function editedForm(value: ByteText, format: Format): EditedForm {
   };
 }
 
-/** For comparisons: as it is read best. */
+/** The most readable form of the value, for diffs. */
 export function comparableText(value: ByteText, format: Format): string {
   return editedForm(value, toText(value) === undefined ? "hex" : format).text;
 }

@@ -1,5 +1,5 @@
-// Questions to the server that the page came from: calls as JSON, and watches by websocket. It knows whether the server can be reached, and
-// asks for a login when one is missing, after which the call goes on.
+// Client for the server that served the page: JSON calls and websocket watches. Tracks whether the server is reachable. If a call needs a
+// login, prompts for one and retries.
 import { type ConsoleError, consoleHeader } from "../../contract.ts";
 
 /** gRPC's codes that the page tells apart. */
@@ -26,7 +26,7 @@ export class RefusedError extends Error {
   }
 }
 
-/** No answer came, so a change may have been made or not. */
+/** No response arrived, so the outcome of a write is unknown. */
 export class UnreachableError extends Error {}
 
 interface GatewayOptions {
@@ -82,7 +82,7 @@ export class Gateway {
     return this.#token;
   }
 
-  /** Why nobody answers at present; undefined while somebody does. */
+  /** Why the server is unreachable; undefined while it is reachable. */
   get lostBecause(): string | undefined {
     return this.#lostBecause;
   }
@@ -105,14 +105,14 @@ export class Gateway {
 
   /** The token of a user. @throws {RefusedError} if the name or the password is wrong */
   async authenticate(name: string, password: string): Promise<string> {
-    // An outdated token would have the login refused.
+    // A stale token would make the login fail.
     this.#token = undefined;
     const request = { name, password };
     const answer = await this.#askOnce<{ token: string }>("../v3/auth/authenticate", request, {});
     return answer.token;
   }
 
-  /** A question to the host of the page. @param path below api/ */
+  /** A request to the page's host. @param path below api/ */
   askHost<Answer>(path: string, request?: object, options: CallOptions = {}): Promise<Answer> {
     return this.#ask(`api/${path}`, request, options);
   }
@@ -189,7 +189,7 @@ export class Gateway {
     this.#tell();
   }
 
-  /** Any answer but "unavailable" shows that the cluster is back: also that this key may not be read. */
+  /** Any response except "unavailable", even "permission denied", shows that the cluster is back. */
   #tryAgain(): void {
     if (this.#lostBecause === undefined) return;
     this.#askOnce("../v3/kv/range", { key: btoa("\0"), limit: 1, keys_only: true }, {}).catch(

@@ -1,5 +1,5 @@
-// The versions of a key, as far as they are kept: the newest first, each found by asking for the key as it was before the next one. Lives of
-// the key that ended with a deletion have no such trace, so the changes since the last compaction are looked through for them.
+// A key's retained versions, newest first. Each is found by reading the key just before the next version's revision. This cannot cross a
+// deletion, so earlier versions are found by scanning the changes since the last compaction.
 import type { ByteText } from "./bytes.ts";
 import { code, type Gateway, RefusedError } from "./gateway.ts";
 import { type Entry, type KeyRange, readKey } from "./kv.ts";
@@ -14,7 +14,7 @@ export interface Version {
 
 export interface Versions {
   readonly versions: readonly Version[];
-  /** What lies before them: more of this life, a time without the key, or nothing that was kept. */
+  /** What precedes these versions: more versions, a period without the key, or compacted history. */
   readonly before: "more" | "absent" | "compacted";
 }
 
@@ -75,11 +75,11 @@ export function findEarlierVersions(
 interface Deletion {
   readonly revision: bigint;
   readonly keys: number;
-  /** One of them. */
+  /** One of the deleted keys. */
   readonly example: ByteText;
 }
 
-/** What was deleted at once in a range, the newest first. */
+/** The deletions in a range, grouped by revision, newest first. */
 export async function findDeletions(
   gateway: Gateway,
   { signal, ...range }: KeyRange & { readonly signal: AbortSignal },
@@ -101,12 +101,12 @@ export async function findDeletions(
 
 interface Replay extends KeyRange {
   readonly isForDeletions?: boolean;
-  /** Returns false if it needs no more. */
+  /** Returns false to stop the replay. */
   readonly add: (event: KeyEvent) => boolean;
   readonly signal: AbortSignal;
 }
 
-/** Upstream etcd 3.4.23 says that all was told before it was: so often must a server say it without another change. */
+/** Upstream etcd 3.4.23 reports progress before it has sent all events, so wait for this many reports with no event in between. */
 const quietAnswersWanted = 3;
 
 /** Goes through all changes since the last compaction. */

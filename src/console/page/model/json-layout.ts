@@ -1,4 +1,4 @@
-// Changes the white space of JSON and nothing else: numbers of any length, double names and escapes stay as they are.
+// Changes the white space of JSON and nothing else: numbers of any length, duplicate names and escapes stay as they are.
 
 const tokens = /"(?:[^"\\]|\\.)*"|[[\]{}:,]|[^\s[\]{}:,"]+/g;
 
@@ -38,7 +38,7 @@ export function packJson(text: string): string {
   return (text.match(tokens) ?? []).join("");
 }
 
-/** The reason why the text is no JSON; undefined if it is. */
+/** Why the text is not valid JSON; undefined if it is valid. */
 export function jsonMistake(text: string): string | undefined {
   try {
     JSON.parse(text);

@@ -58,7 +58,7 @@ interface RangeQuery extends KeyRange, CallOptions {
 
 interface RangeAnswer {
   readonly entries: readonly Entry[];
-  /** Of all keys in the range. */
+  /** The total number of keys in the range. */
   readonly count: number;
   readonly hasMore: boolean;
   readonly revision: bigint;

@@ -1,5 +1,5 @@
-// Leases with their keys, and the locks and elections that stand on them. etcd's recipes for both write a key PREFIX/LEASE, with the lease's
-// number in hexadecimal digits: the oldest key under a prefix holds, the others wait. So the leases lead to all of them, without a search.
+// Leases, their keys, and the locks and elections built on them. Both etcd recipes write a key PREFIX/LEASE, with the lease ID in hex. The
+// oldest key under a prefix is the holder and the others wait, so all can be found from the leases without a scan.
 import { type ByteText, fromBase64, fromText } from "./bytes.ts";
 import { code, type Gateway, RefusedError } from "./gateway.ts";
 import { type Entry, readRange } from "./kv.ts";
@@ -8,12 +8,12 @@ export interface Lease {
   /** Decimal. */
   readonly id: string;
   readonly grantedSeconds: number;
-  /** When the answer came. */
+  /** As of the response. */
   readonly secondsLeft: number;
   readonly keys: readonly ByteText[];
 }
 
-/** As etcdctl shows and takes it. */
+/** The ID in etcdctl's format. */
 export function leaseHex(id: string): string {
   return BigInt.asUintN(64, BigInt(id)).toString(16);
 }
@@ -23,7 +23,7 @@ export async function listLeases(gateway: Gateway): Promise<readonly string[]> {
   return leases.map(({ ID }) => ID);
 }
 
-/** Undefined if it has ended. */
+/** Undefined if the lease no longer exists. */
 export async function readLease(
   gateway: Gateway,
   id: string,
@@ -47,7 +47,7 @@ export async function readLease(
 
 export interface Contest {
   readonly prefix: ByteText;
-  /** The holder first, then those who wait, in their order. */
+  /** The holder, then the waiters in order. */
   readonly entries: readonly Entry[];
 }
 

@@ -41,16 +41,16 @@ export type Verdict =
 
 type Extent = "key" | "prefix" | "from" | "between" | "everything";
 
-/** How people name a range. */
+/** Classifies a range for display. */
 export function extentOf({ key, end = noBytes }: KeyRange): Extent {
   if (end === "") return "key";
-  // No key is empty: a range that begins there begins with the first one.
+  // Keys are never empty, so such a range starts at the first key.
   if (end === "\0" && key <= "\0") return "everything";
   if (end === prefixEnd(key)) return "prefix";
   return end === "\0" ? "from" : "between";
 }
 
-/** The first key behind a range; undefined if it reaches to the last key. */
+/** The first key after a range; undefined if it reaches to the last key. */
 function endOf({ key, end }: KeyRange): ByteText | undefined {
   if (end === undefined || end === "") return keyAfter(key);
   return end === "\0" ? undefined : end;

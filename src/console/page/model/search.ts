@@ -16,7 +16,7 @@ interface SearchQuery {
   readonly signal: AbortSignal;
 }
 
-/** Only these letters: others have several bytes, which must stay as they are. */
+/** ASCII only: the bytes of multi-byte characters must not change. */
 function lowerAscii(bytes: string): string {
   return bytes.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
 }

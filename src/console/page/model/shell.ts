@@ -1,4 +1,4 @@
-// Words of commands, to copy into a shell.
+// Shell quoting for command arguments.
 import { type ByteText, toText } from "./bytes.ts";
 
 export function quoted(text: string): string {

@@ -15,7 +15,7 @@ export type Change =
       readonly kind: "put";
       readonly key: ByteText;
       readonly value: ByteText;
-      /** Without one, the key keeps the lease that it has. */
+      /** If absent, the key keeps its lease. */
       readonly lease?: string;
       /** 0 if there was no such key. */
       readonly seenRevision: bigint;

@@ -1,6 +1,5 @@
-// Many keys written at once: a copy, a move, a state of the past, an import. It is previewed first, then written in parts that a server takes
-// whole. A key that somebody changed after the preview is left alone and reported. Whoever begins again after an interruption finds
-// the finished keys the same, and goes on with the rest.
+// Bulk writes: copy, move, restore and import. A transfer is previewed, then written in batches of one transaction each. Keys modified
+// after the preview are skipped and reported. A rerun after an interruption skips the keys already written.
 import { type ByteText, toBase64 } from "./bytes.ts";
 import type { Gateway } from "./gateway.ts";
 import {
@@ -16,7 +15,7 @@ import { type Change, change } from "./transactions.ts";
 export interface Wanted {
   readonly key: ByteText;
   readonly value: ByteText;
-  /** Without one, a new key has none, and a known one keeps its own. */
+  /** If absent, a new key gets no lease and an existing key keeps its lease. */
   readonly lease?: string;
 }
 
@@ -38,9 +37,9 @@ export interface Preview {
 
 export interface Progress {
   readonly written: number;
-  /** As they should be already. */
+  /** Keys that already match. */
   readonly same: number;
-  /** There before, and not to be overwritten. */
+  /** Existing keys that must not be overwritten. */
   readonly kept: number;
   /** Changed by others since the preview. */
   readonly conflicts: readonly ByteText[];
@@ -119,7 +118,7 @@ export async function* previewTransfer(
       else overwritten++;
       if (examples.length < examplesMax) examples.push({ key, isNew: current === undefined });
     }
-    // The first revision counts: a key that changes while others are compared was not seen as it is then.
+    // Keep the first revision: the preview may have missed changes made while later batches were compared.
     preview = {
       created,
       overwritten,
@@ -133,7 +132,7 @@ export async function* previewTransfer(
 }
 
 interface ApplyOptions extends TransferOptions {
-  /** Of the preview. */
+  /** The preview's revision. */
   readonly revision: bigint;
   readonly overwrites: boolean;
 }
@@ -156,7 +155,7 @@ export async function* applyTransfer(
       );
       const plan = planPart(part, { entries, revision, overwrites });
       const outcome = plan.changes.length === 0 ? undefined : await change(gateway, plan.changes);
-      // Somebody was faster: what he changed is a conflict the next time.
+      // A concurrent write won. The retry reports its keys as conflicts.
       if (outcome?.kind === "conflict") continue;
       isWritten = true;
       progress = {
@@ -197,7 +196,7 @@ function planPart(
 
 interface CopyOptions {
   readonly range: KeyRange;
-  /** This beginning of the keys becomes another one. */
+  /** The prefix to replace. */
   readonly from: ByteText;
   readonly to: ByteText;
   readonly revision: bigint;
@@ -218,7 +217,7 @@ export function copyOf(gateway: Gateway, options: CopyOptions): WantedPages {
   };
 }
 
-/** So many keys move in one transaction, with two operations each. */
+/** Maximum keys moved in one transaction. Each takes two operations. */
 const movedAtOnceMax = 50;
 
 /** A move that is one transaction, if the keys are few enough; undefined if they are not. */

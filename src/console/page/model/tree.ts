@@ -1,4 +1,4 @@
-// The rows of the key tree: which folders are open, and as much of them as was asked for.
+// The rows of the key tree: the open folders and their children loaded so far.
 import type { ByteText } from "./bytes.ts";
 import { type Child, childPrefix, type Folder, folderOf, readChildren } from "./children.ts";
 import type { Gateway } from "./gateway.ts";
@@ -127,7 +127,7 @@ export class KeyTree {
     await this.#read(level, { from: level.next!, known: level.children, wanted: childrenPerStep });
   }
 
-  /** Reads again what was read, as far as one question can; until the answer comes, the old rows stay. */
+  /** Reloads the loaded children, up to `refreshedMax` per folder. The old rows stay until the response arrives. */
   async refresh(): Promise<void> {
     for (const [id, level] of [...this.#levels]) {
       level.reading?.abort();

@@ -1,4 +1,4 @@
-// Users and roles, as far as whoever asks may see them: everybody may see himself and his roles.
+// The users and roles visible to the caller. Every user may see their own account and roles.
 import { fromBase64 } from "./bytes.ts";
 import { code, type Gateway, RefusedError } from "./gateway.ts";
 import type { Permission, Role, User } from "./permissions.ts";
@@ -7,7 +7,7 @@ export interface Accounts {
   readonly isAuthEnabled: boolean;
   readonly users: readonly User[];
   readonly roles: readonly Role[];
-  /** Only the one who asks is listed. */
+  /** Only the caller is listed. */
   readonly isOwnOnly: boolean;
 }
 
@@ -37,7 +37,7 @@ async function readRole(gateway: Gateway, name: string): Promise<Role> {
   return { name, permissions: perm.map(toPermission) };
 }
 
-/** Browsers open few connections, and servers have other work. */
+/** Limits concurrency: browsers open few connections, and servers have other work. */
 async function mapInTurn<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
   const results: R[] = [];
   for (const item of items) results.push(await work(item));
@@ -51,7 +51,7 @@ async function readIsEnabled(gateway: Gateway): Promise<boolean> {
   } catch (error) {
     if (!(error instanceof RefusedError && error.code === code.unimplemented)) throw error;
   }
-  // Upstream etcd 3.4 tells it only to those who log in.
+  // Upstream etcd 3.4 reveals this only on a login attempt.
   const isOff = (error: Error) => error.message.includes("authentication is not enabled");
   return gateway.call("auth/authenticate", {}).then(
     () => true,
@@ -59,7 +59,7 @@ async function readIsEnabled(gateway: Gateway): Promise<boolean> {
   );
 }
 
-/** @param own name of the user who asks, if there is one */
+/** @param own the caller's user name, if any */
 export async function readAccounts(gateway: Gateway, own: string | undefined): Promise<Accounts> {
   try {
     const isAuthEnabled = await readIsEnabled(gateway);

@@ -1,4 +1,4 @@
-// Changes as they come. A watch goes on where it was when the connection returns, without a gap or a change told twice.
+// Watches. A watch resumes after a reconnect without gaps or duplicates.
 import { type Gateway, RefusedError } from "./gateway.ts";
 import {
   type Entry,
@@ -12,22 +12,22 @@ import {
 
 export interface KeyEvent {
   readonly kind: "put" | "delete";
-  /** Of a deleted key only the key and the revision. */
+  /** For a deletion, only the key and the revision are set. */
   readonly entry: Entry;
   readonly previous: Entry | undefined;
 }
 
 interface WatchOptions extends KeyRange {
-  /** The first revision wanted; those to come without one. */
+  /** The start revision. If absent, only future changes are reported. */
   readonly from?: bigint | undefined;
-  /** Deletions alone, without what was there before. */
+  /** Report only deletions, without previous values. */
   readonly isForDeletions?: boolean;
-  /** From which revision on it tells changes. */
+  /** Called with the revision from which changes are reported. */
   readonly onStart?: (revision: bigint) => void;
   readonly onEvents: (events: readonly KeyEvent[]) => void;
-  /** The server says that it has told everything so far. It is asked again and again, if there is a listener. */
+  /** Called when the server reports that all events so far were sent. If set, progress is requested periodically. */
   readonly onProgress?: () => void;
-  /** Changes before this revision are gone: the watch goes on there. */
+  /** History before this revision is compacted. The watch resumes there. */
   readonly onCompacted?: (revision: bigint) => void;
   /** The server refuses the watch, and it has ended. */
   readonly onRefused?: (error: RefusedError) => void;
@@ -50,7 +50,7 @@ interface JsonWatchAnswer {
 }
 
 const retryPauseMs = 1000;
-/** Some versions forget the question while a watch catches up. */
+/** Some versions drop progress requests while a watch catches up. */
 const progressPauseMs = 300;
 
 export function watch(gateway: Gateway, options: WatchOptions): () => void {
@@ -94,7 +94,7 @@ class RunningWatch {
     };
   }
 
-  /** A question about the same keys tells why the watch ended, asks for a login if that is the reason, and waits while nobody answers. */
+  /** A read of the same keys reveals why the watch ended, prompts for a login if needed, and waits while the server is unreachable. */
   #comeBack(): void {
     clearTimeout(this.#timer);
     if (this.#isClosed) return;
@@ -123,7 +123,7 @@ class RunningWatch {
   #take({ result, error }: JsonWatchAnswer): void {
     if (this.#isClosed) return;
     if (result === undefined) {
-      // The socket closes after it, and the way back tells the reason.
+      // The socket closes after an error, and `#comeBack` finds the reason.
       if (error?.code === 7)
         this.#refuse(new RefusedError({ code: 7, message: error.message ?? "" }));
       return;

@@ -183,7 +183,7 @@ const patterns = pairs.map(([said, translated]) => {
   return { pattern: new RegExp(`^${parts.join("(.*?)")}$`, "s"), translated };
 });
 
-/** Of a newer etcdctl, a text may be unknown: it stays as it is. The first pair that fits counts. */
+/** The first matching pair wins. Unknown text, as from a newer etcdctl, is left untranslated. */
 export function findingInChinese(text: string): string {
   for (const { pattern, translated } of patterns) {
     const values = pattern.exec(text);

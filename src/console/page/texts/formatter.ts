@@ -1,4 +1,4 @@
-// Numbers, sizes and times as people of a language write them.
+// Locale-specific formatting of numbers, sizes and times.
 
 export interface Formatter {
   readonly number: (value: number | bigint) => string;

@@ -1,4 +1,4 @@
-// A change of the cluster or its users: what it will do, the command that does the same, and the button that does it.
+// Confirms a cluster or user change. Shows its effect and the equivalent command.
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { Gateway } from "../model/gateway.ts";
@@ -19,7 +19,7 @@ export interface Action {
 
 interface ActionDialogProps {
   readonly action: Action;
-  /** Also after a failure, which may have come after a part of the change. */
+  /** Also called after a failure, as the change may be partly applied. */
   readonly onDone: () => void;
   readonly onClose: () => void;
   /** False while a field is empty or wrong. */

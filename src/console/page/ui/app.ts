@@ -15,7 +15,7 @@ export interface App {
   readonly gateway: Gateway;
   readonly host: ConsoleHost;
   readonly user: string | undefined;
-  /** Rises when the connection comes back or the user changes: what failed before may succeed. */
+  /** Incremented on a reconnect or a change of user, when failed requests may succeed. */
   readonly epoch: number;
   readonly t: Texts;
   readonly format: Formatter;
@@ -38,7 +38,7 @@ export interface Loaded<T> {
   readonly reload: () => void;
 }
 
-/** Asks at first, when an input changes, and when the connection is back. */
+/** Loads on mount, when an input changes, and after a reconnect. */
 export function useLoad<T>(
   load: (signal: AbortSignal) => Promise<T>,
   inputs: readonly unknown[],

@@ -1,4 +1,4 @@
-// Which view is open, and on which keys: in the address, so that it can be sent to others and the browser's buttons work.
+// Keeps the open view and keys in the URL, so that links can be shared and browser history works.
 import { useEffect, useState } from "preact/hooks";
 import type { ByteText } from "../model/bytes.ts";
 import { parseBytes, showBytes } from "../model/escapes.ts";
@@ -29,7 +29,7 @@ function parseAddress(hash: string): Route {
   try {
     parsed = parseBytes(decodeURIComponent(encoded!));
   } catch {
-    // Somebody cut the address.
+    // The URL is truncated or malformed.
   }
   if (parsed.kind === "mistake") return { view, target: undefined };
   return { view, target: { kind: kind as Target["kind"], bytes: parsed.bytes } };

@@ -82,7 +82,7 @@ export function Dialog({ title, onClose, children, isWide = false }: DialogProps
   const { t } = useApp();
   const element = useRef<HTMLDialogElement>(null);
   const titleId = useId();
-  // Before the effects of its fields, of which one may take the focus.
+  // Runs before the fields' effects, one of which may take the focus.
   useLayoutEffect(() => {
     const before = document.activeElement;
     element.current?.showModal();
@@ -201,7 +201,7 @@ interface ChoiceProps<Value extends string> {
   readonly isLabelHidden?: boolean;
 }
 
-/** A row of options of which one holds. */
+/** A row of mutually exclusive options. */
 export function Choice<Value extends string>(props: ChoiceProps<Value>) {
   const { label, options, value, onChange, isLabelHidden = false } = props;
   const name = useId();
@@ -286,7 +286,7 @@ function CopyIcon() {
   );
 }
 
-/** Pages without TLS have no clipboard of their own, but may copy what is selected. */
+/** Pages without TLS have no Clipboard API, but can copy the selection. */
 async function copyText(text: string): Promise<void> {
   if (navigator.clipboard !== undefined) return navigator.clipboard.writeText(text);
   const area = document.createElement("textarea");
