@@ -20,10 +20,10 @@ export function needOfRange(request: Ranged): Need {
 
 /** With a lease, also its other keys: a user who may not write them could not revoke it. */
 export function needsOfPut(request: etcdserverpb.PutRequest, leases: Leases): Need[] {
-  const range = { key: request.key.toString("latin1"), end: "" };
-  const needs: Need[] = [{ to: "write", ...range }];
+  const key = request.key.toString("latin1");
+  const needs: Need[] = [{ to: "write", key, end: "" }];
   if (request.lease !== 0n) needs.push(needOfLease(request.lease, leases));
-  if (request.prevKv) needs.push({ to: "read", ...range });
+  if (request.prevKv) needs.push({ to: "read", key, end: "" });
   return needs;
 }
 

@@ -133,7 +133,7 @@ async function readRole(value: Buffer, clock: Pick<Clock, "yield">): Promise<Rol
   return { permissions, rest: Buffer.concat(rest) };
 }
 
-/** The same user if he does not have it. */
+/** Returns the same object if the user does not have the role. */
 export function withoutRole(user: User, role: string): User {
   if (!user.roles.includes(role)) return user;
   return { ...user, roles: user.roles.filter((one) => one !== role) };

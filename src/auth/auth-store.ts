@@ -119,12 +119,13 @@ export class AuthStore {
   }
 
   #refusalOfKeys(who: Identity, isCovered: (ranges: Ranges) => boolean): EtcdErrorKind | undefined {
-    if (who.revision === 0) return "UserEmpty";
-    if (who.revision < this.#revision) return "AuthOldRevision";
+    const { revision } = who;
+    if (revision === 0) return "UserEmpty";
+    if (revision < this.#revision) return "AuthOldRevision";
     const user = this.#accounts.user(who.user);
     if (user === undefined) return "PermissionDenied";
     if (isRoot(user)) return undefined;
-    return isCovered(this.#rangesOf(user)) ? undefined : "PermissionDenied";
+    return isCovered(this.#rangesOf(who.user, user)) ? undefined : "PermissionDenied";
   }
 
   /** As in upstream etcd, changes since the login do not matter for root. */
@@ -135,8 +136,7 @@ export class AuthStore {
     return isRoot(user) ? undefined : "PermissionDenied";
   }
 
-  #rangesOf(user: authpb.User): Ranges {
-    const name = user.name.toString();
+  #rangesOf(name: string, user: authpb.User): Ranges {
     const known = this.#ranges.get(name);
     if (known !== undefined) return known;
     const permissions = user.roles.map((role) => this.#accounts.permissions(role));

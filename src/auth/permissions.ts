@@ -85,7 +85,7 @@ export class Permissions {
     return new Permissions(chunksOf(permissions));
   }
 
-  /** Whether others need not be let in between while all of them are looked at. */
+  /** Whether all of them can be processed in one turn of the event loop. */
   get areFew(): boolean {
     return this.#chunks.length <= 1;
   }
@@ -101,7 +101,7 @@ export class Permissions {
     return this.#chunks.map((chunk) => chunk.encoded);
   }
 
-  /** To be called for all that were read: the chunks of many permissions are prepared before they are needed all at once. */
+  /** Call after loading: prepares the chunks of a large list in steps, before a request needs all of them at once. */
   *prepare(): Generator<undefined, void> {
     if (this.areFew) return;
     for (const chunk of this.#chunks) {
@@ -119,7 +119,7 @@ export class Permissions {
     return ranges;
   }
 
-  /** With one more. It replaces one for the same range: as in upstream etcd, only the first permission with the same key is checked. */
+  /** Adds a permission. It replaces one for the same range: as in upstream etcd, only the first permission with the same key is checked. */
   withOne(permission: Permission): Permissions {
     const { key, rangeEnd } = permission;
     const inFirst = this.#chunkWith((chunk) => Buffer.compare(chunk.last, key) < 0);

@@ -20,31 +20,34 @@ import type { LiveState } from "../state-machine/live-state.ts";
 const { AuthUserAddRequest, AuthUserChangePasswordRequest, InternalAuthenticateRequest } =
   etcdserverpb;
 
-/** As upstream etcd: some 91 bits, which nobody guesses. */
+/** As upstream etcd: about 91 random bits. */
 const tokenLetters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 const tokenLettersCount = 16;
 
-/** A client may come here with a token that another member gave it a moment ago: the log brings it soon. */
+/** How long to wait for the log entry of a token that another member has just issued. */
 const newTokenWaitMs = 1_000;
 /** Clients that wait for that at a time; further ones have to authenticate again. */
 const newTokenWaitsMax = 1_000;
+
+/** Simple tokens that are kept in parsed form. At this number, all are dropped. */
+const parsedTokensMax = 10_000;
 
 const v30 = { major: 3, minor: 0, patch: 0 } as const;
 const v35 = { major: 3, minor: 5, patch: 0 } as const;
 
 type SimpleToken = NonNullable<ReturnType<typeof parseSimpleToken>>;
 
-/** What a caller shows of himself. */
+/** The credentials that a caller presents. */
 interface Shown {
   readonly token: string | undefined;
-  /** In the certificate that the caller proved to have, if he has one. */
+  /** The CN of the caller's verified certificate, if there is one. */
   commonName(): string | undefined;
 }
 
-/** bcrypt looks at no more. */
+/** bcrypt ignores further bytes. */
 const passwordBytesMax = 72;
 
-/** Passwords that wait to be hashed at a time; each takes some 60 ms. Who comes later is told that there are too many. */
+/** Passwords that wait to be hashed at a time; each takes some 60 ms. Further requests are refused. */
 const passwordsWaitingMax = 1_000;
 
 type UserChanges = Pick<
@@ -64,9 +67,31 @@ interface UserModules {
   readonly cluster: Pick<Cluster, "version" | "members">;
 }
 
-/** Users as clients know them. Rejections are `EtcdError`s. */
+/** A user with a certificate or a simple token. Unlike a JWT, neither is tied to the auth revision of a login. */
+class CurrentUser implements Identity {
+  readonly #state: UserModules["state"];
+  readonly user: string;
+  /** Of the simple token, if there is one. */
+  readonly letters: string | undefined;
+
+  constructor(state: UserModules["state"], user: string, letters?: string) {
+    this.#state = state;
+    this.user = user;
+    this.letters = letters;
+  }
+
+  /** @throws {EtcdError} InvalidAuthToken, if the token has ended while its request waited */
+  get revision(): number {
+    if (this.letters !== undefined) known(this.#state.tokens.userOf(this.letters));
+    return this.#state.auth.revision;
+  }
+}
+
+/** Identifies callers, logs users in, and changes users and roles. Rejections are `EtcdError`s. */
 export class MemberUsers {
   readonly #modules: UserModules;
+  /** By simple tokens that were valid once. It saves parsing them; each use still checks that they are valid. */
+  readonly #owners = new Map<string, CurrentUser>();
   #newTokenWaits = 0;
   #passwordsWaiting = 0;
 
@@ -74,44 +99,34 @@ export class MemberUsers {
     this.#modules = modules;
   }
 
-  /** Whether it matters who a caller is: authentication is enabled. */
+  /** Whether authentication is enabled. */
   get areAsked(): boolean {
     return this.#modules.state.auth.isEnabled;
   }
 
-  /** Who a caller is, while it matters. @throws {EtcdError} InvalidAuthToken */
+  /** Identifies a caller while authentication is enabled. @throws {EtcdError} InvalidAuthToken */
   identify({ token, commonName }: Shown): Identity {
     if (token !== undefined) return this.#ownerOf(token);
     if (!this.#modules.credentials.areCertificatesUsers) return nobody;
     const name = commonName();
-    return name === undefined ? nobody : this.#current(name);
-  }
-
-  /** Somebody who is let in anew with each request, at the auth revision of the moment. */
-  #current(user: string): Identity {
-    const { state } = this.#modules;
-    return {
-      user,
-      get revision(): number {
-        return state.auth.revision;
-      },
-    };
+    return name === undefined ? nobody : new CurrentUser(this.#modules.state, name);
   }
 
   /**
-   * Resolves when this member must know a token: one that another member gave the client a moment ago may still be on its way here.
-   * undefined: it must already.
+   * Waits for the log entry of a token that another member has just issued.
+   * @returns undefined if there is nothing to wait for
    */
   whenKnown(token: string | undefined): Promise<void> | undefined {
     const { credentials, raft } = this.#modules;
     if (token === undefined || credentials.tokens !== "simple") return undefined;
+    if (this.#owners.has(token)) return undefined;
     const parsed = parseSimpleToken(token);
     if (parsed === undefined || parsed.index < raft.appliedIndex) return undefined;
     if (this.#newTokenWaits === newTokenWaitsMax) return undefined;
     return this.#expect(parsed);
   }
 
-  /** It comes with the entry at its index, or with the next one: see `authenticate`. */
+  /** A token comes with the entry at its index, or with the next one: see `authenticate`. */
   async #expect({ letters, index }: SimpleToken): Promise<void> {
     const { state, appliedWait } = this.#modules;
     this.#newTokenWaits++;
@@ -126,7 +141,7 @@ export class MemberUsers {
   }
 
   /**
-   * What of a password goes into the log beside its hash: members of 3.4 know no hashes, and would take an empty password. Until a new
+   * The clear text that goes into the log beside the hash: members of 3.4 know no hashes, and would take an empty password. Until a new
    * cluster knows its members there may be some.
    */
   #clearPart(password: string): string {
@@ -144,19 +159,17 @@ export class MemberUsers {
     const { credentials, state } = this.#modules;
     if (credentials.tokens === "none") throw etcdError("InvalidAuthToken");
     if (credentials.tokens !== "simple") return known(credentials.tokens.verify(token));
-    const { letters = "" } = parseSimpleToken(token) ?? {};
+    const seen = this.#owners.get(token);
+    const letters = seen?.letters ?? parseSimpleToken(token)?.letters ?? "";
     const user = known(state.tokens.userOf(letters));
-    return {
-      user,
-      /** A token that ends while something is waited for ends that too. */
-      get revision(): number {
-        known(state.tokens.userOf(letters));
-        return state.auth.revision;
-      },
-    };
+    if (seen?.user === user) return seen;
+    if (this.#owners.size === parsedTokensMax) this.#owners.clear();
+    const owner = new CurrentUser(state, user, letters);
+    this.#owners.set(token, owner);
+    return owner;
   }
 
-  /** Lets a user in who knows his password. Returns his token. */
+  /** Checks a user's password and returns a token. */
   async authenticate(name: string, password: string): Promise<string> {
     const { state, credentials, proposer, barrier, cluster } = this.#modules;
     await barrier.wait();
@@ -173,7 +186,7 @@ export class MemberUsers {
       const simpleToken = credentials.tokens === "simple" ? this.#randomLetters() : "";
       const authenticate = InternalAuthenticateRequest.create({ name, simpleToken });
       const index = await proposer.request({ authenticate });
-      // Else the password may be another one by now.
+      // The password may have changed meanwhile.
       if (revision !== state.auth.revision) continue;
       if (credentials.tokens === "simple") {
         // Members of 3.4 know it by the index of its entry, later ones by that of the entry before.
@@ -235,8 +248,8 @@ export class MemberUsers {
   }
 
   /**
-   * Before anything costly is done for somebody, or proposed: members of upstream etcd that miss a correction may let him do more.
-   * Whoever is refused is refused by the whole cluster, as this member may be behind.
+   * Checks permissions before costly work or a proposal, because older upstream members check less when they apply it.
+   * This member may be behind, so it catches up with the leader before it refuses.
    * @throws {EtcdError} why it is refused
    */
   confirm(who: Identity, fields: Partial<etcdserverpb.InternalRaftRequest>): void | Promise<void> {
@@ -256,13 +269,13 @@ export class MemberUsers {
     await this.#modules.proposer.request(fields, who);
   }
 
-  /** Whether users count, and the number of changes. Whoever is refused may ask why, but not with a token that is none. */
+  /** Whether authentication is enabled, and its revision. Needs no token, but an invalid one is refused. */
   async status(_who: Identity): Promise<Pick<AuthStore, "isEnabled" | "revision">> {
     await this.#modules.barrier.wait();
     return this.#modules.state.auth;
   }
 
-  /** What the cluster knows of its users and roles, for who needs to be allowed as `need` says. */
+  /** A linearizable read of users and roles, if the caller has the permission `need`. */
   async ask<Answer>(
     who: Identity,
     need: Need,
