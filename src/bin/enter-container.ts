@@ -141,7 +141,7 @@ async function fill(settings: Settings, given: Environment): Promise<Environment
     ...(password !== "" && { credentials: { user: "root", password } }),
   });
   try {
-    const initialCluster = await repeated(() => joinCluster(caller, settings));
+    const initialCluster = await repeated(() => joinCluster(caller, settings, logger));
     if (initialCluster === undefined) return {};
     logger.info("joining the running cluster", { "initial-cluster": initialCluster });
     return { ETCD_INITIAL_CLUSTER: initialCluster, ETCD_INITIAL_CLUSTER_STATE: "existing" };
@@ -158,7 +158,7 @@ async function repeated<Result>(attempt: () => Promise<Result>): Promise<Result>
       return await attempt();
     } catch (error) {
       if (clock.monotonicMs() > endMs) throw error;
-      logger.info("the cluster does not take this member yet", { error: String(error) });
+      logger.info("the cluster does not accept this member yet", { error: String(error) });
       await new Promise<void>((resolve) => clock.after(joinPauseMs, resolve));
     }
   }

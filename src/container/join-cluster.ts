@@ -1,4 +1,5 @@
 // Implements ETCD_ON_K8S for a pod that starts with an empty volume while the others run: it was added by scaling, or lost its volume.
+import type { Logger } from "../base/index.ts";
 import type { UnaryCaller } from "../client/light/index.ts";
 import type { Settings } from "../config/index.ts";
 import { etcdserverpb, services } from "../wire/protobuf/index.ts";
@@ -19,12 +20,18 @@ type OwnPlace = Pick<Settings, "name" | "initialAdvertisePeerUrls">;
 export async function joinCluster(
   caller: UnaryCaller,
   { name, initialAdvertisePeerUrls }: OwnPlace,
+  logger: Pick<Logger, "warn">,
 ): Promise<string | undefined> {
   const options = { timeoutMs: answerMs };
   const peerUrls = initialAdvertisePeerUrls.map(({ href }) => href);
   const listed = await caller
     .unary(MemberList, MemberListRequest.create({ linearizable: true }), options)
-    .catch(() => undefined);
+    .catch((error: unknown) => {
+      logger.warn("cannot list the members; starting as a member of a new cluster", {
+        error: String(error),
+      });
+      return undefined;
+    });
   if (listed === undefined) return undefined;
   const isSame = (member: etcdserverpb.Member): boolean =>
     member.name === name || member.peerUrls.some((url) => peerUrls.includes(url));

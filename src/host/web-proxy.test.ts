@@ -40,6 +40,8 @@ test("no_proxy excepts addresses, ranges and domains, as Go's HTTP client reads 
   const others = [
     ...[
       ["10.0.1.1", "10.0.0.0/24"],
+      ["10.0.0.1", "10.0.0.0/33"],
+      ["[fd00::1]", "fd00::/129"],
       ["10.0.0.1", "0.0.1"],
       ["m1.test", "m1.test:80"],
     ],

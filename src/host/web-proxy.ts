@@ -56,6 +56,8 @@ function isExcepted(rule: string, host: string, port: string): boolean {
 function isWithin(host: string, range: string, bits: number): boolean {
   const family = (address: string) => (isIP(address) === 6 ? "ipv6" : "ipv4");
   if (isIP(host) === 0 || family(host) !== family(range)) return false;
+  // As in Go, an invalid range matches nothing.
+  if (bits > (isIP(range) === 6 ? 128 : 32)) return false;
   const list = new BlockList();
   list.addSubnet(range, bits, family(range));
   return list.check(host, family(host));
