@@ -31,7 +31,7 @@ export function rangeOf(target: Bytes | KeyRange): InnerRange {
       const from = bytesOf(target.from, "from");
       const rangeEnd = target.to === undefined ? toLastKey : bytesOf(target.to, "to");
       // An empty end would mean the first key alone.
-      if (rangeEnd.length === 0) throw new TypeError("Cannot read keys up to an empty one");
+      if (rangeEnd.length === 0) throw new TypeError("The end of a key range must not be empty");
       return { key: from.length === 0 ? toLastKey : from, rangeEnd };
     }
   }

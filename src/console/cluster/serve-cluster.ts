@@ -43,7 +43,7 @@ export async function serveCluster(options: ServeOptions): Promise<Server> {
     if (isWebsocket) return cluster(request);
     if (!isKnownHost(host, hostNames)) {
       return {
-        ...refused(`the host ${JSON.stringify(host)} is unknown: --host-names`),
+        ...refused(`the host ${JSON.stringify(host)} is unknown: add it to --host-names`),
         status: 421,
       };
     }

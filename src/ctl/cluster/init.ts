@@ -270,7 +270,8 @@ async function refuseLiving(
     throw refuse(`${dead.shown} is alive: it answers at ${dead.endpoint}`);
   }
   const troubles = await access.troubles(others);
-  if (troubles.length > 0) throw refuse(`the others are not well: ${troubles.join("; ")}`);
+  if (troubles.length > 0)
+    throw refuse(`the other members are not healthy: ${troubles.join("; ")}`);
   if (dead === undefined) return;
   const leader = leaderOf(others)!;
   const metrics = await access.metricsOf(leader.endpoint!);

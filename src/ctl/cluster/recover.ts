@@ -127,7 +127,7 @@ function refuseBehind({ members, own }: Survey, isKept: (member: Survivor) => bo
   const compared = members.filter(isKept);
   const mute = compared.find(({ has }) => has === "mute");
   if (mute !== undefined) {
-    const text = `${mute.shown} runs upstream etcd, and did not tell ${own.name} what it has by asking for its vote`;
+    const text = `${mute.shown} runs upstream etcd, and did not tell ${own.name} its log position in a vote request`;
     const advice = `compare the revision of "etcdutl snapshot status" for member/snap/db there with that of ${own.name}`;
     throw refuse(`${text}: ${advice}, and give it up with --without ${mute.name}`);
   }

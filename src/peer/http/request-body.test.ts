@@ -50,7 +50,7 @@ test("a body that is closed before its end is incomplete", async () => {
   const { sender, body } = begin();
   sender.write(chunk(1));
   assert.equal((await body.next()).done, false);
-  const next = assert.rejects(body.next(), /the sender broke the snapshot off/);
+  const next = assert.rejects(body.next(), /the sender aborted the snapshot/);
   sender.destroy();
   await next;
   const { sender: full, body: held } = begin();
@@ -61,7 +61,7 @@ test("a body that is closed before its end is incomplete", async () => {
   const all = async (): Promise<void> => {
     for await (const _ of held);
   };
-  await assert.rejects(all(), /broke the snapshot off/);
+  await assert.rejects(all(), /aborted the snapshot/);
 });
 
 test("silence only counts while the next chunk is awaited", async () => {

@@ -27,7 +27,7 @@ export class RequestBody implements AsyncIterableIterator<Buffer, void> {
     request.on("error", (error) => this.#ended(error));
     request.on("end", () => this.#ended(undefined));
     // A body closed before its end is incomplete, even if all of it had arrived: what has not been read yet is lost.
-    request.on("close", () => this.#ended(new Error("the sender broke the snapshot off")));
+    request.on("close", () => this.#ended(new Error("the sender aborted the snapshot")));
   }
 
   [Symbol.asyncIterator](): this {

@@ -62,7 +62,9 @@ export class Restating {
       } catch (error) {
         // The next member tries too, and the next publication is another opportunity.
         const reason = error instanceof Error ? error.message : String(error);
-        logger.warn("failed to publish again what members of 3.7 have ignored", { error: reason });
+        logger.warn("failed to republish attributes or the cluster version for 3.7 members", {
+          error: reason,
+        });
         break;
       }
     }

@@ -273,7 +273,7 @@ test("a truncated, damaged or foreign snapshot, or one of another index, is refu
     ["empty", message, Buffer.alloc(0), /bbolt/],
     ["foreign", other({ confState: foreign }), body, /not in its configuration/],
     ["older than its store", other({ index: index - 1 }), body, /is at index 300/],
-    ["none", { ...message, snapshot: undefined }, body, /carries none/],
+    ["none", { ...message, snapshot: undefined }, body, /has no snapshot/],
   ];
   for (const [what, sent, bytes, reason] of cases) {
     const { receiver, found, names, delivered } = await makeWorld();

@@ -92,12 +92,13 @@ export class SnapshotReceiver {
   /** undefined: this member already has everything in it. */
   #wanted({ snapshot }: ReceivedMessage): Snapshot | undefined {
     if (snapshot === undefined || snapshot.metadata.index === 0) {
-      throw new SnapshotRefusedError("the message carries none");
+      throw new SnapshotRefusedError("the message has no snapshot");
     }
     const { metadata, data = emptyData } = snapshot;
     this.#requireNamed(metadata.confState);
     if (this.#phase.kind === "stopped") throw new SnapshotRefusedError("the member stops");
-    if (this.#phase.kind !== "idle") throw new SnapshotRefusedError("another one is on its way");
+    if (this.#phase.kind !== "idle")
+      throw new SnapshotRefusedError("another snapshot is in progress");
     return metadata.index > this.#modules.raft.committedIndex ? { data, metadata } : undefined;
   }
 

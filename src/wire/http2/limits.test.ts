@@ -279,7 +279,7 @@ test("half a frame times out, an idle connection does not", async () => {
   await pass(setup, 29);
   setup.client.write(Buffer.from([0, 0])); // one or two bytes do not count as progress
   await pass(setup, 1);
-  assert.equal((await setup.client.goAway()).text, "a frame does not end");
+  assert.equal((await setup.client.goAway()).text, "timed out reading a frame");
 });
 
 test("half a header block times out", async () => {
@@ -287,7 +287,7 @@ test("half a header block times out", async () => {
   setup.client.begin();
   setup.client.write(setup.client.headersFrame(1, 0));
   await pass(setup, 30);
-  assert.equal((await setup.client.goAway()).text, "a frame does not end");
+  assert.equal((await setup.client.goAway()).text, "timed out reading a frame");
 });
 
 test("a stream whose window stays closed with data pending is reset", async () => {

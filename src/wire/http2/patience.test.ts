@@ -48,7 +48,7 @@ test("the timeout for SETTINGS starts with the connection", () => {
   };
   check();
   check();
-  assert.throws(check, /^ConnectionError: no SETTINGS came$/);
+  assert.throws(check, /^ConnectionError: timed out waiting for SETTINGS$/);
 });
 
 test("the timeout for a frame restarts with each completed one", () => {
@@ -62,7 +62,7 @@ test("the timeout for a frame restarts with each completed one", () => {
     patience.checkInput({ hasSettings: true, unfinished: frame });
   }
   patience.checkInput(partial);
-  assert.throws(() => patience.checkInput(partial), /^ConnectionError: a frame does not end$/);
+  assert.throws(() => patience.checkInput(partial), /^ConnectionError: timed out reading a frame$/);
 });
 
 test("the timeout for output restarts whenever some of it is accepted", () => {

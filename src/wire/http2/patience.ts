@@ -55,13 +55,13 @@ export class Patience {
     readonly unfinished: unknown;
   }): Silence {
     if (!hasSettings && this.#isOver(this.#stateSweeps, this.#limits.prefaceSeconds)) {
-      throw new ConnectionError(ErrorCode.settingsTimeout, "no SETTINGS came");
+      throw new ConnectionError(ErrorCode.settingsTimeout, "timed out waiting for SETTINGS");
     }
     if (unfinished !== this.#unfinished) this.#unfinishedSweeps = 0;
     this.#unfinished = unfinished;
     if (unfinished !== undefined) this.#unfinishedSweeps++;
     if (this.#isOver(this.#unfinishedSweeps, this.#limits.partialFrameSeconds)) {
-      throw new ConnectionError(ErrorCode.protocolError, "a frame does not end");
+      throw new ConnectionError(ErrorCode.protocolError, "timed out reading a frame");
     }
     return this.#checkSilence();
   }
