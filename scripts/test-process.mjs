@@ -10,6 +10,7 @@ import { enableCompileCache } from "node:module";
 import { join, relative } from "node:path";
 
 const root = join(import.meta.dirname, "..");
+export const bytecodeFolder = join(root, "node_modules/.cache/test-bytecode");
 const [, file = ""] = process.argv;
 const { TEST_COSTS: costs } = process.env;
 
@@ -47,7 +48,7 @@ function followNoPromises() {
 if (file.endsWith(".test.ts")) {
   followNoPromises();
   // Also for sources that the test starts: to strip their types anew takes longer than most of them run.
-  process.env.NODE_COMPILE_CACHE = join(root, "node_modules/.cache/test-bytecode");
+  process.env.NODE_COMPILE_CACHE = bytecodeFolder;
   enableCompileCache(process.env.NODE_COMPILE_CACHE);
   process.on("exit", () => {
     if (costs === undefined) return;

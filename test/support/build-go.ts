@@ -9,6 +9,8 @@ const quickly = ["-gcflags=all=-l -dwarf=false", "-ldflags=-s -w"];
 /** Builds the programs of a Go module. `target` is a file, or a folder if it ends with a slash. */
 export async function buildGo(module: string, target: string): Promise<void> {
   const args = ["build", "-C", module, ...quickly, "-o", target, "./..."];
-  const { exit, stderr } = await runCommand("go", args, { timeoutMs: buildWithinMs });
+  // The compiler collects garbage less often.
+  const env = { GOGC: "800" };
+  const { exit, stderr } = await runCommand("go", args, { env, timeoutMs: buildWithinMs });
   assert.equal(exit, 0, stderr);
 }

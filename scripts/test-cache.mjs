@@ -1,0 +1,9 @@
+// `test-cache.mjs <file>...`: fills Node's compile cache for these test files and all that they import, without running them. Otherwise the
+// process of each file would load Node's type stripper, which takes longer than most unit tests.
+import { pathToFileURL } from "node:url";
+
+const imports = process.argv.slice(2).map((file) => `import "${pathToFileURL(file)}";`);
+// A missing export is found after all modules are compiled and before any of them runs.
+const source = `import { missing } from "node:os";${imports.join("")}`;
+// A file with a real error reports it when it runs.
+await import(`data:text/javascript,${encodeURIComponent(source)}`).catch(() => undefined);
