@@ -85,18 +85,20 @@ export function deleteRange(
  * anything is written, so that it fails as a whole; errors of puts come first.
  */
 export function txn(space: KeySpace, request: TxnRequest): Steps<TxnResult> {
-  return inWriteTxn(space, function* (write) {
-    const { stepKeys } = space;
-    const path = yield* choosePath(request, { view: write, stepKeys });
-    const operations = countOperations(path);
-    const isLong = operations > stepKeys;
-    if (isLong) yield;
-    checkPuts(space, { write, path, deletedFrom: undefined });
-    checkRanges(space.store, path);
-    if (operations > 1) space.metrics.etcd_mvcc_txn_total.inc();
-    if (isLong) yield;
-    return yield* runPath(space, { write, path, progress: { operations: 0 } });
-  });
+  return inWriteTxn(space, (write) => runTxn(space, write, request));
+}
+
+function* runTxn(space: KeySpace, write: WriteTxn, request: TxnRequest): Steps<TxnResult> {
+  const { stepKeys } = space;
+  const path = yield* choosePath(request, { view: write, stepKeys });
+  const operations = countOperations(path);
+  const isLong = operations > stepKeys;
+  if (isLong) yield;
+  checkPuts(space, { write, path, deletedFrom: undefined });
+  checkRanges(space.store, path);
+  if (operations > 1) space.metrics.etcd_mvcc_txn_total.inc();
+  if (isLong) yield;
+  return yield* runPath(space, { write, path, progress: { operations: 0 } });
 }
 
 /**
@@ -143,17 +145,20 @@ export function queriesOfTxn(request: TxnRequest): readonly RangeQuery[] {
 
 /** Deletes keys in one revision, in this order; the lessor releases each when it is read. Returns the store's revision after it. */
 export function deleteKeys(space: KeySpace, keys: Iterable<string>): Steps<number> {
-  return inWriteTxn(space, function* (txn) {
-    let deleted = 0;
-    for (const key of keys) {
-      if (deleted > 0 && deleted % space.stepKeys === 0) yield;
-      txn.deleteRange(key, singleKey);
-      deleted++;
-    }
-    return txn.revision;
-  });
+  return inWriteTxn(space, (txn) => runDeleteKeys(space, txn, keys));
 }
 
+function* runDeleteKeys(space: KeySpace, txn: WriteTxn, keys: Iterable<string>): Steps<number> {
+  let deleted = 0;
+  for (const key of keys) {
+    if (deleted > 0 && deleted % space.stepKeys === 0) yield;
+    txn.deleteRange(key, singleKey);
+    deleted++;
+  }
+  return txn.revision;
+}
+
+/** `run` should not be an inline generator function: V8 would build a prototype and a hidden class for each request. */
 function* inWriteTxn<Result>(
   space: KeySpace,
   run: (txn: WriteTxn) => Steps<Result>,
@@ -258,7 +263,7 @@ function checkLease(space: KeySpace, request: PutRequest): void {
 interface Run {
   readonly write: WriteTxn;
   readonly path: Path;
-  /** Of the whole transaction. */
+  /** Counts the operations of the whole transaction. */
   readonly progress: { operations: number };
 }
 
