@@ -21,7 +21,7 @@ export const storePath = "/appliance/store";
 
 /**
  * `GET /appliance/store`: this member's store for a member that lost its own, as a bbolt file followed by its SHA-256. User permissions are
- * not checked: any peer accepted as a member also receives every log entry.
+ * not checked. Any peer accepted as a member also receives every log entry.
  */
 export async function serveStore(
   options: StoreEndpointOptions,
