@@ -20,6 +20,8 @@ const requests: readonly (readonly [string, V2Request, number])[] = [
     200,
   ],
   ["a large value", { method: "PUT", path: "/v2/keys/large", body: `value=${large}` }, 201],
+  ["many fields", { method: "PUT", path: "/v2/keys/k", body: "a&".repeat(200_000) }, 400],
+  ["many invalid fields", { method: "PUT", path: "/v2/keys/k", body: ";&".repeat(200_000) }, 400],
   ["the end of a directory", { method: "DELETE", path: "/v2/keys/many?recursive=true" }, 200],
 ];
 

@@ -334,7 +334,9 @@ function granted(old: Permissions, added: Permissions | undefined): Permissions 
 
 function revoked(old: Permissions, removed: Permissions | undefined): Permissions {
   if (removed === undefined) return old;
-  const revoke = (what: "read" | "write"): string[] =>
-    (old[what] ?? []).filter((path) => !removed[what]?.includes(path)).sort();
+  const revoke = (what: "read" | "write"): string[] => {
+    const paths = new Set(removed[what]);
+    return (old[what] ?? []).filter((path) => !paths.has(path)).sort();
+  };
   return { read: revoke("read"), write: revoke("write") };
 }

@@ -2,6 +2,7 @@
 import type { Readable } from "node:stream";
 import { V2Error } from "../../../v2store/index.ts";
 import type { HttpRequest } from "../http-handler.ts";
+import { formFieldsMax } from "./limits.ts";
 
 const formType = "application/x-www-form-urlencoded";
 const methodsWithForm = new Set(["POST", "PUT", "PATCH"]);
@@ -55,7 +56,11 @@ const space = " ".charCodeAt(0);
 
 /** Adds the fields that are not there yet. Errors go to `failures`, the decisive one first. */
 function parse(text: Buffer, form: Map<string, string>, failures: string[]): void {
-  for (let start = 0; start < text.length; ) {
+  for (let start = 0, fields = 0; start < text.length; fields++) {
+    if (fields === formFieldsMax) {
+      failures.unshift(`too many fields: want at most ${formFieldsMax}`);
+      return;
+    }
     const found = text.indexOf(ampersand, start);
     const end = found < 0 ? text.length : found;
     const field = text.subarray(start, end);

@@ -1,5 +1,7 @@
 /** Maximum size of a form, relative to the largest request: every byte of a value may be escaped, as `%00`. */
 export const formBytesPerRequestByte = 3;
+/** Fields of a form or a query, which are parsed in one turn of the event loop. The API knows about fifteen. */
+export const formFieldsMax = 1_000;
 /** Maximum number of concurrent waits. Further ones get the error "too many requests". */
 export const waitsMax = 100_000;
 /** Events that a client may be behind; then its stream ends, as in upstream etcd. */
