@@ -18,7 +18,7 @@ type OwnPlace = Pick<Settings, "name" | "initialAdvertisePeerUrls">;
  * @throws {ClientError} if the cluster refuses, as when too few members run
  */
 export async function joinCluster(
-  caller: UnaryCaller,
+  caller: Pick<UnaryCaller, "unary">,
   { name, initialAdvertisePeerUrls }: OwnPlace,
   logger: Pick<Logger, "warn">,
 ): Promise<string | undefined> {
