@@ -2,7 +2,7 @@ export { errorJson, V2Error, type V2ErrorKind } from "./errors.ts";
 export { eventJson, isCreation, unixNs, type V2Event } from "./event.ts";
 export { keysOf, type V2Key } from "./keys.ts";
 export { loadV2Store } from "./load.ts";
-export { cleanPath, keysRoot } from "./paths.ts";
+export { cleanPath, keysRoot, partsOf } from "./paths.ts";
 export { Reading } from "./reading.ts";
 export { recordsIn, snapshotJson, v2IndexOf } from "./snapshot-json.ts";
 export { type V2Result, V2Store } from "./store.ts";

@@ -22,6 +22,8 @@ const requests: readonly (readonly [string, V2Request, number])[] = [
   ["a large value", { method: "PUT", path: "/v2/keys/large", body: `value=${large}` }, 201],
   ["many fields", { method: "PUT", path: "/v2/keys/k", body: "a&".repeat(200_000) }, 400],
   ["many invalid fields", { method: "PUT", path: "/v2/keys/k", body: ";&".repeat(200_000) }, 400],
+  ["a deep key", { method: "PUT", path: `/v2/keys${"/a".repeat(200)}`, body: "value=" }, 201],
+  ["too deep a key", { method: "PUT", path: `/v2/keys${"/b".repeat(201)}`, body: "value=" }, 400],
   ["the end of a directory", { method: "DELETE", path: "/v2/keys/many?recursive=true" }, 200],
 ];
 

@@ -6,6 +6,7 @@ import {
   eventJson,
   isCreation,
   keysRoot,
+  partsOf,
   V2Error,
   type V2ErrorKind,
   type V2Event,
@@ -15,7 +16,7 @@ import type { HttpAnswer, HttpRequest } from "../http-handler.ts";
 import { type Headers, jsonLine, keyError, raftHeaders, refuseMethod } from "./answers.ts";
 import { type Form, readForm } from "./form.ts";
 import type { KeyMetrics } from "./key-metrics.ts";
-import { formBytesPerRequestByte } from "./limits.ts";
+import { formBytesPerRequestByte, keyLevelsMax } from "./limits.ts";
 import type { Readings } from "./readings.ts";
 import type { V2Users } from "./users.ts";
 import type { KeyWaits } from "./waits.ts";
@@ -129,6 +130,10 @@ function askedFor(
   }
   if (refresh && ttl === undefined) throw new V2Error("ttlRequiredOnRefresh", "No TTL value set");
   const path = cleanPath(`${keysRoot}/${key}`);
+  const mayCreate = method === "PUT" || method === "POST";
+  if (mayCreate && partsOf(path.slice(keysRoot.length)).length > keyLevelsMax) {
+    throw new V2Error("invalidField", `the key has too many levels: want at most ${keyLevelsMax}`);
+  }
   const expiration = ttl === undefined ? 0n : member.v2.expirationAfter(ttl);
   const conditions = { prevValue, prevIndex, prevExist };
   const reading = { wait, since, recursive, sorted, quorum, stream };

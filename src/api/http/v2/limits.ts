@@ -2,6 +2,8 @@
 export const formBytesPerRequestByte = 3;
 /** Fields of a form or a query, which are parsed in one turn of the event loop. The API knows about fifteen. */
 export const formFieldsMax = 1_000;
+/** Levels of a key that is written. Each directory above it is stored with its whole path, so the cost is quadratic. */
+export const keyLevelsMax = 200;
 /** Maximum number of concurrent waits. Further ones get the error "too many requests". */
 export const waitsMax = 100_000;
 /** Events that a client may be behind; then its stream ends, as in upstream etcd. */
