@@ -1,4 +1,4 @@
-// HTTP/1 requests to the client address of a server.
+// HTTP/1 requests to the client and peer addresses of a member.
 import type { IncomingMessage, RequestOptions } from "node:http";
 import { isIP } from "node:net";
 import type { TLSSocket } from "node:tls";

@@ -1,4 +1,4 @@
-// Limits of recorded changes.
+// Limits of recorded changes and of copies.
 
 /** Size at which a new change file is started. */
 export const changeFileBytesMax = 64 << 20;

@@ -1,4 +1,4 @@
-// What to set up, and the resulting settings. Pure functions.
+// What to set up, and the resulting settings.
 import { isIP } from "node:net";
 import {
   badArguments,

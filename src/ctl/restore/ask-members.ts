@@ -1,4 +1,4 @@
-// Asks this machine's member, with its own certificate unless another one is given.
+// What a restore asks the members. This machine's member is asked with its own certificate, unless another one is given.
 import { setTimeout as pause } from "node:timers/promises";
 import { badArguments, CliError, type CliInvocation, exitCodes } from "../../cli/index.ts";
 import type { ClientOptions } from "../../client/light/index.ts";
