@@ -67,3 +67,13 @@ test("tidy refuses files that nobody reads through", () => {
   assert.match(tidy([{ path: "src/base/long.ts", text }]).join(), /501 lines/);
   assert.deepEqual(tidy([{ path: "src/wire/protobuf/generated/long.ts", text }]), []);
 });
+
+test("tidy refuses two parts of a member with one name", () => {
+  const sharesName = (path: string) =>
+    tidy([
+      { path: "src/peer/link.ts", text: "export class Link {}\n" },
+      { path, text: "export interface Link {}\n" },
+    ]).some((complaint) => complaint.includes("src/peer/link.ts exports Link too"));
+  assert.equal(sharesName("src/server/peers/link.ts"), true);
+  assert.equal(sharesName("src/ctl/link.ts"), false);
+});

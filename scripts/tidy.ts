@@ -1,5 +1,6 @@
 // Rules that a formatter cannot know: which module may import which, and only by its index.ts; no cycles between files; no clock,
-// randomness or IO in the pure modules; no file too long, no unused export, nothing unfinished. Run by `npm run lint`.
+// randomness or IO in the pure modules; no file too long, no unused export, no two parts of a member with one name, nothing unfinished.
+// Run by `npm run lint`.
 import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join, posix, relative } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -165,6 +166,9 @@ const injectedModules = new Set([
   "server",
   "bootstrap",
 ]);
+
+/** A reader who follows a request through a member meets all of these, so a type's name means one thing in them. */
+const memberModules = new Set([...injectedModules, "base", "backend/bolt", "api", "api/http"]);
 
 /** What other projects import from the package. */
 const publicFiles = new Set(["src/library/index.ts", "src/test-member/index.ts"]);
@@ -356,13 +360,26 @@ function checkLines(file: SourceFile, rules: readonly [RegExp, string][]): strin
   return complaints;
 }
 
+function checkTypeNames(files: readonly SourceFile[]): string[] {
+  const complaints: string[] = [];
+  const owners = new Map<string, string>();
+  for (const { path, text } of files) {
+    if (isTest(path) || !memberModules.has(moduleOf(path) ?? "")) continue;
+    for (const [, name = ""] of text.matchAll(/^export (?:class|interface|type) (\w+)/gm)) {
+      const owner = owners.getOrInsert(name, path);
+      if (owner !== path) complaints.push(`${path}: ${owner} exports ${name} too: rename one`);
+    }
+  }
+  return complaints;
+}
+
 function isCheckedForUse(path: string): boolean {
   return path.startsWith("src/") && !publicFiles.has(path);
 }
 
 /** All breaches of the rules in these files, one sentence each. */
 export function tidy(files: readonly SourceFile[]): string[] {
-  const complaints: string[] = [];
+  const complaints = checkTypeNames(files);
   for (const file of files) {
     if (file.path !== "scripts/tidy.ts" && file.path !== "scripts/tidy.test.ts") {
       complaints.push(...checkLines(file, softSpots));

@@ -22,7 +22,7 @@ export interface Backend {
    * All pairs of `from <= key < to` in key order, in chunks, as they were at the time of the call (open batch included). Those
    * with their own memory belong to the caller, who may free it.
    */
-  entries(bucket: Bucket, range?: KeyRange): AsyncIterable<readonly BucketEntry[]>;
+  entries(bucket: Bucket, range?: BucketRange): AsyncIterable<readonly BucketEntry[]>;
 
   /** Bytes waiting in the open batch and in batches being written; past `pendingBytesMax` the apply loop waits in `commit`. */
   readonly pendingBytes: number;
@@ -72,7 +72,7 @@ export interface Backend {
    * Returns the space of deleted and committed pairs to the file system, by rewriting the remaining pairs in the range. Does not
    * report failure; does nothing if the backend is no longer open.
    */
-  reclaim(bucket: Bucket, range: KeyRange): Promise<void>;
+  reclaim(bucket: Bucket, range: BucketRange): Promise<void>;
   /** Like `reclaim`, for the whole database. */
   defragment(): Promise<void>;
   /** Loses uncommitted changes: for a clean stop call `commit({ sync: true })` first. Ends any wait for disk space. */
@@ -143,7 +143,7 @@ export interface ConsistentIndex {
   readonly term: number;
 }
 
-export interface KeyRange {
+export interface BucketRange {
   readonly from?: Buffer;
   readonly to?: Buffer;
 }

@@ -1,5 +1,5 @@
 import { assert, hashOfBytes, ShardedMap } from "../base/index.ts";
-import { type Bucket, type KeyRange, type LateValue, storedBuckets } from "./backend.ts";
+import { type Bucket, type BucketRange, type LateValue, storedBuckets } from "./backend.ts";
 import type { StoredBounds } from "./level-port.ts";
 
 // The stored key of a pair is one byte and its key. The byte is the position of its bucket in name order, from 1, in generation
@@ -36,7 +36,7 @@ export function isOfBucket(key: Buffer, bucket: Bucket): boolean {
 }
 
 /** The bounds of a bucket's range: from inclusive, to exclusive. */
-export function storedRange(place: Place, range: KeyRange): StoredBounds {
+export function storedRange(place: Place, range: BucketRange): StoredBounds {
   return {
     gte: storedKey(place, range.from ?? Buffer.alloc(0)),
     lt: range.to === undefined ? Buffer.from([prefixOf(place) + 1]) : storedKey(place, range.to),

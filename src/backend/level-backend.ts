@@ -7,9 +7,9 @@ import {
   type BackendSuccessor,
   type Bucket,
   type BucketEntry,
+  type BucketRange,
   type ConsistentIndex,
   type FilesSink,
-  type KeyRange,
   type LateValue,
   type SharedFiles,
 } from "./backend.ts";
@@ -149,7 +149,7 @@ export class LevelBackend implements Backend {
       : new BackendError("read", message, { cause });
   }
 
-  entries(bucket: Bucket, range: KeyRange = {}): AsyncIterable<readonly BucketEntry[]> {
+  entries(bucket: Bucket, range: BucketRange = {}): AsyncIterable<readonly BucketEntry[]> {
     this.#assertUsable();
     const bounds = storedRange({ generation: this.#generation, bucket }, range);
     const batches = this.#writing === undefined ? [this.#open] : [this.#writing, this.#open];
@@ -334,7 +334,7 @@ export class LevelBackend implements Backend {
     await this.#databases.remove(this.#path);
   }
 
-  async reclaim(bucket: Bucket, range: KeyRange): Promise<void> {
+  async reclaim(bucket: Bucket, range: BucketRange): Promise<void> {
     if (this.#state.kind !== "open") return;
     const bounds = storedRange({ generation: this.#generation, bucket }, range);
     // The next batch reports an error of LevelDB's background work.

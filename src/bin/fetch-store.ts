@@ -6,7 +6,7 @@ import { Client } from "../client/index.ts";
 import type { TlsOptions } from "../client/light/index.ts";
 import { etcdVersion } from "../config/index.ts";
 import { fetchPeerStore, peerDialer, type SecureAgentMaker } from "../peer/index.ts";
-import type { Identity, MemberPlace } from "../server/index.ts";
+import type { MemberIdentity, MemberPlace } from "../server/index.ts";
 
 export interface StoreSources {
   readonly clock: Clock;
@@ -23,7 +23,7 @@ const sumBytes = 32;
 
 /** @throws {Error} if the member sends no store, or the checksum is missing or wrong */
 export async function* fetchStore(
-  own: Identity,
+  own: MemberIdentity,
   { peerUrls, clientUrls }: MemberPlace,
   sources: StoreSources,
 ): AsyncGenerator<Buffer> {

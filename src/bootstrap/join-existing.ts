@@ -1,7 +1,7 @@
 // --initial-cluster-state existing: a member without data takes the place that `member add` has created for it.
 import { type Clock, idText, type Logger } from "../base/index.ts";
 import { etcdVersion, type LookupHost } from "../config/index.ts";
-import { compareMinors, type Member, parseVersion } from "../membership/index.ts";
+import { type ClusterMember, compareMinors, parseVersion } from "../membership/index.ts";
 import { BootstrapError } from "./bootstrap-error.ts";
 import { type ListedMember, matchMembers } from "./match-members.ts";
 import { askAll, type PeerQuestions, type RunningCluster } from "./peer-questions.ts";
@@ -79,7 +79,7 @@ async function fetchCluster(
  * The others rely on what a member has acknowledged. A member that has lost its data may not continue with the same ID, as it could vote
  * twice in a term, or for a leader that lacks committed entries.
  */
-function refuseStarted({ id, name, clientUrls }: Member): void {
+function refuseStarted({ id, name, clientUrls }: ClusterMember): void {
   if (clientUrls.length === 0) return;
   throw new BootstrapError(
     `Cannot join the cluster: member ${idText(id)} (${name}) has already been bootstrapped, with data that is not in this data directory; bring the data back, or remove the member and add it again; if this is another member, give it a name of its own (--name)`,

@@ -1,5 +1,5 @@
 import { idText } from "../base/index.ts";
-import type { Member } from "../membership/index.ts";
+import type { ClusterMember } from "../membership/index.ts";
 import { BootstrapError, reasonOf } from "./bootstrap-error.ts";
 import { type AddressBook, areEqual } from "./same-urls.ts";
 
@@ -16,16 +16,16 @@ export interface ListedMember {
  */
 export async function matchMembers(
   listed: readonly ListedMember[],
-  existing: readonly Member[],
+  existing: readonly ClusterMember[],
   addresses: AddressBook,
-): Promise<ReadonlyMap<string, Member>> {
+): Promise<ReadonlyMap<string, ClusterMember>> {
   if (listed.length !== existing.length) {
     throw mismatch(
       `member count is unequal: --initial-cluster has ${listed.length}, the cluster has ${existing.length} (${existing.map(shown).join("; ")}); it must list every one, each under a name of its own`,
     );
   }
-  const matched = new Map<string, Member>();
-  const left: Member[] = [];
+  const matched = new Map<string, ClusterMember>();
+  const left: ClusterMember[] = [];
   for (const member of existing) {
     const twin = listed.find(
       ({ name, peerUrls }) => !matched.has(name) && areEqual(peerUrls, member.peerUrls),
@@ -41,7 +41,7 @@ export async function matchMembers(
 }
 
 async function findTwin(
-  member: Member,
+  member: ClusterMember,
   candidates: readonly ListedMember[],
   addresses: AddressBook,
 ): Promise<string> {
@@ -58,7 +58,7 @@ async function findTwin(
   );
 }
 
-function shown({ id, peerUrls }: Member): string {
+function shown({ id, peerUrls }: ClusterMember): string {
   return `${idText(id)}, [${peerUrls.join(" ")}]`;
 }
 

@@ -1,12 +1,12 @@
 // Queries of a member without data before it has joined: to the others' peer URLs, without an identity of its own.
 import type { Logger } from "../base/index.ts";
-import type { Member } from "../membership/index.ts";
+import type { ClusterMember } from "../membership/index.ts";
 import { reasonOf } from "./bootstrap-error.ts";
 
 /** A cluster as one of its members knows it. */
 export interface RunningCluster {
   readonly clusterId: bigint;
-  readonly members: readonly Member[];
+  readonly members: readonly ClusterMember[];
 }
 
 /** Each query goes to one peer URL, and rejects without a valid response after `timeoutMs`. */

@@ -1,7 +1,7 @@
 // A configuration change as raftpb.ConfChange. Its context is the member as JSON (see member-json.ts); absent for a removal;
 // for a promotion `{"id":<id>,"peerURLs":null,"isPromote":true}`, with the type of an added voter.
 import { raftpb } from "../wire/protobuf/index.ts";
-import type { Member } from "./member.ts";
+import type { ClusterMember } from "./member.ts";
 import {
   encodeMember,
   flagOf,
@@ -59,7 +59,7 @@ function partsOf(change: ConfigurationChange): Parts {
   }
 }
 
-function bare(id: bigint): Member {
+function bare(id: bigint): ClusterMember {
   return { id, name: "", peerUrls: [], clientUrls: [], isLearner: false };
 }
 

@@ -23,11 +23,11 @@ export {
 } from "./downgrade.ts";
 export { initialMembers } from "./initial-members.ts";
 export { isLearnerReady } from "./learner-readiness.ts";
-export type { Member } from "./member.ts";
+export type { ClusterMember } from "./member.ts";
 export { computeClusterId, computeMemberId, type Sha1 } from "./member-id.ts";
 export { decodeMembers, encodeMembers, MembershipFormatError } from "./member-json.ts";
-export { loadMembership, Membership, type WriteListener } from "./membership.ts";
 export type { ClusterChange, ConfigurationChange, Downgrade } from "./membership-change.ts";
+export { loadMembership, MembershipStore, type WriteListener } from "./membership-store.ts";
 export { refusalOfVersion } from "./own-version.ts";
 export { arePeerUrls, parsePeerUrls } from "./peer-urls.ts";
 export {
@@ -35,7 +35,7 @@ export {
   checkPromotion,
   checkRemoval,
   healthIntervalMs,
-  type Reachability,
+  type ReachableMembers,
 } from "./strict-reconfig.ts";
 export { encodeV2Cluster, encodeV2State } from "./v2-state.ts";
 export { decodeV2State, type V2State } from "./v2-state-reader.ts";

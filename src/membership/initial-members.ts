@@ -1,4 +1,4 @@
-import { byId, type Member } from "./member.ts";
+import { byId, type ClusterMember } from "./member.ts";
 import { computeMemberId, type Sha1 } from "./member-id.ts";
 
 /** One entry of --initial-cluster: all URLs given for a name. */
@@ -14,7 +14,7 @@ interface InitialMember {
 export function initialMembers(
   initialCluster: readonly InitialMember[],
   { token, sha1 }: { readonly token: string; readonly sha1: Sha1 },
-): Member[] {
+): ClusterMember[] {
   return initialCluster
     .map(({ name, peerUrls }) => {
       const id = computeMemberId({ peerUrls, token }, sha1);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Member } from "./member.ts";
+import type { ClusterMember } from "./member.ts";
 import {
   decodeMember,
   decodeMembers,
@@ -14,7 +14,7 @@ const first = '{"id":4863430785728769341,"peerURLs":["http://127.0.0.1:9999"]}';
 const second =
   '{"id":10276657743932975437,"peerURLs":["http://localhost:2380"],"name":"default","clientURLs":["http://localhost:2379"]}';
 
-const members: readonly Member[] = [
+const members: readonly ClusterMember[] = [
   {
     id: 10276657743932975437n,
     name: "default",

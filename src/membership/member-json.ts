@@ -5,7 +5,7 @@
 // id is a number of up to 64 bits; isLearner, name and clientURLs are left out when false or empty. peerURLs may be null.
 import { goJsonString, goJsonStrings } from "../base/index.ts";
 import { parseExactJson } from "./exact-json.ts";
-import { byId, type Member } from "./member.ts";
+import { byId, type ClusterMember } from "./member.ts";
 
 /** JSON from a disk or a peer differs from what etcd writes there. */
 export class MembershipFormatError extends Error {
@@ -19,11 +19,14 @@ export interface Attributes {
 }
 
 /** The fields of a member, without the braces. */
-export function memberFields(member: Member): string {
+export function memberFields(member: ClusterMember): string {
   return [`"id":${member.id}`, ...raftFields(member), ...attributeFields(member)].join(",");
 }
 
-function raftFields({ peerUrls, isLearner }: Pick<Member, "peerUrls" | "isLearner">): string[] {
+function raftFields({
+  peerUrls,
+  isLearner,
+}: Pick<ClusterMember, "peerUrls" | "isLearner">): string[] {
   const fields = [`"peerURLs":${peerUrls.length === 0 ? "null" : goJsonStrings(peerUrls)}`];
   if (isLearner) fields.push('"isLearner":true');
   return fields;
@@ -36,12 +39,14 @@ function attributeFields({ name, clientUrls }: Attributes): string[] {
   return fields;
 }
 
-export function encodeMember(member: Member): string {
+export function encodeMember(member: ClusterMember): string {
   return `{${memberFields(member)}}`;
 }
 
 /** The attributes that raft needs. */
-export function encodeRaftAttributes(member: Pick<Member, "peerUrls" | "isLearner">): string {
+export function encodeRaftAttributes(
+  member: Pick<ClusterMember, "peerUrls" | "isLearner">,
+): string {
   return `{${raftFields(member).join(",")}}`;
 }
 
@@ -51,17 +56,17 @@ export function encodeAttributes(attributes: Attributes): string {
 }
 
 /** The body of GET /members on the peer port. */
-export function encodeMembers(members: readonly Member[]): string {
+export function encodeMembers(members: readonly ClusterMember[]): string {
   return `[${[...members].sort(byId).map(encodeMember).join(",")}]\n`;
 }
 
 /** @throws {MembershipFormatError} */
-export function decodeMember(text: string): Member {
+export function decodeMember(text: string): ClusterMember {
   return memberOf(parseObject(text));
 }
 
 /** @throws {MembershipFormatError} */
-export function decodeMembers(text: string): Member[] {
+export function decodeMembers(text: string): ClusterMember[] {
   const value = parse(text);
   if (!Array.isArray(value)) throw unexpected("a list of members", value);
   return value.map((item) => memberOf(asObject(item)));
@@ -79,7 +84,7 @@ export function parseObject(text: string): JsonObject {
   return asObject(parse(text));
 }
 
-export function memberOf(object: JsonObject): Member {
+export function memberOf(object: JsonObject): ClusterMember {
   return {
     id: idOf(object.id),
     peerUrls: stringsOf(object.peerURLs),

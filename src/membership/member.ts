@@ -1,5 +1,5 @@
 /** One member of the cluster, as all members store it. */
-export interface Member {
+export interface ClusterMember {
   /** Unsigned, 64 bits, never 0. */
   readonly id: bigint;
   /** Empty until the member has started and published its attributes. */
@@ -9,11 +9,11 @@ export interface Member {
   readonly isLearner: boolean;
 }
 
-export function byId(a: Member, b: Member): number {
+export function byId(a: ClusterMember, b: ClusterMember): number {
   return a.id < b.id ? -1 : a.id > b.id ? 1 : 0;
 }
 
 /** It has published its name, so it has run at least once. */
-export function isStarted(member: Member): boolean {
+export function isStarted(member: ClusterMember): boolean {
   return member.name !== "";
 }

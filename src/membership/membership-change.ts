@@ -1,9 +1,9 @@
-import type { Member } from "./member.ts";
+import type { ClusterMember } from "./member.ts";
 import type { Attributes } from "./member-json.ts";
 
 /** Changes of members and their voting rights: through raft, one at a time. */
 export type ConfigurationChange =
-  | { readonly kind: "add"; readonly member: Member }
+  | { readonly kind: "add"; readonly member: ClusterMember }
   /** The learner becomes a voter. */
   | { readonly kind: "promote"; readonly id: bigint }
   | { readonly kind: "remove"; readonly id: bigint }

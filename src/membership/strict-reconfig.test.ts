@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { EtcdError } from "../base/index.ts";
-import type { Member } from "./member.ts";
+import type { ClusterMember } from "./member.ts";
 import {
   checkAddition,
   checkPromotion,
   checkRemoval,
-  type Reachability,
+  type ReachableMembers,
 } from "./strict-reconfig.ts";
 
 /** One letter per member, from ID 1 on: `s` started voter, `u` unstarted voter, `l` started learner. */
-function cluster(letters: string): Member[] {
+function cluster(letters: string): ClusterMember[] {
   return [...letters].map((letter, index) => ({
     id: BigInt(index + 1),
     name: letter === "u" ? "" : `m${index + 1}`,
@@ -21,7 +21,7 @@ function cluster(letters: string): Member[] {
 }
 
 /** The view of member 1: the listed members have been connected for long, those after only since now. */
-function reachOf(connected: readonly number[], fresh: readonly number[] = []): Reachability {
+function reachOf(connected: readonly number[], fresh: readonly number[] = []): ReachableMembers {
   const ids = connected.map(BigInt);
   return {
     ownId: 1n,
@@ -65,7 +65,7 @@ test("a learner may always be added, whichever members have started", () => {
 
 test("a member may be added while the connected voters make a quorum of the larger cluster", () => {
   for (const isLearner of [true, false]) {
-    const add = (letters: string, reach: Reachability): string =>
+    const add = (letters: string, reach: ReachableMembers): string =>
       verdict(() => checkAddition(cluster(letters), { isLearner, reach }));
     assert.equal(add("s", reachOf([])), "ok");
     assert.equal(add("ss", reachOf([], [2])), "Unhealthy");
@@ -77,7 +77,7 @@ test("a member may be added while the connected voters make a quorum of the larg
 });
 
 test("a voter may be removed if the rest has a started and connected quorum", () => {
-  const remove = (letters: string, id: number, reach: Reachability): string =>
+  const remove = (letters: string, id: number, reach: ReachableMembers): string =>
     verdict(() => checkRemoval(cluster(letters), { id: BigInt(id), reach }));
   assert.equal(remove("s", 1, reachOf([])), "MemberNotEnoughStarted");
   assert.equal(remove("su", 1, reachOf([2])), "MemberNotEnoughStarted");

@@ -1,13 +1,13 @@
 // --strict-reconfig-check: before a change is proposed, whether the cluster would still work after it. Depends on the current
 // view of the member asked, unlike validate-change.ts.
 import { etcdError } from "../base/index.ts";
-import { isStarted, type Member } from "./member.ts";
+import { type ClusterMember, isStarted } from "./member.ts";
 
 /** Voters count as connected when this member has reached them for this long (etcd: HealthInterval). */
 export const healthIntervalMs = 5_000;
 
 /** Which members this member can reach at the moment. */
-export interface Reachability {
+export interface ReachableMembers {
   readonly ownId: bigint;
   /** Reached for at least `healthIntervalMs`. Need not contain `ownId`. */
   readonly connected: ReadonlySet<bigint>;
@@ -17,8 +17,8 @@ export interface Reachability {
 
 /** @throws {EtcdError} MemberNotEnoughStarted, Unhealthy */
 export function checkAddition(
-  members: readonly Member[],
-  { isLearner, reach }: { readonly isLearner: boolean; readonly reach: Reachability },
+  members: readonly ClusterMember[],
+  { isLearner, reach }: { readonly isLearner: boolean; readonly reach: ReachableMembers },
 ): void {
   const voters = votersOf(members);
   if (!isLearner && !canAddVoter(voters)) throw etcdError("MemberNotEnoughStarted");
@@ -30,7 +30,7 @@ export function checkAddition(
 }
 
 /** The started voters make a quorum of the larger cluster. A cluster of one can always grow. */
-function canAddVoter(voters: readonly Member[]): boolean {
+function canAddVoter(voters: readonly ClusterMember[]): boolean {
   const started = voters.filter(isStarted).length;
   const after = voters.length + 1;
   return (started === 1 && after === 2) || started >= quorum(after);
@@ -38,8 +38,8 @@ function canAddVoter(voters: readonly Member[]): boolean {
 
 /** An unknown id passes: applying the change refuses it. @throws {EtcdError} MemberNotEnoughStarted, Unhealthy */
 export function checkRemoval(
-  members: readonly Member[],
-  { id, reach }: { readonly id: bigint; readonly reach: Reachability },
+  members: readonly ClusterMember[],
+  { id, reach }: { readonly id: bigint; readonly reach: ReachableMembers },
 ): void {
   if (members.some((member) => member.id === id && member.isLearner)) return;
   const voters = votersOf(members);
@@ -53,17 +53,20 @@ export function checkRemoval(
 }
 
 /** @throws {EtcdError} MemberNotEnoughStarted */
-export function checkPromotion(members: readonly Member[]): void {
+export function checkPromotion(members: readonly ClusterMember[]): void {
   const voters = votersOf(members);
   const started = voters.filter(isStarted).length + 1;
   if (started < quorum(voters.length + 1)) throw etcdError("MemberNotEnoughStarted");
 }
 
-function votersOf(members: readonly Member[]): readonly Member[] {
+function votersOf(members: readonly ClusterMember[]): readonly ClusterMember[] {
   return members.filter(({ isLearner }) => !isLearner);
 }
 
-function connectedVoters(voters: readonly Member[], { ownId, connected }: Reachability): number {
+function connectedVoters(
+  voters: readonly ClusterMember[],
+  { ownId, connected }: ReachableMembers,
+): number {
   return voters.filter(({ id }) => id === ownId || connected.has(id)).length;
 }
 

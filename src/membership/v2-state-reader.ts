@@ -1,13 +1,13 @@
 // Reads the v2 tree (layout in v2-state.ts) from a snapshot made by a member of 3.4 or 3.5.
 import { idText } from "../base/index.ts";
-import { byId, type Member } from "./member.ts";
+import { byId, type ClusterMember } from "./member.ts";
 import { type JsonObject, MembershipFormatError, memberOf, parseObject } from "./member-json.ts";
 import { isVersion } from "./version.ts";
 
 /** The cluster as described in a raft snapshot. */
 export interface V2State {
   /** In order of their IDs. */
-  readonly members: readonly Member[];
+  readonly members: readonly ClusterMember[];
   readonly removedIds: readonly bigint[];
   /** `3.5.0`; undefined until the cluster has set one. */
   readonly clusterVersion: string | undefined;
@@ -59,7 +59,7 @@ function isCustom(name: string, node: Node): boolean {
   return name === "2" ? below.some((child) => childrenOf(child).size > 0) : below.length > 0;
 }
 
-function memberAt(id: bigint, node: Node): Member {
+function memberAt(id: bigint, node: Node): ClusterMember {
   const parts = childrenOf(node);
   const raftAttributes = parts.get("raftAttributes")?.value;
   if (raftAttributes === undefined) {

@@ -8,7 +8,7 @@
 //
 // Each node is {"Path","CreatedIndex","ModifiedIndex","ExpireTime","Value","Children"}; Children is null for a file.
 import { goJsonString, idText } from "../base/index.ts";
-import { isStarted, type Member } from "./member.ts";
+import { type ClusterMember, isStarted } from "./member.ts";
 import { encodeAttributes, encodeRaftAttributes } from "./member-json.ts";
 
 /** Size of the tree's event history. etcd writes into the list it reads, so all entries must exist. */
@@ -16,7 +16,7 @@ const eventHistoryCapacity = 1000;
 const neverExpires = "0001-01-01T00:00:00Z";
 
 interface ClusterView {
-  members(): readonly Member[];
+  members(): readonly ClusterMember[];
   removedIds(): readonly bigint[];
   readonly clusterVersion: string | undefined;
 }
@@ -56,7 +56,7 @@ function clusterTree(view: ClusterView): Tree {
   return tree;
 }
 
-function memberTree(member: Member): Tree {
+function memberTree(member: ClusterMember): Tree {
   const raftAttributes = encodeRaftAttributes(member);
   return isStarted(member)
     ? { attributes: encodeAttributes(member), raftAttributes }

@@ -1,5 +1,5 @@
 import { etcdError } from "../base/index.ts";
-import type { Member } from "./member.ts";
+import type { ClusterMember } from "./member.ts";
 import type { ConfigurationChange } from "./membership-change.ts";
 
 /** Maximum number of learners in a cluster (etcd 3.5; --max-learners in 3.6). */
@@ -7,8 +7,8 @@ export const learnersMaxDefault = 1;
 
 /** What a change is checked against. */
 export interface MembershipView {
-  members(): readonly Member[];
-  member(id: bigint): Member | undefined;
+  members(): readonly ClusterMember[];
+  member(id: bigint): ClusterMember | undefined;
   isRemoved(id: bigint): boolean;
 }
 
@@ -35,7 +35,7 @@ export function validateChange(
   if (change.kind === "update") refuseUsedUrls(view, { id, peerUrls: change.peerUrls });
 }
 
-function validateAddition(view: MembershipView, member: Member, learnersMax: number): void {
+function validateAddition(view: MembershipView, member: ClusterMember, learnersMax: number): void {
   if (view.member(member.id) !== undefined) throw etcdError("MemberExist");
   refuseUsedUrls(view, member);
   if (!member.isLearner) return;
@@ -43,7 +43,10 @@ function validateAddition(view: MembershipView, member: Member, learnersMax: num
   if (learners >= learnersMax) throw etcdError("TooManyLearners");
 }
 
-function refuseUsedUrls(view: MembershipView, wanted: Pick<Member, "id" | "peerUrls">): void {
+function refuseUsedUrls(
+  view: MembershipView,
+  wanted: Pick<ClusterMember, "id" | "peerUrls">,
+): void {
   const others = view.members().filter(({ id }) => id !== wanted.id);
   const used = new Set(others.flatMap(({ peerUrls }) => peerUrls));
   if (wanted.peerUrls.some((url) => used.has(url))) throw etcdError("PeerURLExist");

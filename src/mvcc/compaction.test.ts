@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Backend, KeyRange } from "../backend/index.ts";
+import type { Backend, BucketRange } from "../backend/index.ts";
 import { createMemoryBackend } from "../backend/testing/memory-backend.ts";
 import { CompactionQueue, compactionJobsMax, SpaceReclaim } from "./compaction.ts";
 import { History } from "./history.ts";
@@ -49,12 +49,12 @@ async function openTarget(pages: number) {
   for (let main = 1; main <= pages; main++) {
     history.appendPut({ main, sub: 0 }, { ...pair, modRevision: main });
   }
-  const ranges: KeyRange[] = [];
+  const ranges: BucketRange[] = [];
   let isClosed = false;
   const counted: Backend = Object.create(backend, {
     commit: { value: () => backend.commit() },
     reclaim: {
-      value: async (_bucket: string, range: KeyRange) => {
+      value: async (_bucket: string, range: BucketRange) => {
         ranges.push(range);
       },
     },

@@ -53,7 +53,7 @@ import {
 import { createQueries, Prober } from "./queries/queries.ts";
 import { SnapshotEndpoint, type SnapshotEndpointOptions } from "./snapshots/endpoint.ts";
 import { serveStore, storePath } from "./snapshots/lost-store.ts";
-import { SnapshotSender } from "./snapshots/sender.ts";
+import { SnapshotUploader } from "./snapshots/uploader.ts";
 
 interface TransportModules {
   readonly clock: Clock;
@@ -91,7 +91,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
   readonly #complaints: Complaints;
   readonly #frames = new EntryFrames();
   readonly #server: HttpServer;
-  readonly #snapshots: SnapshotSender;
+  readonly #snapshots: SnapshotUploader;
   readonly #prober: Prober;
   readonly #closeDialer: () => void;
   readonly #movedUrls: TransportModules["movedUrls"];
@@ -119,7 +119,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
     const toMember = { own, clock, dial, urlsOf: (id: bigint) => this.#links.get(id)?.picker };
     this.queries = createQueries(toMember);
     this.#prober = new Prober({ ...toMember, metrics });
-    this.#snapshots = new SnapshotSender({
+    this.#snapshots = new SnapshotUploader({
       ...toMember,
       modules: this.#modules,
       onSent: (id, ok) => this.#reportSnapshot(id, ok),

@@ -41,13 +41,13 @@ const drops: { readonly [reason in DropReason]: ProposeResult } = {
 };
 
 /** Handles a proposal of this member's own caller; `isLeaveJoint` only matters for configuration changes. */
-interface Proposal {
+interface ProposedEntry {
   readonly type: EntryType;
   readonly data: Buffer;
   readonly isLeaveJoint: boolean;
 }
 
-export function proposeHere(core: Core, proposal: Proposal): ProposeResult {
+export function proposeHere(core: Core, proposal: ProposedEntry): ProposeResult {
   const { role } = core;
   if (role.kind === "leader") return proposeAsLeader(core, role, proposal);
   if (role.kind !== "follower" || role.leader === noMember) return drops.noLeader;
@@ -62,7 +62,7 @@ export function proposeHere(core: Core, proposal: Proposal): ProposeResult {
 }
 
 /** Appends to the leader's log; followers are sent the entry at the end of the turn, together with others. */
-function proposeAsLeader(core: Core, leader: LeaderState, proposal: Proposal): ProposeResult {
+function proposeAsLeader(core: Core, leader: LeaderState, proposal: ProposedEntry): ProposeResult {
   const { type, data } = proposal;
   if (!leader.progress.has(core.id)) return drops.removed;
   if (leader.transferee !== noMember) return drops.transferring;
@@ -120,7 +120,7 @@ export function releaseUncommitted(core: Core, entries: readonly Entry[]): void 
   }
 }
 
-export function normal(data: Buffer): Proposal {
+export function normal(data: Buffer): ProposedEntry {
   return { type: EntryType.normal, data, isLeaveJoint: false };
 }
 

@@ -14,7 +14,12 @@ export type { ClusterMember } from "./membership/cluster.ts";
 export type { Credentials } from "./options/credentials.ts";
 export { clientSnapshotsMax, grpcOverheadBytes } from "./options/limits.ts";
 export type { JoinedCluster, MemberOptions } from "./options/member-options.ts";
-export type { Identity, MemberPlace, MemberWorld, StoreRenewal } from "./options/member-world.ts";
+export type {
+  MemberIdentity,
+  MemberPlace,
+  MemberWorld,
+  StoreRenewal,
+} from "./options/member-world.ts";
 export { noPeers } from "./peers/no-peers.ts";
 export type { RunningMember } from "./runtime/member-runtime.ts";
 export type { ClientSnapshot } from "./snapshots/client-snapshots.ts";

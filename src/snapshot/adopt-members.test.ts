@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { silentLogger } from "../apply/testing/key-space.ts";
 import type { Logger } from "../base/index.ts";
-import { encodeV2State, loadMembership, type Member } from "../membership/index.ts";
+import { type ClusterMember, encodeV2State, loadMembership } from "../membership/index.ts";
 import { emptyConfState } from "../raft/index.ts";
 import { emptyBackend } from "../server/testing/random-state.ts";
 import { adoptMembers } from "./adopt-members.ts";
 
-const member = (id: bigint, name = `m${id}`): Member => ({
+const member = (id: bigint, name = `m${id}`): ClusterMember => ({
   id,
   name,
   peerUrls: [`http://${name}:2380`],

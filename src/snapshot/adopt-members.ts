@@ -4,8 +4,8 @@
 import { idText, type Logger } from "../base/index.ts";
 import {
   decodeV2State,
-  type Membership,
   MembershipFormatError,
+  type MembershipStore,
   type V2State,
 } from "../membership/index.ts";
 import type { ConfState, Snapshot } from "../raft/index.ts";
@@ -15,7 +15,11 @@ import { SnapshotRefusedError } from "./errors.ts";
  * Corrects the membership found in the snapshot's store by the snapshot's v2 tree if necessary.
  * @throws {SnapshotRefusedError} if neither contains any member
  */
-export function adoptMembers(membership: Membership, snapshot: Snapshot, logger: Logger): void {
+export function adoptMembers(
+  membership: MembershipStore,
+  snapshot: Snapshot,
+  logger: Logger,
+): void {
   const configured = idsOf(snapshot.metadata.confState);
   const tree = readTree(snapshot, logger);
   const isStoreRight = agrees(membership.members(), configured);
@@ -51,7 +55,7 @@ function readTree({ data }: Snapshot, logger: Logger): V2State | undefined {
 }
 
 /** Members that are not in the tree were removed, and stay removed. */
-function takeFrom(tree: V2State, membership: Membership): void {
+function takeFrom(tree: V2State, membership: MembershipStore): void {
   const kept = new Set(tree.members.map(({ id }) => id));
   const gone = membership.members().filter(({ id }) => !kept.has(id));
   for (const id of [...gone.map((member) => member.id), ...tree.removedIds]) {

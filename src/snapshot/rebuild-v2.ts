@@ -5,8 +5,8 @@ import {
   decodeConfChange,
   decodeV2Request,
   decodeV2State,
-  Membership,
   MembershipFormatError,
+  MembershipStore,
 } from "../membership/index.ts";
 import { type Entry, EntryType, type Snapshot } from "../raft/index.ts";
 import { recordsIn, type V2Store } from "../v2store/index.ts";
@@ -27,7 +27,7 @@ const nowhere = { put: () => undefined, delete: () => undefined };
 export function rebuildV2(store: V2Store, { snapshot, entries, logger }: LogOfV2): void {
   let isCounted = false;
   // The membership itself is elsewhere: here only its writes matter, as they have indexes too.
-  const membership = new Membership({
+  const membership = new MembershipStore({
     backend: nowhere,
     onWrite: (action, path) => isCounted && store.countClusterWrite(action, path),
   });
@@ -48,7 +48,7 @@ export function adoptV2(store: V2Store, { data }: Pick<Snapshot, "data">, logger
   }
 }
 
-function adoptCluster(membership: Membership, { data }: Pick<Snapshot, "data">): void {
+function adoptCluster(membership: MembershipStore, { data }: Pick<Snapshot, "data">): void {
   if (data.length === 0) return;
   try {
     const { members, removedIds, clusterVersion: version } = decodeV2State(data);
@@ -60,7 +60,7 @@ function adoptCluster(membership: Membership, { data }: Pick<Snapshot, "data">):
   }
 }
 
-function apply(entry: Entry, store: V2Store, membership: Membership): void {
+function apply(entry: Entry, store: V2Store, membership: MembershipStore): void {
   if (entry.type !== EntryType.normal) {
     applyConfiguration(entry, membership);
     return;
@@ -73,7 +73,7 @@ function apply(entry: Entry, store: V2Store, membership: Membership): void {
   else if (asked.kind === "v2") store.applyAtOnce(asked.request, membership.clusterVersion);
 }
 
-function applyConfiguration({ type, data }: Entry, membership: Membership): void {
+function applyConfiguration({ type, data }: Entry, membership: MembershipStore): void {
   if (type !== EntryType.confChange) return;
   const change = decodeConfChange(raftpb.ConfChange.decode(data));
   try {

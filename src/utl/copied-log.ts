@@ -7,7 +7,7 @@ import {
   decodeV2Request,
   encodeV2State,
   isNewer,
-  type Membership,
+  type MembershipStore,
   parseVersion,
   versionRequest,
 } from "../membership/index.ts";
@@ -150,7 +150,7 @@ export async function fitLog(
 // the old one.
 
 /** After all configuration changes up to the store's position in the log. */
-export function confStateOf(membership: Membership): ConfState {
+export function confStateOf(membership: MembershipStore): ConfState {
   const idsOf = (isLearner: boolean): bigint[] =>
     membership
       .members()
@@ -161,7 +161,7 @@ export function confStateOf(membership: Membership): ConfState {
 
 /** @param program `3.5.17` or `3.4.0` @returns whether the cluster's version was higher */
 export function lowerVersion(
-  membership: Membership,
+  membership: MembershipStore,
   program: string,
   { logger }: MemberTools,
 ): boolean {
@@ -177,7 +177,7 @@ interface Seal {
   readonly wal: string;
   readonly snap: string;
   readonly log: CopiedLog;
-  readonly membership: Membership;
+  readonly membership: MembershipStore;
   /** The store's position in the log. */
   readonly place: { readonly index: number; readonly term: number };
   /** The members, and the keys of the v2 store. @default the members */

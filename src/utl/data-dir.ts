@@ -5,7 +5,7 @@ import { openLevelBackend } from "../backend/index.ts";
 import type { Clock, Disk, Logger } from "../base/index.ts";
 import type { CliWorld } from "../cli/index.ts";
 import { type DataDirLock, hostDisk, lockDataDir, memberPaths, RealClock } from "../host/index.ts";
-import { loadMembership, type Member } from "../membership/index.ts";
+import { type ClusterMember, loadMembership } from "../membership/index.ts";
 import { copyDatabases, exists } from "./new-directory.ts";
 import { lockNoteMs, lockWaitMs } from "./store-file.ts";
 
@@ -97,7 +97,7 @@ function hasInode(line: string, inode: bigint): boolean {
 export { decodeMembers } from "../membership/index.ts";
 
 /** Reads a copy that shares most files with the original. @throws {Error} if the data is in use or missing */
-export async function stoppedMembers(dataDir: string): Promise<readonly Member[]> {
+export async function stoppedMembers(dataDir: string): Promise<readonly ClusterMember[]> {
   const { officialStore, store } = memberPaths(dataDir);
   if (!(await exists(store))) {
     const isOfficial = await exists(officialStore);

@@ -8,7 +8,7 @@ import {
   encodeV2State,
   isNewer,
   loadMembership,
-  type Membership,
+  type MembershipStore,
 } from "../membership/index.ts";
 import { planStoreImage, wholeV2State } from "../snapshot/index.ts";
 import { hasV2Keys } from "../v2store/index.ts";
@@ -79,7 +79,7 @@ export async function exportMember(
 /** The v2 state for the snapshot at the start of the exported log; undefined if the target version needs no replacement. */
 async function v2StateFor(
   program: string,
-  { backend, membership }: { readonly backend: Backend; readonly membership: Membership },
+  { backend, membership }: { readonly backend: Backend; readonly membership: MembershipStore },
   { clock, logger }: MemberTools,
 ): Promise<Buffer | undefined> {
   if (isNewer("3.6.0", program)) {
@@ -91,7 +91,7 @@ async function v2StateFor(
 }
 
 async function exportStore(
-  { backend, membership }: { readonly backend: Backend; readonly membership: Membership },
+  { backend, membership }: { readonly backend: Backend; readonly membership: MembershipStore },
   path: string,
   tools: MemberTools,
 ) {
@@ -109,7 +109,7 @@ async function exportStore(
 
 interface WrittenStore extends Pick<Parameters<typeof planStoreImage>[0], "v2Store"> {
   readonly backend: Backend;
-  readonly membership: Membership;
+  readonly membership: MembershipStore;
 }
 
 /** Writes a store of the appliance to a new bbolt file. */

@@ -11,7 +11,7 @@ import {
   memberPaths,
   putImportedInPlace,
 } from "../host/index.ts";
-import { decodeConfChange, loadMembership, type Membership } from "../membership/index.ts";
+import { decodeConfChange, loadMembership, type MembershipStore } from "../membership/index.ts";
 import { type Entry, EntryType } from "../raft/index.ts";
 import { adoptMembers, indexKey, readMeta, rebuildV2 } from "../snapshot/index.ts";
 import { loadV2Store, unixNs } from "../v2store/index.ts";
@@ -162,7 +162,7 @@ async function membershipOf(
   backend: Backend,
   { log, place }: SettledStore,
   tools: MemberTools,
-): Promise<Membership> {
+): Promise<MembershipStore> {
   const { index } = place;
   if (place.isOfKeysOnly && hasConfigurationBehind(log, index)) {
     return membersAt({ index, log }, backend, tools);
@@ -175,7 +175,7 @@ async function membershipOf(
 }
 
 /** Identifiers of members that have never run. */
-export function memberNamesOf(membership: Membership): string[] {
+export function memberNamesOf(membership: MembershipStore): string[] {
   return membership.members().map(({ id, name }) => (name === "" ? idText(id) : name));
 }
 
@@ -263,7 +263,7 @@ async function membersAt(
   { index, log }: { readonly index: number; readonly log: CopiedLog },
   backend: Backend,
   { logger }: MemberTools,
-): Promise<Membership> {
+): Promise<MembershipStore> {
   for (const bucket of ["members", "members_removed"] as const) {
     for await (const pairs of backend.entries(bucket)) {
       for (const { key } of pairs) backend.delete(bucket, key);
@@ -283,7 +283,7 @@ function hasConfigurationBehind(log: CopiedLog, index: number): boolean {
   return log.entriesBehind(index).some(({ type }) => type !== EntryType.normal);
 }
 
-function apply(entry: Entry, membership: Membership): void {
+function apply(entry: Entry, membership: MembershipStore): void {
   if (entry.type === EntryType.normal) {
     const change = clusterChangeIn(entry);
     if (change !== undefined) membership.applyCluster(change);

@@ -5,13 +5,13 @@ import { type Backend, openLevelBackend } from "../backend/index.ts";
 import { parseEtcdUrl, parseInitialCluster } from "../config/index.ts";
 import { memberPaths } from "../host/index.ts";
 import {
+  type ClusterMember,
   computeClusterId,
   encodeConfChange,
   encodeV2State,
   initialMembers,
   loadMembership,
-  type Member,
-  type Membership,
+  type MembershipStore,
 } from "../membership/index.ts";
 import { bumpRevision } from "../mvcc/index.ts";
 import { EntryType, emptyConfState } from "../raft/index.ts";
@@ -102,12 +102,12 @@ const firstTerm = 1;
 
 export interface FirstMembers {
   /** All members of the cluster, in order of their IDs. */
-  readonly members: readonly Member[];
-  readonly own: Member;
+  readonly members: readonly ClusterMember[];
+  readonly own: ClusterMember;
 }
 
 interface RestoredMembers extends FirstMembers {
-  readonly membership: Membership;
+  readonly membership: MembershipStore;
 }
 
 /** The position of a new cluster's store in its log. */
@@ -197,7 +197,7 @@ export function firstMembers(text: FirstMembersText): FirstMembers {
 }
 
 /** In order of their IDs. @throws {Error} */
-export function parseFirstMembers(initialCluster: string, token: string): readonly Member[] {
+export function parseFirstMembers(initialCluster: string, token: string): readonly ClusterMember[] {
   const listed = parseInitialCluster(initialCluster).map(({ name, peerUrls }) => ({
     name,
     peerUrls: hrefs(peerUrls),

@@ -10,7 +10,7 @@ import {
 } from "../cli/index.ts";
 import { type ClientOptions, LightClient, tlsOfFlags } from "../client/light/index.ts";
 import { makeDurableDirectory, writeNewFile } from "../host/index.ts";
-import type { Member } from "../membership/index.ts";
+import type { ClusterMember } from "../membership/index.ts";
 import { etcdserverpb, services } from "../wire/protobuf/index.ts";
 import { memberTools } from "./data-dir.ts";
 import { exists, isVacant, unfinishedPath } from "./new-directory.ts";
@@ -155,7 +155,7 @@ interface Plan {
   readonly dataDir: string;
 }
 
-function commandsOf(member: Member, plan: Plan): string[] {
+function commandsOf(member: ClusterMember, plan: Plan): string[] {
   const shared = [
     ...["--name", member.name, "--initial-cluster", plan.initialCluster],
     ...["--initial-cluster-token", plan.token],

@@ -20,7 +20,7 @@ function bytesOf({ node }: V2Event): number {
 }
 
 /** The last events, for watchers that begin in the past. */
-export class History {
+export class V2History {
   /** In order of their indexes. */
   readonly #events: V2Event[] = [];
   #bytes = 0;

@@ -7,4 +7,4 @@ export { Reading } from "./reading.ts";
 export { recordsIn, snapshotJson, v2IndexOf } from "./snapshot-json.ts";
 export { type V2Result, V2Store } from "./store.ts";
 export { hasV2Keys } from "./stored-form.ts";
-export type { Watcher } from "./watchers.ts";
+export type { V2Watcher } from "./watchers.ts";

@@ -3,14 +3,14 @@ import { type CountName, type Counts, newCounts } from "./counts.ts";
 import { V2Error } from "./errors.ts";
 import type { Action, V2Event } from "./event.ts";
 import { Expirations } from "./expirations.ts";
-import { History, type Interest } from "./history.ts";
+import { type Interest, V2History } from "./history.ts";
 import { nodesPerTurn } from "./limits.ts";
 import { type ListingOptions, viewOf } from "./listing.ts";
 import { childPath, cleanPath, keysRoot, partsOf } from "./paths.ts";
 import { Reading } from "./reading.ts";
 import type { StoredForm, StoredRecord } from "./stored-form.ts";
 import { isNode, Tree, type TreeNode, walk } from "./tree.ts";
-import { type Watcher, Watchers } from "./watchers.ts";
+import { type V2Watcher, Watchers } from "./watchers.ts";
 
 type Request = etcdserverpb.Request;
 
@@ -49,7 +49,7 @@ export class V2Store {
   readonly #nowNs: () => bigint;
   readonly #tree = new Tree();
   readonly #expirations = new Expirations();
-  readonly #history = new History();
+  readonly #history = new V2History();
   readonly #watchers = new Watchers();
   #counts: Counts = newCounts();
   #index = 0;
@@ -126,7 +126,7 @@ export class V2Store {
    * Adds a watcher. One that starts in the past first receives what it missed: one event, or all if it is a stream.
    * @throws {V2Error} eventIndexCleared
    */
-  watch(watcher: Watcher): void {
+  watch(watcher: V2Watcher): void {
     let since = watcher.since;
     try {
       for (let past = this.#past(watcher, since); past !== undefined; ) {
@@ -147,7 +147,7 @@ export class V2Store {
     return this.#history.find({ path, isRecursive, since });
   }
 
-  unwatch(watcher: Watcher): void {
+  unwatch(watcher: V2Watcher): void {
     this.#watchers.delete(watcher);
   }
 

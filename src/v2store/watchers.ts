@@ -2,7 +2,7 @@ import type { V2Event } from "./event.ts";
 import type { Interest } from "./history.ts";
 import { childPath, isBelow, isHiddenFrom, partsOf } from "./paths.ts";
 
-export interface Watcher extends Interest {
+export interface V2Watcher extends Interest {
   /** Also set when another store takes over. */
   since: number;
   /** The watcher receives all events, not only the first. */
@@ -15,25 +15,25 @@ export interface Watcher extends Interest {
 
 /** Watchers, indexed by path. */
 export class Watchers {
-  readonly #byPath = new Map<string, Set<Watcher>>();
+  readonly #byPath = new Map<string, Set<V2Watcher>>();
   #size = 0;
 
   get size(): number {
     return this.#size;
   }
 
-  *all(): Generator<Watcher> {
+  *all(): Generator<V2Watcher> {
     for (const watchers of this.#byPath.values()) yield* watchers;
   }
 
-  add(watcher: Watcher): void {
+  add(watcher: V2Watcher): void {
     const others = this.#byPath.get(watcher.path);
     if (others === undefined) this.#byPath.set(watcher.path, new Set([watcher]));
     else others.add(watcher);
     this.#size++;
   }
 
-  delete(watcher: Watcher): void {
+  delete(watcher: V2Watcher): void {
     const watchers = this.#byPath.get(watcher.path);
     if (!watchers?.delete(watcher)) return;
     this.#size--;

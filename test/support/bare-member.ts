@@ -4,10 +4,10 @@ import { createHash, randomInt } from "node:crypto";
 import { createServer, type Server } from "node:net";
 import { RealClock } from "../../src/host/index.ts";
 import {
+  type ClusterMember,
   computeClusterId,
   encodeConfChange,
   initialMembers,
-  type Member,
 } from "../../src/membership/index.ts";
 import {
   createTransport,
@@ -59,7 +59,7 @@ export class BareMember {
   readonly node: RaftNode;
   readonly transport: ServedTransport;
   readonly id: bigint;
-  readonly members: readonly Member[];
+  readonly members: readonly ClusterMember[];
   /** Data of all applied entries, without the empty ones. */
   readonly applied: Buffer[] = [];
   readonly warnings: string[] = [];
@@ -228,7 +228,7 @@ export class BareMember {
   }
 }
 
-function bootstrapState(members: readonly Member[]): PersistedState {
+function bootstrapState(members: readonly ClusterMember[]): PersistedState {
   return {
     hardState: { term: 1, vote: 0n, commit: members.length },
     confState: emptyConfState,
@@ -239,7 +239,7 @@ function bootstrapState(members: readonly Member[]): PersistedState {
 }
 
 /** A new cluster's log starts with its members, as if they had been added one by one. */
-function bootstrapEntry(member: Member, position: number): Entry {
+function bootstrapEntry(member: ClusterMember, position: number): Entry {
   const change = encodeConfChange({ kind: "add", member }, 0n);
   const data = raftpb.ConfChange.encode(change);
   return { term: 1, index: position + 1, type: EntryType.confChange, data };

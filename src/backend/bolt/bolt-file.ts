@@ -5,7 +5,7 @@ import { BoltError } from "./errors.ts";
 import { bucketHeaderBytes, metaBytes, pageHeaderBytes, readUint64 } from "./format.ts";
 import { bucketsMax, chunkBytes, pageBytesMax, pageBytesMin } from "./limits.ts";
 import { type Meta, readMeta } from "./meta.ts";
-import { corrupt, inlinePage, type Page, Pages } from "./pages.ts";
+import { type BoltPage, corrupt, inlinePage, Pages } from "./pages.ts";
 import { findInTree, lastInTree, treeLeaves } from "./tree.ts";
 
 /**
@@ -72,11 +72,11 @@ export class BoltFile {
     if (chunk.length > 0) yield chunk;
   }
 
-  #rootPage(): Promise<Page> {
+  #rootPage(): Promise<BoltPage> {
     return this.#pages.read(this.#meta.rootPage, "the meta page");
   }
 
-  async #bucketPage(name: string): Promise<Page> {
+  async #bucketPage(name: string): Promise<BoltPage> {
     const key = Buffer.from(name);
     const found = await findInTree(this.#pages, { root: await this.#rootPage(), key });
     if (found?.isBucket !== true) {

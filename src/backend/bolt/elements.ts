@@ -1,6 +1,6 @@
 import type { BoltPair } from "./bucket.ts";
 import { bucketElementFlag, elementBytes, pageHeaderBytes, readUint64 } from "./format.ts";
-import { corrupt, type Page } from "./pages.ts";
+import { type BoltPage, corrupt } from "./pages.ts";
 
 /** An element of a leaf. Key and value are views of the page. */
 export interface LeafElement extends BoltPair {
@@ -15,7 +15,7 @@ export interface BranchElement {
 }
 
 /** Checked to lie within the page and to come in key order. */
-export function leafElements({ bytes, count, place }: Page): LeafElement[] {
+export function leafElements({ bytes, count, place }: BoltPage): LeafElement[] {
   const elements: LeafElement[] = [];
   let last: Buffer | undefined;
   for (let n = 0; n < count; n++) {
@@ -34,7 +34,7 @@ export function leafElements({ bytes, count, place }: Page): LeafElement[] {
 }
 
 /** At least one; checked to lie within the page and to come in key order. */
-export function branchElements({ bytes, count, place }: Page): BranchElement[] {
+export function branchElements({ bytes, count, place }: BoltPage): BranchElement[] {
   if (count === 0) throw corrupt(place, "no elements, a branch has one or more");
   const elements: BranchElement[] = [];
   let last: Buffer | undefined;

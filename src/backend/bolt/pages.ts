@@ -5,7 +5,7 @@ import { pageRunBytesMax } from "./limits.ts";
 import type { Meta } from "./meta.ts";
 
 /** A page with part of a tree, including its overflow. */
-export interface Page {
+export interface BoltPage {
   /** `page 7`, or the position of an inline page in a value: for messages. */
   readonly place: string;
   readonly kind: "branch" | "leaf";
@@ -29,7 +29,7 @@ export class Pages {
   }
 
   /** @param from What refers to the page: for messages. */
-  async read(id: number, from: string): Promise<Page> {
+  async read(id: number, from: string): Promise<BoltPage> {
     const { pageBytes, pageCount } = this.#meta;
     if (id < 2 || id >= pageCount) {
       throw corrupt(from, `a reference to page ${id}, of 2 to ${pageCount - 1}`);
@@ -57,7 +57,7 @@ export class Pages {
 }
 
 /** The leaf in a small bucket's value: bbolt leaves its page number at 0. */
-export function inlinePage(bytes: Buffer, place: string): Page {
+export function inlinePage(bytes: Buffer, place: string): BoltPage {
   if (bytes.length < pageHeaderBytes) {
     throw corrupt(place, `${bytes.length} bytes, a page has ${pageHeaderBytes} or more`);
   }

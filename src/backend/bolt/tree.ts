@@ -1,6 +1,6 @@
 import { type BranchElement, branchElements, type LeafElement, leafElements } from "./elements.ts";
 import { treeDepthMax } from "./limits.ts";
-import { corrupt, type Page, type Pages } from "./pages.ts";
+import { type BoltPage, corrupt, type Pages } from "./pages.ts";
 
 /** Limits for the keys of a page under a branch: from <= key < to. */
 interface Bounds {
@@ -21,7 +21,7 @@ interface Branch {
  */
 export async function* treeLeaves(
   pages: Pages,
-  root: Page,
+  root: BoltPage,
 ): AsyncGenerator<readonly LeafElement[], void> {
   const path: Branch[] = [];
   let page = root;
@@ -48,7 +48,7 @@ export async function* treeLeaves(
 }
 
 /** The element with the highest key; undefined in an empty tree. */
-export async function lastInTree(pages: Pages, root: Page): Promise<LeafElement | undefined> {
+export async function lastInTree(pages: Pages, root: BoltPage): Promise<LeafElement | undefined> {
   let page = root;
   for (let depth = 0; page.kind === "branch"; depth++) {
     if (depth === treeDepthMax) throw tooDeep(page);
@@ -62,7 +62,7 @@ export async function lastInTree(pages: Pages, root: Page): Promise<LeafElement 
 /** The element with this key. */
 export async function findInTree(
   pages: Pages,
-  options: { readonly root: Page; readonly key: Buffer },
+  options: { readonly root: BoltPage; readonly key: Buffer },
 ): Promise<LeafElement | undefined> {
   const { root, key } = options;
   let page = root;
@@ -76,7 +76,7 @@ export async function findInTree(
 }
 
 function checkKeys(
-  { place }: Page,
+  { place }: BoltPage,
   elements: readonly { readonly key: Buffer }[],
   { from, to }: Bounds,
   isBelowBranch: boolean,
@@ -95,6 +95,6 @@ function checkKeys(
   }
 }
 
-function tooDeep({ place }: Page): Error {
+function tooDeep({ place }: BoltPage): Error {
   return corrupt(place, `more than ${treeDepthMax} branches above it`);
 }

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import type { Logger } from "../../base/index.ts";
 import { ManualClock } from "../../base/testing/manual-clock.ts";
-import type { Member } from "../../membership/index.ts";
+import type { ClusterMember } from "../../membership/index.ts";
 import type { BootstrapWorld } from "../find-cluster.ts";
 import type { RunningCluster } from "../peer-questions.ts";
 import type { SrvRecord } from "../srv-cluster.ts";
@@ -54,7 +54,11 @@ function answerAt<T>(
 }
 
 /** A member that has been added; if it has a name, it has run before. */
-export function memberOf(id: bigint, peerUrls: string | readonly string[], name = ""): Member {
+export function memberOf(
+  id: bigint,
+  peerUrls: string | readonly string[],
+  name = "",
+): ClusterMember {
   return {
     id,
     name,

@@ -4,7 +4,7 @@ import { CliError, type CliInvocation, exitCodes } from "../../cli/index.ts";
 import { ClientError, officialText } from "../../client/light/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { changed } from "../lasting-changes.ts";
-import type { ClusterAccess, Member } from "./cluster-access.ts";
+import type { ClusterAccess, MemberReport } from "./cluster-access.ts";
 import type { Step } from "./steps.ts";
 
 const { MemberAdd, MemberPromote, MemberRemove, MemberUpdate } = services["etcdserverpb.Cluster"];
@@ -33,14 +33,14 @@ export async function addLearner(access: ClusterAccess, peerUrl: string): Promis
 export async function findByPeerUrl(
   access: ClusterAccess,
   peerUrl: string,
-): Promise<Member | undefined> {
+): Promise<MemberReport | undefined> {
   return (await access.members()).find(({ peerUrls }) => peerUrls.includes(peerUrl));
 }
 
 /** Updates the member's peer URLs in the cluster. @throws {CliError} */
 export async function recordPeerUrls(
   access: ClusterAccess,
-  { id }: Pick<Member, "id">,
+  { id }: Pick<MemberReport, "id">,
   peerUrls: readonly string[],
 ): Promise<void> {
   const request = etcdserverpb.MemberUpdateRequest.create({ id, peerUrls });

@@ -22,7 +22,7 @@ const passingRefusal =
 /** A member within this many entries of the leader counts as caught up. Under load the lag is never zero. */
 const entriesBehindMax = 500;
 
-export interface Member {
+export interface MemberReport {
   readonly id: bigint;
   readonly name: string;
   /** "m1 (10.0.0.1)" */
@@ -120,7 +120,7 @@ export class ClusterAccess {
   }
 
   /** @param isAgreed - false also works without a quorum. @throws {CliError} if no endpoint responds */
-  async members(isAgreed = true): Promise<readonly Member[]> {
+  async members(isAgreed = true): Promise<readonly MemberReport[]> {
     const request = etcdserverpb.MemberListRequest.create({ linearizable: isAgreed });
     const list = await this.ask(MemberList, request).catch((error: unknown) => {
       if (!(error instanceof ClientError)) throw error;
@@ -134,7 +134,7 @@ export class ClusterAccess {
       ),
     );
     return Promise.all(
-      list.members.map(async (member): Promise<Member> => {
+      list.members.map(async (member): Promise<MemberReport> => {
         const seen = byId.get(member.id) ?? (await this.#find(member));
         if (seen.endpoint !== undefined) this.#endpoints.add(seen.endpoint);
         return { ...member, ...seen, ...shownAs(member) };
@@ -154,7 +154,7 @@ export class ClusterAccess {
   }
 
   /** Waits until the member responds at `endpoint`. @throws {CliError} */
-  answersAt(endpoint: string, { id, shown }: Member, withinMs: number): Promise<true> {
+  answersAt(endpoint: string, { id, shown }: MemberReport, withinMs: number): Promise<true> {
     return patiently({
       what: `${shown} to answer at ${endpoint}`,
       withinMs,
@@ -180,7 +180,10 @@ export class ClusterAccess {
   }
 
   /** @throws {Error} if the member does not report these facts */
-  async processOf({ endpoint, shown }: Pick<Member, "endpoint" | "shown">): Promise<ProcessFacts> {
+  async processOf({
+    endpoint,
+    shown,
+  }: Pick<MemberReport, "endpoint" | "shown">): Promise<ProcessFacts> {
     if (endpoint === undefined) throw new Error(`${shown} does not answer`);
     const metrics = await readMetrics(...this.#http(endpoint));
     const startedAtSeconds = metrics.get("process_start_time_seconds");
@@ -206,7 +209,7 @@ export class ClusterAccess {
   }
 
   /** Reasons why changing the cluster is unsafe, one line each; empty if it is healthy. */
-  async troubles(members: readonly Member[]): Promise<string[]> {
+  async troubles(members: readonly MemberReport[]): Promise<string[]> {
     const silent = members.filter(({ status }) => status === undefined);
     if (silent.length > 0) return silent.map(({ shown, failure }) => `${shown}: ${failure}`);
     const leader = leaderOf(members);
@@ -230,8 +233,8 @@ export class ClusterAccess {
    */
   async settled(
     withinMs: number,
-    except: (member: Member) => boolean = () => false,
-  ): Promise<readonly Member[]> {
+    except: (member: MemberReport) => boolean = () => false,
+  ): Promise<readonly MemberReport[]> {
     return patiently({
       what: "all members to be healthy and caught up",
       withinMs,
@@ -245,7 +248,11 @@ export class ClusterAccess {
   }
 
   /** Waits until the start time of the member's process differs from `startedAtSeconds`. @throws {CliError} */
-  restarted(member: Member, startedAtSeconds: number, withinMs: number): Promise<ProcessFacts> {
+  restarted(
+    member: MemberReport,
+    startedAtSeconds: number,
+    withinMs: number,
+  ): Promise<ProcessFacts> {
     return patiently({
       what: `${member.shown} to come back`,
       withinMs,
@@ -257,7 +264,7 @@ export class ClusterAccess {
   }
 
   /** Transfers leadership to another voter. @returns the new leader */
-  async handOver(from: Member, members: readonly Member[]): Promise<Member> {
+  async handOver(from: MemberReport, members: readonly MemberReport[]): Promise<MemberReport> {
     const others = members.filter(({ id, isLearner }) => id !== from.id && !isLearner);
     const [to] = others.toSorted((a, b) => appliedOf(b) - appliedOf(a));
     if (to === undefined) throw new CliError(exitCodes.error, "there is no other voter");
@@ -276,8 +283,8 @@ export class ClusterAccess {
   }
 
   /** Compares two members at one revision. @throws {CliError} if their data differ */
-  async sameData(one: Member, other: Member): Promise<number> {
-    const revisionOf = ({ status }: Member) => status!.header!.revision;
+  async sameData(one: MemberReport, other: MemberReport): Promise<number> {
+    const revisionOf = ({ status }: MemberReport) => status!.header!.revision;
     const revision = Math.min(revisionOf(one), revisionOf(other));
     const request = etcdserverpb.HashKVRequest.create({ revision: BigInt(revision) });
     const hashes = await patiently({
@@ -303,12 +310,12 @@ function plainText(request: unknown): string {
   );
 }
 
-type Seen = Pick<Member, "endpoint" | "status" | "failure">;
+type Seen = Pick<MemberReport, "endpoint" | "status" | "failure">;
 
-const appliedOf = ({ status }: Member) => status?.raftAppliedIndex ?? 0;
+const appliedOf = ({ status }: MemberReport) => status?.raftAppliedIndex ?? 0;
 
 /** Undefined unless all responding members agree on the leader. */
-export function leaderOf(members: readonly Member[]): Member | undefined {
+export function leaderOf(members: readonly MemberReport[]): MemberReport | undefined {
   const ids = new Set(members.flatMap(({ status }) => (status ? [status.leader] : [])));
   return ids.size === 1 ? members.find(({ id }) => ids.has(id)) : undefined;
 }
@@ -319,8 +326,8 @@ export function shownAs({
   id,
   name: given,
   peerUrls,
-}: Pick<Member, "clientUrls" | "id" | "name" | "peerUrls">): Pick<
-  Member,
+}: Pick<MemberReport, "clientUrls" | "id" | "name" | "peerUrls">): Pick<
+  MemberReport,
   "host" | "name" | "shown"
 > {
   const host = hostOf(clientUrls[0] ?? peerUrls[0]!);

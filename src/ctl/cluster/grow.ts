@@ -5,7 +5,7 @@ import { badArguments, CliError, type CliInvocation, exitCodes } from "../../cli
 import { certificateFolder } from "../certs/host-settings.ts";
 import { type Host, parseHosts, readPorts } from "../init/plan.ts";
 import { bringInStep, recordPeerUrls } from "./bring-in.ts";
-import { ClusterAccess, type Member } from "./cluster-access.ts";
+import { ClusterAccess, type MemberReport } from "./cluster-access.ts";
 import { type JoinFile, peerUrlOf, urlAt } from "./join-file.ts";
 import { filesStep, newcomerOf } from "./machine-files.ts";
 import {
@@ -30,7 +30,7 @@ export async function growCluster(invocation: CliInvocation): Promise<void> {
   const hosts = parseHosts(args[0]!, "the list of machines");
   const access = await ClusterAccess.open(invocation);
   // An interrupted run may have added a machine that is not set up yet.
-  const isAwaited = ({ clientUrls, host, isLearner }: Member) =>
+  const isAwaited = ({ clientUrls, host, isLearner }: MemberReport) =>
     isLearner && clientUrls.length === 0 && hosts.some(({ address }) => address === host);
   const listed = await access.settled(firstLookMs, isAwaited);
   const members = listed.filter((member) => !isAwaited(member));
@@ -61,7 +61,7 @@ interface OwnGrown {
 interface Grown {
   readonly isSecure: boolean;
   /** The current members, except learners that an interrupted run added and that have not started. */
-  readonly members: readonly Member[];
+  readonly members: readonly MemberReport[];
   readonly own: Own | undefined;
   /** The new address of this machine's member, if its peer URL is on loopback. */
   readonly ownAddress: string | undefined;
@@ -83,7 +83,7 @@ async function plannedCluster(
     throw new CliError(exitCodes.error, `${text}: run this command on its machine`);
   }
   const ownAddress = hidden && (flags.text("address") || (await sourceAddress(hosts[0]!.address)));
-  const urlsOf = (member: Member) =>
+  const urlsOf = (member: MemberReport) =>
     member === hidden
       ? [urlAt(ownAddress!, portOf(member.peerUrls[0]!), isSecure)]
       : member.peerUrls;
@@ -109,7 +109,7 @@ function areAllLocal(hosts: readonly Host[]): boolean {
 }
 
 /** Refuses a name that is in use. A member with the same peer URL was added by an earlier run, and is accepted. */
-function refuseTaken({ name }: JoinFile, members: readonly Member[], peerUrl: string): void {
+function refuseTaken({ name }: JoinFile, members: readonly MemberReport[], peerUrl: string): void {
   const taken = members.find((member) => member.name === name);
   if (taken === undefined || taken.peerUrls.includes(peerUrl)) return;
   const text = `${name} is a member already, at ${taken.peerUrls.join(", ")}`;
@@ -178,7 +178,7 @@ async function hasGrown(access: ClusterAccess, { files }: Grown): Promise<boolea
 
 function ownSettings(
   { initialCluster, isSecure, ownAddress }: Grown,
-  { clientUrls, name, peerUrls }: Member,
+  { clientUrls, name, peerUrls }: MemberReport,
   file: string,
 ): ReadonlyMap<string, string> {
   const changed = new Map([

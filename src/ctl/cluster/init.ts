@@ -13,7 +13,7 @@ import { type JoinPlan, readPlan, url } from "../init/plan.ts";
 import { secureJoining } from "../init/secure-cluster.ts";
 import { changed } from "../lasting-changes.ts";
 import { addLearner, findByPeerUrl, promoted, removeUnstarted } from "./bring-in.ts";
-import { ClusterAccess, leaderOf, type Member, patiently } from "./cluster-access.ts";
+import { ClusterAccess, leaderOf, type MemberReport, patiently } from "./cluster-access.ts";
 import { type JoinFile, joinPlanOf, readJoinFile, tlsOfMember } from "./join-file.ts";
 import { returnSteps } from "./move.ts";
 import {
@@ -214,7 +214,7 @@ async function initReplacement(invocation: CliInvocation): Promise<void> {
   await refuseOtherMember(invocation, name);
   const note = await readFile(notePath, "utf8").catch(() => undefined);
   // The replacement has this peer URL, and either has not started or has a different ID than the removed member.
-  const isSuccessor = (member: Member) =>
+  const isSuccessor = (member: MemberReport) =>
     member.peerUrls.includes(peerUrl) &&
     (member.clientUrls.length === 0 || (note !== undefined && member.id.toString(16) !== note));
   const successor = members.find(isSuccessor);
@@ -246,7 +246,11 @@ async function takeCertificates(invocation: CliInvocation, name: string): Promis
 }
 
 /** The address defaults to that of the dead member, if this machine has it. @throws {CliError} */
-function planOf({ flags }: CliInvocation, name: string, former: Member | undefined): JoinPlan {
+function planOf(
+  { flags }: CliInvocation,
+  name: string,
+  former: MemberReport | undefined,
+): JoinPlan {
   flags.set("join", "true");
   flags.set("learner", "true");
   flags.set("name", name);
@@ -262,8 +266,8 @@ function planOf({ flags }: CliInvocation, name: string, former: Member | undefin
 /** @throws {CliError} if the member to replace is alive, or the other members are unhealthy */
 async function refuseLiving(
   access: ClusterAccess,
-  others: readonly Member[],
-  dead: Member | undefined,
+  others: readonly MemberReport[],
+  dead: MemberReport | undefined,
 ): Promise<void> {
   const refuse = (text: string) => new CliError(exitCodes.error, text);
   if (dead?.status !== undefined) {
@@ -286,7 +290,7 @@ async function refuseLiving(
   );
 }
 
-function removeStep({ access, notePath }: Work, dead: Member): Step {
+function removeStep({ access, notePath }: Work, dead: MemberReport): Step {
   return {
     text: `remove ${dead.shown} from the cluster, which is dead`,
     async run() {

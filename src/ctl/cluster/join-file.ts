@@ -6,7 +6,7 @@ import { type MovedPeers, replaceFile } from "../../host/index.ts";
 import { certificateFolder, filesIn } from "../certs/host-settings.ts";
 import { type JoinPlan, type Ports, parseHosts, url } from "../init/plan.ts";
 import { changed } from "../lasting-changes.ts";
-import type { Member } from "./cluster-access.ts";
+import type { MemberReport } from "./cluster-access.ts";
 import { portOf } from "./own-member.ts";
 
 export interface JoinFile {
@@ -88,7 +88,7 @@ export function urlAt(host: string, port: number, isSecure: boolean): string {
 
 /** For a member that keeps its data and ports. */
 export function movedFile(
-  { clientUrls, name, peerUrls }: Pick<Member, "clientUrls" | "name" | "peerUrls">,
+  { clientUrls, name, peerUrls }: Pick<MemberReport, "clientUrls" | "name" | "peerUrls">,
   address: string,
 ): JoinFile {
   return {

@@ -19,7 +19,7 @@ import { readMemberSettings } from "../certs/host-settings.ts";
 import { type Host, parseHosts } from "../init/plan.ts";
 import { changed } from "../lasting-changes.ts";
 import { recordPeerUrls } from "./bring-in.ts";
-import { ClusterAccess, type Member, patiently } from "./cluster-access.ts";
+import { ClusterAccess, type MemberReport, patiently } from "./cluster-access.ts";
 import {
   type JoinFile,
   joinPlanOf,
@@ -81,7 +81,7 @@ export async function moveCluster(invocation: CliInvocation): Promise<void> {
   });
 }
 
-function moveStep(work: Work, { clientUrl, file, member, to }: Move<Member>): Step {
+function moveStep(work: Work, { clientUrl, file, member, to }: Move<MemberReport>): Step {
   const { access, invocation, own, restarter } = work;
   const { flags, world } = invocation;
   const settingsFile = flags.text("file");
@@ -120,8 +120,8 @@ function moveStep(work: Work, { clientUrl, file, member, to }: Move<Member>): St
 
 // Assigns the new addresses, for `etcdctl cluster move` with and without --offline.
 
-export interface Move<Member extends ListedMember> {
-  readonly member: Member;
+export interface Move<MemberReport extends ListedMember> {
+  readonly member: MemberReport;
   readonly file: JoinFile;
   /** Its new peer URLs. */
   readonly to: readonly string[];
@@ -130,10 +130,10 @@ export interface Move<Member extends ListedMember> {
 }
 
 /** The moves in list order. @throws {CliError} if the list is invalid */
-export function movesTo<Member extends ListedMember>(
-  members: readonly Member[],
+export function movesTo<MemberReport extends ListedMember>(
+  members: readonly MemberReport[],
   hosts: readonly Host[],
-): readonly Move<Member>[] {
+): readonly Move<MemberReport>[] {
   const moves = hosts.map(({ address, name }) => {
     const member = members.find((one) => one.name === name);
     if (member !== undefined) {

@@ -9,7 +9,7 @@ import { type ConfValues, type JoinPlan, joinSettings } from "../init/plan.ts";
 import { changed } from "../lasting-changes.ts";
 import { runChild } from "../run-child.ts";
 import { serviceOf } from "../service.ts";
-import type { Member } from "./cluster-access.ts";
+import type { MemberReport } from "./cluster-access.ts";
 
 /** Writes the settings of a joining member. A file for another member is only replaced with --force. @throws {CliError} */
 export async function writeJoinSettings(
@@ -124,14 +124,14 @@ async function systemctl(world: CliInvocation["world"], ...args: string[]): Prom
 // Which member the settings of this machine belong to.
 
 export interface Own {
-  readonly member: Member;
+  readonly member: MemberReport;
   readonly settings: HostSettings;
 }
 
 /** The member that the settings of this machine belong to. Another cluster may have a member with the same name. */
 export async function ownMember(
   { flags }: CliInvocation,
-  members: readonly Member[],
+  members: readonly MemberReport[],
 ): Promise<Own | undefined> {
   const settings = await readHostSettings(flags.text("file"));
   const member = members.find(({ name }) => name === settings?.name);

@@ -19,7 +19,7 @@ import { readMemberSettings } from "../certs/host-settings.ts";
 import { settingOf } from "../connection.ts";
 import { changed } from "../lasting-changes.ts";
 import { bringInStep } from "./bring-in.ts";
-import { ClusterAccess, type Member, patiently, shownAs } from "./cluster-access.ts";
+import { ClusterAccess, type MemberReport, patiently, shownAs } from "./cluster-access.ts";
 import { type JoinFile, movedFile, peerUrlOf } from "./join-file.ts";
 import { filesStep, newcomerOf } from "./machine-files.ts";
 import { changeSettings } from "./own-member.ts";
@@ -195,7 +195,7 @@ function settleStep({ access, appliances, invocation }: Work): Step {
     text: `write the recovered cluster to ${file}`,
     async run() {
       // An interrupted run may have added a survivor that has not started yet.
-      const isAwaited = ({ clientUrls }: Member) => clientUrls.length === 0;
+      const isAwaited = ({ clientUrls }: MemberReport) => clientUrls.length === 0;
       await access.settled(invocation.flags.durationMs("wait"), isAwaited);
       await changeSettings(file, settings);
       return undefined;

@@ -16,7 +16,7 @@ import { serviceFile } from "../init/plan.ts";
 import { changed } from "../lasting-changes.ts";
 import { runChild } from "../run-child.ts";
 import { serviceOf } from "../service.ts";
-import { ClusterAccess, leaderOf, type Member, type ProcessFacts } from "./cluster-access.ts";
+import { ClusterAccess, leaderOf, type MemberReport, type ProcessFacts } from "./cluster-access.ts";
 import { carryOut, type Step } from "./steps.ts";
 
 /** Timeout of the initial checks. The cluster should already be healthy. */
@@ -29,7 +29,7 @@ interface Work {
   readonly withinMs: number;
 }
 
-type Running = Member & { readonly process: ProcessFacts };
+type Running = MemberReport & { readonly process: ProcessFacts };
 
 export async function restartCluster(invocation: CliInvocation): Promise<void> {
   const { args, flags, world } = invocation;
@@ -69,7 +69,7 @@ export async function restartCluster(invocation: CliInvocation): Promise<void> {
 
 async function running(
   access: ClusterAccess,
-  members: readonly Member[],
+  members: readonly MemberReport[],
 ): Promise<readonly Running[]> {
   return Promise.all(
     members.map(async (member) => ({ ...member, process: await access.processOf(member) })),
@@ -82,13 +82,13 @@ function inOrder(members: readonly Running[]): readonly Running[] {
   return members.toSorted((a, b) => Number(isLeader(a)) - Number(isLeader(b)));
 }
 
-function continuedText({ begunAt }: RestartProgress, done: readonly Member[]): string {
+function continuedText({ begunAt }: RestartProgress, done: readonly MemberReport[]): string {
   const names = done.length === 0 ? "none" : done.map(({ name }) => name).join(", ");
   return `this continues the restart that began at ${begunAt}; done already: ${names}`;
 }
 
 /** Warns that with one or two voters, a restart loses the quorum and writes wait. */
-function pauses(members: readonly Member[]): string[] {
+function pauses(members: readonly MemberReport[]): string[] {
   const voters = members.filter(({ isLearner }) => !isLearner).length;
   if (voters > 2) return [];
   return [`with ${voters} voting member${voters === 1 ? "" : "s"}, writes wait while one restarts`];
@@ -228,7 +228,7 @@ async function readBegun(path: string): Promise<Begun | undefined> {
 /** Only matching values are substituted into a command: names and URLs come from the members and are untrusted. */
 const plainWord = /^[A-Za-z0-9][A-Za-z0-9._:-]*$/;
 
-type Place = Pick<Member, "name" | "host" | "shown">;
+type Place = Pick<MemberReport, "name" | "host" | "shown">;
 
 export interface Restarter {
   /** "systemctl restart etcd", for the list of steps; undefined: the operator does it. */

@@ -78,7 +78,7 @@ interface ExchangeOptions {
   readonly answerBytesMax: number;
 }
 
-export interface Exchange {
+export interface PeerResponse {
   readonly status: number;
   readonly headers: IncomingMessage["headers"];
   readonly body: Buffer;
@@ -89,7 +89,7 @@ export function exchange(
   { dial, clock }: { readonly dial: PeerDialer; readonly clock: Clock },
   url: URL,
   options: ExchangeOptions,
-): Promise<Exchange> {
+): Promise<PeerResponse> {
   return new Promise((resolve, reject) => {
     const { method, body, timeoutMs, answerBytesMax } = options;
     const headers = { ...options.headers, "Content-Length": body?.length ?? 0 };
@@ -187,7 +187,7 @@ export async function askAny(
   modules: AskModules,
   urls: readonly string[],
   options: Partial<AskOptions> & Pick<AskOptions, "path" | "name">,
-): Promise<Exchange> {
+): Promise<PeerResponse> {
   const { path, name, method = "GET", headers = {}, timeoutMs = queryTimeoutMs, body } = options;
   let cause: unknown;
   for (const url of urls) {
@@ -210,7 +210,7 @@ export async function askAny(
 /** Parses a response with `read`. @throws {Error} that names its sender, whatever `read` throws */
 export async function readAnswer<T>(
   name: string,
-  { body }: Exchange,
+  { body }: PeerResponse,
   read: (body: Buffer) => T | Promise<T>,
 ): Promise<T> {
   try {

@@ -13,9 +13,9 @@ import {
   type AskModules,
   type AskOptions,
   askAny,
-  type Exchange,
   exchange,
   type PeerDialer,
+  type PeerResponse,
   peerUrl,
   readAnswer,
   type UrlPicker,
@@ -88,7 +88,7 @@ async function askMember(
   { own, urlsOf, ...modules }: ToMember,
   id: bigint,
   options: Partial<AskOptions> & { readonly path: string },
-): Promise<Exchange> {
+): Promise<PeerResponse> {
   const urls = urlsOf(id)?.all ?? [];
   const headers = { ...requestHeaders(own), ...options.headers };
   const name = nameOf(id);

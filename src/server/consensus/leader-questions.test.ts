@@ -11,7 +11,7 @@ const quiet: Logger = { debug() {}, info() {}, warn() {}, error() {} };
 function startQuestions(leader = 0n) {
   const clock = new ManualClock();
   const raft = { leader };
-  const leaders = new LeaderWatch(() => raft.leader, clock);
+  const leaderWatch = new LeaderWatch(() => raft.leader, clock);
   const asked: bigint[] = [];
   const answers: (string | Error)[] = [];
   const question: Question<string> = {
@@ -27,14 +27,14 @@ function startQuestions(leader = 0n) {
   };
   const questions = new LeaderQuestions({
     ownId,
-    leaders,
+    leaderWatch,
     clock,
     logger: quiet,
     timeoutMs: 7_000,
   });
   const elect = (to: bigint): void => {
     raft.leader = to;
-    leaders.changed();
+    leaderWatch.changed();
   };
   return { clock, asked, answers, elect, ask: () => questions.ask(question) };
 }

@@ -20,7 +20,7 @@ export interface Question<Answer> {
 
 interface Modules {
   readonly ownId: bigint;
-  readonly leaders: LeaderWatch;
+  readonly leaderWatch: LeaderWatch;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Timeout for a request. */
@@ -54,10 +54,10 @@ export class LeaderQuestions {
   }
 
   async #leaderBefore(deadlineMs: MonotonicMs): Promise<bigint> {
-    const { leaders, clock } = this.#modules;
+    const { leaderWatch, clock } = this.#modules;
     const leftMs = Math.max(0, deadlineMs - clock.monotonicMs());
-    if (!(await leaders.until((leader) => leader !== 0n, leftMs))) throw etcdError("NoLeader");
-    return leaders.leader;
+    if (!(await leaderWatch.until((leader) => leader !== 0n, leftMs))) throw etcdError("NoLeader");
+    return leaderWatch.leader;
   }
 
   async #tryOnce<Answer>(question: Question<Answer>, leader: bigint): Promise<Answer | undefined> {

@@ -1,10 +1,10 @@
 import type { PersistedState } from "../../raft/index.ts";
 import type { SnapshotFiles, Wal } from "../../wal/index.ts";
-import type { Identity } from "../options/member-world.ts";
+import type { MemberIdentity } from "../options/member-world.ts";
 
 /** A member's log as found at the start. */
 export interface OpenedLog {
-  readonly identity: Identity;
+  readonly identity: MemberIdentity;
   readonly wal: Wal;
   readonly files: SnapshotFiles;
   /** The initial state of the consensus core. */

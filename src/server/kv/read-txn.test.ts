@@ -4,8 +4,8 @@ import { openState } from "../../apply/testing/key-space.ts";
 import { ManualClock } from "../../base/testing/manual-clock.ts";
 import { decodeKeyValue, type Store } from "../../mvcc/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
-import { Gate } from "./gate.ts";
 import { readTxn } from "./read-txn.ts";
+import { Semaphore } from "./semaphore.ts";
 
 const { Compare, CompareResult, CompareTarget, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;
 const keys = 5_000;
@@ -56,7 +56,7 @@ test("all ranges of a transaction use the revision of its comparisons, whatever 
     success: [range(), range({ limit: 3_000n }), range({ countOnly: true })],
     failure: [range({ limit: 1n })],
   });
-  const reading = { state, clock, largeReads: new Gate(1) };
+  const reading = { state, clock, largeReads: new Semaphore(1) };
   const result = await readTxn(reading, request);
   assert.ok(rounds > 2);
   assert.equal(result.succeeded, true);
@@ -91,7 +91,7 @@ test("a comparison of very many keys sees one revision, and so do the ranges aft
   };
   const all = { ...writtenOnce, key: Buffer.from("k"), rangeEnd: Buffer.from("l") };
   const unreadable = range({ revision: 99n });
-  const reading = { state, clock, largeReads: new Gate(1) };
+  const reading = { state, clock, largeReads: new Semaphore(1) };
   const request = TxnRequest.create({
     compare: [all],
     success: [range({ limit: 2n })],
@@ -113,7 +113,7 @@ test("a transaction with an unreadable range releases everything", async () => {
   const state = await openState();
   const { store } = state;
   writeAll(store, "old");
-  const reading = { state, clock: new ManualClock(), largeReads: new Gate(1) };
+  const reading = { state, clock: new ManualClock(), largeReads: new Semaphore(1) };
   const success = [range(), range({ revision: 99n })];
   await assert.rejects(readTxn(reading, TxnRequest.create({ success })), { kind: "FutureRev" });
   writeAll(store, "new");

@@ -3,9 +3,9 @@ import type { PageLease, Store } from "../../mvcc/index.ts";
 import type { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { sliceRecordsMax } from "./open-range.ts";
 import { type OpenTxn, openTxn } from "./open-txn.ts";
-import type { Reading } from "./read.ts";
+import type { ReadModules } from "./read.ts";
 
-interface TxnReading extends Omit<Reading, "store"> {
+interface TxnReading extends Omit<ReadModules, "store"> {
   readonly state: Pick<ReplicatedState, "store" | "metrics">;
 }
 

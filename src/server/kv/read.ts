@@ -2,16 +2,16 @@ import { type RangeResult, rangeQuery, shapeRange } from "../../apply/index.ts";
 import type { Clock } from "../../base/index.ts";
 import type { Found, Missing, Store } from "../../mvcc/index.ts";
 import type { etcdserverpb } from "../../wire/protobuf/index.ts";
-import type { Gate } from "./gate.ts";
 import { OpenRange, sliceRecordsMax } from "./open-range.ts";
+import type { Semaphore } from "./semaphore.ts";
 
 /** Large ranges read concurrently: each may hold as many pairs as there are keys. */
 export const largeReadsMax = 8;
 
-export interface Reading {
+export interface ReadModules {
   readonly store: Store;
   readonly clock: Clock;
-  readonly largeReads: Gate;
+  readonly largeReads: Semaphore;
 }
 
 /**
@@ -20,7 +20,7 @@ export interface Reading {
  * @throws {CompactedError | FutureRevisionError}
  */
 export function readRange(
-  { store, clock, largeReads }: Reading,
+  { store, clock, largeReads }: ReadModules,
   request: etcdserverpb.RangeRequest,
 ): RangeResult | Promise<RangeResult> {
   const query = rangeQuery(request);

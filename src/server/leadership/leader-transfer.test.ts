@@ -12,18 +12,18 @@ function member(id: bigint, isLearner = false): ClusterMember {
 function startTransfer(leader = 1n) {
   const clock = new ManualClock();
   const raft = { leader };
-  const leaders = new LeaderWatch(() => raft.leader, clock);
+  const leaderWatch = new LeaderWatch(() => raft.leader, clock);
   const asked: bigint[] = [];
   const modules = {
     ownId: 1n,
     cluster: { members: () => [member(1n), member(2n), member(3n, true)] },
-    leaders,
+    leaderWatch,
     transfer: (target: bigint) => void asked.push(target),
     timeoutMs: 7_000,
   };
   const elect = (to: bigint): void => {
     raft.leader = to;
-    leaders.changed();
+    leaderWatch.changed();
   };
   return { clock, asked, elect, move: (target: bigint) => moveLeader(modules, target) };
 }

@@ -5,7 +5,7 @@ import type { Cluster } from "../membership/cluster.ts";
 interface TransferModules {
   readonly ownId: bigint;
   readonly cluster: Pick<Cluster, "members">;
-  readonly leaders: LeaderWatch;
+  readonly leaderWatch: LeaderWatch;
   /** Asks the consensus core to transfer leadership; may fail silently. */
   transfer(target: bigint): void;
   readonly timeoutMs: number;
@@ -16,11 +16,11 @@ interface TransferModules {
  * @throws {EtcdError} NotLeader, BadLeaderTransferee, TimeoutLeaderTransfer
  */
 export async function moveLeader(modules: TransferModules, target: bigint): Promise<void> {
-  const { ownId, cluster, leaders, transfer, timeoutMs } = modules;
-  if (leaders.leader !== ownId) throw etcdError("NotLeader");
+  const { ownId, cluster, leaderWatch, transfer, timeoutMs } = modules;
+  if (leaderWatch.leader !== ownId) throw etcdError("NotLeader");
   const member = cluster.members().find(({ id }) => id === target);
   if (member === undefined || member.isLearner) throw etcdError("BadLeaderTransferee");
   transfer(target);
-  const isMoved = await leaders.until((leader) => leader === target, timeoutMs);
+  const isMoved = await leaderWatch.until((leader) => leader === target, timeoutMs);
   if (!isMoved) throw etcdError("TimeoutLeaderTransfer");
 }

@@ -6,7 +6,7 @@ import { Metrics } from "../../host/index.ts";
 import type { RaftNode, Role } from "../../raft/index.ts";
 import type { Cluster } from "../membership/cluster.ts";
 import type { MemberOptions } from "../options/member-options.ts";
-import type { PeerLink } from "../peers/peer-link.ts";
+import type { Peers } from "../peers/peers.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
 import { Leadership } from "./leadership.ts";
 
@@ -42,7 +42,7 @@ function start({ initialElectionTickAdvance = true } = {}) {
     clock,
     logger: silentLogger,
     metrics: new Metrics().etcd,
-    peers: peers as unknown as PeerLink,
+    peers: peers as unknown as Peers,
     poke: () => undefined,
     writingSinceMs: () => undefined,
     diskTrouble: () => undefined,

@@ -7,7 +7,7 @@ import { SelfCare } from "../health/self-care.ts";
 import type { Cluster } from "../membership/cluster.ts";
 import { longestConnected } from "../membership/longest-connected.ts";
 import type { MemberOptions } from "../options/member-options.ts";
-import type { PeerLink } from "../peers/peer-link.ts";
+import type { Peers } from "../peers/peers.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
 import { FirstElection } from "./first-election.ts";
 import { LeaderGone } from "./leader-gone.ts";
@@ -24,7 +24,7 @@ interface LeadershipModules {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: EtcdMetrics;
-  readonly peers: PeerLink;
+  readonly peers: Peers;
   /** When the log's write in progress began; undefined if there is none. */
   writingSinceMs(): MonotonicMs | undefined;
   /** Why nothing can be made durable at the moment. */
@@ -185,7 +185,7 @@ export class Leadership {
         const transfer = (to: bigint): void => this.handOver(to);
         // Within an election timeout the transfer has succeeded, or the core has aborted it.
         const timeoutMs = this.#options.electionTimeoutMs;
-        return moveLeader({ ownId, cluster, leaders: this.watch, transfer, timeoutMs }, target);
+        return moveLeader({ ownId, cluster, leaderWatch: this.watch, transfer, timeoutMs }, target);
       },
     });
   }

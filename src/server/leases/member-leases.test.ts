@@ -28,7 +28,7 @@ function startLeases({ leader = 1n, committedIndex = 0 } = {}) {
   const clock = new ManualClock();
   const raft = { leader, committedIndex, term: 2 };
   const readings: (() => void)[] = [];
-  const leaders = new LeaderWatch(() => raft.leader, clock);
+  const leaderWatch = new LeaderWatch(() => raft.leader, clock);
   const renewals: Renewal[] = [];
   const times: TimeToLive[] = [];
   const settled: (() => void)[] = [];
@@ -62,7 +62,13 @@ function startLeases({ leader = 1n, committedIndex = 0 } = {}) {
     proposer: { request: propose, requestAsLeader: propose } as unknown as Proposer,
     barrier: { wait: async () => readings.shift()?.() } as unknown as ReadBarrier,
     ids: new RequestIds(1n, 0),
-    leader: new LeaderQuestions({ ownId: 1n, leaders, clock, logger: quiet, timeoutMs: 7_000 }),
+    leaderQuestions: new LeaderQuestions({
+      ownId: 1n,
+      leaderWatch,
+      clock,
+      logger: quiet,
+      timeoutMs: 7_000,
+    }),
     queries: {
       renewLease: (id, lease) => ask(id, lease) as Promise<bigint>,
       leaseTimeToLive: (id, { leaseId }) => ask(id, leaseId) as Promise<PeerLease>,

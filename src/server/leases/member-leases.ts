@@ -35,7 +35,7 @@ interface LeaseModules {
   readonly proposer: Proposer;
   readonly barrier: ReadBarrier;
   readonly ids: RequestIds;
-  readonly leader: LeaderQuestions;
+  readonly leaderQuestions: LeaderQuestions;
   readonly queries: Pick<PeerQueries, "renewLease" | "leaseTimeToLive">;
   readonly appliedWait: AppliedWait;
   readonly raft: { readonly committedIndex: number; readonly term: number };
@@ -134,10 +134,10 @@ export class MemberLeases {
 
   /** The lease's full time in seconds; 0 if it does not exist. Renewing an expired lease waits for its revocation. */
   async renew(id: bigint, who: Identity = nobody): Promise<bigint> {
-    const { leader, queries, state } = this.#modules;
+    const { leaderQuestions, queries, state } = this.#modules;
     state.auth.check(who, { to: "enter" });
     state.auth.check(who, { to: "write all", keys: state.lessor.keysOf(id) });
-    return leader.ask({
+    return leaderQuestions.ask({
       what: "renewal of a lease",
       here: () => this.#renewHere(id),
       there: (member) => queries.renewLease(member, id).catch(zeroIfGone),
@@ -189,9 +189,9 @@ export class MemberLeases {
 
   /** Also works for a lease granted a moment ago: the leader first applies its log. */
   async timeToLive(query: LeaseQuery, who: Identity = nobody): Promise<PeerLease> {
-    const { leader, queries, barrier, state } = this.#modules;
+    const { leaderQuestions, queries, barrier, state } = this.#modules;
     state.auth.check(who, { to: "enter" });
-    const answer = await leader.ask({
+    const answer = await leaderQuestions.ask({
       what: "time to live of a lease",
       here: async () => {
         if (!state.lessor.isPrimary) return undefined;

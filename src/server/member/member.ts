@@ -37,10 +37,10 @@ import type { Proposer } from "../consensus/proposer.ts";
 import type { RaftView } from "../consensus/raft-view.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
 import type { RequestIds } from "../consensus/request-id.ts";
-import { Gate } from "../kv/gate.ts";
 import { RangeParts } from "../kv/range-parts.ts";
 import { largeReadsMax, readRange } from "../kv/read.ts";
 import { readTxn } from "../kv/read-txn.ts";
+import { Semaphore } from "../kv/semaphore.ts";
 import { moveLeader } from "../leadership/leader-transfer.ts";
 import { MemberLeases } from "../leases/member-leases.ts";
 import type { Cluster } from "../membership/cluster.ts";
@@ -74,8 +74,8 @@ export interface MemberModules {
   readonly random: Random;
   readonly credentials: Credentials;
   readonly raft: RaftView;
-  readonly leaders: LeaderWatch;
-  readonly leader: LeaderQuestions;
+  readonly leaderWatch: LeaderWatch;
+  readonly leaderQuestions: LeaderQuestions;
   readonly queries: PeerQueries;
   readonly appliedWait: AppliedWait;
   /** Time limit for requests to the cluster. */
@@ -118,7 +118,7 @@ export class Member {
   readonly users: MemberUsers;
   readonly v2: MemberV2;
   readonly #modules: MemberModules;
-  readonly #largeReads = new Gate(largeReadsMax);
+  readonly #largeReads = new Semaphore(largeReadsMax);
 
   constructor(modules: MemberModules) {
     this.#modules = modules;

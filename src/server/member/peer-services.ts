@@ -1,7 +1,7 @@
 import { idText } from "../../base/index.ts";
 import { encodeMembers } from "../../membership/index.ts";
 import type { Cluster } from "../membership/cluster.ts";
-import type { PeerServices } from "../peers/peer-link.ts";
+import type { PeerServices } from "../peers/peers.ts";
 import type { Member } from "./member.ts";
 
 /** `member` is called with the first request that needs it. */

@@ -5,7 +5,7 @@ import { Metrics } from "../../host/index.ts";
 import {
   encodeClusterChange,
   loadMembership,
-  type Membership,
+  type MembershipStore,
   versionRequest,
 } from "../../membership/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
@@ -20,7 +20,7 @@ const publication = { name: "seven", clientUrls: ["http://seven:2379"] };
 async function membershipWith(attributes: {
   readonly name: string;
   readonly clientUrls: readonly string[];
-}): Promise<Membership> {
+}): Promise<MembershipStore> {
   const membership = await loadMembership({ backend: await createMemoryBackend() });
   const member = { id: ownId, peerUrls: ["http://seven:2380"], isLearner: false, ...attributes };
   membership.applyConfiguration({ kind: "add", member });

@@ -3,7 +3,7 @@ import { idText, type Logger } from "../../base/index.ts";
 import type { EtcdMetrics } from "../../host/index.ts";
 import {
   type ClusterChange,
-  type Member as ClusterMember,
+  type ClusterMember,
   type DowngradeView,
   decodeClusterRequest,
   decodeConfChange,
@@ -11,7 +11,7 @@ import {
   encodeV2Cluster,
   encodeV2State,
   isNewer,
-  type Membership,
+  type MembershipStore,
   minorText,
   refusalOfVersion,
   type StatedChange,
@@ -25,7 +25,7 @@ import {
   noMember,
 } from "../../raft/index.ts";
 import { type etcdserverpb, raftpb } from "../../wire/protobuf/index.ts";
-import type { Identity } from "../options/member-world.ts";
+import type { MemberIdentity } from "../options/member-world.ts";
 import { wasMade } from "./replayed-change.ts";
 
 export type { ClusterMember };
@@ -36,8 +36,8 @@ type StatementListener = (change: StatedChange, form: "old" | "new") => void;
 export type ClusterEvent = "version" | "publication" | "downgrade" | "replaced";
 
 interface ClusterModules {
-  readonly membership: Membership;
-  readonly identity: Identity;
+  readonly membership: MembershipStore;
+  readonly identity: MemberIdentity;
   /** The members as known before the log is read. */
   readonly expected: readonly ClusterMember[];
   /** The appliance's version: `3.5.17`. */
@@ -59,7 +59,7 @@ export class Cluster {
   }
 
   /** A leader's snapshot has replaced the membership. @throws {Error} if this program is too old for it */
-  replaceMembership(membership: Membership): void {
+  replaceMembership(membership: MembershipStore): void {
     const before = this.version;
     this.#modules = { ...this.#modules, membership };
     this.#showVersion(before);

@@ -49,7 +49,7 @@ async function startChanges(situation: Situation = {}) {
   const proposed: raftpb.ConfChange[] = [];
   const promoted: [bigint, bigint][] = [];
   const metrics = new Metrics().etcd;
-  const leaders = new LeaderWatch(() => leader, clock);
+  const leaderWatch = new LeaderWatch(() => leader, clock);
   const changes = new MemberChanges({
     ownId: 1n,
     cluster: { members: () => members } as unknown as Cluster,
@@ -63,12 +63,18 @@ async function startChanges(situation: Situation = {}) {
     clock,
     sha1,
     metrics,
-    leader: new LeaderQuestions({ ownId: 1n, leaders, clock, logger: quiet, timeoutMs: 7_000 }),
-    leaders,
+    leaderQuestions: new LeaderQuestions({
+      ownId: 1n,
+      leaderWatch,
+      clock,
+      logger: quiet,
+      timeoutMs: 7_000,
+    }),
+    leaderWatch,
     transfer: (target) => {
       transfers.push(target);
       leader = target;
-      leaders.changed();
+      leaderWatch.changed();
     },
     queries: {
       promote: async (id, learner) => {

@@ -11,7 +11,7 @@ import {
   healthIntervalMs,
   isLearnerReady,
   parsePeerUrls,
-  type Reachability,
+  type ReachableMembers,
   type Sha1,
 } from "../../membership/index.ts";
 import type { PeerQueries } from "../../peer/index.ts";
@@ -31,8 +31,8 @@ interface ChangeModules {
   readonly clock: Clock;
   readonly sha1: Sha1;
   readonly metrics: EtcdMetrics;
-  readonly leader: LeaderQuestions;
-  readonly leaders: LeaderWatch;
+  readonly leaderQuestions: LeaderQuestions;
+  readonly leaderWatch: LeaderWatch;
   /** Asks the leader to transfer leadership to another member; may fail silently. */
   transfer(target: bigint): void;
   readonly queries: Pick<PeerQueries, "promote">;
@@ -92,14 +92,14 @@ export class MemberChanges {
 
   /** A leader transfers leadership before it is removed: otherwise the others would wait for an election timeout. */
   async #relieve(id: bigint): Promise<void> {
-    const { ownId, cluster, leaders, transfer, activeSinceMs } = this.#modules;
-    if (leaders.leader !== id) return;
+    const { ownId, cluster, leaderWatch, transfer, activeSinceMs } = this.#modules;
+    if (leaderWatch.leader !== id) return;
     const members = (): Members => cluster.members().filter((member) => member.id !== id);
     const isOwnFit = members().some((member) => member.id === ownId && !member.isLearner);
     const successor = isOwnFit ? ownId : longestConnected({ ownId, members, activeSinceMs });
     if (successor === undefined) return;
     transfer(successor);
-    await leaders.until((leader) => leader !== id && leader !== 0n, relieveMs);
+    await leaderWatch.until((leader) => leader !== id && leader !== 0n, relieveMs);
   }
 
   /** The URLs are kept in the given order. (etcd does not check them, and crashes on an invalid one.) */
@@ -113,8 +113,8 @@ export class MemberChanges {
 
   /** Only the leader knows the progress of a learner: others forward the promotion to it. */
   promote(id: bigint): Promise<Members> {
-    const { leader, queries, barrier } = this.#modules;
-    return leader.ask({
+    const { leaderQuestions, queries, barrier } = this.#modules;
+    return leaderQuestions.ask({
       what: "promotion of a learner",
       here: () => this.#promoteHere(id),
       there: async (member) => {
@@ -162,7 +162,7 @@ export class MemberChanges {
     return true;
   }
 
-  #reach(): Reachability {
+  #reach(): ReachableMembers {
     const { cluster, clock, ownId, activeSinceMs } = this.#modules;
     const nowMs = clock.monotonicMs();
     const active = new Set<bigint>();

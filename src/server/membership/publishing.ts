@@ -1,6 +1,6 @@
 import { type Clock, EtcdError, idText, type Logger } from "../../base/index.ts";
 import type { StatedChange } from "../../membership/index.ts";
-import type { Identity } from "../options/member-world.ts";
+import type { MemberIdentity } from "../options/member-world.ts";
 import type { Cluster, ClusterEvent } from "./cluster.ts";
 import { type ChangeProposer, proposeChange } from "./propose-change.ts";
 
@@ -12,7 +12,7 @@ interface Publication {
 
 interface PublishingModules {
   readonly cluster: Pick<Cluster, "version" | "member" | "onChange">;
-  readonly identity: Identity;
+  readonly identity: MemberIdentity;
   readonly proposer: ChangeProposer;
   readonly clock: Clock;
   readonly logger: Logger;

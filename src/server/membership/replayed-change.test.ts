@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ConfigurationChange, Member } from "../../membership/index.ts";
+import type { ClusterMember, ConfigurationChange } from "../../membership/index.ts";
 import { wasMade } from "./replayed-change.ts";
 
-const member = (id: bigint): Member => {
+const member = (id: bigint): ClusterMember => {
   return { id, name: "", peerUrls: [`http://${id}`], clientUrls: [], isLearner: true };
 };
 const view = {

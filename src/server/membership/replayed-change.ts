@@ -1,9 +1,9 @@
-import type { ConfigurationChange, Membership } from "../../membership/index.ts";
+import type { ConfigurationChange, MembershipStore } from "../../membership/index.ts";
 
 /** Facts about an entry that is applied again although the store already contains it. */
 interface ReplayView {
   /** The members in the store, which may be newer than the entry. */
-  readonly membership: Pick<Membership, "member" | "isRemoved">;
+  readonly membership: Pick<MembershipStore, "member" | "isRemoved">;
   /** Learners in the configuration just before the entry. */
   readonly learners: readonly bigint[];
 }

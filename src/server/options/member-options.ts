@@ -1,4 +1,4 @@
-import type { Member as ClusterMember } from "../../membership/index.ts";
+import type { ClusterMember } from "../../membership/index.ts";
 
 /** The options of a member; see the settings of the same names. Sizes are bytes, times milliseconds. */
 export interface MemberOptions {

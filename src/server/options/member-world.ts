@@ -6,7 +6,7 @@ import type { PeerHandler, PeerTransport } from "../../peer/index.ts";
 import type { Credentials } from "./credentials.ts";
 
 /** Ids of the cluster and the member that own the log and the store. */
-export interface Identity {
+export interface MemberIdentity {
   readonly memberId: bigint;
   readonly clusterId: bigint;
 }
@@ -25,7 +25,7 @@ export interface MemberWorld {
   readonly sha1: Sha1;
   readonly credentials: Credentials;
   /** Opens the connection to the other members, and theirs to `handler`. Called once, before anything is sent. */
-  connect(own: Identity, handler: PeerHandler): PeerTransport;
+  connect(own: MemberIdentity, handler: PeerHandler): PeerTransport;
   /** The member cannot continue: the process must end. */
   fatal(error: unknown): void;
 }
@@ -35,7 +35,7 @@ export interface StoreRenewal {
   /** Moves the damaged, closed store away, and opens an empty one in its place. */
   putAside(): Promise<Backend>;
   /** The complete store of another member, as a bbolt file. Rejects if it is incomplete. */
-  fetch(own: Identity, from: MemberPlace): AsyncIterable<Buffer>;
+  fetch(own: MemberIdentity, from: MemberPlace): AsyncIterable<Buffer>;
 }
 
 export interface MemberPlace {

@@ -7,7 +7,7 @@ import type { ReadBarrier } from "../consensus/read-barrier.ts";
 import type { Leadership } from "../leadership/leadership.ts";
 import type { Cluster } from "../membership/cluster.ts";
 import type { Removal } from "../membership/removal.ts";
-import type { PeerLink } from "../peers/peer-link.ts";
+import type { Peers } from "../peers/peers.ts";
 import type { SnapshotTraffic } from "../snapshots/snapshot-traffic.ts";
 import type { AppliedWait } from "../state-machine/applied-wait.ts";
 import type { EntryApplier } from "../state-machine/entry-applier.ts";
@@ -31,8 +31,8 @@ interface ConsequencesModules {
   readonly upkeep: Pick<Upkeep, "applied" | "compact" | "spaceExhausted" | "watchersLag">;
   readonly leadership: Pick<Leadership, "applied" | "changed" | "gone" | "handOver" | "successor">;
   readonly appliedWait: Pick<AppliedWait, "applied">;
-  readonly peers: Pick<PeerLink, "membersChanged" | "retryHeld"> & {
-    readonly stats: Pick<PeerLink["stats"], "leaderChanged">;
+  readonly peers: Pick<Peers, "membersChanged" | "retryHeld"> & {
+    readonly stats: Pick<Peers["stats"], "leaderChanged">;
   };
   readonly care: Pick<ClusterCare, "lead">;
   readonly removal: Pick<Removal, "begin">;

@@ -11,7 +11,7 @@ import { Liveness } from "../health/liveness.ts";
 import type { Leadership } from "../leadership/leadership.ts";
 import { Member } from "../member/member.ts";
 import type { MemberOptions } from "../options/member-options.ts";
-import type { PeerLink } from "../peers/peer-link.ts";
+import type { Peers } from "../peers/peers.ts";
 import type { AppliedWait } from "../state-machine/applied-wait.ts";
 import { progressIntervalMs } from "../upkeep/watch-pump.ts";
 import type { RuntimeModules } from "./runtime-modules.ts";
@@ -24,7 +24,7 @@ interface MemberParts extends RuntimeModules {
   readonly barrier: ReadBarrier;
   readonly ids: RequestIds;
   readonly leadership: Leadership;
-  readonly peers: PeerLink;
+  readonly peers: Peers;
   readonly appliedWait: AppliedWait;
   readonly hub: WatchHub;
   readonly disk: DiskState;
@@ -36,7 +36,7 @@ export function createMember(options: MemberOptions, parts: MemberParts): Member
   const { log, view, raft, loop, leadership, peers, disk, clock, logger, random } = parts;
   const { watchProgressNotifyMs, txnOperationsMax, requestBytesMax, strictReconfigCheck } = options;
   const { memberId: id, clusterId } = log.identity;
-  const { watch: leaders, loss } = leadership;
+  const { watch: leaderWatch, loss } = leadership;
   const { timeoutMs } = parts;
   const liveness = new Liveness(workInProgress(view, loop), { clock, logger });
   return new Member({
@@ -46,9 +46,9 @@ export function createMember(options: MemberOptions, parts: MemberParts): Member
     raft: view,
     raftStatus: () => raft.status(),
     transfer: (target) => leadership.handOver(target),
-    leaders,
+    leaderWatch,
     onLeaderLoss: (listener) => loss.onLoss(listener),
-    leader: new LeaderQuestions({ ownId: id, leaders, clock, logger, timeoutMs }),
+    leaderQuestions: new LeaderQuestions({ ownId: id, leaderWatch, clock, logger, timeoutMs }),
     queries: peers.queries,
     appendStats: peers.stats,
     activeSinceMs: (member) => peers.activeSinceMs(member),

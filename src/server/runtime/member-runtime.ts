@@ -16,7 +16,7 @@ import { Publishing } from "../membership/publishing.ts";
 import { Removal } from "../membership/removal.ts";
 import { requestTimeoutBaseMs } from "../options/limits.ts";
 import type { MemberOptions } from "../options/member-options.ts";
-import { PeerLink } from "../peers/peer-link.ts";
+import { Peers } from "../peers/peers.ts";
 import { SnapshotTraffic } from "../snapshots/snapshot-traffic.ts";
 import { AppliedWait } from "../state-machine/applied-wait.ts";
 import { ApplyMeter } from "../state-machine/apply-meter.ts";
@@ -59,7 +59,7 @@ export class MemberRuntime {
   readonly #upkeep: Upkeep;
   readonly #leadership: Leadership;
   readonly #member: Member;
-  readonly #peers: PeerLink;
+  readonly #peers: Peers;
   readonly #appliedWait: AppliedWait;
   readonly #care: ClusterCare;
   readonly #ticker: Ticker;
@@ -201,9 +201,9 @@ export class MemberRuntime {
   }
 
   /** Other members reach this one only once it has started: the services for them are created after the link. */
-  #createPeers(): PeerLink {
+  #createPeers(): Peers {
     const { cluster, log, clock, connect } = this.#modules;
-    return new PeerLink({
+    return new Peers({
       identity: log.identity,
       raft: this.#raft,
       loop: this.#loop,

@@ -6,7 +6,7 @@ import type { PeerHandler, PeerTransport } from "../../peer/index.ts";
 import type { OpenedLog } from "../consensus/opened-log.ts";
 import type { Cluster } from "../membership/cluster.ts";
 import type { Credentials } from "../options/credentials.ts";
-import type { Identity } from "../options/member-world.ts";
+import type { MemberIdentity } from "../options/member-world.ts";
 import type { StoreFiles } from "../snapshots/store-files.ts";
 import type { IndexFile } from "../state-machine/index-file.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
@@ -27,6 +27,6 @@ export interface RuntimeModules {
   load(backend: Backend, options: LoadOptions): Promise<LoadedState>;
   readonly storeFiles: StoreFiles;
   readonly indexFile: IndexFile;
-  connect(own: Identity, handler: PeerHandler): PeerTransport;
+  connect(own: MemberIdentity, handler: PeerHandler): PeerTransport;
   fatal(error: unknown): void;
 }

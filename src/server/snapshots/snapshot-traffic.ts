@@ -6,7 +6,7 @@ import type { Message, RaftNode, Snapshot } from "../../raft/index.ts";
 import type { OpenedLog } from "../consensus/opened-log.ts";
 import type { Cluster } from "../membership/cluster.ts";
 import type { MemberOptions } from "../options/member-options.ts";
-import type { PeerLink } from "../peers/peer-link.ts";
+import type { Peers } from "../peers/peers.ts";
 import type { EntryApplier } from "../state-machine/entry-applier.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
 import type { LoadedState, LoadOptions } from "../state-machine/load-state.ts";
@@ -27,7 +27,7 @@ interface TrafficModules {
   load(backend: Backend, options: LoadOptions): Promise<LoadedState>;
   readonly raft: RaftNode;
   readonly applier: EntryApplier;
-  readonly peers: PeerLink;
+  readonly peers: Peers;
   /** Replaces the running state. */
   replaceState(loaded: LoadedState): void;
   /** The consensus core has something to do. */

@@ -2,7 +2,7 @@ import { dirname, join } from "node:path";
 import { assert, type Clock, type Disk, idText, type Logger } from "../../base/index.ts";
 import { makeNamesDurable } from "../../host/index.ts";
 import {
-  type Member as ClusterMember,
+  type ClusterMember,
   computeClusterId,
   encodeConfChange,
   initialMembers,
@@ -28,7 +28,7 @@ import {
 import { etcdserverpb, raftpb } from "../../wire/protobuf/index.ts";
 import type { OpenedLog } from "../consensus/opened-log.ts";
 import type { MemberOptions } from "../options/member-options.ts";
-import type { Identity, MemberDirs, MemberWorld } from "../options/member-world.ts";
+import type { MemberDirs, MemberIdentity, MemberWorld } from "../options/member-world.ts";
 import { StartError } from "./start-error.ts";
 
 const { Metadata } = etcdserverpb;
@@ -83,7 +83,7 @@ export async function openMemberLog(
 
 /** The members as known without the log: of the cluster to join, or of the new one. */
 export function expectedMembers(
-  own: Identity,
+  own: MemberIdentity,
   options: MemberOptions,
   sha1: Sha1,
 ): readonly ClusterMember[] {
@@ -92,7 +92,7 @@ export function expectedMembers(
 }
 
 /** Whether an empty log belongs to a member of a new cluster. A joining member gets its first entries from the leader. */
-function beginsCluster(own: Identity, options: MemberOptions, sha1: Sha1): boolean {
+function beginsCluster(own: MemberIdentity, options: MemberOptions, sha1: Sha1): boolean {
   if (options.join !== undefined) return false;
   const ids = membersOf(options, sha1).map(({ id }) => id);
   return ids.includes(own.memberId) && computeClusterId(ids, sha1) === own.clusterId;
@@ -100,7 +100,7 @@ function beginsCluster(own: Identity, options: MemberOptions, sha1: Sha1): boole
 
 async function openOrCreate(
   place: LogPlace,
-  { identity, storeIndex }: { identity(): Identity; readonly storeIndex: number },
+  { identity, storeIndex }: { identity(): MemberIdentity; readonly storeIndex: number },
 ): Promise<OpenedLog> {
   const { disk, walDir, snapDir } = place;
   if (await holdsFiles(disk, walDir, ".wal")) {
@@ -133,7 +133,7 @@ function membersOf(options: MemberOptions, sha1: Sha1): readonly ClusterMember[]
   return initialMembers(options.initialCluster, { token: options.initialClusterToken, sha1 });
 }
 
-function identityOf(options: MemberOptions, sha1: Sha1): Identity {
+function identityOf(options: MemberOptions, sha1: Sha1): MemberIdentity {
   if (options.join !== undefined) {
     const { memberId, clusterId } = options.join;
     return { memberId, clusterId };
@@ -155,7 +155,7 @@ function isBlank({ hardState, snapshot }: PersistedState): boolean {
   return snapshot === undefined && hardState.term === 0 && hardState.commit === 0;
 }
 
-async function createLog(place: LogPlace, identity: Identity): Promise<OpenedLog> {
+async function createLog(place: LogPlace, identity: MemberIdentity): Promise<OpenedLog> {
   const { disk, walDir: dir, clock, logger, onWrite } = place;
   const metadata = Metadata.encode(
     Metadata.create({ nodeId: identity.memberId, clusterId: identity.clusterId }),

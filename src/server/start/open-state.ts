@@ -2,10 +2,10 @@
 // from the log, if that has every entry since the cluster's first, and otherwise from another member's store.
 import { type Backend, isDamage } from "../../backend/index.ts";
 import { type Clock, idText, type Logger } from "../../base/index.ts";
-import { type Member as ClusterMember, decodeV2State } from "../../membership/index.ts";
+import { type ClusterMember, decodeV2State } from "../../membership/index.ts";
 import { CorruptPageError } from "../../mvcc/index.ts";
 import type { OpenedLog } from "../consensus/opened-log.ts";
-import type { Identity, StoreRenewal } from "../options/member-world.ts";
+import type { MemberIdentity, StoreRenewal } from "../options/member-world.ts";
 import { storeRetryMs, storeRoundsMax } from "../snapshots/limits.ts";
 import { successorOfOtherMember } from "../snapshots/make-successor.ts";
 import type { StoreFiles } from "../snapshots/store-files.ts";
@@ -60,7 +60,7 @@ function othersOf({ identity, persisted }: OpenedLog): readonly ClusterMember[] 
 }
 
 interface OtherStores extends Omit<StateParts, "backend"> {
-  readonly identity: Identity;
+  readonly identity: MemberIdentity;
   readonly renewal: StoreRenewal;
   /** The log has no entries up to this index. */
   readonly begin: number;

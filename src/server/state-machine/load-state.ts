@@ -3,7 +3,11 @@ import { type AuthStore, loadAuthStore } from "../../auth/index.ts";
 import type { Backend } from "../../backend/index.ts";
 import type { Clock } from "../../base/index.ts";
 import { type Lessor, loadLessor } from "../../lease/index.ts";
-import { loadMembership, type Membership, type WriteListener } from "../../membership/index.ts";
+import {
+  loadMembership,
+  type MembershipStore,
+  type WriteListener,
+} from "../../membership/index.ts";
 import {
   decodeKeyValue,
   openEnd,
@@ -17,7 +21,7 @@ import type { MemberOptions } from "../options/member-options.ts";
 /** All replicated state, and the backend that stores it. */
 export interface LoadedState {
   readonly backend: Backend;
-  readonly membership: Membership;
+  readonly membership: MembershipStore;
   readonly store: Store;
   readonly lessor: Lessor;
   readonly alarms: Alarms;

@@ -1,7 +1,7 @@
 import type { Clock } from "../../base/index.ts";
 import type { PeerHandler, PeerTransport } from "../../peer/index.ts";
 import type { Message } from "../../raft/index.ts";
-import type { Identity } from "../options/member-world.ts";
+import type { MemberIdentity } from "../options/member-world.ts";
 import { noPeers } from "../peers/no-peers.ts";
 
 /** An in-memory network between members in one process: in order, lossless, with a delay of one turn of the event loop. */
@@ -15,7 +15,7 @@ export class MemoryNetwork {
     this.#clock = clock;
   }
 
-  readonly connect = (own: Identity, handler: PeerHandler): PeerTransport => {
+  readonly connect = (own: MemberIdentity, handler: PeerHandler): PeerTransport => {
     const { memberId } = own;
     this.#handlers.set(memberId, handler);
     const known = new Set<bigint>();

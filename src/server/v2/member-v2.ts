@@ -5,7 +5,7 @@ import {
   V2Error,
   type V2Event,
   type V2Store,
-  type Watcher,
+  type V2Watcher,
 } from "../../v2store/index.ts";
 import type { etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { Cluster } from "../membership/cluster.ts";
@@ -69,11 +69,11 @@ export class MemberV2 {
   }
 
   /** @throws {V2Error} */
-  watch(watcher: Watcher): void {
+  watch(watcher: V2Watcher): void {
     this.#modules.state.v2.watch(watcher);
   }
 
-  unwatch(watcher: Watcher): void {
+  unwatch(watcher: V2Watcher): void {
     this.#modules.state.v2.unwatch(watcher);
   }
 

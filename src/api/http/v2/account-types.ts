@@ -13,19 +13,19 @@ export interface V2User {
   readonly revoke: Names;
 }
 
-export interface Permissions {
+export interface V2Permissions {
   readonly read: Names;
   readonly write: Names;
 }
 
 export interface V2Role {
   readonly role: string;
-  readonly permissions: Permissions;
-  readonly grant: Permissions | undefined;
-  readonly revoke: Permissions | undefined;
+  readonly permissions: V2Permissions;
+  readonly grant: V2Permissions | undefined;
+  readonly revoke: V2Permissions | undefined;
 }
 
-const noPermissions: Permissions = { read: null, write: null };
+const noPermissions: V2Permissions = { read: null, write: null };
 
 /** May do everything, and cannot be changed. */
 export const rootRole: V2Role = {
@@ -82,7 +82,7 @@ function namesOf(value: unknown): Names {
   throw new TypeError("not a list");
 }
 
-function permissionsOf(value: unknown): Permissions | undefined {
+function permissionsOf(value: unknown): V2Permissions | undefined {
   if (value === undefined || value === null) return undefined;
   const { kv } = objectOf(value);
   if (kv === undefined || kv === null) return noPermissions;
@@ -96,7 +96,7 @@ function namesJson(names: Names): string {
   return names === null ? "null" : `[${names.map(goJsonString).join(",")}]`;
 }
 
-function permissionsJson({ read, write }: Permissions): string {
+function permissionsJson({ read, write }: V2Permissions): string {
   return `{"kv":{"read":${namesJson(read)},"write":${namesJson(write)}}}`;
 }
 
@@ -121,7 +121,7 @@ export function roleJson({ role, permissions, grant, revoke }: V2Role): string {
 
 // Permissions
 
-export function isEmpty(permissions: Permissions | undefined): boolean {
+export function isEmpty(permissions: V2Permissions | undefined): boolean {
   return !permissions?.read?.length && !permissions?.write?.length;
 }
 

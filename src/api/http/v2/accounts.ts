@@ -8,12 +8,12 @@ import { type Reading, V2Error } from "../../../v2store/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import {
   guestRole,
-  type Permissions,
   parseRole,
   parseUser,
   roleJson,
   rootRole,
   userJson,
+  type V2Permissions,
   type V2Role,
   type V2User,
 } from "./account-types.ts";
@@ -35,7 +35,7 @@ type V2 = Pick<Member["v2"], "read" | "readAgreed" | "write" | "passwords">;
 
 const root = "/2";
 
-export class Accounts {
+export class V2Accounts {
   readonly #v2: V2;
   #hasDirectories = false;
 
@@ -317,7 +317,7 @@ function refuseRootRole(name: string): void {
   throw new AccountError(403, `Cannot modify role ${name}: is root role.`);
 }
 
-function granted(old: Permissions, added: Permissions | undefined): Permissions {
+function granted(old: V2Permissions, added: V2Permissions | undefined): V2Permissions {
   if (added === undefined) return old;
   const grant = (what: "read" | "write"): string[] => {
     const paths = new Set(old[what]);
@@ -332,7 +332,7 @@ function granted(old: Permissions, added: Permissions | undefined): Permissions 
   return { read: grant("read"), write: grant("write") };
 }
 
-function revoked(old: Permissions, removed: Permissions | undefined): Permissions {
+function revoked(old: V2Permissions, removed: V2Permissions | undefined): V2Permissions {
   if (removed === undefined) return old;
   const revoke = (what: "read" | "write"): string[] => {
     const paths = new Set(removed[what]);

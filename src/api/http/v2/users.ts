@@ -15,7 +15,7 @@ import {
   type V2Role,
   type V2User,
 } from "./account-types.ts";
-import { AccountError, Accounts } from "./accounts.ts";
+import { AccountError, V2Accounts } from "./accounts.ts";
 import { type Headers, jsonLine, keyError, messageAnswer, refuseMethod } from "./answers.ts";
 import { readBody } from "./form.ts";
 import { jsonBytesMax } from "./limits.ts";
@@ -30,11 +30,11 @@ interface UsersModules {
 
 export class V2Users {
   readonly #modules: UsersModules;
-  readonly #accounts: Accounts;
+  readonly #accounts: V2Accounts;
 
   constructor(modules: UsersModules) {
     this.#modules = modules;
-    this.#accounts = new Accounts(modules.member.v2);
+    this.#accounts = new V2Accounts(modules.member.v2);
   }
 
   // Permission checks

@@ -1,6 +1,6 @@
 import { etcdError } from "../../../base/index.ts";
 import type { Member } from "../../../server/index.ts";
-import { eventJson, keysRoot, type V2Event, type Watcher } from "../../../v2store/index.ts";
+import { eventJson, keysRoot, type V2Event, type V2Watcher } from "../../../v2store/index.ts";
 import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { HttpAnswer, HttpRequest } from "../http-handler.ts";
 import { type Headers, raftHeaders } from "./answers.ts";
@@ -25,7 +25,7 @@ export class KeyWaits {
     const { v2 } = this.#member;
     const { index } = v2;
     const events = new EventQueue();
-    const watcher: Watcher = {
+    const watcher: V2Watcher = {
       path,
       isRecursive: recursive,
       isStream: stream,

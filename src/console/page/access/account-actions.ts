@@ -114,12 +114,12 @@ export function deleteUser(name: string, context: AccountContext): Action {
   return actionOf([step], described, context);
 }
 
-interface Membership {
+interface RoleGrant {
   readonly user: string;
   readonly role: string;
 }
 
-function grantRoleStep({ user, role }: Membership): Step {
+function grantRoleStep({ user, role }: RoleGrant): Step {
   return {
     path: "user/grant",
     request: { user, role },
@@ -128,7 +128,7 @@ function grantRoleStep({ user, role }: Membership): Step {
   };
 }
 
-export function grantRole(membership: Membership, context: AccountContext): Action {
+export function grantRole(membership: RoleGrant, context: AccountContext): Action {
   const { t, accounts } = context;
   const { user, role } = membership;
   const found = accounts.roles.find(({ name }) => name === role);
@@ -141,7 +141,7 @@ export function grantRole(membership: Membership, context: AccountContext): Acti
   return actionOf([grantRoleStep(membership)], described, context);
 }
 
-export function revokeRole({ user, role }: Membership, context: AccountContext): Action {
+export function revokeRole({ user, role }: RoleGrant, context: AccountContext): Action {
   const { t } = context;
   const step: Step = {
     path: "user/revoke",

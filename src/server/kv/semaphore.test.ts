@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Gate } from "./gate.ts";
+import { Semaphore } from "./semaphore.ts";
 
 test("a limited number of jobs runs at a time, the others follow in order", async () => {
-  const gate = new Gate(2);
+  const semaphore = new Semaphore(2);
   const ends = [0, 1, 2, 3].map(() => Promise.withResolvers<void>());
   const begun: number[] = [];
   const jobs = ends.map((end, n) =>
-    gate.run(async () => {
+    semaphore.run(async () => {
       begun.push(n);
       await end.promise;
       return n;
@@ -23,9 +23,9 @@ test("a limited number of jobs runs at a time, the others follow in order", asyn
 });
 
 test("a failed job makes room as well", async () => {
-  const gate = new Gate(1);
-  const failing = gate.run(() => Promise.reject(new Error("no")));
-  const next = gate.run(() => Promise.resolve("yes"));
+  const semaphore = new Semaphore(1);
+  const failing = semaphore.run(() => Promise.reject(new Error("no")));
+  const next = semaphore.run(() => Promise.resolve("yes"));
   await assert.rejects(failing, /no/);
   assert.equal(await next, "yes");
 });

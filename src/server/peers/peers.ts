@@ -3,7 +3,7 @@ import type { PeerHandler, PeerQueries, PeerTransport, SnapshotBody } from "../.
 import type { Message, RaftError, RaftNode, ReceivedMessage } from "../../raft/index.ts";
 import type { RaftLoop } from "../consensus/raft-loop.ts";
 import type { Cluster } from "../membership/cluster.ts";
-import type { Identity } from "../options/member-world.ts";
+import type { MemberIdentity } from "../options/member-world.ts";
 import { AppendStats } from "./append-stats.ts";
 import { Inbox } from "./inbox.ts";
 import { Roster } from "./roster.ts";
@@ -25,14 +25,14 @@ export type PeerServices = Pick<
   | "copyStore"
 >;
 
-interface PeerLinkModules {
-  readonly identity: Identity;
+interface PeersModules {
+  readonly identity: MemberIdentity;
   readonly raft: RaftNode;
   readonly loop: RaftLoop;
   readonly cluster: Cluster;
   readonly clock: Clock;
   readonly services: PeerServices;
-  connect(own: Identity, handler: PeerHandler): PeerTransport;
+  connect(own: MemberIdentity, handler: PeerHandler): PeerTransport;
   receiveSnapshot: PeerHandler["receiveSnapshot"];
   gone: PeerHandler["gone"];
   /** The cluster has removed this member. */
@@ -41,14 +41,14 @@ interface PeerLinkModules {
 }
 
 /** A member's connection to the others, between the transport and the consensus core. */
-export class PeerLink {
+export class Peers {
   readonly stats: AppendStats;
-  readonly #modules: PeerLinkModules;
+  readonly #modules: PeersModules;
   readonly #inbox: Inbox;
   readonly #transport: PeerTransport;
   readonly #roster: Roster;
 
-  constructor(modules: PeerLinkModules) {
+  constructor(modules: PeersModules) {
     this.#modules = modules;
     this.stats = new AppendStats(modules.clock);
     const { identity, cluster } = modules;

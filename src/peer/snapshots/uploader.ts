@@ -20,7 +20,7 @@ import type { LinkModules } from "../messages/peer-link.ts";
 import { isRemoval } from "../messages/peer-link.ts";
 import type { SnapshotBody } from "../port.ts";
 
-interface SnapshotSenderOptions {
+interface UploaderOptions {
   readonly own: PeerIdentity;
   /** undefined if it is not a member */
   readonly urlsOf: (id: bigint) => UrlPicker | undefined;
@@ -44,11 +44,11 @@ interface Delivery {
  * Sends snapshots, one at a time to each member: `POST /raft/snapshot` with the message after its length, then the store's bytes in a form
  * that the member accepts. The other side responds once it has stored them.
  */
-export class SnapshotSender {
-  readonly #options: SnapshotSenderOptions;
+export class SnapshotUploader {
+  readonly #options: UploaderOptions;
   readonly #deliveries = new Map<bigint, Delivery>();
 
-  constructor(options: SnapshotSenderOptions) {
+  constructor(options: UploaderOptions) {
     this.#options = options;
   }
 

@@ -1,5 +1,5 @@
 /** Runs a few jobs at a time; others wait in order. A waiting job only costs what it holds before it starts. */
-export class Gate {
+export class Semaphore {
   readonly #jobsMax: number;
   readonly #waiting: (() => void)[] = [];
   #running = 0;

@@ -6,7 +6,7 @@
 //   cluster           downgrade          {"target-version":"3.4.0","enabled":true}
 import type { Backend } from "../backend/index.ts";
 import { goJsonString, idText } from "../base/index.ts";
-import { byId, type Member } from "./member.ts";
+import { byId, type ClusterMember } from "./member.ts";
 import { decodeMember, encodeMember, flagOf, parseObject, textOf } from "./member-json.ts";
 import type { ClusterChange, ConfigurationChange, Downgrade } from "./membership-change.ts";
 import { learnersMaxDefault, type MembershipView, validateChange } from "./validate-change.ts";
@@ -32,11 +32,11 @@ interface MembershipOptions {
 export type WriteListener = (action: "create" | "set" | "update" | "delete", path: string) => void;
 
 /** The replicated membership: the same on every member that has applied the same entries. */
-export class Membership implements MembershipView {
+export class MembershipStore implements MembershipView {
   readonly #backend: MembershipOptions["backend"];
   readonly #learnersMax: number | undefined;
   readonly #onWrite: WriteListener;
-  readonly #members = new Map<bigint, Member>();
+  readonly #members = new Map<bigint, ClusterMember>();
   readonly #removed = new Set<bigint>();
   #version: string | undefined;
   #downgrade: Downgrade = { enabled: false, targetVersion: "" };
@@ -48,11 +48,11 @@ export class Membership implements MembershipView {
   }
 
   /** In order of their IDs. */
-  members(): Member[] {
+  members(): ClusterMember[] {
     return [...this.#members.values()].sort(byId);
   }
 
-  member(id: bigint): Member | undefined {
+  member(id: bigint): ClusterMember | undefined {
     return this.#members.get(id);
   }
 
@@ -144,12 +144,12 @@ export class Membership implements MembershipView {
   }
 
   /** Ignores removed members, whose attributes may arrive late. */
-  #change(id: bigint, fields: Partial<Member>): void {
+  #change(id: bigint, fields: Partial<ClusterMember>): void {
     const member = this.#members.get(id);
     if (member !== undefined) this.#put({ ...member, ...fields });
   }
 
-  #put(member: Member): void {
+  #put(member: ClusterMember): void {
     this.#members.set(member.id, member);
     this.#backend.put("members", memberKey(member.id), Buffer.from(encodeMember(member)));
   }
@@ -173,8 +173,8 @@ export class Membership implements MembershipView {
 
 export async function loadMembership(
   options: MembershipOptions & { readonly backend: Backend },
-): Promise<Membership> {
-  const membership = new Membership(options);
+): Promise<MembershipStore> {
+  const membership = new MembershipStore(options);
   await membership.load(options.backend);
   return membership;
 }

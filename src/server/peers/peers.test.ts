@@ -7,11 +7,11 @@ import { messageInTest } from "../../raft/testing/message-in-test.ts";
 import type { RaftLoop } from "../consensus/raft-loop.ts";
 import type { Cluster } from "../membership/cluster.ts";
 import { noPeers } from "./no-peers.ts";
-import type { PeerServices } from "./peer-link.ts";
-import { PeerLink } from "./peer-link.ts";
+import type { PeerServices } from "./peers.ts";
+import { Peers } from "./peers.ts";
 
 /** Member 1, with a record of the calls to its core and its transport. */
-function startLink() {
+function startPeers() {
   const told: string[] = [];
   const raft = {
     canPropose: true,
@@ -36,7 +36,7 @@ function startLink() {
     stop: async () => void told.push("transport stopped"),
   };
   let handler: PeerHandler | undefined;
-  const link = new PeerLink({
+  const peers = new Peers({
     identity: { memberId: 1n, clusterId: 9n },
     raft: raft as unknown as RaftNode,
     loop: {
@@ -59,21 +59,21 @@ function startLink() {
   });
   assert.ok(handler !== undefined);
   const said = (): string[] => told.splice(0);
-  return { link, handler, transport, raft, said };
+  return { peers, handler, transport, raft, said };
 }
 
 const append = messageInTest({ type: MessageType.app, from: 2n, to: 1n });
 
 test("messages of other members are passed to the core, and the loop runs", () => {
-  const { link, handler, said } = startLink();
+  const { peers, handler, said } = startPeers();
   handler.receive(append);
   assert.deepEqual(said(), [`step ${MessageType.app}`, "run"]);
-  link.deliver(append);
+  peers.deliver(append);
   assert.deepEqual(said(), [`step ${MessageType.app}`, "run"]);
 });
 
 test("unreachable members and results of snapshots are reported to the core, and the loop runs", () => {
-  const { handler, said } = startLink();
+  const { handler, said } = startPeers();
   handler.unreachable(2n);
   assert.deepEqual(said(), ["unreachable 2", "poke"]);
   handler.snapshotSent(2n, false);
@@ -81,7 +81,7 @@ test("unreachable members and results of snapshots are reported to the core, and
 });
 
 test("other requests are passed to the responsible parts", async () => {
-  const { handler, said } = startLink();
+  const { handler, said } = startPeers();
   await handler.receiveSnapshot(append, { format: "bolt", chunks: (async function* () {})() });
   handler.gone(2n);
   handler.removed();
@@ -90,35 +90,35 @@ test("other requests are passed to the responsible parts", async () => {
 });
 
 test("this member's messages are passed to the transport, which knows the other members", () => {
-  const { link, transport, said } = startLink();
-  link.membersChanged();
-  link.send([append, append]);
+  const { peers, transport, said } = startPeers();
+  peers.membersChanged();
+  peers.send([append, append]);
   const body = { format: "bolt" as const, sizeBytes: 0, chunks: async function* () {}, close() {} };
-  link.sendSnapshot(messageInTest({ type: MessageType.snap, to: 2n }), body);
+  peers.sendSnapshot(messageInTest({ type: MessageType.snap, to: 2n }), body);
   assert.deepEqual(said(), ["set 2 http://b", "send 2", "send snapshot to 2"]);
-  assert.deepEqual([link.activeSinceMs(2n), link.activeSinceMs(3n)], [17, undefined]);
-  assert.equal(link.queries, transport.queries);
+  assert.deepEqual([peers.activeSinceMs(2n), peers.activeSinceMs(3n)], [17, undefined]);
+  assert.equal(peers.queries, transport.queries);
 });
 
 test("a proposal waits for a leader", () => {
-  const { link, handler, raft, said } = startLink();
+  const { peers, handler, raft, said } = startPeers();
   raft.canPropose = false;
   const entries = [{ term: 0, index: 0, type: 0, data: Buffer.from("x") }] as const;
   handler.receive(messageInTest({ type: MessageType.prop, from: 2n, to: 1n, term: 0, entries }));
-  link.retryHeld();
+  peers.retryHeld();
   assert.deepEqual(said(), []);
   raft.canPropose = true;
-  link.retryHeld();
+  peers.retryHeld();
   assert.deepEqual(said(), [`step ${MessageType.prop}`, "poke"]);
 });
 
 test("a member that has lost committed entries stops, and so does one that is told to", async () => {
-  const broken = startLink();
+  const broken = startPeers();
   broken.raft.lostEntries = true;
   broken.handler.receive(append);
   assert.deepEqual(broken.said(), ["failed"]);
-  const { link, handler, said } = startLink();
-  await link.stop();
+  const { peers, handler, said } = startPeers();
+  await peers.stop();
   assert.deepEqual(said(), ["transport stopped"]);
   handler.receive(append);
   assert.deepEqual(said(), []);

@@ -3,17 +3,17 @@ import { test } from "node:test";
 import type { Backend, Bucket } from "../backend/index.ts";
 import { createMemoryBackend } from "../backend/testing/memory-backend.ts";
 import { EtcdError } from "../base/index.ts";
-import type { Member } from "./member.ts";
-import { loadMembership, type Membership } from "./membership.ts";
+import type { ClusterMember } from "./member.ts";
 import type { ConfigurationChange } from "./membership-change.ts";
+import { loadMembership, type MembershipStore } from "./membership-store.ts";
 
-function memberWith(id: bigint, fields: Partial<Member> = {}): Member {
+function memberWith(id: bigint, fields: Partial<ClusterMember> = {}): ClusterMember {
   const peerUrls = [`http://m${id}:2380`];
   return { id, name: "", peerUrls, clientUrls: [], isLearner: false, ...fields };
 }
 
 /** Checks and applies a change; returns the refusal. */
-function apply(membership: Membership, change: ConfigurationChange): string {
+function apply(membership: MembershipStore, change: ConfigurationChange): string {
   try {
     membership.validate(change);
   } catch (error) {
@@ -24,7 +24,7 @@ function apply(membership: Membership, change: ConfigurationChange): string {
   return "ok";
 }
 
-function add(membership: Membership, member: Member): string {
+function add(membership: MembershipStore, member: ClusterMember): string {
   return apply(membership, { kind: "add", member });
 }
 
