@@ -113,8 +113,13 @@ const officialFollows = [
   "--initial-election-tick-advance=false",
 ];
 
-function holds(bare: BareMember, text: string): boolean {
-  return bare.applied.some((data) => data.includes(text));
+/** A condition for `until`, which asks after every message. To search all entries each time would delay the member's heartbeats. */
+function hasApplied({ applied }: BareMember, text: string): () => boolean {
+  let next = 0;
+  return () => {
+    while (next < applied.length && !applied[next]!.includes(text)) next++;
+    return next < applied.length;
+  };
 }
 
 test("an upstream leader replicates to this raft over this transport", async (t) => {
@@ -125,7 +130,7 @@ test("an upstream leader replicates to this raft over this transport", async (t)
   await bare.until("a leader is known", () => bare.node.leader !== 0n);
   assert.equal(bare.node.role, "follower");
   assert.equal(await pair.ctl("put", "key", "replicated value"), "OK\n");
-  await bare.until("the put is applied", () => holds(bare, "replicated value"));
+  await bare.until("the put is applied", hasApplied(bare, "replicated value"));
   assert.equal(await pair.get("key"), "replicated value\n");
 });
 
@@ -136,7 +141,7 @@ test("an upstream follower forwards proposals and acknowledges entries of this l
   const bare = pair.startBare({});
   await bare.until("the bare member leads", () => bare.node.role === "leader");
   assert.equal(await pair.ctl("put", "key", "forwarded value"), "OK\n");
-  await bare.until("the put is applied", () => holds(bare, "forwarded value"));
+  await bare.until("the put is applied", hasApplied(bare, "forwarded value"));
   assert.equal(await pair.get("key"), "forwarded value\n");
 });
 
@@ -201,7 +206,7 @@ test("a snapshot comes from an upstream leader, and another goes to an upstream 
   const count = catchUpEntries + 1_000;
   for (let i = 1; i <= count; i++) {
     before.propose(putRequest(i, `value ${i}`));
-    if (i % 500 === 0) await before.until("they are applied", () => holds(before, `value ${i}`));
+    if (i % 500 === 0) await before.until("they are applied", hasApplied(before, `value ${i}`));
   }
   await before.stop();
   await first.kill();
@@ -211,7 +216,7 @@ test("a snapshot comes from an upstream leader, and another goes to an upstream 
   const lagging = pair.startBare({ raft: follows });
   await lagging.until("a snapshot has arrived", () => lagging.state !== undefined);
   assert.equal(await pair.ctl("put", "after", "the snapshot"), "OK\n");
-  await lagging.until("entries follow it", () => holds(lagging, "the snapshot"));
+  await lagging.until("entries follow it", hasApplied(lagging, "the snapshot"));
   assert.equal(lagging.state!.store.readUInt32LE(16), 0xed0cdaed, "the store is a bbolt file");
   await second.kill();
 
