@@ -45,8 +45,8 @@ export function authService(member: Member, lists: LongLists): readonly Method[]
       const { isEnabled: enabled, revision: authRevision } = await users.status(who);
       return AuthStatusResponse.create({ ...answer(), enabled, authRevision });
     }),
-    unary(shapes.Authenticate, async ({ name, password }) => {
-      const token = await users.authenticate(name, password);
+    unary(shapes.Authenticate, async ({ name, password }, caller) => {
+      const token = await users.authenticate(name, password, caller);
       return AuthenticateResponse.create({ ...answer(), token });
     }),
     unary(shapes.UserAdd, async (request, { who }) => {

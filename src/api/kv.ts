@@ -69,7 +69,7 @@ export function kvService(
     unary(range, (request, caller) => {
       checkRangeOnLearner(member, request);
       checkRange(request);
-      const result = member.range(request, caller.who);
+      const result = member.range(request, caller.who, caller);
       return result instanceof Promise
         ? result.then((late) => answer(range, late, caller))
         : answer(range, result, caller);
@@ -87,7 +87,7 @@ export function kvService(
     unary(txn, async (request, caller) => {
       if (request === "too many operations") throw etcdError("TooManyOps");
       checkTxn(request, member.limits.txnOperationsMax);
-      return answer(txn, await member.txn(request, caller.who), caller);
+      return answer(txn, await member.txn(request, caller.who, caller), caller);
     }),
     unary(shapes.Compact, async (request) => {
       await member.compact(request);

@@ -13,6 +13,7 @@ export * from "./identifier.ts";
 export * from "./key-hash.ts";
 export * from "./page-aligned-blocks.ts";
 export * from "./ports.ts";
+export * from "./semaphore.ts";
 export * from "./sharded-map.ts";
 export * from "./shown-text.ts";
 export * from "./version.ts";

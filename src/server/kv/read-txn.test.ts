@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openState } from "../../apply/testing/key-space.ts";
+import { Semaphore } from "../../base/index.ts";
 import { ManualClock } from "../../base/testing/manual-clock.ts";
 import { decodeKeyValue, type Store } from "../../mvcc/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { readTxn } from "./read-txn.ts";
-import { Semaphore } from "./semaphore.ts";
 
 const { Compare, CompareResult, CompareTarget, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;
 const keys = 5_000;

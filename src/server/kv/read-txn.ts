@@ -15,7 +15,7 @@ interface TxnReading extends Omit<ReadModules, "store"> {
  * @throws {EtcdError | CompactedError | FutureRevisionError}
  */
 export async function readTxn(
-  { state, clock, largeReads }: TxnReading,
+  { state, clock, largeReads, caller }: TxnReading,
   request: etcdserverpb.TxnRequest,
 ): Promise<TxnResult> {
   const { store, metrics } = state;
@@ -29,7 +29,7 @@ export async function readTxn(
     return { kind: "txn", revision: txn.revision, succeeded, responses };
   };
   try {
-    return await (txn.pairs > sliceRecordsMax ? largeReads.run(readAll) : readAll());
+    return await (txn.pairs > sliceRecordsMax ? largeReads.run(readAll, caller) : readAll());
   } finally {
     txn.close();
   }

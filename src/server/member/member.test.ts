@@ -4,6 +4,8 @@ import { applyRequest, Unfinished } from "../../apply/index.ts";
 import { openState } from "../../apply/testing/key-space.ts";
 import { ManualClock } from "../../base/testing/manual-clock.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
+import { sliceRecordsMax } from "../kv/open-range.ts";
+import { largeReadsMax } from "../kv/read.ts";
 import { Member, type MemberModules } from "./member.ts";
 
 const { DeleteRangeRequest, InternalRaftRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } =
@@ -70,4 +72,23 @@ test("an empty store reports the same size as upstream etcd's, and a larger one 
   applyRequest(state, InternalRaftRequest.create({ put }));
   assert.equal(member.sizeBytes, state.store.sizeBytes);
   assert.ok(member.sizeInUseBytes > 30_000);
+});
+
+test("large reads that wait for their turn are dropped when their caller gives up", async () => {
+  const state = await openState();
+  for (let n = 0; n <= sliceRecordsMax; n++) {
+    const put = PutRequest.create({ key: Buffer.from(`k${n}`) });
+    applyRequest(state, InternalRaftRequest.create({ put }));
+  }
+  const clock = new ManualClock();
+  const metrics = { stages: { took() {} } };
+  const member = new Member({ state, clock, metrics } as unknown as MemberModules);
+  const keys = { key: Buffer.from("k"), rangeEnd: Buffer.from("l") };
+  const requestRange = RangeRequest.create({ ...keys, serializable: true });
+  const txn = TxnRequest.create({ success: [RequestOp.create({ requestRange })] });
+  const running = Array.from({ length: largeReadsMax }, async () => member.range(requestRange));
+  const gone = { onCancel: (listener: () => void) => listener() };
+  const reads = [member.range(requestRange, undefined, gone), member.txn(txn, undefined, gone)];
+  await Promise.all(reads.map((read) => assert.rejects(async () => read, /request canceled/)));
+  for (const { count } of await Promise.all(running)) assert.equal(count, sliceRecordsMax + 1);
 });

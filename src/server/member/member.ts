@@ -13,11 +13,14 @@ import {
 } from "../../apply/index.ts";
 import { type Identity, type Need, nobody } from "../../auth/index.ts";
 import {
+  type Cancellable,
   type Clock,
   etcdError,
   type Logger,
   type MonotonicMs,
+  neverCancelled,
   type Random,
+  Semaphore,
 } from "../../base/index.ts";
 import type { Histogram, Metrics } from "../../host/index.ts";
 import {
@@ -38,9 +41,8 @@ import type { RaftView } from "../consensus/raft-view.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
 import type { RequestIds } from "../consensus/request-id.ts";
 import { RangeParts } from "../kv/range-parts.ts";
-import { largeReadsMax, readRange } from "../kv/read.ts";
+import { largeReadsMax, largeReadsWaitingMax, readRange } from "../kv/read.ts";
 import { readTxn } from "../kv/read-txn.ts";
-import { Semaphore } from "../kv/semaphore.ts";
 import { moveLeader } from "../leadership/leader-transfer.ts";
 import { MemberLeases } from "../leases/member-leases.ts";
 import type { Cluster } from "../membership/cluster.ts";
@@ -54,6 +56,7 @@ import type { AppliedWait } from "../state-machine/applied-wait.ts";
 import type { ChangesListener, LiveState } from "../state-machine/live-state.ts";
 import { PrefixSize } from "../state-machine/prefix-size.ts";
 import { MemberUsers } from "../users/member-users.ts";
+import { PasswordQueue } from "../users/password-queue.ts";
 import { MemberV2 } from "../v2/member-v2.ts";
 import { MemberAlarms } from "./member-alarms.ts";
 
@@ -118,14 +121,15 @@ export class Member {
   readonly users: MemberUsers;
   readonly v2: MemberV2;
   readonly #modules: MemberModules;
-  readonly #largeReads = new Semaphore(largeReadsMax);
+  readonly #largeReads = new Semaphore(largeReadsMax, largeReadsWaitingMax);
 
   constructor(modules: MemberModules) {
     this.#modules = modules;
     const { id: ownId, state } = modules;
     this.alarms = new MemberAlarms(modules);
-    this.users = new MemberUsers(modules);
-    this.v2 = new MemberV2(modules);
+    const passwords = new PasswordQueue(modules.credentials);
+    this.users = new MemberUsers({ ...modules, passwords });
+    this.v2 = new MemberV2({ ...modules, passwords });
     this.leases = new MemberLeases({
       ...modules,
       write: (fields, who) => this.#write(fields, who),
@@ -162,22 +166,28 @@ export class Member {
     return ResponseHeader.create({ clusterId, memberId: id, revision, raftTerm: raft.term });
   }
 
-  // Key space. The default identity, `nobody`, has no permissions while authentication is enabled.
+  // Key space. The default identity, `nobody`, has no permissions while authentication is enabled. A large read that
+  // waits for its turn is dropped when its caller gives up.
 
   /** Answers synchronously if possible, and returns a promise only if it must wait. */
   range(
     request: etcdserverpb.RangeRequest,
     who: Identity = nobody,
+    caller: Cancellable = neverCancelled,
   ): RangeResult | Promise<RangeResult> {
     const ready = request.serializable ? undefined : this.#modules.barrier.wait();
     return ready === undefined
-      ? this.#rangeNow(request, who)
-      : ready.then(() => this.#rangeNow(request, who));
+      ? this.#rangeNow(request, who, caller)
+      : ready.then(() => this.#rangeNow(request, who, caller));
   }
 
-  #rangeNow(request: etcdserverpb.RangeRequest, who: Identity): RangeResult | Promise<RangeResult> {
-    if (!this.#modules.state.auth.isEnabled) return this.#read(request);
-    return this.#readFor(who, [needOfRange(request)], () => this.#read(request));
+  #rangeNow(
+    request: etcdserverpb.RangeRequest,
+    who: Identity,
+    caller: Cancellable,
+  ): RangeResult | Promise<RangeResult> {
+    if (!this.#modules.state.auth.isEnabled) return this.#read(request, caller);
+    return this.#readFor(who, [needOfRange(request)], () => this.#read(request, caller));
   }
 
   /** Checks the caller's permissions, then reads. Fails if the auth revision has changed by the time the result is ready. */
@@ -197,12 +207,15 @@ export class Member {
     return result instanceof Promise ? result.then(isCurrent) : isCurrent(result);
   }
 
-  #read(request: etcdserverpb.RangeRequest): RangeResult | Promise<RangeResult> {
+  #read(
+    request: etcdserverpb.RangeRequest,
+    caller: Cancellable,
+  ): RangeResult | Promise<RangeResult> {
     const { state, clock } = this.#modules;
     state.metrics.etcd_mvcc_range_total.inc();
     try {
       const result = readRange(
-        { store: state.store, clock, largeReads: this.#largeReads },
+        { store: state.store, clock, largeReads: this.#largeReads, caller },
         request,
       );
       return result instanceof Promise ? this.#timedRead(result).catch(rethrowForClient) : result;
@@ -246,16 +259,21 @@ export class Member {
   }
 
   /** A transaction with only ranges does not need the log. */
-  async txn(request: etcdserverpb.TxnRequest, who: Identity = nobody): Promise<TxnResult> {
+  async txn(
+    request: etcdserverpb.TxnRequest,
+    who: Identity = nobody,
+    caller: Cancellable = neverCancelled,
+  ): Promise<TxnResult> {
     if (!isReadOnly(request)) return this.#write({ txn: request }, who);
     if (!isSerializable(request)) await this.#modules.barrier.wait();
     const { auth, lessor } = this.#modules.state;
-    if (!auth.isEnabled) return this.#readTxn(request);
-    return this.#readFor(who, needsOfTxn(request, lessor), () => this.#readTxn(request));
+    if (!auth.isEnabled) return this.#readTxn(request, caller);
+    return this.#readFor(who, needsOfTxn(request, lessor), () => this.#readTxn(request, caller));
   }
 
-  #readTxn(request: etcdserverpb.TxnRequest): Promise<TxnResult> {
-    return readTxn({ ...this.#modules, largeReads: this.#largeReads }, request).catch(
+  #readTxn(request: etcdserverpb.TxnRequest, caller: Cancellable): Promise<TxnResult> {
+    const { state, clock } = this.#modules;
+    return readTxn({ state, clock, largeReads: this.#largeReads, caller }, request).catch(
       rethrowForClient,
     );
   }

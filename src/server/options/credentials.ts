@@ -1,6 +1,6 @@
 import type { Identity } from "../../auth/index.ts";
 
-/** Hashes passwords with bcrypt, off the event loop. Rejects with an EtcdError if too many requests are pending. */
+/** Hashes passwords with bcrypt, off the event loop. */
 export interface Passwords {
   hash(password: string): Promise<string>;
   /** Takes the same time for a user without a hash, who never matches. */

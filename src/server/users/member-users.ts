@@ -7,7 +7,7 @@ import {
   nobody,
   parseSimpleToken,
 } from "../../auth/index.ts";
-import { etcdError, type Logger, type Random } from "../../base/index.ts";
+import { type Cancellable, etcdError, type Logger, type Random } from "../../base/index.ts";
 import { compareMinors, has34, parseVersion } from "../../membership/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { Proposer } from "../consensus/proposer.ts";
@@ -16,6 +16,7 @@ import type { Cluster } from "../membership/cluster.ts";
 import type { Credentials, Passwords } from "../options/credentials.ts";
 import type { AppliedWait } from "../state-machine/applied-wait.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
+import type { PasswordQueue } from "./password-queue.ts";
 
 const { AuthUserAddRequest, AuthUserChangePasswordRequest, InternalAuthenticateRequest } =
   etcdserverpb;
@@ -47,9 +48,6 @@ interface Shown {
 /** bcrypt ignores further bytes. */
 const passwordBytesMax = 72;
 
-/** Passwords that wait to be hashed at a time; each takes some 60 ms. Further requests are refused. */
-const passwordsWaitingMax = 1_000;
-
 type UserChanges = Pick<
   etcdserverpb.InternalRaftRequest,
   Exclude<Extract<RequestKind, `auth${string}`>, "authenticate">
@@ -57,7 +55,8 @@ type UserChanges = Pick<
 
 interface UserModules {
   readonly state: Pick<LiveState, "auth" | "tokens" | "lessor">;
-  readonly credentials: Credentials;
+  readonly credentials: Omit<Credentials, "passwords">;
+  readonly passwords: PasswordQueue;
   readonly proposer: Pick<Proposer, "request">;
   readonly barrier: Pick<ReadBarrier, "wait">;
   readonly appliedWait: Pick<AppliedWait, "reach">;
@@ -93,7 +92,6 @@ export class MemberUsers {
   /** By simple tokens that were valid once. It saves parsing them; each use still checks that they are valid. */
   readonly #owners = new Map<string, CurrentUser>();
   #newTokenWaits = 0;
-  #passwordsWaiting = 0;
 
   constructor(modules: UserModules) {
     this.#modules = modules;
@@ -170,8 +168,8 @@ export class MemberUsers {
   }
 
   /** Checks a user's password and returns a token. */
-  async authenticate(name: string, password: string): Promise<string> {
-    const { state, credentials, proposer, barrier, cluster } = this.#modules;
+  async authenticate(name: string, password: string, caller?: Cancellable): Promise<string> {
+    const { state, credentials, passwords, proposer, barrier, cluster } = this.#modules;
     await barrier.wait();
     for (;;) {
       const { auth } = state;
@@ -179,7 +177,7 @@ export class MemberUsers {
       if (auth.hasNoPassword(name)) throw etcdError("NoPasswordUser");
       const { revision } = auth;
       const hash = auth.passwordHash(name);
-      if (!(await this.#inTurn(() => credentials.passwords.matches(password, hash)))) {
+      if (!(await passwords.matches(password, hash, caller))) {
         this.#modules.logger.warn("invalid authentication was requested", { user: name });
         throw etcdError("AuthFailed");
       }
@@ -232,19 +230,7 @@ export class MemberUsers {
 
   #hash(password: string): Promise<string> {
     if (Buffer.byteLength(password) > passwordBytesMax) throw etcdError("PasswordTooLong");
-    const { passwords } = this.#modules.credentials;
-    return this.#inTurn(() => hashForStore(passwords, password));
-  }
-
-  /** @throws {EtcdError} RequestTooManyRequests */
-  async #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
-    if (this.#passwordsWaiting === passwordsWaitingMax) throw etcdError("RequestTooManyRequests");
-    this.#passwordsWaiting++;
-    try {
-      return await work();
-    } finally {
-      this.#passwordsWaiting--;
-    }
+    return hashForStore(this.#modules.passwords, password);
   }
 
   /**

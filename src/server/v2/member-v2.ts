@@ -9,7 +9,7 @@ import {
 } from "../../v2store/index.ts";
 import type { etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { Cluster } from "../membership/cluster.ts";
-import type { Credentials, Passwords } from "../options/credentials.ts";
+import type { PasswordQueue } from "../users/password-queue.ts";
 import { proposeV2, type V2Proposer } from "./propose-v2.ts";
 
 interface V2Modules {
@@ -17,7 +17,7 @@ interface V2Modules {
   readonly cluster: Pick<Cluster, "version">;
   readonly proposer: V2Proposer;
   readonly clock: Clock;
-  readonly credentials: Pick<Credentials, "passwords">;
+  readonly passwords: PasswordQueue;
 }
 
 /** The v2 store as the API sees it. */
@@ -38,8 +38,8 @@ export class MemberV2 {
     return this.#modules.state.v2.counts;
   }
 
-  get passwords(): Passwords {
-    return this.#modules.credentials.passwords;
+  get passwords(): PasswordQueue {
+    return this.#modules.passwords;
   }
 
   /** Reads from this member's local state. @throws {V2Error} */

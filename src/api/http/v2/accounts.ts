@@ -3,6 +3,7 @@
 //   /2/enabled        true or false
 //   /2/users/<name>   {"user":"alice","password":"$2a$10$...","roles":["writer"]}
 //   /2/roles/<name>   {"role":"writer","permissions":{"kv":{"read":["/*"],"write":["/app/*"]}}}
+import type { Cancellable } from "../../../base/index.ts";
 import type { Member } from "../../../server/index.ts";
 import { type Reading, V2Error } from "../../../v2store/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
@@ -91,14 +92,14 @@ export class V2Accounts {
   }
 
   /** The user, if the name and password match; otherwise undefined. */
-  async login(name: string, password: string): Promise<V2User | undefined> {
+  async login(name: string, password: string, caller: Cancellable): Promise<V2User | undefined> {
     let user: V2User | undefined;
     try {
       user = this.user(name);
     } catch (error) {
       if (!(error instanceof AccountError)) throw error;
     }
-    const isRight = await this.#v2.passwords.matches(password, user?.password);
+    const isRight = await this.#v2.passwords.matches(password, user?.password, caller);
     return isRight ? user : undefined;
   }
 

@@ -1,9 +1,9 @@
 // The v2 API, which upstream etcd had up to 3.5 (`--enable-v2`).
-import type { Clock } from "../../../base/index.ts";
+import { type Clock, EtcdError } from "../../../base/index.ts";
 import type { Metrics } from "../../../host/index.ts";
 import type { Member } from "../../../server/index.ts";
 import { type HttpAnswer, type HttpHandler, notFound, textAnswer } from "../http-handler.ts";
-import { refuseMethod } from "./answers.ts";
+import { messageAnswer, refuseMethod } from "./answers.ts";
 import { KeyMetrics } from "./key-metrics.ts";
 import { keysPath, serveKeys } from "./keys.ts";
 import { membersPath, serveMembers } from "./members.ts";
@@ -42,12 +42,18 @@ export function v2Endpoints(modules: V2Modules): HttpHandler {
     if (clean !== path) return moved(request.method, clean, request.rawQuery);
     const isAt = (root: string): boolean => path === root || path.startsWith(`${root}/`);
     if (isAt(keysPath)) return serveKeys(keys, request, path);
-    if (isAt(membersPath)) return serveMembers({ member, users }, request, path);
-    if (isAt(usersPath)) return (await users.serve(request, path)) ?? notFound;
+    if (isAt(membersPath)) return serveMembers({ member, users }, request, path).catch(unavailable);
+    if (isAt(usersPath)) return (await users.serve(request, path).catch(unavailable)) ?? notFound;
     if (isAt(statsPath)) return serveStats(modules, request, path);
     if (path === "/v2/machines") return serveMachines(member, request.method);
     return notFound;
   };
+}
+
+/** For a request whose password could not be checked, as too many wait. */
+function unavailable(error: unknown): HttpAnswer {
+  if (error instanceof EtcdError) return messageAnswer(503, error.message);
+  throw error;
 }
 
 async function serveMachines({ members }: Member, method: string): Promise<HttpAnswer> {

@@ -66,7 +66,8 @@ export class V2Users {
     if (sent === "") return this.#modules.areCertificatesUsers ? this.#namedBy(request) : undefined;
     const [, name, password] = /^([^:]*):(.*)$/s.exec(basicCredentials(sent)) ?? [];
     if (name === undefined || password === undefined) return "refused";
-    return (await this.#accounts.login(name, password)) ?? "refused";
+    const caller = { onCancel: (listener: () => void) => request.onGone(listener) };
+    return (await this.#accounts.login(name, password, caller)) ?? "refused";
   }
 
   /** The first certificate of the chain that names a user. */

@@ -1,0 +1,82 @@
+import { etcdError } from "./errors.ts";
+
+/** Whoever waits for the result of a job. */
+export interface Cancellable {
+  /** `listener` runs once if the result is no longer wanted; at once if that is already so. */
+  onCancel(listener: () => void): void;
+}
+
+/** A caller that waits for as long as it takes. */
+export const neverCancelled: Cancellable = { onCancel() {} };
+
+type Waiter = PromiseWithResolvers<void>;
+
+/** Shared, as thousands of callers may give up in one turn, and a stack trace for each would hold the event loop. */
+const cancelled = etcdError("Canceled");
+
+/**
+ * Runs a few costly jobs at a time. The others wait in order, and are dropped when their callers give up.
+ *
+ * When callers give up, the queue is longer than their patience. The oldest job is then about to time out as well, so strict order would
+ * serve nobody. Every second place then goes to the newest job. The others go to the oldest, so a patient caller still gets its turn.
+ */
+export class Semaphore {
+  readonly #jobsMax: number;
+  readonly #waitingMax: number;
+  /** Oldest first. */
+  readonly #waiting = new Set<Waiter>();
+  #newest: Waiter | undefined;
+  #running = 0;
+  /** A caller has given up since the newest job last went first. */
+  #isOverloaded = false;
+  #wasNewestLast = false;
+
+  constructor(jobsMax: number, waitingMax = Number.POSITIVE_INFINITY) {
+    this.#jobsMax = jobsMax;
+    this.#waitingMax = waitingMax;
+  }
+
+  /** @throws {EtcdError} RequestTooManyRequests; Canceled, if the caller gives up before the job begins. */
+  async run<Result>(job: () => Promise<Result>, caller = neverCancelled): Promise<Result> {
+    if (this.#running < this.#jobsMax) this.#running++;
+    else await this.#wait(caller);
+    try {
+      return await job();
+    } finally {
+      this.#passOn();
+    }
+  }
+
+  #wait(caller: Cancellable): Promise<void> {
+    if (this.#waiting.size >= this.#waitingMax) throw etcdError("RequestTooManyRequests");
+    const waiter: Waiter = Promise.withResolvers();
+    this.#waiting.add(waiter);
+    this.#newest = waiter;
+    caller.onCancel(() => {
+      if (!this.#waiting.delete(waiter)) return;
+      this.#isOverloaded = true;
+      waiter.reject(cancelled);
+    });
+    return waiter.promise;
+  }
+
+  #passOn(): void {
+    const next = this.#next();
+    if (next === undefined) {
+      this.#running--;
+      this.#isOverloaded = false;
+      return;
+    }
+    this.#waiting.delete(next);
+    next.resolve();
+  }
+
+  #next(): Waiter | undefined {
+    const newest = this.#newest;
+    const mayGoFirst = this.#isOverloaded && !this.#wasNewestLast;
+    this.#wasNewestLast = mayGoFirst && newest !== undefined && this.#waiting.has(newest);
+    if (!this.#wasNewestLast) return this.#waiting.values().next().value;
+    this.#isOverloaded = false;
+    return newest;
+  }
+}
