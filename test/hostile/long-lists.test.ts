@@ -7,6 +7,8 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { LongLists } from "../../src/api/long-lists.ts";
 import type { Backend } from "../../src/backend/index.ts";
 import { readLimits } from "../../src/bin/user-limits/keep-limits.ts";
+// Otherwise loaded on first use, and to strip its types would count as a hold. Builds have no types.
+import "../../src/bin/user-limits/read-in-thread.ts";
 import { RealClock } from "../../src/host/index.ts";
 import { Lessor } from "../../src/lease/index.ts";
 import { LargeMessage } from "../../src/wire/grpc/index.ts";
