@@ -1,6 +1,6 @@
-import { createHash } from "node:crypto";
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { crc32 } from "node:zlib";
 import { dataDirLockName } from "../../src/host/index.ts";
 
 /** Names, checksums and times of all files below, except for locks, which have no content. */
@@ -10,8 +10,8 @@ export async function filesOf(dir: string): Promise<string> {
     .filter((entry) => entry.isFile() && entry.name !== dataDirLockName)
     .map((e) => join(e.parentPath, e.name));
   const sums = paths.sort().map(async (path) => {
-    const sum = createHash("sha256").update(await readFile(path));
-    return `${path} ${sum.digest("hex")} ${(await stat(path)).mtimeMs}`;
+    const sum = crc32(await readFile(path));
+    return `${path} ${sum} ${(await stat(path)).mtimeMs}`;
   });
   return (await Promise.all(sums)).join("\n");
 }

@@ -29,9 +29,15 @@ export class GrpcClient {
     request: Request,
   ): Promise<Answer> {
     const outcome = await this.#client.call(method, request);
-    return outcome.kind === "answered"
-      ? { message: plainOf(method.response, outcome.response) }
-      : outcome.error;
+    if (outcome.kind !== "answered") return outcome.error;
+    let plain: PlainMessage | undefined;
+    return {
+      // On demand: to convert a large response takes longer than to serve it.
+      get message() {
+        plain ??= plainOf(method.response, outcome.response);
+        return plain;
+      },
+    };
   }
 
   stream<Request, Response>(

@@ -12,14 +12,16 @@ export interface PlainMessage {
   readonly [field: string]: Plain;
 }
 
+const escapes = Array.from(
+  { length: 256 },
+  (_, byte) => `\\x${byte.toString(16).padStart(2, "0")}`,
+);
+
 /** Bytes as unambiguous text: printable ASCII is unchanged, the rest is \xNN. */
 export function plainBytes(bytes: Buffer): string {
   return bytes
     .toString("latin1")
-    .replace(
-      /[^\x20-\x5b\x5d-\x7e]/g,
-      (char) => `\\x${char.charCodeAt(0).toString(16).padStart(2, "0")}`,
-    );
+    .replace(/[^\x20-\x5b\x5d-\x7e]/g, (char) => escapes[char.charCodeAt(0)]!);
 }
 
 function isDefault(value: unknown): boolean {

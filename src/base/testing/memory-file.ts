@@ -7,6 +7,9 @@ const sectorBytes = 512;
 const sectorsPerPage = pageBytes / sectorBytes;
 const zeroPage = Buffer.alloc(pageBytes);
 
+/** From Node's pool: memory of its own for each page would take a quarter of a simulation's time. */
+const newPage = (): Buffer => Buffer.allocUnsafe(pageBytes).fill(0);
+
 class Pages {
   size = 0;
   readonly #pages = new Map<number, Buffer>();
@@ -45,7 +48,7 @@ class Pages {
       if ((old === undefined || old === zeroPage) && part.equals(zeroPage.subarray(0, count))) {
         this.#pages.set(number, zeroPage);
       } else {
-        const page = old === undefined || old === zeroPage ? Buffer.alloc(pageBytes) : old;
+        const page = old === undefined || old === zeroPage ? newPage() : old;
         page.set(part, offset);
         this.#pages.set(number, page);
       }
