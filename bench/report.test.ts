@@ -13,7 +13,12 @@ function outcomeOf(name: string, value: number): Outcome {
 }
 
 const empty = `# Benchmarks\n\n${resultsMark}\n`;
-const run = { conditions: "On Monday.", command: "bench", order: ["puts", "puts with TLS"] };
+const run = {
+  conditions: "On Monday.",
+  machine: "small",
+  command: "bench",
+  order: ["puts", "puts with TLS"],
+};
 
 test("a line has the ratio, and says whether it reaches the target", () => {
   assert.match(lineOf(outcomeOf("puts", 200)), /\| 2\.00 x \| >= 2 x \| reached \|/);
@@ -30,10 +35,23 @@ test("a page has the newest result of each row in the rows' order, and every com
   page = pageWith(page, { ...run, outcome: outcomeOf("puts", 200) });
   page = pageWith(page, { ...run, command: "bench again", outcome: puts });
   const table = [tableHead, lineOf(puts), lineOf(secure)].join("\n");
-  assert.equal(page, `${empty}\nOn Monday.\n\n    bench\n    bench again\n\n${table}\n`);
+  assert.equal(
+    page,
+    `${empty}\nOn Monday.\n\nMachine 1: small\n\n    bench\n    bench again\n\n${table}\n`,
+  );
 });
 
-test("results of another day or machine leave the page", () => {
+test("each row names the machine that it was measured on", () => {
+  const [secure, puts] = [outcomeOf("puts with TLS", 150), outcomeOf("puts", 300)];
+  let page = pageWith(empty, { ...run, outcome: secure });
+  page = pageWith(page, { ...run, machine: "large", command: "bench puts", outcome: puts });
+  page = pageWith(page, { ...run, outcome: secure });
+  const machines = "Machine 1: small\n\n    bench\n\nMachine 2: large\n\n    bench puts";
+  const table = [tableHead, lineOf(puts, 2), lineOf(secure, 1)].join("\n");
+  assert.equal(page, `${empty}\nOn Monday.\n\n${machines}\n\n${table}\n`);
+});
+
+test("results of another day leave the page", () => {
   const page = pageWith(empty, { ...run, outcome: outcomeOf("puts with TLS", 150) });
   const next = { ...run, conditions: "On Tuesday.", outcome: outcomeOf("puts", 300) };
   assert.equal(pageWith(page, next), pageWith(empty, next));

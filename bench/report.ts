@@ -13,7 +13,7 @@ export interface Outcome {
 const columns = [
   ...["work", "upstream", "appliance", "ratio", "target", ""],
   ...["p50 / p99 ms upstream", "appliance", "CPU s upstream", "appliance"],
-  ...["RSS MB upstream", "appliance", "runs"],
+  ...["RSS MB upstream", "appliance", "runs", "machine"],
 ];
 
 export const tableHead: string = `${tableLine(columns)}\n${tableLine(columns.map(() => "---"))}`;
@@ -23,7 +23,8 @@ export function ratioOf({ upstream, appliance }: Outcome): number {
   return appliance.value / (upstream?.value ?? Number.NaN);
 }
 
-export function lineOf(outcome: Outcome): string {
+/** @param machine - Its number on the page. */
+export function lineOf(outcome: Outcome, machine = 1): string {
   const { row, rounds, upstream, appliance } = outcome;
   const both = (cell: (measured: Measured) => string): string[] => [
     upstream === undefined ? "-" : cell(upstream),
@@ -41,6 +42,7 @@ export function lineOf(outcome: Outcome): string {
     ...both(({ cpuSeconds }) => cpuSeconds.toFixed(2)),
     ...both(({ rssBytes }) => (rssBytes / 1e6).toFixed(0)),
     String(rounds),
+    String(machine),
   ]);
 }
 
@@ -63,22 +65,35 @@ function tableLine(cells: readonly string[]): string {
 export const resultsMark = "<!-- The rest of this page is written by the benchmark. -->";
 
 interface Result {
-  /** Day, machine and versions, in one line. */
+  /** Day and versions, in one line. */
   readonly conditions: string;
+  readonly machine: string;
   readonly command: string;
   /** The names of all rows. */
   readonly order: readonly string[];
   readonly outcome: Outcome;
 }
 
-/** The page with one more result. Its other rows stay only if they were measured under the same conditions. */
-export function pageWith(page: string, { conditions, command, order, outcome }: Result): string {
-  const [prose, results = ""] = page.split(resultsMark);
-  const kept = results.includes(conditions) ? results.split("\n") : [];
-  const commands = new Set([...kept.filter((line) => line.startsWith("    ")), `    ${command}`]);
-  const lines = [lineOf(outcome), ...kept];
-  const rows = order.flatMap((name) => lines.find((line) => line.startsWith(`| ${name} |`)) ?? []);
-  return [prose + resultsMark, "", conditions, "", ...commands, "", tableHead, ...rows, ""].join(
-    "\n",
+/** The machines of a page in the order of their numbers, each with the commands that ran on it. */
+function machinesOf(results: string): Map<string, Set<string>> {
+  const blocks = results.matchAll(/^Machine \d+: (.*)\n\n((?: {4}.*\n)+)/gm);
+  return new Map(
+    blocks.map(([, machine, commands]) => [machine!, new Set(commands!.trimEnd().split("\n"))]),
   );
+}
+
+/** The page with one more result. Its other rows stay only if they were measured under the same conditions. */
+export function pageWith(page: string, result: Result): string {
+  const { conditions, machine, command, order, outcome } = result;
+  const [prose, results = ""] = page.split(resultsMark);
+  const kept = results.includes(conditions) ? results : "";
+  const machines = machinesOf(kept);
+  machines.getOrInsert(machine, new Set()).add(`    ${command}`);
+  const lines = [lineOf(outcome, [...machines.keys()].indexOf(machine) + 1), ...kept.split("\n")];
+  const rows = order.flatMap((name) => lines.find((line) => line.startsWith(`| ${name} |`)) ?? []);
+  const blocks = [...machines].map(
+    ([name, commands], place) => `Machine ${place + 1}: ${name}\n\n${[...commands].join("\n")}`,
+  );
+  const table = [tableHead, ...rows, ""].join("\n");
+  return [prose + resultsMark, conditions, ...blocks, table].join("\n\n");
 }

@@ -36,14 +36,17 @@ function median(runs: readonly Measured[]): Measured {
   return runs.toSorted((a, b) => a.value - b.value)[Math.floor(runs.length / 2)]!;
 }
 
-function describeConditions(): string {
-  const day = new Date().toISOString().slice(0, 10);
+function describeMachine(): string {
   const gigabytes = Math.round(totalmem() / 2 ** 30);
   const kernel = release().split("-")[0];
-  const machine = `${cpus().length} x ${cpus()[0]?.model.trim()}, ${gigabytes} GB, Linux ${kernel}`;
+  return `${cpus().length} x ${cpus()[0]?.model.trim()}, ${gigabytes} GB, Linux ${kernel}`;
+}
+
+function describeConditions(): string {
+  const day = new Date().toISOString().slice(0, 10);
   const versions = `appliance ${applianceVersion}, upstream etcd ${upstreamVersion()}`;
   const order = options.ascending ? "ascending" : `in random order (seed ${options.seed})`;
-  return `Measured on ${day}, on ${machine}: ${versions}, keys ${order}.`;
+  return `Measured on ${day}: ${versions}, keys ${order}.`;
 }
 
 function describeCommand(): string {
@@ -69,8 +72,13 @@ if (chosen.length === 0) {
   );
   process.exit(2);
 }
-const run = { conditions: describeConditions(), command: describeCommand(), order };
-console.log(`${run.conditions}\n${run.command}\n\n${tableHead}`);
+const run = {
+  conditions: describeConditions(),
+  machine: describeMachine(),
+  command: describeCommand(),
+  order,
+};
+console.log(`${run.conditions}\nMachine 1: ${run.machine}\n${run.command}\n\n${tableHead}`);
 const figures: object[] = [];
 for (const row of chosen) {
   const unavailable = row.unavailable?.();
