@@ -11,7 +11,7 @@ const { Status } = services["etcdserverpb.Maintenance"];
 const crowd = 500;
 
 test("the passwords of clients that have given up are not checked", async (t) => {
-  const server = await TestServer.start("ours");
+  const server = await TestServer.start("ours", ["--bcrypt-cost", "8"]);
   t.after(() => server.stop());
   const { client, as } = await startUsers(server.endpoint, {});
   t.after(() => client.close());
