@@ -8,7 +8,7 @@ import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { EtcdClient } from "../support/etcd-client.ts";
 import { TestServer } from "../support/server.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-import { quickPasswords, startUsers, type Users } from "./support/users.ts";
+import { startUsers, type Users } from "./support/users.ts";
 
 const { PutRequest, RequestOp, TxnRequest, WatchCreateRequest, WatchRequest } = etcdserverpb;
 const KV = services["etcdserverpb.KV"];
@@ -20,7 +20,7 @@ type Line = Readonly<Record<string, unknown>>;
 
 async function start(t: TestContext, users: Users) {
   const file = join(await temporaryDirectory(t), "audit.log");
-  const server = await TestServer.start("ours", [...quickPasswords, "--audit-log", file]);
+  const server = await TestServer.start("ours", ["--audit-log", file]);
   t.after(() => server.stop());
   const served = await startUsers(server.endpoint, users);
   t.after(() => served.client.close());

@@ -12,13 +12,7 @@ import {
 } from "../../src/wire/protobuf/index.ts";
 import { officialMinor, requireOfficial } from "../official.ts";
 import { onBoth, startPair, stopPair } from "../support/pair.ts";
-import {
-  quickPasswords,
-  startUsers,
-  UserClient,
-  type Verdict,
-  verdictOf,
-} from "./support/users.ts";
+import { startUsers, UserClient, type Verdict, verdictOf } from "./support/users.ts";
 
 const {
   AuthRoleAddRequest,
@@ -104,7 +98,7 @@ const isAskedBy = (caller: string, { path, name }: MethodDescriptor): boolean =>
 
 test("only a few requests need no user, and every caller gets the response of upstream etcd", async (t) => {
   if (requireOfficial(t, "etcd") === undefined) return;
-  const pair = await startPair(quickPasswords);
+  const pair = await startPair();
   t.after(() => stopPair(pair));
   const some = [{ kind: "READWRITE", key: "k", end: "l" }] as const;
   const served = await onBoth(pair, ({ endpoint }) => startUsers(endpoint, { plain: [], some }));

@@ -8,7 +8,7 @@ import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { officialEtcdctl, requireOfficial } from "../official.ts";
 import { runCommand } from "../support/command.ts";
 import { TestServer } from "../support/server.ts";
-import { quickPasswords, startUsers, type Users } from "./support/users.ts";
+import { startUsers, type Users } from "./support/users.ts";
 
 const { AuthUserChangePasswordRequest, PutRequest } = etcdserverpb;
 const { Put } = services["etcdserverpb.KV"];
@@ -17,7 +17,7 @@ const { UserChangePassword } = services["etcdserverpb.Auth"];
 const users: Users = { ann: [{ kind: "READWRITE", key: "a", end: "b" }] };
 
 async function start(t: TestContext, ...args: readonly string[]) {
-  const server = await TestServer.start("ours", [...quickPasswords, ...args]);
+  const server = await TestServer.start("ours", args);
   t.after(() => server.stop());
   const { client, as } = await startUsers(server.endpoint, users);
   t.after(() => client.close());

@@ -10,7 +10,7 @@ import { EtcdClient } from "../support/etcd-client.ts";
 import { ownCommand } from "../support/own-command.ts";
 import { TestServer } from "../support/server.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-import { quickPasswords, startUsers, UserClient } from "./support/users.ts";
+import { startUsers, UserClient } from "./support/users.ts";
 
 const { CompactionRequest, DeleteRangeRequest, PutRequest } = etcdserverpb;
 const KV = services["etcdserverpb.KV"];
@@ -30,7 +30,7 @@ test("history lists the revisions that compactions have left, with their users",
   if (requireOfficial(t, "etcd") === undefined) return;
   const audit = join(await temporaryDirectory(t), "audit.log");
   const [ours, official] = await Promise.all([
-    TestServer.start("ours", [...quickPasswords, "--audit-log", audit]),
+    TestServer.start("ours", ["--audit-log", audit]),
     TestServer.start("official"),
   ]);
   t.after(() => Promise.all([ours.stop(), official.stop()]));

@@ -6,13 +6,7 @@ import { type TestContext, test } from "node:test";
 import { etcdserverpb, services, v3electionpb, v3lockpb } from "../../src/wire/protobuf/index.ts";
 import { officialMinor, requireOfficial } from "../official.ts";
 import { onBoth, startPair, stopPair } from "../support/pair.ts";
-import {
-  quickPasswords,
-  startUsers,
-  type UserClient,
-  type Users,
-  verdictOf,
-} from "./support/users.ts";
+import { startUsers, type UserClient, type Users, verdictOf } from "./support/users.ts";
 
 const {
   LeaseGrantRequest,
@@ -61,7 +55,7 @@ const writing = new Set(["a renewal", "one more key", "one more key in a transac
 const reading = new Set(["its keys", "all leases"]);
 
 async function startBoth(t: TestContext) {
-  const pair = await startPair(quickPasswords);
+  const pair = await startPair();
   t.after(() => stopPair(pair));
   const served = await onBoth(pair, ({ endpoint }) => startUsers(endpoint, users));
   t.after(() => {

@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { TestServer } from "../support/server.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-import { quickPasswords, startUsers, type UserClient } from "./support/users.ts";
+import { startUsers, type UserClient } from "./support/users.ts";
 
 const { LeaseGrantRequest, PutRequest, WatchCreateRequest, WatchRequest } = etcdserverpb;
 const { Put } = services["etcdserverpb.KV"];
@@ -21,7 +21,7 @@ test("users have the limits in the file, also after it changes; an invalid file 
     await rename(`${file}.new`, file);
   };
   await replace("users:\n  ann:\n    prefixes:\n      a/: { keys: 2 }\n");
-  const server = await TestServer.start("ours", [...quickPasswords, "--limits-file", file]);
+  const server = await TestServer.start("ours", ["--limits-file", file]);
   t.after(() => server.stop());
   const everything = [{ kind: "READWRITE", key: "\0", end: "\0" }] as const;
   const { client, as } = await startUsers(server.endpoint, { ann: everything, bob: everything });

@@ -9,7 +9,6 @@ import { onBoth, startPair, stopPair } from "../support/pair.ts";
 import {
   buffers,
   type Grant,
-  quickPasswords,
   type Span,
   startUsers,
   type UserClient,
@@ -163,7 +162,7 @@ const operations: Readonly<Record<string, Operation>> = {
 
 test("what users may do follows from their permissions alone, as in upstream etcd", async (t) => {
   if (requireOfficial(t, "etcd") === undefined) return;
-  const pair = await startPair(quickPasswords);
+  const pair = await startPair();
   t.after(() => stopPair(pair));
   const served = await onBoth(pair, ({ endpoint }) => startUsers(endpoint, users));
   t.after(() => {

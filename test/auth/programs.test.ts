@@ -10,7 +10,6 @@ import { officialMinor, requireOfficial } from "../official.ts";
 import { EtcdClient } from "../support/etcd-client.ts";
 import { TestServer } from "../support/server.ts";
 import { describeStep, drawProgram, ProgramRun } from "./support/programs.ts";
-import { quickPasswords } from "./support/users.ts";
 
 const steps = 400;
 const seedOf = (): number =>
@@ -19,7 +18,7 @@ const seedOf = (): number =>
 async function runBeside(t: TestContext, clients: readonly EtcdClient[]): Promise<void> {
   const seed = seedOf();
   t.diagnostic(`AUTH_TEST_SEED=${seed}`);
-  const server = await TestServer.start("official", quickPasswords);
+  const server = await TestServer.start("official");
   const reference = new EtcdClient(server.endpoint);
   try {
     const [subject, official] = [new ProgramRun(clients), new ProgramRun([reference])];
@@ -38,7 +37,7 @@ async function runBeside(t: TestContext, clients: readonly EtcdClient[]): Promis
 
 test("random programs get the responses of upstream etcd", async (t) => {
   if (requireOfficial(t, "etcd") === undefined) return;
-  const server = await TestServer.start("ours", quickPasswords);
+  const server = await TestServer.start("ours");
   const client = new EtcdClient(server.endpoint);
   t.after(async () => {
     client.close();
@@ -52,7 +51,7 @@ for (const leading of ["official", "ours"] as const) {
   test(`they get the same responses in a cluster of both, led by one that is ${leading}`, async (t) => {
     if (requireOfficial(t, "etcd") === undefined) return;
     const members = kinds.map((kind) => ({ kind }));
-    const args = [...quickElections, ...quickPasswords];
+    const args = quickElections;
     await Cluster.with({ members, args }, async (cluster) => {
       await cluster.moveLeader(cluster.of(leading)[0]!);
       // Before that, members of 3.4 and later ones may use different names for a token.

@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { TestServer } from "../support/server.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-import { logIn, quickPasswords, startUsers, verdictOf } from "./support/users.ts";
+import { logIn, startUsers, verdictOf } from "./support/users.ts";
 
 const { AuthenticateRequest, AuthUserChangePasswordRequest, StatusRequest } = etcdserverpb;
 const { Authenticate, UserChangePassword } = services["etcdserverpb.Auth"];
@@ -29,7 +29,7 @@ const talkative = [
 test("no password and no token is written anywhere", async (t) => {
   const log = join(await temporaryDirectory(t), "log");
   const server = await TestServer.start("ours", [
-    ...[...quickPasswords, ...talkative],
+    ...talkative,
     ...["--log-outputs", `stderr,${log}`],
   ]);
   t.after(() => server.stop());

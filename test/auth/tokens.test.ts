@@ -9,7 +9,7 @@ import { requireOfficial } from "../official.ts";
 import { EtcdClient } from "../support/etcd-client.ts";
 import { TestServer } from "../support/server.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-import { addUsers, logIn, quickPasswords, startUsers, UserClient } from "./support/users.ts";
+import { addUsers, logIn, startUsers, UserClient } from "./support/users.ts";
 
 const { AuthEnableRequest, AuthenticateRequest, AuthStatusRequest, AuthUserDeleteRequest } =
   etcdserverpb;
@@ -20,7 +20,7 @@ const invalid = "16 etcdserver: invalid auth token";
 
 test("a token works on every member at once, and on none after its user is deleted", async () => {
   const members = [{ kind: "ours" }, { kind: "ours" }, { kind: "ours" }] as const;
-  const args = [...quickElections, ...quickPasswords];
+  const args = quickElections;
   await Cluster.with({ members, args }, async (cluster) => {
     const clients = cluster.members.map(({ client }) => client);
     const nobody = new UserClient(clients[0]!);
@@ -44,7 +44,7 @@ test("a token works on every member at once, and on none after its user is delet
 
 test("tokens cannot be guessed: members with the same history give different ones", async (t) => {
   const tokensOfNewMember = async () => {
-    const server = await TestServer.start("ours", quickPasswords);
+    const server = await TestServer.start("ours");
     t.after(() => server.stop());
     const { client } = await startUsers(server.endpoint, {});
     t.after(() => client.close());
@@ -62,7 +62,7 @@ async function startSigning(t: TestContext, method: string, makeKeys: (dir: stri
   const token = `jwt,sign-method=${method},${makeKeys(dir)},ttl=1m`;
   return Promise.all(
     (["ours", "official"] as const).map(async (kind) => {
-      const server = await TestServer.start(kind, [...quickPasswords, "--auth-token", token]);
+      const server = await TestServer.start(kind, ["--auth-token", token]);
       t.after(() => server.stop());
       const users = await startUsers(server.endpoint, { ann: [{ kind: "WRITE", key: "a" }] });
       t.after(() => users.client.close());
@@ -117,7 +117,7 @@ test("a start without the keys for its tokens names the missing one", async () =
 });
 
 test("with tokens disabled nobody gets one, and everything else is unchanged", async (t) => {
-  const server = await TestServer.start("ours", [...quickPasswords, "--auth-token", ""]);
+  const server = await TestServer.start("ours", ["--auth-token", ""]);
   t.after(() => server.stop());
   const client = new EtcdClient(server.endpoint);
   t.after(() => client.close());

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { TestAuthority } from "../../src/client/testing/certificates.ts";
 import { etcdserverpb, services, v3electionpb, v3lockpb } from "../../src/wire/protobuf/index.ts";
-import { logIn, quickPasswords, startUsers } from "../auth/support/users.ts";
+import { logIn, startUsers } from "../auth/support/users.ts";
 import { eventually } from "../cluster/support/eventually.ts";
 import { officialEtcd, officialEtcdctl, requireOfficial } from "../official.ts";
 import { freeAddress } from "../support/addresses.ts";
@@ -32,7 +32,7 @@ const put = (key: string) => PutRequest.create({ key: Buffer.from(key) });
 const get = (key: string) => RangeRequest.create({ key: Buffer.from(key), serializable: true });
 
 test("each user has his own permissions, for reads, watches and cached ranges", async (t) => {
-  const { member, client } = await setUp(t, [], [...quickPasswords]);
+  const { member, client } = await setUp(t);
   await client.ask(Put, put("a"));
   await client.ask(Range, get("a"));
   const { client: admin, as } = await startUsers(member.endpoint, {
@@ -138,7 +138,7 @@ test("registered proxies are the members of their group, until they stop", async
 });
 
 test("with authentication, a proxy registers as a user of its own, whose rights no client gets", async (t) => {
-  const member = await TestServer.start("ours", [...quickPasswords]);
+  const member = await TestServer.start("ours");
   t.after(() => member.stop());
   const { client: direct, as } = await startUsers(member.endpoint, {
     proxies: [{ kind: "READWRITE", key: "/proxies/", end: "/proxies0" }],

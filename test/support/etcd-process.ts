@@ -34,6 +34,14 @@ export function loneMemberFlags(
   ];
 }
 
+/**
+ * `args` with the lowest cost of passwords, unless they name one. etcdctl gives a login 2 s, which a hash of the default cost can take on a
+ * machine that runs other tests.
+ */
+export function withQuickPasswords(args: readonly string[]): readonly string[] {
+  return args.some((arg) => arg.startsWith("--bcrypt-cost")) ? args : ["--bcrypt-cost=4", ...args];
+}
+
 function isWritable(path: string): boolean {
   try {
     accessSync(path, constants.W_OK);

@@ -3,7 +3,13 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { officialEtcd } from "../official.ts";
 import { freeAddress } from "./addresses.ts";
-import { type Addresses, EtcdProcess, fastDataParent, loneMemberFlags } from "./etcd-process.ts";
+import {
+  type Addresses,
+  EtcdProcess,
+  fastDataParent,
+  loneMemberFlags,
+  withQuickPasswords,
+} from "./etcd-process.ts";
 import { getText } from "./get-text.ts";
 import { ownCommand } from "./own-command.ts";
 
@@ -58,7 +64,7 @@ export class TestServer {
     const endpoint = listen?.client ?? (await freeAddress());
     const peer = listen?.peer ?? (await freeAddress());
     const flags = [...loneMemberFlags(endpoint, peer, advertised), "--data-dir", dataDir];
-    const command = [...serverCommand(kind, nodeArgs), ...flags, ...extraArgs];
+    const command = [...serverCommand(kind, nodeArgs), ...flags, ...withQuickPasswords(extraArgs)];
     const process = new EtcdProcess(command, { hasChannel: nodeArgs.length > 0 });
     const server = new TestServer(kind, process, { endpoint, dataDir });
     try {

@@ -5,6 +5,7 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { CertificateFiles, TestAuthority } from "../../src/client/testing/certificates.ts";
 import { freePort } from "../official.ts";
+import { withQuickPasswords } from "./etcd-process.ts";
 import { getText } from "./get-text.ts";
 import { type ServerKind, serverCommand } from "./server.ts";
 
@@ -44,7 +45,7 @@ export async function startTlsServer(
     ...["--initial-cluster", "default=http://localhost:2380"],
     ...["--cert-file", server.cert, "--key-file", server.key],
     ...["--trusted-ca-file", authority.caFile, "--client-cert-auth"],
-    ...extraArgs,
+    ...withQuickPasswords(extraArgs),
   ];
   const child = spawn(program!, args, { stdio: "ignore" });
   const exited = once(child, "exit");

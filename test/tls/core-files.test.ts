@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { TestAuthority } from "../../src/tls/testing/test-authority.ts";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
-import { addUsers, logIn, quickPasswords, UserClient } from "../auth/support/users.ts";
+import { addUsers, logIn, UserClient } from "../auth/support/users.ts";
 import { ClusterMember, loopbackPlace } from "../cluster/support/member.ts";
 import { loopbackHost } from "../support/addresses.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
@@ -25,7 +25,8 @@ test("a core file has no password, token or private key", async (t) => {
   const files = await authority.issue("m1", { hosts: [loopbackHost, "localhost"] });
   const folder = await temporaryDirectory(t);
   const member = await ClusterMember.create({
-    ...{ kind: "ours", name: "m1", args: quickPasswords },
+    kind: "ours",
+    name: "m1",
     place: { ...(await loopbackPlace()), launcher: ["env", `--chdir=${folder}`] },
     tls: { caFile: authority.caFile, ...files },
   });

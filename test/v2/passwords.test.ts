@@ -10,7 +10,7 @@ const crowd = 1_500;
 const headers = { Authorization: `Basic ${btoa("root:secret")}` };
 
 test("too many waiting passwords are refused, and those of clients that leave are dropped", async (t) => {
-  const server = await TestServer.start("ours", ["--enable-v2"]);
+  const server = await TestServer.start("ours", ["--enable-v2", "--bcrypt-cost=10"]);
   t.after(() => server.stop());
   const { endpoint } = server;
   await askV2(endpoint, {

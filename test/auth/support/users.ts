@@ -18,9 +18,6 @@ const {
   AuthUserGrantRoleRequest,
 } = etcdserverpb;
 
-/** Hashing a password takes a millisecond, not sixty. */
-export const quickPasswords = ["--bcrypt-cost", "4"] as const;
-
 /** `[b, d)` in etcd's notation: without an end, it is the key alone; `\0` means everything from the key on. */
 export interface Span {
   readonly key: string;

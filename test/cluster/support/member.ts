@@ -4,7 +4,12 @@ import { join } from "node:path";
 import { officialEtcd } from "../../official.ts";
 import { freeAddress } from "../../support/addresses.ts";
 import { type ClientTls, EtcdClient } from "../../support/etcd-client.ts";
-import { EtcdProcess, fastDataParent, type ProcessExit } from "../../support/etcd-process.ts";
+import {
+  EtcdProcess,
+  fastDataParent,
+  type ProcessExit,
+  withQuickPasswords,
+} from "../../support/etcd-process.ts";
 import { getText } from "../../support/get-text.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { ServerLog } from "../../support/server-log.ts";
@@ -167,9 +172,7 @@ export class ClusterMember {
       ...["--name", this.name, "--data-dir", this.dataDir],
       ...["--listen-client-urls", url, "--advertise-client-urls", url],
       ...["--listen-peer-urls", this.peerUrl, "--initial-advertise-peer-urls", this.peerUrl],
-      ...clusterArgs,
-      ...tlsArgs(this.#tls),
-      ...this.#args,
+      ...withQuickPasswords([...clusterArgs, ...tlsArgs(this.#tls), ...this.#args]),
     ];
     const file = this.#settingsFile;
     const command = [...program, ...(file === undefined ? flags : ["--config-file", file])];

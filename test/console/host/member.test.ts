@@ -11,7 +11,7 @@ import type {
   ConsoleMembers,
   ConsoleWriters,
 } from "../../../src/console/index.ts";
-import { quickPasswords, startUsers } from "../../auth/support/users.ts";
+import { startUsers } from "../../auth/support/users.ts";
 import { freeAddress } from "../../support/addresses.ts";
 import { getText } from "../../support/get-text.ts";
 import { TestServer } from "../../support/server.ts";
@@ -26,7 +26,7 @@ before(async () => {
   folder = await mkdtemp(join(tmpdir(), "console-member-"));
   process.env.ETCD_BACKUP_DIRECTORY = folder;
   const audit = ["--audit-log", join(folder, ".audit")];
-  const flags = ["--console", "--cors", "*", ...audit, ...quickPasswords];
+  const flags = ["--console", "--cors", "*", ...audit];
   server = await TestServer.start("ours", flags, { listen, advertised: listen });
   page = new ConsoleAddress(`http://${server.endpoint}/console/`);
 });

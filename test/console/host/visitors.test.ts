@@ -8,7 +8,7 @@ import { after, before, test } from "node:test";
 import { WebSocket } from "ws";
 import type { ConsoleHost } from "../../../src/console/index.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
-import { quickPasswords, startUsers } from "../../auth/support/users.ts";
+import { startUsers } from "../../auth/support/users.ts";
 import { freeAddress } from "../../support/addresses.ts";
 import { runCommand } from "../../support/command.ts";
 import { ownCommand } from "../../support/own-command.ts";
@@ -32,7 +32,7 @@ let readers: ConsoleProgram;
 
 before(async () => {
   const listen = { client: await freeAddress(), peer: await freeAddress() };
-  server = await TestServer.start("ours", quickPasswords, { listen, advertised: listen });
+  server = await TestServer.start("ours", [], { listen, advertised: listen });
   const reader = { reader: [{ kind: "READ", key: "read/", end: "read0" }] } as const;
   users = await startUsers(server.endpoint, reader);
   const args = ["--endpoints", server.endpoint];
