@@ -131,11 +131,22 @@ export class RecordedCluster {
         (await this.#listedId(url, { by, linearizable: false })) !== undefined;
       const request = MemberRemoveRequest.create({ id });
       while ((await this.client(by).call(cluster.MemberRemove, request)).kind === "failed") {
-        if (!(await isListed())) return;
+        if (!(await isListed())) break;
       }
+      await this.#commitAnEntry(by);
     };
     const left = this.#voters.now.filter((voter) => voter !== place);
     await this.#voters.change(left, { nowMs: monotonicMs, make });
+  }
+
+  /**
+   * A member uses the old, larger configuration until it knows that a removal is committed, and a power cut can take that knowledge. The
+   * next entry puts it on the disks of a majority. A list of alarms is an entry that changes nothing.
+   */
+  async #commitAnEntry(by: number): Promise<void> {
+    const { Alarm } = services["etcdserverpb.Maintenance"];
+    const request = etcdserverpb.AlarmRequest.create({ action: etcdserverpb.AlarmAction.GET });
+    while ((await this.client(by).call(Alarm, request)).kind === "failed");
   }
 
   /** Ends all running members. */
