@@ -107,9 +107,7 @@ export class TlsAcceptor {
     this.#options = options;
     this.#atOnceMax = options.atOnceMax ?? handshakesMax;
     this.#complaints = new RepeatGuard(options.clock);
-    this.#turns = new HandshakeTurns(options.clock, () =>
-      Array.from(this.#handshakes, ({ socket }) => socket),
-    );
+    this.#turns = new HandshakeTurns(options.clock);
     this.#proven = new ProvenConnections(options.keeper, (socket, reason) => {
       this.#complain(visitorOf(socket), reason);
     });
@@ -164,6 +162,7 @@ export class TlsAcceptor {
     this.#turns.watch(socket);
     this.#sweep ??= this.#sweepTimer();
     const over = (): void => {
+      this.#turns.forget(socket);
       if (this.#handshakes.delete(visitor)) this.#pumpSoon();
     };
     const onError = (error: Error): void => {

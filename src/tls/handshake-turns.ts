@@ -6,7 +6,7 @@ interface Handshake {
   /** Called before the client's first message is worked on. */
   onhandshakestart(nowMs: number): void;
   readStart(): void;
-  /** What the client sends waits in the kernel then. */
+  /** What the client sends waits in the kernel then. Does nothing once the socket is closed. */
   readStop(): void;
 }
 
@@ -21,24 +21,33 @@ export interface HandshakeSocket {
  */
 export class HandshakeTurns {
   readonly #clock: Clock;
-  readonly #unfinished: () => HandshakeSocket[];
   #sinceMs: MonotonicMs | undefined;
-  readonly #stopped = new Set<HandshakeSocket>();
+  /** Unfinished handshakes, by their sockets. Thousands may have to be stopped in one turn, so their handles are at hand. */
+  readonly #reading = new Map<HandshakeSocket, Handshake>();
+  /** Oldest first. */
+  readonly #stopped: HandshakeSocket[] = [];
+  /** They may have been stopped in the turn in which they finished, and are not stopped again. */
+  readonly #finished = new WeakSet<HandshakeSocket>();
 
-  /** @param unfinished - In order of their begin. */
-  constructor(clock: Clock, unfinished: () => HandshakeSocket[]) {
+  constructor(clock: Clock) {
     this.#clock = clock;
-    this.#unfinished = unfinished;
   }
 
   /** To be called with each new socket. */
-  watch({ ssl }: HandshakeSocket): void {
+  watch(socket: HandshakeSocket): void {
+    const { ssl } = socket;
     if (ssl === null) return;
+    this.#reading.set(socket, ssl);
     const { onhandshakestart } = ssl;
     ssl.onhandshakestart = (nowMs) => {
       this.heard();
       onhandshakestart.call(ssl, nowMs);
     };
+  }
+
+  /** To be called when a handshake has succeeded or failed. */
+  forget(socket: HandshakeSocket): void {
+    if (!this.#reading.delete(socket)) this.#finished.add(socket);
   }
 
   /** To be called for each message of a client. */
@@ -54,21 +63,21 @@ export class HandshakeTurns {
   }
 
   #stopAll(): void {
-    for (const socket of this.#unfinished()) {
-      if (this.#stopped.has(socket)) continue;
-      this.#stopped.add(socket);
-      socket.ssl?.readStop();
-    }
+    this.#reading.forEach((ssl, socket) => {
+      ssl.readStop();
+      this.#stopped.push(socket);
+    });
+    this.#reading.clear();
   }
 
   readonly #endTurn = (): void => {
     this.#sinceMs = undefined;
-    let resumed = 0;
-    for (const socket of this.#stopped) {
-      if (resumed++ === resumedPerTurn) break;
-      this.#stopped.delete(socket);
-      socket.ssl?.readStart();
+    for (const socket of this.#stopped.splice(0, resumedPerTurn)) {
+      const { ssl } = socket;
+      if (ssl === null) continue;
+      ssl.readStart();
+      if (!this.#finished.has(socket)) this.#reading.set(socket, ssl);
     }
-    if (this.#stopped.size > 0) this.#beginTurn(this.#clock.monotonicMs());
+    if (this.#stopped.length > 0) this.#beginTurn(this.#clock.monotonicMs());
   };
 }
