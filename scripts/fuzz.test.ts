@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { inspect } from "node:util";
+import { testSeed as seed } from "../src/base/testing/test-run.ts";
 import { runTarget } from "./fuzz/run-target.ts";
 import { fuzzTargets } from "./fuzz/targets.ts";
 
 const budgetMs = 20;
 
 test("every decoder accepts its input or refuses it", async (t) => {
-  const seed = Number(process.env.ETCD_FUZZ_SEED ?? Date.now() % 0x7fff_ffff);
-  t.diagnostic(`ETCD_FUZZ_SEED=${seed}`);
+  t.diagnostic(`TEST_SEED=${seed}`);
   for (const target of await fuzzTargets()) {
     const { failure } = await runTarget(target, { seed, budgetMs });
     assert.equal(failure, undefined, inspect(failure));

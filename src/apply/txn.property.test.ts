@@ -1,8 +1,8 @@
 // Transactions compared with the API's documentation: a model that copies its whole state for each step.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { EtcdError } from "../base/index.ts";
+import { fc } from "../base/testing/fast-check.ts";
 import { openEnd } from "../mvcc/index.ts";
 import { etcdserverpb, PlainPuts, readPlainPuts } from "../wire/protobuf/index.ts";
 import { clientError } from "./client-error.ts";

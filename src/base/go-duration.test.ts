@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { formatGoDuration, parseGoDuration } from "./go-duration.ts";
+import { fc } from "./testing/fast-check.ts";
 
 test("Go's notation is read as milliseconds", () => {
   const cases: [string, number][] = [

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { goQuote, goQuoteText, scanGoQuoted } from "./go-quote.ts";
+import { fc } from "./testing/fast-check.ts";
 
 test("bytes are quoted as in Go", () => {
   const cases: readonly [Buffer, string][] = [

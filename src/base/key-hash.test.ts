@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { hashOfBytes, hashOfId, hashOfKey } from "./key-hash.ts";
+import { fc } from "./testing/fast-check.ts";
 
 /** If two keys collide, so do all pairs with the same difference. That costs little: a map is slow only if many keys share one hash. */
 const keysPerHashMax = 8;

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { hashOfKey } from "./key-hash.ts";
 import { ShardedMap } from "./sharded-map.ts";
+import { fc } from "./testing/fast-check.ts";
 
 const many = 5_000;
 

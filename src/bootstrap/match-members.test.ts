@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import { fc } from "../base/testing/fast-check.ts";
 import { matchMembers } from "./match-members.ts";
 import { AddressBook } from "./same-urls.ts";
 import { memberOf, smallWorld } from "./testing/small-world.ts";

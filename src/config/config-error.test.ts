@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import { fc } from "../base/testing/fast-check.ts";
 import { ConfigError } from "./config-error.ts";
 
 test("the message names the setting, its value, where that came from and what is allowed", () => {

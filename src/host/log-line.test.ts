@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import type { LogFields, LogValue } from "../base/index.ts";
+import { fc } from "../base/testing/fast-check.ts";
 import { encodeLogLine, logStringCharsMax } from "./log-line.ts";
 
 const head = {

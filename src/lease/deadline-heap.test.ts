@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import { fc } from "../base/testing/fast-check.ts";
 import { DeadlineHeap, type HeapNode } from "./deadline-heap.ts";
 
 test("a heap returns the earliest item first after any additions and removals", () => {

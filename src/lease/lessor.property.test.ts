@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { createMemoryBackend } from "../backend/testing/memory-backend.ts";
+import { fc } from "../base/testing/fast-check.ts";
 import { Lessor } from "./lessor.ts";
 
 // The lessor against the simplest possible model: a list of leases with deadlines, searched from end to end.

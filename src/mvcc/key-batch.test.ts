@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import { fc } from "../base/testing/fast-check.ts";
 import { type BatchedKey, KeyBatch } from "./key-batch.ts";
 import { Slicer } from "./slicer.ts";
 import { EagerClock } from "./testing/eager-clock.ts";

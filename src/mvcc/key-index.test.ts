@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import { fc } from "../base/testing/fast-check.ts";
 import { KeyIndex } from "./key-index.ts";
 import { KeyTree } from "./key-tree.ts";
 import { Page } from "./page.ts";

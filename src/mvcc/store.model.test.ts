@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import type { Backend } from "../backend/index.ts";
 import { createMemoryDisk, type MemoryStores } from "../backend/testing/memory-backend.ts";
+import { fc } from "../base/testing/fast-check.ts";
 import { CompactedError, FutureRevisionError } from "./errors.ts";
 import { decodeKeyValue } from "./key-value.ts";
 import { openStore } from "./mvcc-store.ts";

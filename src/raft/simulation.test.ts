@@ -1,23 +1,23 @@
-// Random runs, each from one seed, which a failure prints. To replay one: RAFT_SEED=n; to run more: RAFT_RUNS=n.
+// Random runs, each from one seed, which a failure prints. To replay one: TEST_SEED=n; to run more: RAFT_RUNS=n.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { testSeeds } from "../base/testing/test-run.ts";
 import { Simulation, type SimulationOptions } from "./testing/simulation.ts";
 
 const runs = Number(process.env.RAFT_RUNS ?? "12");
-const onlySeed = process.env.RAFT_SEED;
 
 function simulate(options: Omit<SimulationOptions, "seed">): void {
-  const seeds = onlySeed === undefined ? Array.from({ length: runs }, (_, i) => i + 1) : [onlySeed];
+  const seeds = testSeeds(runs);
   let applied = 0;
-  for (const seed of seeds.map(Number)) {
+  for (const seed of seeds) {
     const simulation = new Simulation({ ...options, seed });
     try {
       simulation.run();
       applied += simulation.appliedMax;
       simulation.heal();
     } catch (error) {
-      throw new Error(`simulation failed: RAFT_SEED=${seed}`, { cause: error });
+      throw new Error(`simulation failed: TEST_SEED=${seed}`, { cause: error });
     }
   }
   assert.ok(applied > seeds.length, "the runs make progress");

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import type { Backend } from "../backend/index.ts";
 import { createMemoryBackend } from "../backend/testing/memory-backend.ts";
 import { SeededRandom } from "../base/testing/seeded-random.ts";
+import { testSeed as seed } from "../base/testing/test-run.ts";
 import { etcdserverpb } from "../wire/protobuf/index.ts";
 import { V2Error } from "./errors.ts";
 import { eventJson } from "./event.ts";
@@ -51,7 +52,6 @@ function writeRandomly(store: V2Store, random: SeededRandom): void {
 }
 
 test("a store is the same after it was loaded, and after it went through a snapshot", async (t) => {
-  const seed = Date.now() % 2 ** 31;
   t.diagnostic(`seed ${seed}`);
   const { store, backend } = await openStore();
   writeRandomly(store, new SeededRandom(seed));

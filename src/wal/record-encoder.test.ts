@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { crc32c } from "../base/index.ts";
+import { fc } from "../base/testing/fast-check.ts";
 import { type Entry, EntryType, type HardState } from "../raft/index.ts";
 import { raftpb, walpb } from "../wire/protobuf/index.ts";
 import { RecordEncoder } from "./record-encoder.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import { fc } from "../base/testing/fast-check.ts";
 import { WalCorruptionError } from "./errors.ts";
 import { putFrameHeader, readFrameHeader } from "./frame.ts";
 import { formatSegmentName, parseSegmentName } from "./segment-name.ts";

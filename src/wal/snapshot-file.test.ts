@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import { fc } from "../base/testing/fast-check.ts";
 import { ManualClock } from "../base/testing/manual-clock.ts";
 import { MemoryDisk } from "../base/testing/memory-disk.ts";
 import { SeededRandom } from "../base/testing/seeded-random.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import { fc } from "../base/testing/fast-check.ts";
 import { etcdserverpb } from "../wire/protobuf/index.ts";
 import { eventText, type WatchClient } from "./testing/client.ts";
 import { createWatchWorld, type WatchWorld } from "./testing/world.ts";

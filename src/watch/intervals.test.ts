@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import { fc } from "../base/testing/fast-check.ts";
 import { aboveAllKeys, type Interval, IntervalSet } from "./intervals.ts";
 
 const key = fc.string({ unit: fc.constantFrom("\0", "a", "b", "c", "\xff"), maxLength: 3 });

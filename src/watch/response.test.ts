@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import { fc } from "../base/testing/fast-check.ts";
 import type { Change, Payload } from "../mvcc/index.ts";
 import { etcdserverpb, mvccpb } from "../wire/protobuf/index.ts";
 import { WatchEvent } from "./event.ts";

@@ -1,8 +1,10 @@
 // Goal: users, roles and permissions mean the same here, in upstream etcd, and in a cluster of both. Method: random programs run on a
-// single upstream member and on clusters, one request after another, each on another member; the responses must be the same. AUTH_TEST_SEED
+// single upstream member and on clusters, one request after another, each on another member; the responses must be the same. TEST_SEED
 // repeats a program.
+
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { testSeed as seed } from "../../src/base/testing/test-run.ts";
 import { Cluster, quickElections } from "../cluster/support/cluster.ts";
 import type { MemberKind } from "../cluster/support/member.ts";
 import { allSay, ourMinor } from "../cluster/support/versions.ts";
@@ -12,12 +14,9 @@ import { TestServer } from "../support/server.ts";
 import { describeStep, drawProgram, ProgramRun } from "./support/programs.ts";
 
 const steps = 400;
-const seedOf = (): number =>
-  Number(process.env.AUTH_TEST_SEED ?? Math.floor(Math.random() * 1_000_000_000));
 
 async function runBeside(t: TestContext, clients: readonly EtcdClient[]): Promise<void> {
-  const seed = seedOf();
-  t.diagnostic(`AUTH_TEST_SEED=${seed}`);
+  t.diagnostic(`TEST_SEED=${seed}`);
   const server = await TestServer.start("official");
   const reference = new EtcdClient(server.endpoint);
   try {
@@ -26,7 +25,7 @@ async function runBeside(t: TestContext, clients: readonly EtcdClient[]): Promis
     for (const [place, step] of drawProgram(seed, steps).entries()) {
       journal.push(describeStep(step));
       const [ours, theirs] = await Promise.all([subject.take(step), official.take(step)]);
-      const text = `AUTH_TEST_SEED=${seed}, step ${place}:\n${journal.slice(-30).join("\n")}`;
+      const text = `TEST_SEED=${seed}, step ${place}:\n${journal.slice(-30).join("\n")}`;
       assert.deepEqual(ours, theirs, text);
     }
   } finally {

@@ -1,8 +1,10 @@
 // The random requests of test/sim/replicas in a cluster of an upstream member and two appliances, proposed by each of them in turn.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdErrors } from "../../src/base/errors.ts";
 import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
+import { testSeed as seed } from "../../src/base/testing/test-run.ts";
 import { etcdserverpb, type MethodDescriptor, services } from "../../src/wire/protobuf/index.ts";
 import { nestTxn } from "../../src/wire/protobuf/testing/nest-txn.ts";
 import { officialMinor, requireOfficial } from "../official.ts";
@@ -23,7 +25,6 @@ import { allSay } from "./support/versions.ts";
 const { Compact, DeleteRange, Put, Range, Txn } = services["etcdserverpb.KV"];
 const { LeaseGrant, LeaseRevoke } = services["etcdserverpb.Lease"];
 const { Alarm } = services["etcdserverpb.Maintenance"];
-const seed = Number(process.env.TEST_SEED ?? 1);
 const requestCount = 500;
 
 async function send(member: ClusterMember, { fields, depth }: RandomRequest): Promise<Outcome> {

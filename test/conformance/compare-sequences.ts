@@ -1,16 +1,17 @@
 // Random sequences of operations on two servers. A failure shows how to repeat it, in the same test file:
 //
-//     ETCD_DIFFERENTIAL_SEED=<seed> ETCD_DIFFERENTIAL_PATH=<path>
+//     TEST_SEED=<seed> ETCD_DIFFERENTIAL_PATH=<path>
 //
 // ETCD_DIFFERENTIAL_SCALE=50 runs fifty times as many sequences, without a time limit.
+
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
-import fc from "fast-check";
+import { fc } from "../../src/base/testing/fast-check.ts";
+import { testSeed as seed } from "../../src/base/testing/test-run.ts";
 import { type Compared, Lockstep } from "./lockstep.ts";
 import { type Operation, runSequence } from "./random-sequences.ts";
 
 const scale = Number(process.env.ETCD_DIFFERENTIAL_SCALE ?? 1);
-const seed = Number(process.env.ETCD_DIFFERENTIAL_SEED ?? Date.now() % 0x7fffffff);
 const path = process.env.ETCD_DIFFERENTIAL_PATH;
 /** Time for all sequences of one test at scale 1, including the search for the shortest failing one. A slower machine runs fewer. */
 const timeLimitMs = 60_000;
@@ -77,6 +78,6 @@ export async function compareSequences(
     },
   );
   t.diagnostic(`${bench.sequencesRun} sequences`);
-  const replay = `ETCD_DIFFERENTIAL_SEED=${result.seed} ETCD_DIFFERENTIAL_PATH=${result.counterexamplePath}`;
+  const replay = `TEST_SEED=${result.seed} ETCD_DIFFERENTIAL_PATH=${result.counterexamplePath}`;
   assert.ok(!result.failed, `${replay}\n${bench.failure}`);
 }

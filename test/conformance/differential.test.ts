@@ -1,6 +1,6 @@
 // Random sequences of operations must get the same responses and events from both servers. A failure shows how to repeat it:
 //
-//     ETCD_DIFFERENTIAL_SEED=<seed> ETCD_DIFFERENTIAL_PATH=<path> npm test -- test/conformance/differential.test.ts
+//     TEST_SEED=<seed> ETCD_DIFFERENTIAL_PATH=<path> npm test -- test/conformance/differential.test.ts
 import { test } from "node:test";
 import { requireOfficial } from "../official.ts";
 import { startPair, stopPair } from "../support/pair.ts";

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { after, type TestContext, test } from "node:test";
+import { testSeed as seed } from "../../src/base/testing/test-run.ts";
 import { requireOfficial } from "../official.ts";
 import { skipOutsideCi } from "../support/skip.ts";
 import { type Laboratory, openLaboratory } from "./laboratory.ts";
@@ -8,8 +9,7 @@ import { runWorkloads } from "./run-workloads.ts";
 import type { Workload } from "./workload.ts";
 import { workloads } from "./workloads/index.ts";
 
-/** CRASH_STATES_SEED repeats the choices of a run; the timing of the servers still differs. */
-const seed = Number(process.env.CRASH_STATES_SEED ?? Date.now() % 2 ** 31);
+/** TEST_SEED repeats the choices of a run; the timing of the servers still differs. */
 const statesEach = 20;
 
 let opened: Promise<Laboratory> | undefined;
@@ -20,7 +20,7 @@ async function checkAll(t: TestContext, chosen: readonly Workload[]): Promise<vo
   opened ??= openLaboratory();
   const laboratory = await opened;
   const wrong: string[] = [];
-  t.diagnostic(`CRASH_STATES_SEED=${seed}`);
+  t.diagnostic(`TEST_SEED=${seed}`);
   await runWorkloads(
     chosen,
     { seed, states: statesEach * chosen.length },
@@ -32,7 +32,7 @@ async function checkAll(t: TestContext, chosen: readonly Workload[]): Promise<vo
       },
     },
   );
-  assert.equal(wrong.length, 0, `CRASH_STATES_SEED=${seed}\n${wrong.join("\n")}`);
+  assert.equal(wrong.length, 0, `TEST_SEED=${seed}\n${wrong.join("\n")}`);
 }
 
 test("after any power cut, members start with every acknowledged write", (t) =>

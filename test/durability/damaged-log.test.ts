@@ -4,6 +4,7 @@ import { basename, join } from "node:path";
 import { after, before, test } from "node:test";
 import { crc32c } from "../../src/base/index.ts";
 import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
+import { testSeed as seed } from "../../src/base/testing/test-run.ts";
 import { raftpb, snappb } from "../../src/wire/protobuf/index.ts";
 import { digestOfLog, type LogRecord, recordsOf, segmentsOf } from "./log-records.ts";
 import {
@@ -14,9 +15,8 @@ import {
   stoppedMember,
 } from "./stopped-member.ts";
 
-const seed = Number(process.env.DURABILITY_SEED ?? Date.now() % 2 ** 31);
 const random = new SeededRandom(seed);
-console.log(`# DURABILITY_SEED=${seed}`);
+console.log(`# TEST_SEED=${seed}`);
 
 const writes = 40;
 const snapshotArgs = ["--snapshot-count", "10"];

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
+import { testSeed as seed } from "../../src/base/testing/test-run.ts";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import type { CallError } from "../support/etcd-client.ts";
 import { getText } from "../support/get-text.ts";
@@ -15,7 +16,6 @@ const { Put, Range } = services["etcdserverpb.KV"];
 const { Alarm } = services["etcdserverpb.Maintenance"];
 const { LeaseRevoke } = services["etcdserverpb.Lease"];
 
-const seed = Number(process.env.DURABILITY_SEED ?? Date.now() % 2 ** 31);
 const smallDiskBytes = 96 << 20;
 const writingMs = 300;
 const recoversWithinMs = 10_000;
@@ -113,7 +113,7 @@ async function onSmallDisk(
     await work(member, disk);
   } catch (cause) {
     const log = member.process.log.tail;
-    throw new Error(`DURABILITY_SEED=${seed}; the member's log:\n${log}`, { cause });
+    throw new Error(`TEST_SEED=${seed}; the member's log:\n${log}`, { cause });
   } finally {
     await member.dispose();
     disk.remove();

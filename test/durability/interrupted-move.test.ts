@@ -1,12 +1,14 @@
 // Restore, import, export and in-place import, killed or with a full disk at any step: no incomplete directory under the final
 // name, the source unchanged, and the next run works.
 //
-// INTERRUPTED_STEPS=all tries every step; otherwise a few, chosen by INTERRUPTED_SEED.
+// INTERRUPTED_STEPS=all tries every step; otherwise a few, chosen by TEST_SEED.
+
 import assert from "node:assert/strict";
 import { cp, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
+import { testSeed as seed } from "../../src/base/testing/test-run.ts";
 import { officialMinor, requireOfficial } from "../official.ts";
 import { type CommandResult, runCommand } from "../support/command.ts";
 import { filesOf } from "../support/files-of.ts";
@@ -18,7 +20,6 @@ import { etcdutl, saidBy, startOn, storeOf } from "../utl/etcdutl.ts";
 import type { FoundHash } from "../utl/filling.ts";
 import { mayMount, SmallDisk } from "./small-disk.ts";
 
-const seed = Number(process.env.INTERRUPTED_SEED ?? Date.now() % 2 ** 31);
 const triesAll = process.env.INTERRUPTED_STEPS === "all";
 /** For each command and each interruption. */
 const stepsTried = 4;
@@ -91,7 +92,7 @@ for (const [name, argsOf] of Object.entries(commands)) {
   test(`${name}, killed or with a full disk, leaves nothing incomplete`, async (t) => {
     const from = await sources(t);
     if (from === undefined) return;
-    t.diagnostic(`INTERRUPTED_SEED=${seed}`);
+    t.diagnostic(`TEST_SEED=${seed}`);
     const random = new SeededRandom(seed);
     const to = join(from.dir, "to");
     const target = join(to, "data");
@@ -167,7 +168,7 @@ for (const elsewhere of [false, true]) {
   test(`an interrupted in-place import of an upstream member and ${where} is completed by the next start`, async (t) => {
     const from = await sources(t);
     if (from === undefined) return;
-    t.diagnostic(`INTERRUPTED_SEED=${seed}`);
+    t.diagnostic(`TEST_SEED=${seed}`);
     const random = new SeededRandom(seed);
     const to = join(from.dir, "to");
     const wal = join(from.dir, "wal");

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
+import { testSeed as seed } from "../../src/base/testing/test-run.ts";
 import { CrashingMember } from "./crashing-member.ts";
 import { temporaryDirectory } from "./member-process.ts";
 
-/** DURABILITY_ROUNDS and DURABILITY_SEED repeat a run; the times of kills also depend on the machine. */
+/** DURABILITY_ROUNDS and TEST_SEED repeat a run; the times of kills also depend on the machine. */
 const rounds = Number(process.env.DURABILITY_ROUNDS ?? 50);
-const seed = Number(process.env.DURABILITY_SEED ?? Date.now() % 2 ** 31);
 
 /**
  * Each start uses one of these: either snapshots and store batches are so frequent that kills hit every step of them, or so rare
@@ -52,7 +52,7 @@ test(`every acknowledged write is there after ${rounds} kills at any moment, and
     );
   } catch (error) {
     const log = member.process.log.tail;
-    throw new Error(`DURABILITY_SEED=${seed}, round ${round}; the member's log:\n${log}`, {
+    throw new Error(`TEST_SEED=${seed}, round ${round}; the member's log:\n${log}`, {
       cause: error,
     });
   } finally {

@@ -1,5 +1,5 @@
 // Requests as clients may write them: random messages in random spellings, and some that are broken.
-import fc from "fast-check";
+import { fc } from "../../src/base/testing/fast-check.ts";
 import { writeMessage } from "../../src/wire/json/index.ts";
 import type { Codec, MethodDescriptor } from "../../src/wire/protobuf/index.ts";
 import { type AnyCodec, services } from "../../src/wire/protobuf/index.ts";

@@ -1,12 +1,14 @@
 // Random JSON requests get the same status and body from both servers. A failure names what replays it:
 //
-//     ETCD_DIFFERENTIAL_SEED=<seed> ETCD_DIFFERENTIAL_PATH=<path> npm test -- test/gateway/random-requests.test.ts
+//     TEST_SEED=<seed> ETCD_DIFFERENTIAL_PATH=<path> npm test -- test/gateway/random-requests.test.ts
 //
 // Beside upstream etcd 3.6 or later (ETCD_OFFICIAL) bodies are compared byte for byte, also those of broken requests. Earlier ones have
 // an older gateway: there errors have another form, and what is broken is a matter of taste.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import { fc } from "../../src/base/testing/fast-check.ts";
+import { testSeed as seed } from "../../src/base/testing/test-run.ts";
 import { hideKnownDifferences } from "../conformance/known-differences.ts";
 import type { World } from "../conformance/random-requests.ts";
 import { officialMinor, requireOfficial } from "../official.ts";
@@ -15,7 +17,6 @@ import { askJson, type JsonAnswer, withoutWhims } from "./json-client.ts";
 import { type RandomJson, randomJson } from "./random-json.ts";
 
 const scale = Number(process.env.ETCD_DIFFERENTIAL_SCALE ?? 1);
-const seed = Number(process.env.ETCD_DIFFERENTIAL_SEED ?? Date.now() % 0x7fffffff);
 const path = process.env.ETCD_DIFFERENTIAL_PATH;
 /** A slower machine asks less. */
 const timeLimitMs = 20_000 * scale;
@@ -88,6 +89,6 @@ test("random JSON requests get the answers of upstream etcd", async (t) => {
     { seed, numRuns: 100 * scale, endOnFailure: true, ...(path !== undefined && { path }) },
   );
   t.diagnostic(`${asked} requests`);
-  const replay = `ETCD_DIFFERENTIAL_SEED=${result.seed} ETCD_DIFFERENTIAL_PATH=${result.counterexamplePath}`;
+  const replay = `TEST_SEED=${result.seed} ETCD_DIFFERENTIAL_PATH=${result.counterexamplePath}`;
   assert.ok(!result.failed, `${replay}\n${result.errorInstance}`);
 });

@@ -1,11 +1,13 @@
 // Goal: no request causes an unexpected exception in a member or a proxy. Method: structured random requests to every port, first with
 // and then without authentication; none may hang, and afterwards every process still serves and has logged no internal error. TEST_SEED selects other requests,
 // FUZZ_REQUESTS their number for each port.
+
 import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
+import { testSeed as seed } from "../../src/base/testing/test-run.ts";
 import { listen } from "../../src/peer/testing/test-peer.ts";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { startUsers } from "../auth/support/users.ts";
@@ -25,7 +27,6 @@ import {
 } from "./fuzz/inputs.ts";
 import { send } from "./fuzz/send.ts";
 
-const seed = Number(process.env.TEST_SEED ?? 1);
 const requestsPerPort = Number(process.env.FUZZ_REQUESTS ?? 400);
 const concurrency = 32;
 const { Range } = services["etcdserverpb.KV"];

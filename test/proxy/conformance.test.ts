@@ -1,9 +1,11 @@
 // Goal: through a proxy, a server is indistinguishable from itself. Method: upstream's etcdctl, Python's client, random sequences and JSON
 // streams go to one upstream server directly and to another one through a proxy; all answers must be the same.
+
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import fc from "fast-check";
+import { fc } from "../../src/base/testing/fast-check.ts";
+import { testSeed as seed } from "../../src/base/testing/test-run.ts";
 import { keyValueScenarios } from "../conformance/etcdctl-key-value-scenarios.ts";
 import { memberScenarios } from "../conformance/etcdctl-member-scenarios.ts";
 import { transcriptOf } from "../conformance/etcdctl-session.ts";
@@ -17,7 +19,6 @@ import { runCommand } from "../support/command.ts";
 import { type ServerKind, TestServer } from "../support/server.ts";
 import { startHidden } from "./support/hidden-server.ts";
 
-const seed = Number(process.env.ETCD_DIFFERENTIAL_SEED ?? Date.now() % 0x7fffffff);
 const sequencesMax = 75;
 const timeLimitMs = 40_000;
 
@@ -57,7 +58,7 @@ for (const scenario of [...keyValueScenarios, ...memberScenarios]) {
 
 test("random sequences with watchers get the same answers and events through a proxy", async (t) => {
   if (requireOfficial(t, "etcd") === undefined) return;
-  t.diagnostic(`ETCD_DIFFERENTIAL_SEED=${seed}`);
+  t.diagnostic(`TEST_SEED=${seed}`);
   const lockstep = new Lockstep(await startSides(t));
   t.after(() => lockstep.close());
   const deadlineMs = performance.now() + timeLimitMs;

@@ -1,9 +1,11 @@
 // A member whose power fails at any moment: everything acknowledged is there after the restart, applied once and in order.
-// SIM_SEED=<n> replays one history.
+// TEST_SEED=<n> begins with that history.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { EtcdError } from "../../src/base/index.ts";
 import type { SeededRandom } from "../../src/base/testing/seeded-random.ts";
+import { testSeeds } from "../../src/base/testing/test-run.ts";
 import { type Member, pairOf } from "../../src/server/index.ts";
 import { etcdserverpb } from "../../src/wire/protobuf/index.ts";
 import {
@@ -220,9 +222,7 @@ async function runSeed(seed: number, lives: number): Promise<number> {
   return served;
 }
 
-const givenSeed = process.env.SIM_SEED;
-const seeds =
-  givenSeed === undefined ? Array.from({ length: 200 }, (_, n) => n + 1) : [Number(givenSeed)];
+const seeds = testSeeds(200);
 
 test("after a power failure or disk error at any moment a member has everything it acknowledged", async () => {
   let served = 0;
@@ -230,7 +230,7 @@ test("after a power failure or disk error at any moment a member has everything 
     try {
       served += await runSeed(seed, 6);
     } catch (error) {
-      throw new Error(`SIM_SEED=${seed}: ${(error as Error).message}`, { cause: error });
+      throw new Error(`TEST_SEED=${seed}: ${(error as Error).message}`, { cause: error });
     }
   }
   assert.ok(served > seeds.length, `${served} lives served`);

@@ -1,12 +1,14 @@
 // A follower that receives a leader's snapshot, while its power fails or its disk breaks at each disk operation in turn. After the restart
 // it has its old state or the new one, never half of it; the new one if it had told the leader so; and then it accepts the snapshot again.
-// SIM_SEED=<n> changes the random decisions.
+// TEST_SEED=<n> changes the random decisions.
+
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
 import type { Logger } from "../../src/base/index.ts";
 import { ManualClock } from "../../src/base/testing/manual-clock.ts";
 import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
+import { testSeed } from "../../src/base/testing/test-run.ts";
 import { Metrics } from "../../src/host/index.ts";
 import { encodeV2State, initialMembers } from "../../src/membership/index.ts";
 import { EagerClock } from "../../src/mvcc/testing/eager-clock.ts";
@@ -44,7 +46,6 @@ const leader = members.find(({ name }) => name === "b")!.id;
 const dirs = { wal: "/data/member/wal", snap: "/data/member/snap", store: "/data/store" };
 const snapshotIndex = 500;
 const term = 7;
-const luck = Number(process.env.SIM_SEED ?? 1);
 
 interface Sent {
   readonly message: ReceivedMessage;
@@ -261,13 +262,13 @@ for (const { format, fate } of cases) {
     const sent = await leadersSnapshot(format);
     for (let failing = 0; ; failing++) {
       assert.ok(failing < 500, "receiving comes to an end");
-      const seed = 1_000 * luck + failing;
+      const seed = 1_000 * testSeed + failing;
       try {
         if ((await runCrash(sent, { failing, fate, seed })) === "failed") continue;
         assert.ok(failing > 15, `it took ${failing} operations`);
         break;
       } catch (error) {
-        const where = `operation ${failing}, SIM_SEED=${luck}`;
+        const where = `operation ${failing}, TEST_SEED=${testSeed}`;
         throw new Error(`${where}: ${(error as Error).message}`, { cause: error });
       }
     }

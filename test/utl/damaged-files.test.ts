@@ -1,11 +1,13 @@
 // Whatever is wrong with a file, the tools either read it or refuse it in one line and leave nothing behind, in little time and memory.
 //
-// DAMAGED_FILES=20000 tries more of them, DAMAGED_SEED repeats a run.
+// DAMAGED_FILES=20000 tries more of them, TEST_SEED repeats a run.
+
 import assert from "node:assert/strict";
 import { cp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
+import { testSeed as seed } from "../../src/base/testing/test-run.ts";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { requireOfficial } from "../official.ts";
 import { EtcdClient } from "../support/etcd-client.ts";
@@ -18,7 +20,6 @@ const { DeleteRangeRequest, LeaseGrantRequest, PutRequest } = etcdserverpb;
 const { DeleteRange, Put } = services["etcdserverpb.KV"];
 const { LeaseGrant } = services["etcdserverpb.Lease"];
 
-const seed = Number(process.env.DAMAGED_SEED ?? Date.now() % 2 ** 31);
 const files = Number(process.env.DAMAGED_FILES ?? 2_000);
 /** Reading a store of some hundred kilobytes takes some milliseconds. */
 const secondsMax = 5;
@@ -30,7 +31,7 @@ const mistake = /TypeError|undefined|is not a function|AssertionError|at .*\.ts:
 /** A small store with all kinds of data, and the directory of the stopped upstream member with it. */
 async function officialStore(t: TestContext) {
   if (requireOfficial(t, "etcd") === undefined) return undefined;
-  t.diagnostic(`DAMAGED_SEED=${seed} DAMAGED_FILES=${files}`);
+  t.diagnostic(`TEST_SEED=${seed} DAMAGED_FILES=${files}`);
   const dir = await temporaryDirectory(t);
   const member = join(dir, "member");
   const server = await TestServer.start("official", ["--data-dir", member]);
@@ -91,7 +92,7 @@ async function tryDamaged(t: TestContext, trial: Trial): Promise<void> {
   let refused = 0;
   const largest = await allocatedBy(async () => {
     for (let n = 0; n < count; n++) {
-      const what = `DAMAGED_SEED=${seed}, file ${n}`;
+      const what = `TEST_SEED=${seed}, file ${n}`;
       await writeFile(path, damaged(bytes, random));
       const beganMs = performance.now();
       const { exit, stderr } = await trial.run();

@@ -1,8 +1,10 @@
 // Three upstream members that are killed while they write, each with a different end of its log and of its store.
+
 import assert from "node:assert/strict";
 import { rm } from "node:fs/promises";
 import { type TestContext, test } from "node:test";
 import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
+import { testSeed as seed } from "../../src/base/testing/test-run.ts";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { Cluster } from "../cluster/support/cluster.ts";
 import { eventually } from "../cluster/support/eventually.ts";
@@ -16,7 +18,6 @@ const { HashKVRequest, LeaseGrantRequest, RangeRequest } = etcdserverpb;
 const { LeaseGrant } = services["etcdserverpb.Lease"];
 const { HashKV } = services["etcdserverpb.Maintenance"];
 const { Range } = services["etcdserverpb.KV"];
-const seed = Number(process.env.KILLED_SEED ?? Date.now() % 2 ** 31);
 
 /** A member of the appliance that replaces a killed upstream one, with its data. */
 async function takePlaceOf(t: TestContext, official: ClusterMember): Promise<ClusterMember> {
@@ -32,7 +33,7 @@ async function takePlaceOf(t: TestContext, official: ClusterMember): Promise<Clu
 
 test("a cluster whose members were all killed at once is imported with everything acknowledged", async (t) => {
   if (requireOfficial(t, "etcd") === undefined) return;
-  t.diagnostic(`KILLED_SEED=${seed}`);
+  t.diagnostic(`TEST_SEED=${seed}`);
   const members = Array.from({ length: 3 }, () => ({ kind: "official" as const }));
   await Cluster.with({ members, args: ["--snapshot-count", "700"] }, async (cluster) => {
     const grant = LeaseGrantRequest.create({ id: lease, ttl: 6_000n });

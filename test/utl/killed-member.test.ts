@@ -1,9 +1,11 @@
 // An upstream member that is killed while it writes: most of what it has acknowledged is in its log, but not yet in its store.
+
 import assert from "node:assert/strict";
 import { cp } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
+import { testSeed as seed } from "../../src/base/testing/test-run.ts";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { officialMinor, requireOfficial } from "../official.ts";
 import { EtcdClient } from "../support/etcd-client.ts";
@@ -29,8 +31,6 @@ const { Put } = services["etcdserverpb.KV"];
 const { LeaseGrant } = services["etcdserverpb.Lease"];
 const { MemberAdd, MemberRemove } = services["etcdserverpb.Cluster"];
 const { Alarm } = services["etcdserverpb.Maintenance"];
-
-const seed = Number(process.env.KILLED_SEED ?? Date.now() % 2 ** 31);
 
 /** Everything that an etcd stores, as it returns it. */
 async function factsOf(t: TestContext, kind: "official" | "ours", dir: string) {
@@ -64,7 +64,7 @@ const ways = [
 for (const { what, flags } of ways) {
   test(`an upstream member that syncs its store ${what} is killed, and everything acknowledged is imported`, async (t) => {
     if (requireOfficial(t, "etcd") === undefined) return;
-    t.diagnostic(`KILLED_SEED=${seed}`);
+    t.diagnostic(`TEST_SEED=${seed}`);
     const dir = await temporaryDirectory(t);
     const [theirs, reference, imported] = ["theirs", "reference", "imported"].map((name) =>
       join(dir, name),
@@ -139,7 +139,7 @@ async function configurationMovesOnce(t: TestContext, flags: readonly string[]):
 
 test("after a member of the appliance is killed and exported, upstream etcd has everything acknowledged", async (t) => {
   if (requireOfficial(t, "etcd") === undefined) return;
-  t.diagnostic(`KILLED_SEED=${seed}`);
+  t.diagnostic(`TEST_SEED=${seed}`);
   const dir = await temporaryDirectory(t);
   const [own, exported] = ["own", "exported"].map((name) => join(dir, name));
   const server = await TestServer.start("ours", ["--data-dir", own!]);

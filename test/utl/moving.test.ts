@@ -1,18 +1,19 @@
 // Moves a member's data from upstream etcd to the appliance and back; each of them serves it in between.
+
 import assert from "node:assert/strict";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
+import { testSeed as seed } from "../../src/base/testing/test-run.ts";
 import { officialEtcdctl, officialMinor, requireOfficial } from "../official.ts";
 import { runCommand } from "../support/command.ts";
 import { filesOf } from "../support/files-of.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { etcdutl, saidBy, startOn } from "./etcdutl.ts";
 
-/** MOVED_KEYS=200000 moves more of them, besides three more megabytes. MOVED_SEED repeats the data. */
+/** MOVED_KEYS=200000 moves more of them, besides three more megabytes. TEST_SEED repeats the data. */
 const keys = Number(process.env.MOVED_KEYS ?? 20_000);
-const seed = Number(process.env.MOVED_SEED ?? Date.now() % 2 ** 31);
 const leases = [11n, 0x7fff_ffff_ffff_ffffn];
 
 /** Data that members ignore until authentication is enabled; both keep it. */
@@ -49,7 +50,7 @@ test("a member moves to the appliance and back, with history, leases, users, mem
     return;
   const dir = await temporaryDirectory(t);
   const [theirs, ours, again] = ["official", "ours", "again"].map((name) => join(dir, name));
-  t.diagnostic(`MOVED_SEED=${seed} MOVED_KEYS=${keys}`);
+  t.diagnostic(`TEST_SEED=${seed} MOVED_KEYS=${keys}`);
   const random = new SeededRandom(seed);
 
   const first = await startOn(t, "official", theirs!);
@@ -93,7 +94,7 @@ test("a member of the appliance moves to upstream etcd and back", async (t) => {
   if (requireOfficial(t, "etcd") === undefined) return;
   const dir = await temporaryDirectory(t);
   const [ours, theirs, again] = ["ours", "official", "again"].map((name) => join(dir, name));
-  t.diagnostic(`MOVED_SEED=${seed} MOVED_KEYS=${keys}`);
+  t.diagnostic(`TEST_SEED=${seed} MOVED_KEYS=${keys}`);
   const random = new SeededRandom(seed);
 
   const first = await startOn(t, "ours", ours!);

@@ -1,8 +1,10 @@
 // Members of upstream etcd up to 3.5 and appliances agree on the v2 keys, whoever leads, and however a member got them: by the log or by a
 // snapshot.
+
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
+import { testSeed as seed } from "../../src/base/testing/test-run.ts";
 import { awayUntilSnapshot, mixedArgs, settingsOf } from "../cluster/mixed-scenarios.ts";
 import { Cluster, quickElections } from "../cluster/support/cluster.ts";
 import { eventually } from "../cluster/support/eventually.ts";
@@ -11,7 +13,6 @@ import { officialMinor, requireOfficial } from "../official.ts";
 import { askV2 } from "./v2-client.ts";
 import { v2StateOf, writeV2 } from "./v2-data.ts";
 
-const seed = Number(process.env.V2_SEED ?? Date.now() % 2 ** 31);
 const args = [...quickElections, ...mixedArgs, "--enable-v2"];
 
 async function agree(cluster: Cluster): Promise<void> {
@@ -36,7 +37,7 @@ async function expire(cluster: Cluster): Promise<void> {
 }
 
 async function holdsTogether(t: TestContext, kinds: readonly MemberKind[]): Promise<void> {
-  t.diagnostic(`V2_SEED=${seed}`);
+  t.diagnostic(`TEST_SEED=${seed}`);
   const random = new SeededRandom(seed);
   const members = kinds.map((kind) => ({ kind, args: settingsOf(kind) }));
   await Cluster.with({ members, args }, async (cluster) => {
@@ -75,7 +76,7 @@ test("two upstream members and an appliance agree on v2 keys", async (t) => {
 
 test("v2 keys stay on appliances while upstream members without a v2 store lead", async (t) => {
   if (requireOfficial(t, "etcd") === undefined || officialMinor() < 6) return;
-  t.diagnostic(`V2_SEED=${seed}`);
+  t.diagnostic(`TEST_SEED=${seed}`);
   const random = new SeededRandom(seed);
   const members = [
     { kind: "ours", args: ["--enable-v2", ...settingsOf("ours")] },

@@ -1,7 +1,9 @@
 // `etcdctl migrate` turns v2 keys into the same v3 keys as upstream's of 3.4.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
+import { testSeed as seed } from "../../src/base/testing/test-run.ts";
 import { officialEtcdctl, officialMinor, requireOfficial } from "../official.ts";
 import { runCommand } from "../support/command.ts";
 import { ownCommand } from "../support/own-command.ts";
@@ -11,7 +13,6 @@ import { startOn } from "../utl/etcdutl.ts";
 import { levelIndexes } from "./comparable.ts";
 import { writeV2 } from "./v2-data.ts";
 
-const seed = Number(process.env.V2_SEED ?? Date.now() % 2 ** 31);
 const env = { ETCDCTL_API: "3" };
 
 async function v3KeysOf(endpoint: string): Promise<unknown> {
@@ -31,7 +32,7 @@ async function migrate(kind: ServerKind, dataDir: string): Promise<string> {
 
 test("v2 keys become the same v3 keys as with upstream etcdctl", async (t) => {
   if (requireOfficial(t, "etcd") === undefined || officialMinor() !== 4) return;
-  t.diagnostic(`V2_SEED=${seed}`);
+  t.diagnostic(`TEST_SEED=${seed}`);
   const kinds = ["ours", "official"] as const;
   const dirs = [await temporaryDirectory(t), await temporaryDirectory(t)];
   const before = await Promise.all(

@@ -1,20 +1,21 @@
 // The keys of the v2 API stay with a member: through crashes, in backups, and on the way between upstream etcd and the appliance.
+
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
+import { testSeed as seed } from "../../src/base/testing/test-run.ts";
 import { officialMinor, requireOfficial } from "../official.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { etcdutl, saidBy, startOn } from "../utl/etcdutl.ts";
 import { v2StateOf, writeV2 } from "./v2-data.ts";
 
-const seed = Number(process.env.V2_SEED ?? Date.now() % 2 ** 31);
 /** Raft snapshots come often, and only some of the keys are in the last one. */
 const flags = ["--enable-v2", "--snapshot-count", "400"];
 const requests = 1_500;
 
 test("v2 keys survive kills at any moment", async (t) => {
-  t.diagnostic(`V2_SEED=${seed}`);
+  t.diagnostic(`TEST_SEED=${seed}`);
   const random = new SeededRandom(seed);
   const dataDir = await temporaryDirectory(t);
   for (let round = 0; round < 4; round++) {
@@ -31,7 +32,7 @@ test("v2 keys survive kills at any moment", async (t) => {
 
 test("v2 keys move to the appliance and back", async (t) => {
   if (requireOfficial(t, "etcd") === undefined || officialMinor() > 5) return;
-  t.diagnostic(`V2_SEED=${seed}`);
+  t.diagnostic(`TEST_SEED=${seed}`);
   const random = new SeededRandom(seed);
   const dir = await temporaryDirectory(t);
   const [theirs, ours, again] = ["official", "ours", "again"].map((name) => join(dir, name));
@@ -55,7 +56,7 @@ test("v2 keys move to the appliance and back", async (t) => {
 });
 
 test("backups of the appliance contain v2 keys", async (t) => {
-  t.diagnostic(`V2_SEED=${seed}`);
+  t.diagnostic(`TEST_SEED=${seed}`);
   const random = new SeededRandom(seed);
   const dir = await temporaryDirectory(t);
   const [ours, restored] = ["ours", "restored"].map((name) => join(dir, name));

@@ -1,10 +1,12 @@
 // Random requests to /v2/keys get the same status, headers and body from the appliance and from upstream etcd 3.4. A failure names what
 // replays it:
 //
-//     ETCD_DIFFERENTIAL_SEED=<seed> ETCD_DIFFERENTIAL_PATH=<path> npm test -- test/v2/random-requests.test.ts
+//     TEST_SEED=<seed> ETCD_DIFFERENTIAL_PATH=<path> npm test -- test/v2/random-requests.test.ts
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import { fc } from "../../src/base/testing/fast-check.ts";
+import { testSeed as seed } from "../../src/base/testing/test-run.ts";
 import { officialMinor, requireOfficial } from "../official.ts";
 import { onBoth, startPair, stopPair } from "../support/pair.ts";
 import { comparable, levelIndexes } from "./comparable.ts";
@@ -12,7 +14,6 @@ import { type BuildV2, randomV2 } from "./random-v2.ts";
 import { askV2, openV2, readV2, type V2Answer, type V2Request } from "./v2-client.ts";
 
 const scale = Number(process.env.ETCD_DIFFERENTIAL_SCALE ?? 1);
-const seed = Number(process.env.ETCD_DIFFERENTIAL_SEED ?? Date.now() % 0x7fffffff);
 const path = process.env.ETCD_DIFFERENTIAL_PATH;
 /** A slower machine asks less. */
 const timeLimitMs = 20_000 * scale;
@@ -50,6 +51,6 @@ test("random requests to /v2/keys get the answers of upstream etcd", async (t) =
     { seed, numRuns: 100 * scale, endOnFailure: true, ...(path !== undefined && { path }) },
   );
   t.diagnostic(`${asked} requests`);
-  const replay = `ETCD_DIFFERENTIAL_SEED=${result.seed} ETCD_DIFFERENTIAL_PATH=${result.counterexamplePath}`;
+  const replay = `TEST_SEED=${result.seed} ETCD_DIFFERENTIAL_PATH=${result.counterexamplePath}`;
   assert.ok(!result.failed, `${replay}\n${result.errorInstance}`);
 });

@@ -1,5 +1,5 @@
 // Random requests to the v2 API, for few keys, so that they meet. Indexes are relative to that of the store when the request is sent.
-import fc from "fast-check";
+import { fc } from "../../src/base/testing/fast-check.ts";
 import type { V2Request } from "./v2-client.ts";
 
 /** @param index - of both stores */

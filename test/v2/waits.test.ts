@@ -1,9 +1,11 @@
 // Clients that wait for changes of v2 keys are told the same by the appliance and by upstream etcd 3.4.
+
 import assert from "node:assert/strict";
 import type { IncomingMessage } from "node:http";
 import { createInterface } from "node:readline";
 import { after, before, test } from "node:test";
-import fc from "fast-check";
+import { fc } from "../../src/base/testing/fast-check.ts";
+import { testSeed as seed } from "../../src/base/testing/test-run.ts";
 import { officialMinor, requireOfficial } from "../official.ts";
 import { onBoth, type ServerPair, startPair, stopPair } from "../support/pair.ts";
 import { TestServer } from "../support/server.ts";
@@ -11,7 +13,6 @@ import { levelIndexes } from "./comparable.ts";
 import { randomWrite } from "./random-v2.ts";
 import { askV2, headersOf, openV2 } from "./v2-client.ts";
 
-const seed = Number(process.env.ETCD_DIFFERENTIAL_SEED ?? Date.now() % 0x7fffffff);
 const rounds = 12;
 const isComparable = officialMinor() === 4;
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { InvariantError } from "../../base/index.ts";
+import { fc } from "../../base/testing/fast-check.ts";
 import { type BranchChild, BranchLevels, branchBytes } from "./branch-levels.ts";
 
 const pageBytes = 512;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import { fc } from "../../base/testing/fast-check.ts";
 import { ManualClock } from "../../base/testing/manual-clock.ts";
 import { openBolt } from "./bolt-file.ts";
 import type { BoltBucket, BoltPair } from "./bucket.ts";

@@ -15,6 +15,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { Level } from "level";
 import { SeededRandom } from "../../base/testing/seeded-random.ts";
+import { testSeed as seed } from "../../base/testing/test-run.ts";
 import { hostDisk } from "../../host/index.ts";
 import { readRecords } from "./log-records.ts";
 import { mendDatabase } from "./mend-database.ts";
@@ -83,8 +84,7 @@ test("a log ends before the first page that is missing in it", async (t) => {
 });
 
 test("for any missing pages, the first batches are left", async (t) => {
-  const seed = Number(process.env.SEED ?? Math.floor(Math.random() * 2 ** 31));
-  t.diagnostic(`SEED=${seed}`);
+  t.diagnostic(`TEST_SEED=${seed}`);
   const random = new SeededRandom(seed);
   const whole = await killed(t, 400, 1_000);
   const { size } = await stat(join(whole, "000003.log"));

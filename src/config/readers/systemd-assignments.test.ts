@@ -2,7 +2,7 @@
 // for cases that say so and those with a dollar sign, which only the generator expands.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import { fc } from "../../base/testing/fast-check.ts";
 import { scanAssignments } from "./systemd-assignments.ts";
 
 function valuesOf(text: string): Record<string, string> {

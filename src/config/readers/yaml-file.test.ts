@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { stringify } from "yaml";
+import { fc } from "../../base/testing/fast-check.ts";
 import { ConfigError } from "../config-error.ts";
 import { settingByYamlPath } from "../table/settings-table.ts";
 import { readYamlFile } from "./yaml-file.ts";

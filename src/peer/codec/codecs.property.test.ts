@@ -1,7 +1,7 @@
 // What one member encodes, another one decodes, however the network splits it.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import { fc } from "../../base/testing/fast-check.ts";
 import type { Message, ReceivedMessage } from "../../raft/index.ts";
 import { raftpb } from "../../wire/protobuf/index.ts";
 import { anyMessage, appends, chunkSizes, inChunks } from "../testing/messages.ts";

@@ -1,7 +1,7 @@
 // Streams of random bytes: a decoder accepts them or fails with its one kind of error.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import { fc } from "../../base/testing/fast-check.ts";
 import { anyMessage, appends, chunkSizes, inChunks } from "../testing/messages.ts";
 import { MessageStreamDecoder, messageStreamEncoder } from "./message-stream.ts";
 import {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import { fc } from "../../base/testing/fast-check.ts";
 import { type Entry, type Message, MessageType } from "../../raft/index.ts";
 import { messageInTest as message } from "../../raft/testing/message-in-test.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { shapeRange } from "../../apply/index.ts";
+import { fc } from "../../base/testing/fast-check.ts";
 import { ManualClock } from "../../base/testing/manual-clock.ts";
 import { type Found, type Payload, Slicer } from "../../mvcc/index.ts";
 import { etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
 import { type RangeResult, rangeQuery, shapeRange } from "../../apply/index.ts";
 import { openState } from "../../apply/testing/key-space.ts";
+import { fc } from "../../base/testing/fast-check.ts";
 import { decodeKeyValue, type Store } from "../../mvcc/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { partBytes, partRecordsMax, RangeParts } from "./range-parts.ts";

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import fc from "fast-check";
 import protobuf from "protobufjs";
 import { loadRoot } from "../../../scripts/codegen/schema.ts";
+import { fc } from "../../base/testing/fast-check.ts";
 import type { AnyCodec, AnyMessage, FieldDescriptor } from "./codec.ts";
 import { fieldValue } from "./index.ts";
 import { messageArbitrary } from "./testing/arbitrary.ts";

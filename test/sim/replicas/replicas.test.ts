@@ -1,9 +1,8 @@
 import { test } from "node:test";
+import { testSeeds } from "../../../src/base/testing/test-run.ts";
 import { compareReplicas } from "./compare-replicas.ts";
 
-const firstSeed = Number(process.env.TEST_SEED ?? 1);
-
-for (let seed = firstSeed; seed < firstSeed + 6; seed++) {
+for (const seed of testSeeds(6)) {
   test(`replicas in any condition apply a log alike, and as the model does (seed ${seed})`, () =>
     compareReplicas(seed));
 }
