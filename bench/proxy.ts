@@ -1,8 +1,10 @@
 // What is measured of a proxy: `etcd --proxy=on` beside upstream's `etcd grpc-proxy start`, each in front of the same appliance.
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { reservePort } from "../src/base/testing/reserve-port.ts";
 import { etcdserverpb } from "../src/wire/protobuf/index.ts";
 import { runH2load } from "./h2load.ts";
 import { runLoad } from "./load/closed-loop.ts";
@@ -10,14 +12,7 @@ import { H2Client } from "./load/h2-client.ts";
 import { type Measured, used } from "./measured.ts";
 import { paths, putMessage, rangeMessage } from "./messages.ts";
 import type { Row } from "./row.ts";
-import {
-  freePort,
-  processUsage,
-  programOf,
-  Server,
-  type ServerKind,
-  type Usage,
-} from "./servers.ts";
+import { processUsage, programOf, Server, type ServerKind, type Usage } from "./servers.ts";
 
 const { WatchCreateRequest, WatchRequest } = etcdserverpb;
 const startWithinMs = 30_000;
@@ -37,7 +32,7 @@ class ProxyProcess {
   }
 
   static async start(kind: ServerKind, server: Server): Promise<ProxyProcess> {
-    const port = await freePort();
+    const port = await reservePort();
     const dir = mkdtempSync(join(tmpdir(), `etcd-bench-proxy-${kind}-`));
     const member = `127.0.0.1:${server.port}`;
     const flags =

@@ -1,13 +1,13 @@
 // Starts the servers to compare, each with a new data directory and fsync on, and reads their resource usage.
+
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
-import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { performance } from "node:perf_hooks";
 import { fileURLToPath } from "node:url";
 import { officialFolder } from "../scripts/official/build-official.ts";
+import { reservePort } from "../src/base/testing/reserve-port.ts";
 
 export type ServerKind = "upstream" | "appliance";
 
@@ -75,7 +75,7 @@ export class Server {
       throw new Error(`Cannot start the ${kind} server: ${program} is missing`);
     const servers: Server[] = [];
     for (let n = 0; n < members; n++) {
-      const ports = [await freePort(), await freePort(), await freePort()] as const;
+      const ports = [await reservePort(), await reservePort(), await reservePort()] as const;
       servers.push(new Server(kind, `member-${n}`, ports));
     }
     const cluster = servers.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(",");
@@ -190,24 +190,6 @@ async function isHealthy(url: string): Promise<boolean> {
     return (await answer.text()).includes('"health":"true"');
   } catch {
     return false;
-  }
-}
-
-/** Below the ports that Linux gives to outgoing connections, one of which could take a free port before its server listens. */
-let nextPort = 20_000;
-
-export async function freePort(): Promise<number> {
-  for (;;) {
-    const port = nextPort++;
-    const server = createServer().listen(port, "127.0.0.1");
-    try {
-      await once(server, "listening");
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === "EADDRINUSE") continue;
-      throw error;
-    }
-    await once(server.close(), "close");
-    return port;
   }
 }
 

@@ -1,4 +1,5 @@
 // The repository as a dependency: npm installs it from a tarball and from git, in clean folders outside the checkout.
+
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -6,7 +7,7 @@ import { chmod, cp, mkdir, readdir, readFile, writeFile } from "node:fs/promises
 import { delimiter, dirname, join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
-import { freePort } from "../test/official.ts";
+import { reservePort } from "../src/base/testing/reserve-port.ts";
 import { temporaryDirectory } from "../test/support/temporary-directory.ts";
 
 const root = join(import.meta.dirname, "..");
@@ -62,7 +63,9 @@ async function assertWorking(place: Place): Promise<string> {
   const version = await run(place, join(bin, "etcd"), "--version");
   assert.match(version, /^etcd Version: 3\.\d+\.\d+$/m);
   assert.match(await run(place, join(bin, "etcdutl"), "version"), /^etcdutl version: 3\./);
-  const [client, peer] = [await freePort(), await freePort()].map((n) => `http://127.0.0.1:${n}`);
+  const [client, peer] = [await reservePort(), await reservePort()].map(
+    (n) => `http://127.0.0.1:${n}`,
+  );
   // So long that a thread reads it.
   const limits = join(place.cwd, "limits.yaml");
   await writeFile(limits, `${"# comment\n".repeat(10_000)}default:\n  watches: 1000\n`);

@@ -1,16 +1,17 @@
 // An upgrade replaces the files of a running member, which continues until it is restarted: once it serves, it must load nothing
 // more, whatever the request.
+
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { glob, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
+import { reservePort } from "../src/base/testing/reserve-port.ts";
 import { fakeWorld } from "../src/cli/testing/fake-world.ts";
 import { Client } from "../src/client/index.ts";
 import { runEtcdctl } from "../src/ctl/index.ts";
 import { etcdserverpb, services, v3electionpb, v3lockpb } from "../src/wire/protobuf/index.ts";
-import { freePort } from "../test/official.ts";
 import { temporaryDirectory } from "../test/support/temporary-directory.ts";
 import { buildPrograms } from "./build.ts";
 
@@ -74,8 +75,8 @@ test("a member without its program files serves everything, and stops cleanly", 
   const source = join(import.meta.dirname, "../src/bin/etcd.ts");
   await buildPrograms({ outDir, entryPoints: { etcd: source } });
   const [url, peer] = [
-    `http://127.0.0.1:${await freePort()}`,
-    `http://127.0.0.1:${await freePort()}`,
+    `http://127.0.0.1:${await reservePort()}`,
+    `http://127.0.0.1:${await reservePort()}`,
   ];
   const member = new BuiltMember(join(outDir, "bin/etcd"), url, [
     ...["--data-dir", join(folder, "data"), "--name", "m1"],

@@ -1,11 +1,12 @@
 // `etcdctl init` as a program with the etcd beside it: what it writes a member starts with, and what no member could start
 // with is not written.
+
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { freePort } from "./official.ts";
+import { reservePort } from "../src/base/testing/reserve-port.ts";
 import { ownCommand } from "./support/own-command.ts";
 import { temporaryDirectory } from "./support/temporary-directory.ts";
 
@@ -44,7 +45,7 @@ async function healthy(endpoint: string): Promise<void> {
 }
 
 async function ports(): Promise<{ client: number; flags: string[] }> {
-  const [client, peer] = [await freePort(), await freePort()];
+  const [client, peer] = [await reservePort(), await reservePort()];
   return { client, flags: ["--client-port", String(client), "--peer-port", String(peer)] };
 }
 

@@ -1,4 +1,5 @@
 // Both clients with real servers: upstream etcd and the appliance, with and without TLS, with and without passwords.
+
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -6,8 +7,9 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { freePort, officialEtcd, requireOfficial } from "../../test/official.ts";
+import { officialEtcd, requireOfficial } from "../../test/official.ts";
 import { type ServerKind, TestServer } from "../../test/support/server.ts";
+import { reservePort } from "../base/testing/reserve-port.ts";
 import { authpb, etcdserverpb, type mvccpb, services } from "../wire/protobuf/index.ts";
 import { Client } from "./client.ts";
 import { ClientError, LightClient, Status, type TlsOptions } from "./light/index.ts";
@@ -194,8 +196,8 @@ async function startTlsServer(t: TestContext): Promise<TlsServer | undefined> {
     dns: ["etcd.test", "localhost"],
     ip: ["127.0.0.1"],
   });
-  const endpoint = `https://127.0.0.1:${await freePort()}`;
-  const peerUrl = `http://127.0.0.1:${await freePort()}`;
+  const endpoint = `https://127.0.0.1:${await reservePort()}`;
+  const peerUrl = `http://127.0.0.1:${await reservePort()}`;
   const args = [
     ...["--data-dir", join(folder, "data"), "--listen-client-urls", endpoint],
     ...["--advertise-client-urls", endpoint, "--listen-peer-urls", peerUrl],

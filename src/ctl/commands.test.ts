@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import { createServer } from "node:net";
 import { test } from "node:test";
+import { reservePort } from "../base/testing/reserve-port.ts";
 import { type Command, commandPath } from "../cli/index.ts";
 import { fakeWorld } from "../cli/testing/fake-world.ts";
 import { etcdctl, runEtcdctl } from "./commands.ts";
@@ -46,12 +45,7 @@ async function run(argv: readonly string[], given: Given = {}) {
 
 /** A port without a listener. */
 async function closedEndpoint(): Promise<string> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const address = server.address();
-  assert.ok(typeof address === "object" && address !== null);
-  server.close();
-  return `127.0.0.1:${address.port}`;
+  return `127.0.0.1:${await reservePort()}`;
 }
 
 test("a variable sets its flag", async () => {

@@ -1,13 +1,15 @@
 // The files of this module against upstream etcd: golden bytes of a 3.4.23 member, and each side reading the other's files.
+
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { freePort, requireOfficial, startOfficialEtcd } from "../../test/official.ts";
+import { requireOfficial, startOfficialEtcd } from "../../test/official.ts";
 import { ManualClock } from "../base/testing/manual-clock.ts";
 import { MemoryDisk } from "../base/testing/memory-disk.ts";
+import { reservePort } from "../base/testing/reserve-port.ts";
 import { hostDisk } from "../host/index.ts";
 import { type Entry, EntryType } from "../raft/index.ts";
 import { etcdserverpb, raftpb } from "../wire/protobuf/index.ts";
@@ -123,7 +125,7 @@ async function dataDirectory(t: TestContext): Promise<string> {
 test("upstream etcd starts on a log written here and serves its v3 and v2 keys", async (t) => {
   if (requireOfficial(t, "etcd") === undefined) return;
   const dataDir = await dataDirectory(t);
-  const peerUrl = `http://127.0.0.1:${await freePort()}`;
+  const peerUrl = `http://127.0.0.1:${await reservePort()}`;
   const member = 0x0123456789abcdefn;
   const metadata = etcdserverpb.Metadata.encode(
     etcdserverpb.Metadata.create({ nodeId: member, clusterId: 0xfedcba9876543210n }),

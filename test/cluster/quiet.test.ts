@@ -1,9 +1,10 @@
 // A healthy member logs nothing at warning or above, neither while it starts, nor under load, nor while it stops. So `journalctl -p
 // warning` shows only what needs attention.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { reservePort } from "../../src/base/testing/reserve-port.ts";
 import { plainListenersMessage } from "../../src/config/index.ts";
-import { freePort } from "../official.ts";
 import { freeAddress } from "../support/addresses.ts";
 import { Cluster } from "./support/cluster.ts";
 import { Load } from "./support/load.ts";
@@ -51,7 +52,7 @@ test("a single member starts, works, stops and starts again without a warning", 
 });
 
 test("a member that serves plain HTTP to the network logs that once", async () => {
-  const client = `0.0.0.0:${await freePort()}`;
+  const client = `0.0.0.0:${await reservePort()}`;
   const place = { client, peer: await freeAddress(), launcher: [] };
   await Cluster.with({ members: [{ kind: "ours", place }], args: patient }, async (cluster) => {
     const said = loud(cluster.members[0]!).map(({ level, msg }) => `${level} ${msg}`);

@@ -1,11 +1,13 @@
 // A copy of the repository starts a server with `npm start`.
+
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { cp, mkdtemp, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { freePort, requireOfficial } from "../official.ts";
+import { reservePort } from "../../src/base/testing/reserve-port.ts";
+import { requireOfficial } from "../official.ts";
 import { runCommand } from "../support/command.ts";
 
 const repository = join(import.meta.dirname, "../..");
@@ -29,8 +31,8 @@ test("npm start in a copy of the repository serves the given ports", async (t) =
   if (etcdctl === undefined) return;
   const copy = await mkdtemp(join(tmpdir(), "etcd-npm-start-"));
   await copyRepository(copy);
-  const endpoint = `127.0.0.1:${await freePort()}`;
-  const peerUrl = `http://127.0.0.1:${await freePort()}`;
+  const endpoint = `127.0.0.1:${await reservePort()}`;
+  const peerUrl = `http://127.0.0.1:${await reservePort()}`;
   const flags = [
     ...["--listen-client-urls", `http://${endpoint}`],
     ...["--advertise-client-urls", `http://${endpoint}`],

@@ -1,15 +1,16 @@
 // Raft and the transport with an upstream member: a cluster of two, whose other member is only src/raft and src/peer. Neither can commit
 // anything alone.
+
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { reservePort } from "../../src/base/testing/reserve-port.ts";
 import { etcdserverpb } from "../../src/wire/protobuf/index.ts";
 import { eventually } from "../cluster/support/eventually.ts";
 import {
-  freePort,
   officialEtcd,
   officialEtcdctl,
   officialMinor,
@@ -39,7 +40,7 @@ class Pair {
     const etcd = requireOfficial(t, "etcd");
     const etcdctl = requireOfficial(t, "etcdctl");
     if (etcd === undefined || etcdctl === undefined) return undefined;
-    const url = async () => `http://127.0.0.1:${await freePort()}`;
+    const url = async () => `http://127.0.0.1:${await reservePort()}`;
     const urls = new Map([
       ["official", await url()],
       ["bare", await url()],

@@ -1,9 +1,6 @@
 // Listen addresses of members. Ports must be known before members start, as all are told about all, and remain theirs while they are down.
-// So each test process has its own loopback address, 127.64.0.0 and above, where nobody else uses ports: a port that was free there once is
-// free until this process assigns it.
-import { type AddressInfo, createServer } from "node:net";
-
-const given = new Set<number>();
+// Each test process has its own loopback addresses, 127.64.0.0 and above, so a member never reaches a member of another test.
+import { reservePort } from "../../src/base/testing/reserve-port.ts";
 
 /** This process's own address. Process IDs of Linux have at most 22 bits. */
 export const loopbackHost = [
@@ -13,7 +10,7 @@ export const loopbackHost = [
   process.pid & 0xff,
 ].join(".");
 
-/** Two more addresses for this process, to simulate several machines. Ports that are free on the first one are free on these. */
+/** Two more addresses for this process, to simulate several machines. */
 export const otherLoopbackHosts: readonly [string, string] = [
   loopbackHost.replace(/^127\.(\d+)/, (_, second) => `127.${Number(second) + 64}`),
   loopbackHost.replace(/^127\.(\d+)/, (_, second) => `127.${Number(second) + 128}`),
@@ -25,23 +22,7 @@ export const spareLoopbackHost: string = loopbackHost.replace(
   (_, second) => `127.${Number(second) - 64}`,
 );
 
-async function anyPort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve, reject) => {
-    server.once("error", reject);
-    server.listen(0, loopbackHost, resolve);
-  });
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
-
-/** `host:port`, assigned only once. */
+/** `host:port`, reserved for this process. */
 export async function freeAddress(): Promise<string> {
-  for (;;) {
-    const port = await anyPort();
-    if (given.has(port)) continue;
-    given.add(port);
-    return `${loopbackHost}:${port}`;
-  }
+  return `${loopbackHost}:${await reservePort()}`;
 }

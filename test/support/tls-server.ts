@@ -1,10 +1,11 @@
 // Servers that accept only clients with a certificate.
+
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import { reservePort } from "../../src/base/testing/reserve-port.ts";
 import type { CertificateFiles, TestAuthority } from "../../src/client/testing/certificates.ts";
-import { freePort } from "../official.ts";
 import { withQuickPasswords } from "./etcd-process.ts";
 import { getText } from "./get-text.ts";
 import { type ServerKind, serverCommand } from "./server.ts";
@@ -33,14 +34,14 @@ export async function startTlsServer(
   extraArgs: readonly string[] = [],
 ): Promise<TlsServer> {
   const { authority, folder, server } = identity;
-  const endpoint = `127.0.0.1:${await freePort()}`;
+  const endpoint = `127.0.0.1:${await reservePort()}`;
   const dataDir = join(folder, `data-${endpoint.split(":")[1]}`);
   const [program, ...programArgs] = serverCommand(kind);
   const args = [
     ...programArgs,
     ...["--data-dir", dataDir, "--listen-client-urls", `https://${endpoint}`],
     ...["--advertise-client-urls", "http://localhost:2379"],
-    ...["--listen-peer-urls", `http://127.0.0.1:${await freePort()}`],
+    ...["--listen-peer-urls", `http://127.0.0.1:${await reservePort()}`],
     ...["--initial-advertise-peer-urls", "http://localhost:2380"],
     ...["--initial-cluster", "default=http://localhost:2380"],
     ...["--cert-file", server.cert, "--key-file", server.key],
