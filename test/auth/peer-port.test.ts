@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TestAuthority } from "../../src/tls/testing/test-authority.ts";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
-import { Cluster, quickElections } from "../cluster/support/cluster.ts";
+import { Cluster } from "../cluster/support/cluster.ts";
 import { eventually } from "../cluster/support/eventually.ts";
 import type { ClusterMember } from "../cluster/support/member.ts";
 import { statusOf } from "../cluster/support/observe.ts";
@@ -45,7 +45,7 @@ async function storeRequester(cluster: Cluster): Promise<(token?: string) => Pro
 }
 
 test("with authentication enabled, the store is sent only to an administrator", async () => {
-  await Cluster.with({ members: [{ kind: "ours" }], args: quickElections }, async (cluster) => {
+  await Cluster.with({ members: [{ kind: "ours" }] }, async (cluster) => {
     const request = await storeRequester(cluster);
     assert.equal(await request(), 200);
     const { ann, root } = await enableAuth(cluster.members[0]!);
@@ -60,7 +60,7 @@ test("with authentication enabled, the store is sent only to an administrator", 
 });
 
 test("authentication of the v2 API protects the store too", async () => {
-  const args = [...quickElections, "--enable-v2"];
+  const args = ["--enable-v2"];
   await Cluster.with({ members: [{ kind: "ours" }], args }, async (cluster) => {
     const request = await storeRequester(cluster);
     const auth = `${cluster.members[0]!.clientUrl}/v2/auth`;
@@ -74,7 +74,7 @@ test("authentication of the v2 API protects the store too", async () => {
 
 test("a learner is promoted only for an administrator, also through a follower", async () => {
   const members = [{ kind: "ours" }, { kind: "ours" }] as const;
-  await Cluster.with({ members, args: quickElections }, async (cluster) => {
+  await Cluster.with({ members }, async (cluster) => {
     const learner = await cluster.add({ kind: "ours" }, { learner: true });
     const leader = await cluster.leader();
     const follower = cluster.members.find((member) => member !== leader)!;
@@ -102,7 +102,7 @@ test("with peer certificates, a follower forwards a promotion for a client witho
   const issued = await authority.issue("root", { hosts: [loopbackHost, "localhost"] });
   const tls = { caFile: authority.caFile, ...issued };
   const members = [1, 2].map(() => ({ kind: "ours", tls }) as const);
-  await Cluster.with({ members, args: quickElections }, async (cluster) => {
+  await Cluster.with({ members }, async (cluster) => {
     const [follower] = await cluster.followers();
     await enableAuth(follower!);
     assert.match(await new UserClient(follower!.client).try(MemberPromote, unknownId), notFound);
@@ -112,7 +112,7 @@ test("with peer certificates, a follower forwards a promotion for a client witho
 test("upstream members and the appliance accept each other's forwarded promotions", async (t) => {
   if (requireOfficial(t, "etcd") === undefined) return;
   const members = [{ kind: "ours" }, { kind: "official" }] as const;
-  await Cluster.with({ members, args: quickElections }, async (cluster) => {
+  await Cluster.with({ members }, async (cluster) => {
     const [own, upstream] = cluster.members as [ClusterMember, ClusterMember];
     await cluster.moveLeader(upstream);
     const { version } = await statusOf(upstream);

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { testSeed as seed } from "../../src/base/testing/test-run.ts";
-import { Cluster, quickElections } from "../cluster/support/cluster.ts";
+import { Cluster } from "../cluster/support/cluster.ts";
 import type { MemberKind } from "../cluster/support/member.ts";
 import { allSay, ourMinor } from "../cluster/support/versions.ts";
 import { officialMinor, requireOfficial } from "../official.ts";
@@ -50,8 +50,7 @@ for (const leading of ["official", "ours"] as const) {
   test(`they get the same responses in a cluster of both, led by one that is ${leading}`, async (t) => {
     if (requireOfficial(t, "etcd") === undefined) return;
     const members = kinds.map((kind) => ({ kind }));
-    const args = quickElections;
-    await Cluster.with({ members, args }, async (cluster) => {
+    await Cluster.with({ members }, async (cluster) => {
       await cluster.moveLeader(cluster.of(leading)[0]!);
       // Before that, members of 3.4 and later ones may use different names for a token.
       await allSay(cluster, `3.${Math.min(officialMinor(), ourMinor)}.0`);

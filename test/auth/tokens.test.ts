@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { Client } from "../../src/client/index.ts";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
-import { Cluster, quickElections } from "../cluster/support/cluster.ts";
+import { Cluster } from "../cluster/support/cluster.ts";
 import { requireOfficial } from "../official.ts";
 import { runCommand } from "../support/command.ts";
 import { EtcdClient } from "../support/etcd-client.ts";
@@ -24,8 +24,7 @@ const invalid = "16 etcdserver: invalid auth token";
 
 test("a token works on every member at once, and on none after its user is deleted", async () => {
   const members = [{ kind: "ours" }, { kind: "ours" }, { kind: "ours" }] as const;
-  const args = quickElections;
-  await Cluster.with({ members, args }, async (cluster) => {
+  await Cluster.with({ members }, async (cluster) => {
     const clients = cluster.members.map(({ client }) => client);
     const nobody = new UserClient(clients[0]!);
     await addUsers(nobody, { root: [], ann: [{ kind: "READ", key: "a" }] });
@@ -139,7 +138,7 @@ test("with tokens disabled nobody gets one, and everything else is unchanged", a
 test("a JWT expires with a change of users, for every request and on every member", async (t) => {
   const secret = join(await temporaryDirectory(t), "secret");
   await writeFile(secret, "0123456789abcdef0123456789abcdef");
-  const args = [...quickElections, "--auth-token", `jwt,sign-method=HS256,priv-key=${secret}`];
+  const args = ["--auth-token", `jwt,sign-method=HS256,priv-key=${secret}`];
   await Cluster.with({ members: [{ kind: "ours" }, { kind: "ours" }], args }, async (cluster) => {
     const leader = await cluster.leader();
     const [follower] = await cluster.followers();

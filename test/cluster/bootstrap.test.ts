@@ -6,7 +6,7 @@ import { rm } from "node:fs/promises";
 import { type TestContext, test } from "node:test";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { officialMinor, requireOfficial } from "../official.ts";
-import { Cluster, quickElections } from "./support/cluster.ts";
+import { Cluster, stableElections } from "./support/cluster.ts";
 import { eventually } from "./support/eventually.ts";
 import { ClusterMember, type MemberKind } from "./support/member.ts";
 import { agreedLeader, statusOf } from "./support/observe.ts";
@@ -57,7 +57,7 @@ async function membersMeet(
 ): Promise<void> {
   const members: ClusterMember[] = [];
   for (const [n, kind] of kinds.entries()) members.push(await create(t, kind, `m${n + 1}`));
-  for (const member of members) member.start([...discovery, ...quickElections]);
+  for (const member of members) member.start([...discovery, ...stableElections]);
   await Promise.all(members.map((member) => member.ready()));
   await eventually("all members name one leader", () => agreedLeader(members));
   await put(members[0]!, "met", "yes");
@@ -106,7 +106,7 @@ test("members meet at another etcd cluster", async (t) => {
 
 test("a founder that is alone in its settings does not begin an empty cluster when it has lost its data", async (t) => {
   const founder = await create(t, "ours", "founder");
-  const alone = ["--initial-cluster", founder.initialEntry, ...quickElections];
+  const alone = ["--initial-cluster", founder.initialEntry, ...stableElections];
   founder.start(alone);
   await founder.ready();
   const second = await create(t, "ours", "second");
@@ -127,7 +127,7 @@ test("a founder that is alone in its settings does not begin an empty cluster wh
 
 test("a member that lost its data does not return as if nothing had happened", async () => {
   const options = { members: [{ kind: "ours" }, { kind: "ours" }, { kind: "ours" }] } as const;
-  await Cluster.with({ ...options, args: quickElections }, async (cluster) => {
+  await Cluster.with(options, async (cluster) => {
     const [member] = await cluster.followers();
     await member!.kill();
     await rm(member!.dataDir, { recursive: true });
@@ -143,7 +143,7 @@ test("a member that lost its data does not return as if nothing had happened", a
 
 test("a member that was not added cannot join", async (t) => {
   if (requireOfficial(t, "etcd") === undefined) return;
-  const options = { members: [{ kind: "official" }], args: quickElections } as const;
+  const options = { members: [{ kind: "official" }] } as const;
   await Cluster.with(options, async ({ members }) => {
     const stranger = await create(t, "ours", "m2");
     const entries = `${members[0]!.initialEntry},${stranger.initialEntry}`;
@@ -158,7 +158,7 @@ test("a member that was not added cannot join", async (t) => {
 
 test("the last member of a lost cluster continues alone, and others may join it", async (t) => {
   const options = { members: [{ kind: "ours" }, { kind: "ours" }, { kind: "ours" }] } as const;
-  await Cluster.with({ ...options, args: quickElections }, async (cluster) => {
+  await Cluster.with(options, async (cluster) => {
     const leader = await cluster.leader();
     for (let n = 0; n < 20; n += 1) await put(leader, `key${n}`, `value${n}`);
     const [last, ...lost] = await cluster.followers();
@@ -166,13 +166,13 @@ test("the last member of a lost cluster continues alone, and others may join it"
     await Promise.all([leader, ...lost].map((member) => member.kill()));
     await last!.stop();
 
-    last!.start(["--force-new-cluster", ...quickElections]);
+    last!.start(["--force-new-cluster", ...stableElections]);
     await last!.ready();
     assert.deepEqual(await namesOf(last!), [last!.name]);
     for (let n = 0; n < 20; n += 1) assert.equal(await get(last!, `key${n}`), `value${n}`);
     await put(last!, "later", "1");
     await last!.stop();
-    last!.start(quickElections);
+    last!.start(stableElections);
     await last!.ready();
     assert.equal(await get(last!, "later"), "1");
     const next = await create(t, "ours", "next");
@@ -187,12 +187,12 @@ test("the last member of a lost cluster continues alone, and others may join it"
 
 test("a member moves to another address and the others find it there", async (t) => {
   const options = { members: [{ kind: "ours" }, { kind: "ours" }, { kind: "ours" }] } as const;
-  await Cluster.with({ ...options, args: quickElections }, async (cluster) => {
+  await Cluster.with(options, async (cluster) => {
     const [member] = await cluster.followers();
     const place = await create(t, "ours", "place");
     await member!.stop();
     const urls = ["--listen-peer-urls", place.peerUrl];
-    member!.start([...urls, "--initial-advertise-peer-urls", place.peerUrl, ...quickElections]);
+    member!.start([...urls, "--initial-advertise-peer-urls", place.peerUrl, ...stableElections]);
     await member!.logShows(/knows this member by other peer URLs.*member update/, 0);
     const leader = await cluster.leader();
     await leader.client.ask(

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { Client } from "../../src/client/index.ts";
 import { LightClient, type UnaryCaller } from "../../src/client/light/index.ts";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
-import { Cluster, quickElections } from "./support/cluster.ts";
+import { Cluster } from "./support/cluster.ts";
 import { eventually } from "./support/eventually.ts";
 
 const { Put, Range } = services["etcdserverpb.KV"];
@@ -32,7 +32,7 @@ async function write(caller: UnaryCaller, value: string): Promise<void> {
 const members = [{ kind: "ours" }, { kind: "ours" }, { kind: "ours" }] as const;
 
 test("reads and writes continue when a member dies or hangs, with either client", async () => {
-  await Cluster.with({ members, args: quickElections }, async (cluster) => {
+  await Cluster.with({ members }, async (cluster) => {
     for (const lose of ["kill", "suspend"] as const) {
       // The lost member is the one that the clients use first, and the leader.
       const lost = await cluster.leader();

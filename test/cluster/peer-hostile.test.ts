@@ -7,7 +7,7 @@ import { emptyConfState } from "../../src/raft/index.ts";
 import { filesInMemory, sentFiles } from "../../src/server/testing/sent-files.ts";
 import { raftpb } from "../../src/wire/protobuf/index.ts";
 import { requireOfficial } from "../official.ts";
-import { Cluster, quickElections } from "./support/cluster.ts";
+import { Cluster } from "./support/cluster.ts";
 import { eventually } from "./support/eventually.ts";
 import { ClusterMember } from "./support/member.ts";
 import { agreement, statusOf } from "./support/observe.ts";
@@ -268,7 +268,7 @@ const poisons: readonly (Poison & { readonly name: string; readonly log: RegExp 
 test("nothing but traffic of healthy members changes anything through the peer port", async (t) => {
   if (requireOfficial(t, "etcd") === undefined) return;
   const kind = "ours";
-  const args = [...quickElections, "--strict-reconfig-check=false"];
+  const args = ["--strict-reconfig-check=false"];
   await Cluster.with({ members: [{ kind }, { kind }, { kind }], args }, async (cluster) => {
     const leader = await cluster.leader();
     await put(leader, ["before", "x"]);

@@ -4,7 +4,7 @@
 import { type TestContext, test } from "node:test";
 import { officialMinor, requireOfficial } from "../official.ts";
 import { leasesThroughEveryMember, writesThroughEveryMember } from "./mixed-scenarios.ts";
-import { Cluster, quickElections } from "./support/cluster.ts";
+import { Cluster } from "./support/cluster.ts";
 import { agreement } from "./support/observe.ts";
 import { allSay } from "./support/versions.ts";
 
@@ -22,7 +22,7 @@ async function inTurn(t: TestContext, kinds: readonly ("earlier" | "ours" | "off
     kind === "earlier" ? ({ kind: "ours", program: earlier } as const) : { kind },
   );
   const minors = kinds.includes("official") ? [earlierMinor, officialMinor()] : [earlierMinor];
-  await Cluster.with({ members, args: quickElections }, async (cluster) => {
+  await Cluster.with({ members }, async (cluster) => {
     for (const member of cluster.members) {
       await cluster.moveLeader(member);
       await writesThroughEveryMember(cluster);

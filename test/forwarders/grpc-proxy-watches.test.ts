@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
-import { Cluster, quickElections } from "../cluster/support/cluster.ts";
+import { Cluster } from "../cluster/support/cluster.ts";
 import { eventually } from "../cluster/support/eventually.ts";
 import { EtcdClient } from "../support/etcd-client.ts";
 import { getText } from "../support/get-text.ts";
@@ -121,7 +121,7 @@ test("progress is reported when asked for, and a compacted start is refused", as
 
 test("watches go on, each event once, while members are killed, hang and are replaced", async (t) => {
   const members = [{ kind: "ours" }, { kind: "ours" }, { kind: "ours" }] as const;
-  await Cluster.with({ members, args: quickElections }, async (cluster) => {
+  await Cluster.with({ members }, async (cluster) => {
     const endpoints = cluster.members.map(({ endpoint }) => endpoint).join(",");
     const { address } = await startSubProgram(t, "grpc-proxy", [
       ...["--endpoints", endpoints, "--endpoints-auto-sync-interval", "200ms"],

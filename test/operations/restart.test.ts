@@ -1,7 +1,7 @@
 // `etcdctl cluster restart` with writers at work. Members are restarted by a command that the operator gives, which asks this test.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Cluster, quickElections } from "../cluster/support/cluster.ts";
+import { Cluster } from "../cluster/support/cluster.ts";
 import { Load } from "../cluster/support/load.ts";
 import { requireOfficial } from "../official.ts";
 import { Operator } from "./cluster-command.ts";
@@ -11,7 +11,7 @@ const pids = ({ members }: Cluster) => members.map(({ pid }) => pid);
 
 test("members restart one by one under load, also after an interruption at each step", async (t) => {
   const members = Array.from({ length: 3 }, () => ({ kind: "ours" }) as const);
-  await Cluster.with({ members, args: quickElections }, async (cluster) => {
+  await Cluster.with({ members }, async (cluster) => {
     const load = await Load.start(cluster);
     await load.goesOn();
     const operator = new Operator(t, { ETCDCTL_ENDPOINTS: cluster.endpoints[0]! });
@@ -48,7 +48,7 @@ test("members restart one by one under load, also after an interruption at each 
 test("without a command it waits for the operator, and refuses while a member is down", async (t) => {
   if (requireOfficial(t, "etcd") === undefined) return;
   const members = [{ kind: "ours" }, { kind: "official" }, { kind: "official" }] as const;
-  await Cluster.with({ members, args: quickElections }, async (cluster) => {
+  await Cluster.with({ members }, async (cluster) => {
     const load = await Load.start(cluster);
     const operator = new Operator(t, { ETCDCTL_ENDPOINTS: cluster.endpoints.join() });
     const restart = ["cluster", "restart", "--when-safe", "--yes"];

@@ -5,7 +5,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { cacheFolder } from "../../scripts/official/build-official.ts";
-import { Cluster, quickElections } from "../cluster/support/cluster.ts";
+import { Cluster } from "../cluster/support/cluster.ts";
 import { buildGo } from "../support/build-go.ts";
 import { Conversation, runCommand } from "../support/command.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
@@ -71,7 +71,7 @@ test("clients of other languages go on while members behind a proxy are killed",
     else commands.push(command);
   }
   if (commands.length === 0) return t.skip("go, java and rust are not installed");
-  await Cluster.with({ members, args: quickElections }, async (cluster) => {
+  await Cluster.with({ members }, async (cluster) => {
     const endpoints = cluster.members.map(({ clientUrl }) => clientUrl).join(",");
     const proxy = await ProxyProcess.start({
       args: ["--proxy-endpoints", endpoints, "--proxy-failure-wait=500"],

@@ -6,7 +6,7 @@ import { existsSync } from "node:fs";
 import { connect } from "node:net";
 import { test } from "node:test";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
-import { Cluster, quickElections } from "../cluster/support/cluster.ts";
+import { Cluster } from "../cluster/support/cluster.ts";
 import type { MemberSpec } from "../cluster/support/member.ts";
 import { requireNamespaces } from "../cluster/support/network/ip.ts";
 import { type Host, makeHosts } from "../support/hosts.ts";
@@ -26,7 +26,7 @@ test("ten proxies serve their machines, and one boots while the leader changes",
   if (!requireNamespaces(t)) return;
   const hosts = makeHosts(t, 13);
   const members = hosts.slice(0, 3).map(memberOn);
-  await Cluster.with({ members, args: quickElections }, async (cluster) => {
+  await Cluster.with({ members }, async (cluster) => {
     const endpoints = cluster.members.map(({ clientUrl }) => clientUrl).join(",");
     const proxies = await Promise.all(
       hosts.slice(3).map(({ address, launcher }) =>

@@ -2,7 +2,7 @@
 // the proxy until none of the first members is left; one watch and one lease stay on the same stream all the time.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Cluster, quickElections } from "../cluster/support/cluster.ts";
+import { Cluster } from "../cluster/support/cluster.ts";
 import { Load } from "../cluster/support/load.ts";
 import { requireOfficial } from "../official.ts";
 import { ProxyProcess } from "./support/proxy-process.ts";
@@ -12,7 +12,7 @@ const members = [{ kind: "ours" }, { kind: "official" }, { kind: "ours" }] as co
 
 test("clients of a proxy survive the replacement of all members, and so does the proxy", async (t) => {
   if (requireOfficial(t, "etcd") === undefined) return;
-  await Cluster.with({ members, args: quickElections }, async (cluster) => {
+  await Cluster.with({ members }, async (cluster) => {
     const initialCluster = cluster.members.map(({ initialEntry }) => initialEntry).join(",");
     const proxy = await ProxyProcess.start({
       args: ["--initial-cluster", initialCluster, "--proxy-failure-wait=500"],

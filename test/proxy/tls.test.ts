@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { TestAuthority } from "../../src/tls/testing/test-authority.ts";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { verdictOf } from "../auth/support/users.ts";
-import { Cluster, quickElections } from "../cluster/support/cluster.ts";
+import { Cluster } from "../cluster/support/cluster.ts";
 import { loopbackHost } from "../support/addresses.ts";
 import { EtcdClient } from "../support/etcd-client.ts";
 import { ProxyProcess } from "./support/proxy-process.ts";
@@ -21,8 +21,7 @@ test("a proxy uses certificates on both sides, and tokens pass", async (t) => {
   const authority = await TestAuthority.create(t);
   const tls = { caFile: authority.caFile, ...(await authority.issue("member", { hosts })) };
   const members = [{ kind: "ours", tls }] as const;
-  const args = quickElections;
-  await Cluster.with({ members, args }, async (cluster) => {
+  await Cluster.with({ members }, async (cluster) => {
     // Members would take a client with this certificate for root.
     const own = await authority.issue("root", { hosts });
     const proxy = await ProxyProcess.start({

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { connect } from "node:tls";
 import { promisify } from "node:util";
-import { Cluster, quickElections } from "../cluster/support/cluster.ts";
+import { Cluster } from "../cluster/support/cluster.ts";
 import { eventually } from "../cluster/support/eventually.ts";
 import { Load } from "../cluster/support/load.ts";
 import type { ClusterMember } from "../cluster/support/member.ts";
@@ -136,7 +136,7 @@ test("certificates and the authority of a new cluster are replaced under load, a
   const etcdctl = requireOfficial(t, "etcdctl");
   if (etcdctl === undefined) return;
   const { machines, printed, members } = await initialize(t);
-  await Cluster.with({ members, args: quickElections }, async (cluster) => {
+  await Cluster.with({ members }, async (cluster) => {
     const credentials = /export (ETCDCTL_CACERT=.*)/.exec(printed)![1]!;
     const env = Object.fromEntries(credentials.split(" ").map((pair) => pair.split("=")));
     const endpoints = ["--endpoints", cluster.members[0]!.clientUrl];
@@ -199,7 +199,7 @@ function pairOf(folder: string): Pick<ClientTls, "cert" | "key"> {
 
 test("a new authority does not sign before all members trust it", async (t) => {
   const { machines, members } = await initialize(t);
-  await Cluster.with({ members, args: quickElections }, async (cluster) => {
+  await Cluster.with({ members }, async (cluster) => {
     const first = await machines.ctl("certs", "rotate-ca");
     const refused = await machines.tryCtl("m1", "certs", "rotate-ca");
     assert.equal(refused.exit, 1);
@@ -225,7 +225,7 @@ test("a new authority does not sign before all members trust it", async (t) => {
 
 test("another machine joins with its certificate", async (t) => {
   const { machines, members, ports } = await initialize(t);
-  await Cluster.with({ members: members.slice(0, 1), args: quickElections }, async (cluster) => {
+  await Cluster.with({ members: members.slice(0, 1) }, async (cluster) => {
     const [host] = otherLoopbackHosts;
     const url = cluster.members[0]!.clientUrl;
     await machines.carry(await machines.ctl("certs", "issue", "member", `m2=${host}`));
@@ -260,7 +260,7 @@ test("members of upstream etcd can use the same files", async (t) => {
     const args = [...lists, "--peer-cert-allowed-hostname", "etcd-member"];
     return { ...member, kind: "official" as const, args };
   });
-  await Cluster.with({ members: others, args: quickElections }, async (cluster) => {
+  await Cluster.with({ members: others }, async (cluster) => {
     await machines.ctl("certs", "issue", "client", "alice", "bob");
     const [alice, bob] = [
       await machines.clientFiles("alice", "alice"),

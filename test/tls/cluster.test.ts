@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TestAuthority } from "../../src/tls/testing/test-authority.ts";
-import { Cluster, quickElections } from "../cluster/support/cluster.ts";
+import { Cluster } from "../cluster/support/cluster.ts";
 import { Load } from "../cluster/support/load.ts";
 import { requireOfficial } from "../official.ts";
 import { loopbackHost } from "../support/addresses.ts";
@@ -13,7 +13,7 @@ test("upstream members and the appliance are one cluster over TLS, with either a
   const authority = await TestAuthority.create(t);
   const tls = { caFile: authority.caFile, ...(await authority.issue("member", { hosts })) };
   const members = (["ours", "official", "ours"] as const).map((kind) => ({ kind, tls }));
-  await Cluster.with({ members, args: quickElections }, async (cluster) => {
+  await Cluster.with({ members }, async (cluster) => {
     const load = await Load.start(cluster);
     for (const kind of ["official", "ours"] as const) {
       await cluster.moveLeader(cluster.of(kind)[0]!);

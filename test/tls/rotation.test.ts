@@ -3,7 +3,7 @@ import { copyFile, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { TestAuthority } from "../../src/tls/testing/test-authority.ts";
-import { Cluster, quickElections } from "../cluster/support/cluster.ts";
+import { Cluster } from "../cluster/support/cluster.ts";
 import { Load } from "../cluster/support/load.ts";
 import { loopbackHost } from "../support/addresses.ts";
 import type { ClientTls } from "../support/etcd-client.ts";
@@ -33,7 +33,7 @@ test("certificates and authorities are replaced under load with no failed reques
   await copyFile(first.cert, tls.cert);
   await copyFile(first.key, tls.key);
   const members = [1, 2, 3].map(() => ({ kind: "ours" as const, tls }));
-  await Cluster.with({ members, args: quickElections }, async (cluster) => {
+  await Cluster.with({ members }, async (cluster) => {
     const load = await Load.start(cluster);
     const everybody = join(old.folder, "both.pem");
     await writeFile(everybody, `${old.certificate}${next.certificate}`);

@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { Cluster, quickElections } from "../cluster/support/cluster.ts";
+import { Cluster } from "../cluster/support/cluster.ts";
 import { Load } from "../cluster/support/load.ts";
 import { requireOfficial } from "../official.ts";
 import { freeAddress } from "../support/addresses.ts";
@@ -22,7 +22,6 @@ test("members with self-signed certificates are one cluster with upstream ones",
   await Cluster.with(
     {
       members: members.map((member) => ({ ...member, peerScheme: "https" })),
-      args: quickElections,
     },
     async (cluster) => {
       const load = await Load.start(cluster, { clients: 2, watchers: 1 });

@@ -6,14 +6,14 @@ import { type TestContext, test } from "node:test";
 import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
 import { testSeed as seed } from "../../src/base/testing/test-run.ts";
 import { awayUntilSnapshot, mixedArgs, settingsOf } from "../cluster/mixed-scenarios.ts";
-import { Cluster, quickElections } from "../cluster/support/cluster.ts";
+import { Cluster } from "../cluster/support/cluster.ts";
 import { eventually } from "../cluster/support/eventually.ts";
 import type { MemberKind } from "../cluster/support/member.ts";
 import { officialMinor, requireOfficial } from "../official.ts";
 import { askV2 } from "./v2-client.ts";
 import { v2StateOf, writeV2 } from "./v2-data.ts";
 
-const args = [...quickElections, ...mixedArgs, "--enable-v2"];
+const args = [...mixedArgs, "--enable-v2"];
 
 async function agree(cluster: Cluster): Promise<void> {
   const states = await Promise.all(cluster.members.map(({ endpoint }) => v2StateOf(endpoint)));
@@ -83,7 +83,7 @@ test("v2 keys stay on appliances while upstream members without a v2 store lead"
     { kind: "official" },
     { kind: "ours", args: ["--enable-v2", ...settingsOf("ours")] },
   ] as const;
-  await Cluster.with({ members, args: [...quickElections, ...mixedArgs] }, async (cluster) => {
+  await Cluster.with({ members, args: mixedArgs }, async (cluster) => {
     const ours = cluster.of("ours");
     for (const { endpoint } of ours) await writeV2(endpoint, random, 100);
     await cluster.moveLeader(cluster.of("official")[0]!);

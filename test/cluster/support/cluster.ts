@@ -25,14 +25,25 @@ const { Alarm, MoveLeader } = services["etcdserverpb.Maintenance"];
 const passingRefusal =
   /unhealthy cluster|not enough started members|in sync with leader|leader changed|timed out|no leader|stopped/;
 
-/** Elections ten times as fast as by default, for scenarios that do not depend on it. */
+/**
+ * The default of test clusters. A leader transfers leadership when it was stalled for half an election timeout, and on a busy machine a
+ * stall of some hundred milliseconds is normal.
+ */
+export const stableElections = [
+  "--heartbeat-interval",
+  "100",
+  "--election-timeout",
+  "2000",
+] as const;
+
+/** Only for tests that wait for many election timeouts and accept a change of leader at any time. */
 export const quickElections = ["--heartbeat-interval", "50", "--election-timeout", "500"] as const;
 
 let clustersStarted = 0;
 
 export interface ClusterOptions {
   readonly members: readonly MemberSpec[];
-  /** Flags of all members. */
+  /** Flags of all members. They follow `stableElections`, and so override it. */
   readonly args?: readonly string[];
 }
 
@@ -59,7 +70,7 @@ export class Cluster {
   #named = 0;
 
   private constructor(args: readonly string[]) {
-    this.#args = args;
+    this.#args = [...stableElections, ...args];
     this.#token = `cluster-test-${process.pid}-${++clustersStarted}`;
   }
 
