@@ -4,6 +4,7 @@ import type { Backend } from "../backend/index.ts";
 import { createMemoryBackend } from "../backend/testing/memory-backend.ts";
 import { EtcdError } from "../base/index.ts";
 import { leasepb } from "../wire/protobuf/index.ts";
+import { startStepLeases } from "./lease-limits.ts";
 import type { LessorOptions } from "./lessor.ts";
 import { loadLessor } from "./load-lessor.ts";
 
@@ -177,6 +178,15 @@ test("after a promotion at most 750 leases expire within one second", async () =
   assert.equal(lessor.expired(5_000).length, 750);
   clock.nowMs += 1_000;
   assert.equal(lessor.expired(5_000).length, 500);
+});
+
+test("a promotion handles a limited number of leases in each step", async () => {
+  const { lessor } = await setUp();
+  for (let id = 1; id <= 10 * startStepLeases; id++) lessor.grant(BigInt(id), 10n);
+  lessor.promote(1_000);
+  let steps = 2;
+  while (lessor.continuePromotion()) steps++;
+  assert.ok(steps >= 10, `${steps} steps`);
 });
 
 test("the primary lists leases by the time they have left", async () => {

@@ -4,7 +4,10 @@ import type { Backend } from "../backend/index.ts";
 import { createMemoryDisk, type MemoryStores } from "../backend/testing/memory-backend.ts";
 import { InvariantError } from "../base/index.ts";
 import { ManualClock } from "../base/testing/manual-clock.ts";
+import { SliceMeter } from "../base/testing/slice-meter.ts";
 import { CompactedError, CorruptPageError, FutureRevisionError } from "./errors.ts";
+import { History } from "./history.ts";
+import { KeyIndex } from "./key-index.ts";
 import { decodeKeyValue } from "./key-value.ts";
 import { openStore } from "./mvcc-store.ts";
 import { encodeEtcdRevision } from "./revision.ts";
@@ -344,6 +347,45 @@ test("closing a store does not wait for the pauses of its compaction", async () 
   await store.close();
   await compacting;
   assert.ok(store.isCompactionPending, "the next start continues it");
+});
+
+/** A store in which every key has a superseded revision, and a compaction is due. */
+async function openCompactable(clock: SliceMeter, keys: number): Promise<Store> {
+  const { store, backend } = await open(undefined, { clock });
+  for (let n = 0; n < 2 * keys; n++) put(store, `k${n % keys}`, Buffer.alloc(200));
+  await backend.commit({ sync: true });
+  store.compact(store.currentRevision);
+  return store;
+}
+
+test("a compaction examines a few hundred keys between yields", async (t) => {
+  const meter = new SliceMeter();
+  const store = await openCompactable(meter, 10_000);
+  const { sweep } = KeyIndex.prototype;
+  const counted: typeof sweep = function (this: KeyIndex, from, examine) {
+    return sweep.call(this, from, (id) => {
+      meter.count();
+      return examine(id);
+    });
+  };
+  t.mock.method(KeyIndex.prototype, "sweep", counted);
+  await store.runCompaction();
+  assert.equal(meter.workTotal, 10_000);
+  assert.ok(meter.workMax <= 512, `${meter.workMax} keys`);
+});
+
+test("a compaction rewrites one group of pages between yields", async (t) => {
+  const meter = new SliceMeter();
+  const store = await openCompactable(meter, 10_000);
+  const { replace } = History.prototype;
+  const counted: typeof replace = function (this: History, ...args) {
+    meter.count();
+    return replace.apply(this, args);
+  };
+  t.mock.method(History.prototype, "replace", counted);
+  await store.runCompaction();
+  assert.ok(meter.workTotal > 2, `${meter.workTotal} groups`);
+  assert.equal(meter.workMax, 1);
 });
 
 test("listeners hear every revision that wrote, until they stop", async () => {

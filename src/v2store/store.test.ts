@@ -7,6 +7,7 @@ import { testSeed as seed } from "../base/testing/test-run.ts";
 import { etcdserverpb } from "../wire/protobuf/index.ts";
 import { V2Error } from "./errors.ts";
 import { eventJson } from "./event.ts";
+import { nodesPerTurn } from "./limits.ts";
 import { loadV2Store } from "./load.ts";
 import { Reading } from "./reading.ts";
 import { recordsIn, snapshotJson } from "./snapshot-json.ts";
@@ -121,4 +122,40 @@ test("watchers get what belongs to them, also when another store takes over", as
   for (let n = 0; n < 1_100; n++) apply(later, { path: "/1/other", val: `${n}` });
   later.replace(next);
   assert.deepEqual(heard.slice(-2), ["/1/a: lost", "/1/a/_h: lost"]);
+});
+
+const manyKeys = 10 * nodesPerTurn;
+
+async function openWithManyKeys(): ReturnType<typeof openStore> {
+  const opened = await openStore();
+  for (let n = 0; n < manyKeys; n++) {
+    apply(opened.store, { path: `/1/many/${n}`, val: "v", expiration: startNs + second });
+  }
+  return opened;
+}
+
+for (const [name, fields] of Object.entries({
+  "a recursive delete": { method: "DELETE", path: "/1/many", recursive: true },
+  "the expiry of many keys": { method: "SYNC", time: startNs + second },
+})) {
+  test(`${name} removes a limited number of nodes in each step`, async (t) => {
+    const { store, backend } = await openWithManyKeys();
+    const { mock } = t.mock.method(backend, "delete");
+    const steps = store.apply(Request.create(fields), "3.7.0");
+    let deletes = 0;
+    for (let isDone = false; !isDone; deletes = mock.callCount()) {
+      isDone = steps.next().done === true;
+      // Each node may also evict an event from the history.
+      assert.ok(mock.callCount() - deletes <= 2 * nodesPerTurn + 1);
+    }
+    assert.ok(deletes >= manyKeys);
+  });
+}
+
+test("a large directory is sorted in steps and listed node by node", async () => {
+  const { store } = await openWithManyKeys();
+  const pieces = [...store.read("/1/many", { isRecursive: true, isSorted: true }).json()];
+  // One pass sorts runs, and at least three merge them.
+  assert.ok(pieces.filter((piece) => piece === "").length >= (4 * manyKeys) / nodesPerTurn);
+  assert.ok(pieces.every((piece) => piece.split('"key"').length <= 2));
 });

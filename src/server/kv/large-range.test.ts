@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { shapeRange } from "../../apply/index.ts";
 import { fc } from "../../base/testing/fast-check.ts";
 import { ManualClock } from "../../base/testing/manual-clock.ts";
+import { SliceMeter } from "../../base/testing/slice-meter.ts";
 import { type Found, type Payload, Slicer } from "../../mvcc/index.ts";
 import { etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
 import { shapeLargeRange, sortInSlices } from "./large-range.ts";
@@ -63,4 +64,44 @@ test("sorting in slices is stable, over any number of runs", async () => {
     const sorted = await sortInSlices(items, new Slicer(new ManualClock()), compare);
     assert.deepEqual(sorted, items.toSorted(compare));
   }
+});
+
+for (const [name, fields] of Object.entries({
+  "sorted by version": { sortOrder: 1, sortTarget: 1 },
+  "sorted by value": { sortOrder: 2, sortTarget: 4 },
+  filtered: { minModRevision: 5n },
+  "without values": { keysOnly: true },
+} as const)) {
+  test(`a large range, ${name}, decodes a few hundred key-values between yields`, async () => {
+    const meter = new SliceMeter();
+    const payloads = Array.from({ length: 10_000 }, (_, n): Payload => {
+      const { bytes, end } = payloadOf({
+        key: Buffer.from(`${n}`),
+        modRevision: n,
+        version: n % 7,
+      });
+      return {
+        bytes,
+        end,
+        get start() {
+          meter.count();
+          return 0;
+        },
+      };
+    });
+    const found: Found = { kind: "found", revision: 7, count: payloads.length, payloads };
+    await shapeLargeRange(RangeRequest.create(fields), found, meter);
+    assert.ok(meter.workTotal >= payloads.length);
+    assert.ok(meter.workMax <= 1_024, `${meter.workMax} key-values`);
+  });
+}
+
+test("sorting makes no more comparisons between yields than a thousand items need", async () => {
+  const meter = new SliceMeter();
+  const items = Array.from({ length: 50_000 }, (_, n) => (n * 7919) % 50_000);
+  await sortInSlices(items, new Slicer(meter), (a, b) => {
+    meter.count();
+    return a - b;
+  });
+  assert.ok(meter.workMax <= 1_024 * Math.log2(1_024), `${meter.workMax} comparisons`);
 });
