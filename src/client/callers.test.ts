@@ -16,6 +16,7 @@ import {
 } from "./light/index.ts";
 import { testEachCaller } from "./testing/each-caller.ts";
 import { answering, type FakeMethod, FakeServer, Refusal } from "./testing/fake-server.ts";
+import { ManualWorld } from "./testing/manual-world.ts";
 import { RawServer } from "./testing/raw-server.ts";
 
 const { Put, Range } = services["etcdserverpb.KV"];
@@ -160,10 +161,14 @@ testEachCaller("concurrent calls do not wait for each other", async (t, make) =>
 });
 
 testEachCaller("the deadline ends a call, with upstream etcd's message", async (t, make) => {
-  const server = await FakeServer.start(t, [answering(Range, () => new Promise(() => {}))]);
-  const caller = make({ endpoints: [server.endpoint] });
+  const { server, asked } = await silentServer(t);
+  const world = new ManualWorld();
+  const caller = make({ endpoints: [server.endpoint], world });
   const late = isError(Status.deadlineExceeded, "context deadline exceeded");
-  await assert.rejects(caller.unary(Range, get, { timeoutMs: 50 }), late);
+  const rejected = assert.rejects(caller.unary(Range, get, { timeoutMs: 60_000 }), late);
+  await asked;
+  await world.advance(60_000);
+  await rejected;
   assert.equal(server.calls.length, 1);
 });
 

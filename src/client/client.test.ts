@@ -7,6 +7,7 @@ import { etcdserverpb, services } from "../wire/protobuf/index.ts";
 import { Client } from "./client.ts";
 import { ClientError, Status } from "./light/index.ts";
 import { FakeServer, streaming } from "./testing/fake-server.ts";
+import { ManualWorld } from "./testing/manual-world.ts";
 
 const { Watch } = services["etcdserverpb.Watch"];
 const { Snapshot } = services["etcdserverpb.Maintenance"];
@@ -107,9 +108,11 @@ test("a stream that breaks after a response is not retried", async (t) => {
 
 test("a deadline also ends a response stream", async (t) => {
   const server = await FakeServer.start(t, [snapshots((call) => call.write(blob("a")))]);
-  const client = new Client({ endpoints: [server.endpoint] });
+  const world = new ManualWorld();
+  const client = new Client({ endpoints: [server.endpoint], world });
   t.after(() => client.close());
-  const answers = client.snapshot({ timeoutMs: 1_000 });
+  const answers = client.snapshot({ timeoutMs: 60_000 });
   await answers.next();
+  await world.advance(60_000);
   await assert.rejects(answers.next(), /^ClientError: context deadline exceeded$/);
 });

@@ -5,6 +5,7 @@ import { Flag, FrameType, type HeaderPair } from "../wire/http2/index.ts";
 import { etcdserverpb, services } from "../wire/protobuf/index.ts";
 import { ClientError, Status } from "./light/index.ts";
 import { testEachCaller } from "./testing/each-caller.ts";
+import { ManualWorld } from "./testing/manual-world.ts";
 import {
   answerBytes,
   dataFrame,
@@ -172,8 +173,11 @@ testEachCaller("a call to a server that stops responding ends at the deadline", 
   const server = await RawServer.start(t, {
     onRequest: ({ socket, streamId }) => socket.write(headersFrame(streamId, okHeaders)),
   });
-  const caller = make({ endpoints: [server.endpoint] });
-  const error = await failureOf(caller.unary(Range, get, { timeoutMs: 100 }));
-  assert.equal(error.message, "context deadline exceeded");
+  const world = new ManualWorld();
+  const caller = make({ endpoints: [server.endpoint], world });
+  const failure = failureOf(caller.unary(Range, get, { timeoutMs: 60_000 }));
+  while (server.requests === 0) await world.yield();
+  await world.advance(60_000);
+  assert.equal((await failure).message, "context deadline exceeded");
   assert.equal(server.requests, 1);
 });
