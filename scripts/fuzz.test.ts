@@ -5,12 +5,12 @@ import { testSeed as seed } from "../src/base/testing/test-run.ts";
 import { runTarget } from "./fuzz/run-target.ts";
 import { fuzzTargets } from "./fuzz/targets.ts";
 
-const budgetMs = 20;
+const inputs = 100;
 
 test("every decoder accepts its input or refuses it", async (t) => {
   t.diagnostic(`TEST_SEED=${seed}`);
   for (const target of await fuzzTargets()) {
-    const { failure } = await runTarget(target, { seed, budgetMs });
+    const { failure } = await runTarget(target, { seed, inputs });
     assert.equal(failure, undefined, inspect(failure));
   }
 });
@@ -25,8 +25,8 @@ test("a decoder with an unexpected error is reported, with the seed to replay it
       if (bytes.length > 6) throw new RangeError("a little too long");
     },
   };
-  const first = await runTarget(fragile, { seed: 1, budgetMs: 1_000 });
+  const first = await runTarget(fragile, { seed: 1, inputs: 10_000 });
   assert.ok(first.failure?.error instanceof TypeError);
-  const again = await runTarget(fragile, { seed: 1, budgetMs: 1_000 });
+  const again = await runTarget(fragile, { seed: 1, inputs: 10_000 });
   assert.equal(again.failure?.inputHex, first.failure.inputHex);
 });

@@ -111,7 +111,7 @@ const longestTests = [
   "test/sim/cluster.test.ts",
   "test/examples/examples.test.ts",
   "test/operations/secure.test.ts",
-  "test/proxy/idle-watch.test.ts",
+  "test/proxy/idle-watch.full.test.ts",
   "test/cluster/mixed.test.ts",
   "test/utl/killed-member.test.ts",
   "test/v2/cluster.test.ts",
@@ -120,7 +120,7 @@ const longestTests = [
 ];
 
 /** They take both processors for themselves, and are judged by the time that a member has left. */
-const aloneTests = ["test/tls/reconnect.test.ts"];
+const aloneTests = ["test/tls/reconnect.timing.test.ts"];
 
 function testsIn(folder) {
   return readdirSync(join(root, folder), { recursive: true })

@@ -19,13 +19,16 @@ export interface FuzzResult {
   readonly failure: FuzzFailure | undefined;
 }
 
-/** Feeds one decoder until its time is up. The same seed gives the same inputs in the same order. */
+/** With a number of inputs, time plays no role, so the result depends only on the seed. */
+type Budget = { readonly inputs: number } | { readonly budgetMs: number };
+
+/** Feeds one decoder until the budget is used up. The same seed gives the same inputs in the same order. */
 export async function runTarget(
   target: FuzzTarget,
-  { seed, budgetMs }: { readonly seed: number; readonly budgetMs: number },
+  { seed, ...budget }: { readonly seed: number } & Budget,
 ): Promise<FuzzResult> {
   const random = new SeededRandom(seed);
-  const untilMs = performance.now() + budgetMs;
+  const beganMs = performance.now();
   for (let runs = 1; ; runs++) {
     const input = mutated(target.samples, random);
     const inputHex = input.toString("hex");
@@ -37,11 +40,15 @@ export async function runTarget(
         return { runs, failure: { target: target.name, seed, runs, inputHex, error } };
       }
     }
+    if ("inputs" in budget) {
+      if (runs >= budget.inputs) return { runs, failure: undefined };
+      continue;
+    }
     const nowMs = performance.now();
     if (nowMs - startMs > decodeMsMax) {
       const error = new Error(`decoding took ${nowMs - startMs} ms`);
       return { runs, failure: { target: target.name, seed, runs, inputHex, error } };
     }
-    if (nowMs >= untilMs) return { runs, failure: undefined };
+    if (nowMs - beganMs >= budget.budgetMs) return { runs, failure: undefined };
   }
 }

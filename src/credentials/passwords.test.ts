@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Worker } from "node:worker_threads";
+import type { PasswordJob } from "./password-work.ts";
 import { BcryptPasswords } from "./passwords.ts";
 
 test("a password matches only its own hash, in Go's form", async () => {
@@ -24,37 +26,22 @@ test("unknown users and users without a password never match", async () => {
   assert.equal(await passwords.matches("", ""), false);
 });
 
-test("an unknown user is refused no sooner than a wrong password", async () => {
-  const passwords = new BcryptPasswords(7);
-  const hash = await passwords.hash("x");
-  const tookMs = async (against: string | undefined): Promise<number> => {
-    const startMs = performance.now();
-    assert.equal(await passwords.matches("y", against), false);
-    return performance.now() - startMs;
-  };
-  // The fastest of many short runs: other work on the machine only makes single ones slower.
-  let [known, unknown] = [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY];
-  for (let n = 0; n < 20; n++) {
-    known = Math.min(known, await tookMs(hash));
-    unknown = Math.min(unknown, await tookMs(undefined));
-  }
-  assert.ok(unknown > known / 3, `${unknown} ms, and ${known} ms for a user`);
+test("an unknown user costs a comparison with a valid hash of the configured cost", async (t) => {
+  const posted = t.mock.method(Worker.prototype, "postMessage");
+  assert.equal(await new BcryptPasswords(7).matches("y", undefined), false);
+  const [job] = posted.mock.calls.map((call) => call.arguments[0] as PasswordJob);
+  assert.ok(job !== undefined && "hash" in job.against);
+  assert.match(job.against.hash, /^\$2a\$07\$[./A-Za-z0-9]{53}$/);
 });
 
-test("many passwords at once are hashed in turn, without blocking the event loop", async () => {
-  const passwords = new BcryptPasswords(8);
+test("many passwords at once are all compared in threads, and each gets its own result", async (t) => {
+  const passwords = new BcryptPasswords(4);
   const hash = await passwords.hash("x");
-  let turns = 0;
-  const timer = setInterval(() => turns++, 1);
-  const answers = await Promise.all(
-    Array.from({ length: 20 }, (_, n) => passwords.matches(n % 2 === 0 ? "x" : "y", hash)),
-  );
-  clearInterval(timer);
-  assert.deepEqual(
-    answers,
-    Array.from({ length: 20 }, (_, n) => n % 2 === 0),
-  );
-  assert.ok(turns > 20, `${turns} turns`);
+  const posted = t.mock.method(Worker.prototype, "postMessage");
+  const expected = Array.from({ length: 20 }, (_, n) => n % 2 === 0);
+  const results = expected.map((isRight) => passwords.matches(isRight ? "x" : "y", hash));
+  assert.deepEqual(await Promise.all(results), expected);
+  assert.equal(posted.mock.callCount(), expected.length);
 });
 
 test("malformed and very costly hashes match nothing, and do not affect the passwords behind them", async () => {

@@ -33,10 +33,13 @@ async function temporaryFolder(t: TestContext): Promise<string> {
 test("a server without TLS returns its page and its time", async (t) => {
   const port = await listen(t, createPlain(page));
   const endpoints = [`127.0.0.1:${port}`];
+  // The Date header has whole seconds.
+  const beforeMs = Date.now() - 1_000;
   const answer = await askHttp({ endpoints }, { path: "/metrics", timeoutMs });
   assert.equal(answer.status, 200);
   assert.equal(answer.text, "up 1\n");
-  assert.ok(answer.date !== undefined && Math.abs(answer.date.getTime() - Date.now()) < timeoutMs);
+  const dateMs = answer.date?.getTime() ?? 0;
+  assert.ok(dateMs >= beforeMs && dateMs <= Date.now());
   assert.equal(answer.certificate, undefined);
   const missing = await askHttp({ endpoints }, { path: "/nothing", timeoutMs });
   assert.equal(missing.status, 404);

@@ -14,6 +14,8 @@ import {
 import { join } from "node:path";
 import { test } from "node:test";
 import { connect } from "node:tls";
+import { ManualClock } from "../base/testing/manual-clock.ts";
+import { fileLookMs } from "./limits.ts";
 import { TestAuthority } from "./testing/test-authority.ts";
 import { revocationList } from "./testing/test-revocations.ts";
 import { heard, LogLines, openKeeper, openTlsPort } from "./testing/tls-port.ts";
@@ -90,7 +92,8 @@ test("a revoked client is disconnected within a second and refused from then on;
   const revoked = join(authority.folder, "revoked.crl");
   await writeFile(revoked, revocationList(authority, []));
   const files = { cert, key, authorities: authority.caFile, revoked };
-  const keeper = await openKeeper(t, files, { asksForCertificate: true });
+  const clock = new ManualClock(Date.now());
+  const keeper = await openKeeper(t, files, { asksForCertificate: true, clock });
   const { port, log, accepted } = await openTlsPort(t, keeper, { asksForCertificate: true });
   const ca = await readFile(authority.caFile);
   const open = async ({ cert, key }: { readonly cert: string; readonly key: string }) => {
@@ -107,10 +110,13 @@ test("a revoked client is disconnected within a second and refused from then on;
   };
   const [kept, cut] = [await open(good), await open(bad)];
   const isOver = once(cut, "close");
-  const startMs = performance.now();
   await writeFile(revoked, revocationList(authority, ["05", bad.certificate.serialNumber]));
+  while (clock.monotonicMs() + fileLookMs < 1_000) {
+    await clock.advance(fileLookMs);
+    // The next poll is scheduled when this one has finished.
+    while (clock.pendingTimers === 0) await clock.yield();
+  }
   await isOver;
-  assert.ok(performance.now() - startMs < 1_000, `after ${performance.now() - startMs} ms`);
   await log.matching(/the certificate with serial number \w+ is revoked/);
   assert.equal(kept.destroyed, false);
   assert.equal(accepted.filter((socket) => !socket.destroyed).length, 1);

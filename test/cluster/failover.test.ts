@@ -1,23 +1,9 @@
-import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { requireOfficial } from "../official.ts";
 import { Cluster, quickElections } from "./support/cluster.ts";
-import { eventually } from "./support/eventually.ts";
+import { killLeader } from "./support/kill-leader.ts";
 import { Load } from "./support/load.ts";
 import type { ClusterMember, MemberKind } from "./support/member.ts";
-
-const { PutRequest } = etcdserverpb;
-const { Put } = services["etcdserverpb.KV"];
-
-/** Long enough to distinguish an election that waited for it from one that did not, on a busy machine. */
-const electionTimeoutMs = 4_000;
-const slowElections = [
-  ...["--heartbeat-interval", `${electionTimeoutMs / 10}`],
-  ...["--election-timeout", `${electionTimeoutMs}`],
-] as const;
-/** A put that a member sent to the leader just before that died gets no response; the next one does. */
-const putWithinMs = 500;
 
 /** Ways to lose a leader; each returns how it comes back. */
 type Loss = (leader: ClusterMember) => Promise<() => void>;
@@ -73,58 +59,18 @@ test("one upstream member and two of the appliance lose no write when leaders ar
   await loseLeaders(t, ["official", "ours", "ours"]);
 });
 
-/** @returns the time until each of the other members had acknowledged a put */
-async function killLeader(cluster: Cluster): Promise<number> {
-  const leader = await cluster.leader();
-  const others = cluster.running.filter((member) => member !== leader);
-  const logEnds = others.map((member) => member.logEnd);
-  const killedMs = performance.now();
-  await leader.kill();
-  const request = PutRequest.create({ key: Buffer.from("after"), value: Buffer.from(leader.name) });
-  await Promise.all(
-    others.map(({ name, client }) =>
-      eventually(`a put to ${name} is acknowledged`, async () => {
-        const outcome = await client.call(Put, request, { withinMs: putWithinMs });
-        return outcome.kind === "answered";
-      }),
-    ),
-  );
-  const tookMs = performance.now() - killedMs;
-  for (const [place, member] of others.entries()) {
-    if (!member.isOfficial) await member.logShows(/the leader is gone/, logEnds[place]!);
-  }
-  return tookMs;
-}
+/** The maximum. It is longer than `killLeader` waits, so it cannot cause an election there. */
+const longestElections = ["--election-timeout", "50000"];
 
-async function comesBack(cluster: Cluster): Promise<void> {
-  for (const member of cluster.members) if (!member.isRunning) member.start();
-  await cluster.ready();
-}
-
-test("three members of the appliance do not wait for the election timeout when the leader's process is killed", async (t) => {
-  const members = [{ kind: "ours" }, { kind: "ours" }, { kind: "ours" }] as const;
-  await Cluster.with({ members, args: slowElections }, async (cluster) => {
+test("a killed leader is replaced although no election timeout expires", async () => {
+  // The default timeout of the first member causes the first election.
+  const slow = { kind: "ours", args: longestElections } as const;
+  await Cluster.with({ members: [{ kind: "ours" }, slow, slow] }, async (cluster) => {
+    await cluster.moveLeader(cluster.members[0]!);
     for (let kill = 1; kill <= 3; kill++) {
-      const tookMs = await killLeader(cluster);
-      t.diagnostic(`${Math.round(tookMs)} ms`);
-      assert.ok(tookMs < electionTimeoutMs / 2, `kill ${kill}: ${tookMs} ms`);
-      await comesBack(cluster);
+      await killLeader(cluster);
+      cluster.members.find(({ isRunning }) => !isRunning)!.start(longestElections);
+      await cluster.ready();
     }
-  });
-});
-
-test("with an upstream member that remembers its leader, an election takes no longer than usual", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  const members = [{ kind: "official" }, { kind: "ours" }, { kind: "ours" }] as const;
-  await Cluster.with({ members, args: slowElections }, async (cluster) => {
-    await cluster.moveLeader(cluster.of("official")[0]!);
-    const betweenOursMs = await killLeader(cluster);
-    await comesBack(cluster);
-    await cluster.moveLeader(cluster.of("ours")[0]!);
-    const withOfficialMs = await killLeader(cluster);
-    t.diagnostic(`${Math.round(betweenOursMs)} ms, ${Math.round(withOfficialMs)} ms`);
-    assert.ok(betweenOursMs < electionTimeoutMs / 2, `${betweenOursMs} ms`);
-    // At most twice the timeout for the first campaign, and as long again if votes are split.
-    assert.ok(withOfficialMs < 4 * electionTimeoutMs, `${withOfficialMs} ms`);
   });
 });

@@ -1,14 +1,16 @@
 import assert from "node:assert/strict";
-import { type TestContext, test } from "node:test";
+import { test } from "node:test";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
-import { requireOfficial } from "../official.ts";
 import type { CallOptions, CallOutcome } from "../support/etcd-client.ts";
-import { Cluster } from "./support/cluster.ts";
 import { eventually } from "./support/eventually.ts";
-import { Load, type LoadOptions } from "./support/load.ts";
-import type { ClusterMember, MemberKind } from "./support/member.ts";
-import { requireNamespaces } from "./support/network/ip.ts";
-import { Network } from "./support/network/network.ts";
+import type { ClusterMember } from "./support/member.ts";
+import {
+  delayMs,
+  slowElections,
+  slowLoad,
+  type World,
+  withNetwork,
+} from "./support/network/with-network.ts";
 import { agreedLeader, statusOf } from "./support/observe.ts";
 
 const { PutRequest, RangeRequest } = etcdserverpb;
@@ -18,54 +20,11 @@ const unavailable = 14;
 /** The load's clients write below "load/": this key is never written, as the writes to it are refused. */
 const refusedKey = Buffer.from("refused");
 const lostShare = 0.1;
-const delayMs = 200;
 /** What a member could not even propose, or ask its peers, is refused with the code of its context: 2 in 3.4, 4 in later versions. */
 const refusal = /^([24] context deadline exceeded$|14 etcdserver: request timed out)/;
-/** Heartbeats at about the interval of a round trip, and ten of them before an election. */
-const slowElectionTimeoutMs = 4_000;
-const slowElections = [
-  ...["--heartbeat-interval", `${slowElectionTimeoutMs / 10}`],
-  ...["--election-timeout", `${slowElectionTimeoutMs}`],
-] as const;
-const slowLoad = { clients: 16, answerWithinMs: 5_000 } as const;
-
-interface World {
-  readonly t: TestContext;
-  readonly network: Network;
-  readonly cluster: Cluster;
-  readonly load: Load;
-}
-
 /** The member's number in the network. */
 function numberOf({ cluster }: World, member: ClusterMember): number {
   return cluster.members.indexOf(member) + 1;
-}
-
-async function withNetwork(
-  t: TestContext,
-  {
-    kinds,
-    args,
-    load: loadOptions = {},
-  }: { kinds: readonly MemberKind[]; args: readonly string[]; load?: LoadOptions },
-  work: (world: World) => Promise<void>,
-): Promise<void> {
-  if (requireOfficial(t, "etcd") === undefined || !requireNamespaces(t)) return;
-  const network = await Network.create(kinds.length);
-  try {
-    const members = kinds.map((kind, place) => ({ kind, place: network.place(place + 1) }));
-    await Cluster.with({ members, args }, async (cluster) => {
-      const load = await Load.start(cluster, loadOptions);
-      await load.goesOn();
-      await work({ t, network, cluster, load });
-      const { writes, unknown, stalls } = await load.finish();
-      t.diagnostic(
-        `${writes} writes, ${unknown} unknown; the longest stall ${Math.round(stalls.longestMs)} ms`,
-      );
-    });
-  } finally {
-    network.dispose();
-  }
 }
 
 function textOf(outcome: CallOutcome<unknown>): string {
@@ -204,22 +163,5 @@ test("members 200 ms apart agree and elect another leader", async (t) => {
     leader.start();
     await cluster.ready();
     await load.goesOn(60);
-  });
-});
-
-test("members of the appliance 200 ms apart notice that the leader's process is gone, without waiting for their timeouts", async (t) => {
-  const kinds = ["ours", "ours", "ours"] as const;
-  const options = { kinds, args: slowElections, load: slowLoad };
-  await withNetwork(t, options, async ({ network, cluster, load }) => {
-    await network.everywhere({ delayMs });
-    await load.goesOn(60);
-    const leader = await cluster.leader();
-    const startMs = performance.now();
-    await leader.kill();
-    // More than can be in flight when it dies.
-    await load.goesOn(slowLoad.clients + 1, 60_000);
-    const tookMs = performance.now() - startMs;
-    t.diagnostic(`${Math.round(tookMs)} ms`);
-    assert.ok(tookMs < slowElectionTimeoutMs, `${tookMs} ms`);
   });
 });

@@ -21,7 +21,7 @@ const hugeBytes = 1n << 40n;
 
 /** What only the cluster itself may change. */
 async function stateOf(cluster: Cluster) {
-  const statuses = await Promise.all(cluster.members.map(statusOf));
+  const statuses = await Promise.all(cluster.members.map((member) => statusOf(member)));
   return {
     ...(await agreement(cluster.members)),
     raft: statuses.map(({ leader, raftTerm }) => ({ leader, raftTerm })),

@@ -17,8 +17,12 @@ interface Line {
   readonly about: string;
 }
 
-/** The speed of this machine, which runs other tests too, is not tested. */
-const patient = ["--warning-apply-duration=1m", "--warning-unary-request-duration=1m"];
+/** The speed of this machine, which runs other tests too, is not tested. A member warns of a stall of half an election timeout. */
+const patient = [
+  "--warning-apply-duration=1m",
+  "--warning-unary-request-duration=1m",
+  "--election-timeout=10000",
+];
 
 /** The member's log lines that need attention. */
 function loud(member: ClusterMember): Line[] {

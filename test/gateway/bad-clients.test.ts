@@ -3,12 +3,13 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect, constants } from "node:http2";
 import { after, before, test } from "node:test";
+import { readMetric } from "../support/read-metric.ts";
 import { TestServer } from "../support/server.ts";
 import { askJson } from "./json-client.ts";
 import { chunkedStream, websocketStream } from "./line-streams.ts";
+import { sendOversizedRequest } from "./oversized-request.ts";
 import { postHead, rawConnection } from "./raw-http.ts";
 
-const mib = 1024 * 1024;
 const watchers = "etcd_debugging_mvcc_watcher_total";
 const range = '{"key":"YQ=="}';
 
@@ -23,10 +24,7 @@ async function isWell(): Promise<void> {
   assert.equal(status, 200);
 }
 
-async function metric(name: string): Promise<number> {
-  const text = await (await fetch(`http://${server.endpoint}/metrics`)).text();
-  return Number(new RegExp(`^${name} (\\S+)$`, "m").exec(text)?.[1]);
-}
+const metric = (name: string) => readMetric(server.endpoint, name);
 
 /** Resolves when the metric has this value; the test's time limit ends the wait. */
 async function becomes(name: string, value: number): Promise<void> {
@@ -34,22 +32,7 @@ async function becomes(name: string, value: number): Promise<void> {
 }
 
 test("a request that is too large is read past, and the connection goes on", async () => {
-  const { socket, until } = rawConnection(server.endpoint);
-  const chunk = Buffer.alloc(mib, "a");
-  const before = await metric("process_resident_memory_bytes");
-  socket.write(postHead("/v3/kv/put", `Content-Length: ${20 + 200 * mib}`));
-  socket.write('{"key":"YQ","value":"');
-  for (let n = 0; n < 200; n++) {
-    if (!socket.write(chunk)) await new Promise((resolve) => socket.once("drain", resolve));
-  }
-  // The head announced one byte less than there are before the value.
-  const refused = await until(/bytes"\}/);
-  assert.match(refused, /^HTTP\/1.1 429 /);
-  assert.match(
-    refused,
-    /\{"code":8,"message":"etcdserver: request is too large: its JSON has more than 16777216 bytes"\}$/,
-  );
-  assert.ok((await metric("process_resident_memory_bytes")) - before < 100 * mib);
+  const socket = await sendOversizedRequest(server.endpoint);
   socket.destroy();
   await isWell();
 });
@@ -70,13 +53,6 @@ test("two lengths of one request are refused", async () => {
   two.socket.write(postHead("/v3/kv/range", "Content-Length: 4", "Content-Length: 5"));
   assert.match(await two.closed(), /^HTTP\/1.1 400 /);
   await isWell();
-});
-
-test("a head that does not come is waited for ten seconds, and others are served meanwhile", async () => {
-  const { socket, closed } = rawConnection(server.endpoint);
-  socket.write("POST /v3/kv/range HTTP/1.1\r\nHo");
-  await isWell();
-  assert.match(await closed(), /^HTTP\/1.1 408 /);
 });
 
 test("a client that half-closes its connection gets its answer, but no stream", async () => {

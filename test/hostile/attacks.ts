@@ -45,7 +45,7 @@ function setting(id: number, value: number): Buffer {
   return frame(FrameType.settings, 0, 0, Buffer.concat([Buffer.from([0, id]), uint32Bytes(value)]));
 }
 
-const brokenFrames: readonly Attack[] = [
+export const brokenFrames: readonly Attack[] = [
   frames("DATA on stream 0", protocolError, frame(FrameType.data, 0, 0, none)),
   frames("HEADERS on stream 0", protocolError, frame(FrameType.headers, 4, 0, none)),
   frames("HEADERS on an even stream", protocolError, frame(FrameType.headers, 5, 2, none)),
@@ -120,7 +120,7 @@ function repeated(piece: Buffer, times: number): Buffer {
   return Buffer.concat(Array.from({ length: times }, () => piece));
 }
 
-const floods: readonly Attack[] = [
+export const floods: readonly Attack[] = [
   frames(
     "CONTINUATION flood",
     enhanceYourCalm,
@@ -171,8 +171,6 @@ const floods: readonly Attack[] = [
     },
   },
 ];
-
-export const attacks: readonly Attack[] = [...brokenFrames, ...floods];
 
 /** Header lists that are too large; each gets a response with status 431. */
 export const largeHeaders: Readonly<Record<string, (attacker: Attacker) => void>> = {

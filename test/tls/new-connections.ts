@@ -9,7 +9,7 @@ export function newConnections(cluster: Cluster, tls: ClientTls) {
   const running = (async () => {
     while (!isOver) {
       for (const { name, clientUrl } of cluster.members) {
-        const answer = await getText(`${clientUrl}/version`, { tls: current, withinMs: 5_000 });
+        const answer = await getText(`${clientUrl}/version`, { tls: current, withinMs: 30_000 });
         made++;
         if (answer?.status !== 200) failures.push(`${name} as ${current.cert}`);
       }
@@ -20,6 +20,9 @@ export function newConnections(cluster: Cluster, tls: ClientTls) {
     isOver = true;
   });
   return {
+    get made() {
+      return made;
+    },
     use(other: ClientTls) {
       current = other;
     },

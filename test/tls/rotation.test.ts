@@ -34,7 +34,8 @@ test("certificates and authorities are replaced under load with no failed reques
   await copyFile(first.key, tls.key);
   const members = [1, 2, 3].map(() => ({ kind: "ours" as const, tls }));
   await Cluster.with({ members }, async (cluster) => {
-    const load = await Load.start(cluster);
+    // No write may fail, so a slow one must not time out.
+    const load = await Load.start(cluster, { answerWithinMs: 30_000 });
     const everybody = join(old.folder, "both.pem");
     await writeFile(everybody, `${old.certificate}${next.certificate}`);
     const fresh = newConnections(cluster, { ...first, caFile: everybody });

@@ -10,10 +10,15 @@ const nobody = (): void => undefined;
 const logger: Logger = { debug: nobody, info: nobody, warn: nobody, error: nobody };
 
 /** A connection to an HTTP server that gets its sockets from another one. */
-async function connected(t: TestContext, handler: HttpHandler) {
+async function connected(
+  t: TestContext,
+  handler: HttpHandler,
+  options: Parameters<typeof http1Server>[2] = {},
+) {
   const errors: unknown[] = [];
   const http = http1Server({ answer: handler, takesWebsocket: () => false }, logger, {
     onInternalError: (error) => void errors.push(error),
+    ...options,
   });
   const listener = createServer((socket) => http.emit("connection", socket)).listen(0, "127.0.0.1");
   await once(listener, "listening");
@@ -68,6 +73,14 @@ async function textUntilClosed(client: Socket): Promise<string> {
   await once(client, "close");
   return text;
 }
+
+test("an incomplete head gets status 408 after the timeout, which is ten seconds by default", async (t) => {
+  const { client } = await connected(t, echo, { headTimeout: { timeoutMs: 20, checkMs: 10 } });
+  client.write("GET /health HTTP/1.1\r\nHo");
+  const [response] = await once(client, "data");
+  assert.match(String(response), /^HTTP\/1.1 408 /);
+  assert.equal((await connected(t, echo)).http.headersTimeout, 10_000);
+});
 
 const bug = new InvariantError("a bug");
 const lastRequest = "GET /last HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";

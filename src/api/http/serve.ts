@@ -23,11 +23,16 @@ import { oneAtATime } from "./pipelining.ts";
 import { parseTarget } from "./request-target.ts";
 import { isWebsocket, Websockets } from "./websocket.ts";
 
-/** How long a client may take to send a request's head, and how long an idle connection is kept. */
-const headTimeoutMs = 10_000;
+interface HeadTimeout {
+  /** How long a client may take to send a request's head. */
+  readonly timeoutMs: number;
+  /** How often Node checks that. */
+  readonly checkMs: number;
+}
+
+const defaultHeadTimeout: HeadTimeout = { timeoutMs: 10_000, checkMs: 2_000 };
+/** How long an idle connection is kept. */
 const idleTimeoutMs = 60_000;
-/** How often Node checks these timeouts. */
-const checkMs = 2_000;
 
 /** Closes websockets as well, which Node's server leaves open. */
 class EndpointServer extends Server {
@@ -49,19 +54,27 @@ interface ServeOptions {
   readonly onInternalError?: OnInternalError;
 }
 
+interface Http1Options extends ServeOptions {
+  /** For tests, as Node's server cannot use another clock. */
+  readonly headTimeout?: HeadTimeout;
+}
+
 /** An HTTP/1.1 server around endpoints; sockets are handed to it by its "connection" event. */
 export function http1Server(
   endpoints: HttpEndpoints,
   logger: Logger,
-  { onInternalError = logInternalErrors(logger) }: ServeOptions = {},
+  {
+    onInternalError = logInternalErrors(logger),
+    headTimeout = defaultHeadTimeout,
+  }: Http1Options = {},
 ): Server {
   const respond = (request: HttpRequest) =>
     answerOf(endpoints.answer, { request, onInternalError });
   const websockets = new Websockets(respond, onInternalError);
   const options: ServerOptions = {
-    headersTimeout: headTimeoutMs,
+    headersTimeout: headTimeout.timeoutMs,
     keepAliveTimeout: idleTimeoutMs,
-    connectionsCheckingInterval: checkMs,
+    connectionsCheckingInterval: headTimeout.checkMs,
     // Streaming clients may send for as long as they like.
     requestTimeout: 0,
     shouldUpgradeCallback(incoming) {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { allocatedBy } from "../../base/testing/allocated-by.ts";
 import { fc } from "../../base/testing/fast-check.ts";
 import { ByteQueue } from "./byte-queue.ts";
 
@@ -47,10 +48,12 @@ test("a unit within one chunk is not copied", () => {
   assert.equal(queue.rest().toString(), "f");
 });
 
-test("an announced size takes at most twice the memory of what has arrived", () => {
+test("an announced size takes at most twice the memory of what has arrived", async () => {
   const queue = new ByteQueue();
-  const before = process.memoryUsage().arrayBuffers;
-  queue.push(Buffer.from("x"));
-  assert.equal(queue.ready(64 * 1024 * 1024), false);
-  assert.ok(process.memoryUsage().arrayBuffers - before < 1024 * 1024);
+  const chunk = Buffer.alloc(10_000);
+  for (let chunks = 1; chunks <= 20; chunks++) {
+    queue.push(chunk);
+    const largest = await allocatedBy(() => assert.equal(queue.ready(64 * 1024 * 1024), false));
+    assert.ok(largest <= 2 * chunks * chunk.length, `${largest} bytes for ${chunks} chunks`);
+  }
 });

@@ -3,6 +3,8 @@ import assert from "node:assert/strict";
 import { type Duplex, duplexPair } from "node:stream";
 import { test } from "node:test";
 import { ManualClock } from "../../base/testing/manual-clock.ts";
+import { Http2Server } from "../../wire/http2/index.ts";
+import { RecordingHandler } from "../../wire/http2/testing/recording-handler.ts";
 import { upstreamLimits } from "../limits.ts";
 import { Upstream } from "./upstream.ts";
 
@@ -62,4 +64,27 @@ test("a process that accepts connections and says nothing counts as failed", asy
   assert.equal(upstream.failure, "no connection within 1000 ms");
   assert.equal(near.destroyed, true);
   assert.equal(upstream.isConnected, false);
+});
+
+test("every open stream refreshes its position once in thirty probes, and not all at once", async (t) => {
+  const [near, far] = duplexPair();
+  const { clock, upstream } = setUp(near);
+  t.after(() => upstream.destroy());
+  // Any response shows that the member is alive.
+  const handler = new RecordingHandler(({ stream }) => {
+    stream.sendHeaders([[":status", "200"]]);
+    stream.finish();
+  });
+  new Http2Server({ clock, handler }).accept(far);
+  while (!upstream.isConnected) await settled();
+  const { progressProbes, probeMs } = upstreamLimits;
+  const refreshed: number[] = [];
+  const streams = Array.from({ length: 2 * progressProbes }, (_, n) => n);
+  for (const n of streams)
+    upstream.movables.add({ move() {}, keepUp: () => void refreshed.push(n) });
+  for (let probe = 1; probe <= 3 * progressProbes; probe++) {
+    await clock.advance(probeMs);
+    assert.equal(refreshed.length, 2 * probe);
+  }
+  assert.deepEqual(refreshed, [...streams, ...streams, ...streams]);
 });

@@ -3,7 +3,7 @@ import { readFile, stat } from "node:fs/promises";
 import { type AddressInfo, createServer } from "node:net";
 import type { TestContext } from "node:test";
 import { type ConnectionOptions, connect, type TLSSocket } from "node:tls";
-import type { LogFields, Logger } from "../../base/index.ts";
+import type { Clock, LogFields, Logger } from "../../base/index.ts";
 import { RealClock } from "../../host/index.ts";
 import { type AcceptorOptions, TlsAcceptor } from "../acceptor.ts";
 import type { TlsFiles } from "../credentials.ts";
@@ -40,7 +40,11 @@ const protocol = protocolOptions({ minVersion: "TLS1.2", maxVersion: "", cipherS
 export async function openKeeper(
   t: TestContext,
   paths: { readonly [name in keyof TlsFiles]: string },
-  options: { readonly asksForCertificate?: boolean; readonly logger?: Logger } = {},
+  options: {
+    readonly asksForCertificate?: boolean;
+    readonly logger?: Logger;
+    readonly clock?: Clock;
+  } = {},
 ): Promise<CredentialsKeeper> {
   const files = Object.entries(paths).map(([name, path]) => [name, { setting: `--${name}`, path }]);
   const keeper = await CredentialsKeeper.open({

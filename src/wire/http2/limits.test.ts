@@ -263,6 +263,15 @@ test("a silent socket is closed", async () => {
   assert.equal(setup.client.serverSide.destroyed, true);
 });
 
+test("a socket with half a preface is closed", async () => {
+  const setup = serveRaw();
+  setup.client.write(Buffer.from("PRI * HTTP"));
+  await pass(setup, 9);
+  assert.equal(setup.client.serverSide.destroyed, false);
+  await pass(setup, 1);
+  assert.equal(setup.client.serverSide.destroyed, true);
+});
+
 test("a client that sends only the preface is disconnected", async () => {
   const setup = serveRaw();
   setup.client.write(Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"));

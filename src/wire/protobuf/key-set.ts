@@ -29,6 +29,11 @@ export class KeySet {
     return this.keys.length;
   }
 
+  /** Occupied slots that were searched so far. */
+  get probes(): number {
+    return this.#searched;
+  }
+
   get hasTwice(): boolean {
     if (this.#isOverrun) return new Set(this.keys).size < this.keys.length;
     return this.#hasTwice;

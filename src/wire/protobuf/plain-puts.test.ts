@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../../base/testing/fast-check.ts";
 import { etcdserverpb, type PlainPuts, readPlainPuts } from "./index.ts";
+import { KeySet } from "./key-set.ts";
 
 const { Compare, PutRequest, RequestOp, TxnRequest } = etcdserverpb;
 
@@ -112,12 +113,13 @@ test("a duplicate key is found among keys chosen to collide", () => {
     key.writeInt32LE(hash, 4);
     keys.push(key);
   }
-  const startMs = performance.now();
   assert.equal(read(encoded(keys.map((key) => put({ key }))))?.givesKeyTwice, false);
   const twice = [...keys, keys[9_000]!];
   assert.equal(read(encoded(twice.map((key) => put({ key }))))?.givesKeyTwice, true);
-  // Comparing all pairs would take 400 million comparisons.
-  assert.ok(performance.now() - startMs < 1_000);
+  const set = new KeySet(Buffer.concat(keys));
+  for (let n = 0; n < keys.length; n++) set.add(8 * n, 8 * n + 8);
+  // Comparing all pairs would take 200 million probes.
+  assert.ok(set.probes < 10 * keys.length, `${set.probes} probes`);
 });
 
 test("moved puts no longer use the bytes that they were read from", () => {

@@ -1,6 +1,7 @@
 // What members report, and whether they agree.
 import assert from "node:assert/strict";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
+import type { CallOptions } from "../../support/etcd-client.ts";
 import { eventually } from "./eventually.ts";
 import type { ClusterMember } from "./member.ts";
 
@@ -18,17 +19,21 @@ const { MemberList } = services["etcdserverpb.Cluster"];
 const { LeaseLeases } = services["etcdserverpb.Lease"];
 const { Range } = services["etcdserverpb.KV"];
 
-const statusWithinMs = 2_000;
+/** A poll for the leader is repeated, so it need not wait long for a member that hangs. */
+const pollOptions: CallOptions = { withinMs: 2_000 };
 
-export async function statusOf(member: ClusterMember): Promise<etcdserverpb.StatusResponse> {
-  return member.client.ask(Status, StatusRequest.create(), { withinMs: statusWithinMs });
+export async function statusOf(
+  member: ClusterMember,
+  options?: CallOptions,
+): Promise<etcdserverpb.StatusResponse> {
+  return member.client.ask(Status, StatusRequest.create(), options);
 }
 
 /** The leader, if it is one of these members and all of them name it, in the same term. */
 export async function agreedLeader(
   members: readonly ClusterMember[],
 ): Promise<ClusterMember | undefined> {
-  const statuses = await Promise.all(members.map(statusOf));
+  const statuses = await Promise.all(members.map((member) => statusOf(member, pollOptions)));
   const [first] = statuses;
   const isAgreed = statuses.every(
     ({ leader, raftTerm }) => leader === first!.leader && raftTerm === first!.raftTerm,

@@ -1,4 +1,4 @@
-// Goal: large trees do not hold the event loop. Method: as test/gateway/event-loop.test.ts.
+// Goal: large trees do not hold the event loop. Method: as test/gateway/event-loop.timing.test.ts.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";

@@ -1,4 +1,4 @@
-// Goal: large JSON does not hold the event loop. Method: as test/hostile/event-loop.test.ts, whose monitor counts CPU time of the main thread
+// Goal: large JSON does not hold the event loop. Method: as test/hostile/event-loop.timing.test.ts, whose monitor counts CPU time of the main thread
 // from one turn to the next.
 import assert from "node:assert/strict";
 import { test } from "node:test";

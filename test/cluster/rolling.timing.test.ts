@@ -1,0 +1,13 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { requireOfficial } from "../official.ts";
+import { replaceAndRevert } from "./support/rolling-replacement.ts";
+
+/** etcd's default, with which this test runs. */
+const electionTimeoutMs = 1_000;
+
+test("a replacement of all members stalls writes for less than two election timeouts", async (t) => {
+  if (requireOfficial(t, "etcd") === undefined) return;
+  const stalledMs = await replaceAndRevert(t);
+  assert.ok(stalledMs < 2 * electionTimeoutMs, `writes stalled for ${stalledMs} ms in all`);
+});
