@@ -237,12 +237,18 @@ testEachCaller("an unreachable server is skipped", async (t, make) => {
 
 testEachCaller(
   "without any server a call waits for its deadline, and the error says why",
-  async (_, make) => {
+  async (t, make) => {
     const endpoint = await freeAddress();
+    const world = new ManualWorld();
+    const jitter = t.mock.method(world, "fraction");
     const failed: FailedAttempt[] = [];
-    const caller = make({ endpoints: [endpoint], onFailedAttempt: (f) => failed.push(f) });
+    const caller = make({ endpoints: [endpoint], world, onFailedAttempt: (f) => failed.push(f) });
     const late = isError(Status.deadlineExceeded, "context deadline exceeded");
-    await assert.rejects(caller.unary(Put, put, { timeoutMs: 300 }), late);
+    const rejected = assert.rejects(caller.unary(Put, put, { timeoutMs: 300 }), late);
+    // The second pause is the one after the refused connection.
+    while (jitter.mock.callCount() < 2) await world.yield();
+    await world.advance(300);
+    await rejected;
     assert.equal(failed.length, 1);
     assert.match(
       statusText(failed[0]!.error),

@@ -80,8 +80,12 @@ async function largeValues(cluster: Cluster): Promise<void> {
 
 /** Granted and renewed through each member; one expires, the others stay, and all members report the same. */
 export async function leasesThroughEveryMember(cluster: Cluster): Promise<void> {
-  const expiring = await grant(cluster.members[0]!, shortTtlSeconds);
-  await put(cluster.members.at(-1)!, ["lease/expiring", "x"], { lease: expiring });
+  // On a busy machine the lease can expire before the put.
+  const expiring = await eventually("a key is attached to a short lease", async () => {
+    const lease = await grant(cluster.members[0]!, shortTtlSeconds);
+    await put(cluster.members.at(-1)!, ["lease/expiring", "x"], { lease });
+    return lease;
+  });
   for (const member of cluster.members) {
     const lease = await grant(member, longTtlSeconds);
     const key = `lease/${member.name}`;
