@@ -9,6 +9,7 @@ import { type ConnectionOptions, connect as connectTls } from "node:tls";
 import { ManualClock } from "../base/testing/manual-clock.ts";
 import type { AcceptorOptions } from "./acceptor.ts";
 import { issueCertificate } from "./issue-certificate.ts";
+import { handshakesPerTurn } from "./limits.ts";
 import { aroundNow, type IssuedFiles, TestAuthority } from "./testing/test-authority.ts";
 import { heard, openKeeper, openTlsPort } from "./testing/tls-port.ts";
 
@@ -148,7 +149,7 @@ test("connections without TLS are logged once, silent ones not at all", async (t
 test("stalled handshakes delay nobody and are aborted (GHSA-6vch-q96h-7gc3)", async (t) => {
   const clock = new ManualClock(Date.now());
   const atOnceMax = 200;
-  const { authority, as, log, port } = await guarded(t, { clock, atOnceMax });
+  const { authority, as, log, port, connections } = await guarded(t, { clock, atOnceMax });
   const stalled = Array.from({ length: atOnceMax }, () => {
     const socket = connect(port, "127.0.0.1");
     socket.on("error", () => {});
@@ -156,15 +157,12 @@ test("stalled handshakes delay nobody and are aborted (GHSA-6vch-q96h-7gc3)", as
   });
   await Promise.all(stalled.map((socket) => once(socket, "connect")));
   const served = as(await authority.issue("alice"));
-  let isServed = false;
-  served.finally(() => {
-    isServed = true;
-  });
+  while (connections() <= atOnceMax) await clock.yield();
+  for (let begun = 0; begun < atOnceMax; begun += handshakesPerTurn) await clock.yield();
   // While others wait, a handshake may take one second.
-  while (!isServed) await clock.advance(100);
+  await clock.advance(1_000);
   assert.equal(await served, "hello");
   await log.matching(/its handshake took over 1000 ms/);
-  assert.ok(clock.monotonicMs() < 60_000);
   for (const socket of stalled) socket.destroy();
 });
 

@@ -241,7 +241,9 @@ export class TlsAcceptor {
       let aborted = 0;
       for (const visitor of this.#handshakes) {
         const maxMs = isCrowded ? crowdedMsOf(visitor) : handshakeMaxMs;
-        if (nowMs - visitor.sinceMs < maxMs) continue;
+        const tookMs = nowMs - visitor.sinceMs;
+        if (tookMs < maxMs) continue;
+        if (!isCrowded && tookMs - this.#turns.pausedMs(visitor.socket, nowMs) < maxMs) continue;
         if (aborted++ === abortedPerTurn) break;
         this.#complain(visitor, `its handshake took over ${maxMs} ms`);
         this.#handshakes.delete(visitor);

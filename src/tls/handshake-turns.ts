@@ -15,6 +15,16 @@ export interface HandshakeSocket {
   readonly ssl: Handshake | null;
 }
 
+interface Watched {
+  readonly socket: HandshakeSocket;
+  /** Thousands may have to be stopped in one turn, so their handles are at hand. */
+  readonly ssl: Handshake;
+  /** undefined while it is read */
+  stoppedAtMs: MonotonicMs | undefined;
+  /** Total of the pauses that have ended. */
+  pausedMs: number;
+}
+
 /**
  * Many clients may speak at the same moment, and the event loop would work on all their handshakes in one turn. After some milliseconds,
  * those that are left wait for later turns.
@@ -22,12 +32,11 @@ export interface HandshakeSocket {
 export class HandshakeTurns {
   readonly #clock: Clock;
   #sinceMs: MonotonicMs | undefined;
-  /** Unfinished handshakes, by their sockets. Thousands may have to be stopped in one turn, so their handles are at hand. */
-  readonly #reading = new Map<HandshakeSocket, Handshake>();
-  /** Oldest first. */
-  readonly #stopped: HandshakeSocket[] = [];
-  /** They may have been stopped in the turn in which they finished, and are not stopped again. */
-  readonly #finished = new WeakSet<HandshakeSocket>();
+  /** Unfinished handshakes. */
+  readonly #watched = new Map<HandshakeSocket, Watched>();
+  readonly #reading = new Set<Watched>();
+  /** Oldest first. Some may have finished in the turn in which they were stopped; those are not stopped again. */
+  readonly #stopped: Watched[] = [];
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -37,7 +46,9 @@ export class HandshakeTurns {
   watch(socket: HandshakeSocket): void {
     const { ssl } = socket;
     if (ssl === null) return;
-    this.#reading.set(socket, ssl);
+    const watched: Watched = { socket, ssl, stoppedAtMs: undefined, pausedMs: 0 };
+    this.#watched.set(socket, watched);
+    this.#reading.add(watched);
     const { onhandshakestart } = ssl;
     ssl.onhandshakestart = (nowMs) => {
       this.heard();
@@ -47,14 +58,24 @@ export class HandshakeTurns {
 
   /** To be called when a handshake has succeeded or failed. */
   forget(socket: HandshakeSocket): void {
-    if (!this.#reading.delete(socket)) this.#finished.add(socket);
+    const watched = this.#watched.get(socket);
+    if (watched === undefined) return;
+    this.#watched.delete(socket);
+    this.#reading.delete(watched);
+  }
+
+  /** How long the socket of an unfinished handshake has not been read, in all. */
+  pausedMs(socket: HandshakeSocket, nowMs: MonotonicMs): number {
+    const watched = this.#watched.get(socket);
+    if (watched === undefined) return 0;
+    return watched.pausedMs + nowMs - (watched.stoppedAtMs ?? nowMs);
   }
 
   /** To be called for each message of a client. */
   heard(): void {
     const nowMs = this.#clock.monotonicMs();
     if (this.#sinceMs === undefined) this.#beginTurn(nowMs);
-    else if (nowMs - this.#sinceMs >= handshakesMsPerTurn) this.#stopAll();
+    else if (nowMs - this.#sinceMs >= handshakesMsPerTurn) this.#stopAll(nowMs);
   }
 
   #beginTurn(nowMs: MonotonicMs): void {
@@ -62,22 +83,26 @@ export class HandshakeTurns {
     this.#clock.soon(this.#endTurn);
   }
 
-  #stopAll(): void {
-    this.#reading.forEach((ssl, socket) => {
-      ssl.readStop();
-      this.#stopped.push(socket);
+  #stopAll(nowMs: MonotonicMs): void {
+    this.#reading.forEach((watched) => {
+      watched.ssl.readStop();
+      watched.stoppedAtMs = nowMs;
+      this.#stopped.push(watched);
     });
     this.#reading.clear();
   }
 
   readonly #endTurn = (): void => {
+    const nowMs = this.#clock.monotonicMs();
     this.#sinceMs = undefined;
-    for (const socket of this.#stopped.splice(0, resumedPerTurn)) {
-      const { ssl } = socket;
-      if (ssl === null) continue;
-      ssl.readStart();
-      if (!this.#finished.has(socket)) this.#reading.set(socket, ssl);
+    for (const watched of this.#stopped.splice(0, resumedPerTurn)) {
+      const { socket } = watched;
+      if (socket.ssl === null) continue;
+      socket.ssl.readStart();
+      watched.pausedMs = this.pausedMs(socket, nowMs);
+      watched.stoppedAtMs = undefined;
+      if (this.#watched.has(socket)) this.#reading.add(watched);
     }
-    if (this.#stopped.length > 0) this.#beginTurn(this.#clock.monotonicMs());
+    if (this.#stopped.length > 0) this.#beginTurn(nowMs);
   };
 }

@@ -7,13 +7,16 @@ export const fileLookMs = 300;
 export const replacementMaxMs = 30_000;
 
 /**
- * A longer handshake is aborted. Upstream's listeners wait for 10 s. But a process with thousands of connections that come back at once needs
- * most of a minute on a busy machine until it looks at an answer, and to begin anew would only add to its work.
+ * A longer handshake is aborted, as in upstream etcd. The time in the queue and the time in which the server does not read the socket do not
+ * count: after a restart, thousands of clients wait for the server.
  */
-export const handshakeMaxMs = 120_000;
+export const handshakeMaxMs = 10_000;
 /** Concurrent handshakes on one port; each takes 80 KB. Further connections wait. */
 export const handshakesMax = 10_000;
-/** While others wait: maximum duration of a handshake, and how long a client may take to begin it. */
+/**
+ * While others wait: maximum duration of a handshake, and how long a client may take to begin it. Pauses count here, or clients that keep the
+ * server busy could also keep every slot.
+ */
 export const handshakeCrowdedMs = 3_000;
 export const helloCrowdedMs = 1_000;
 /** Handshakes aborted per turn of the event loop. */

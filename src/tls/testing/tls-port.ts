@@ -69,6 +69,8 @@ interface TlsPort {
   readonly port: number;
   readonly log: LogLines;
   readonly accepted: TLSSocket[];
+  /** Connections that were handed to the acceptor so far. */
+  connections(): number;
 }
 
 /** A port that says `hello` to the clients that it accepts. */
@@ -97,13 +99,20 @@ export async function openTlsPort(
       socket.write("hello");
     }),
   );
+  let connections = 0;
+  listener.on("connection", () => connections++);
   listener.listen(0, "127.0.0.1");
   await once(listener, "listening");
   t.after(() => {
     listener.close();
     for (const socket of accepted) socket.destroy();
   });
-  return { port: (listener.address() as AddressInfo).port, log, accepted };
+  return {
+    port: (listener.address() as AddressInfo).port,
+    log,
+    accepted,
+    connections: () => connections,
+  };
 }
 
 /** What a client receives: `hello`, the error code, or `nothing` if the connection just ends. */
