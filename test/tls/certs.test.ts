@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { Cluster } from "../cluster/support/cluster.ts";
 import { eventually } from "../cluster/support/eventually.ts";
-import { Load } from "../cluster/support/load.ts";
+import { Load, longTimeouts } from "../cluster/support/load.ts";
 import { requireOfficial } from "../official.ts";
 import { otherLoopbackHosts } from "../support/addresses.ts";
 import { runCommand } from "../support/command.ts";
@@ -29,8 +29,7 @@ test("certificates and the authority of a new cluster are replaced under load, a
     assert.equal((health.stdout + health.stderr).match(/is healthy/g)?.length, 3);
     assert.equal((await official("put", "a", "1")).stdout, "OK\n");
 
-    // No write may fail, so a slow one must not time out.
-    const load = await Load.start(cluster, { answerWithinMs: 30_000 });
+    const load = await Load.start(cluster, longTimeouts);
     const change = async (command: string) => {
       await readAgain(cluster.members, async () => {
         await machines.carry(await machines.ctl("certs", ...command.split(" ")));

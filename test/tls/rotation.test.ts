@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { TestAuthority } from "../../src/tls/testing/test-authority.ts";
 import { Cluster } from "../cluster/support/cluster.ts";
-import { Load } from "../cluster/support/load.ts";
+import { Load, longTimeouts } from "../cluster/support/load.ts";
 import { loopbackHost } from "../support/addresses.ts";
 import type { ClientTls } from "../support/etcd-client.ts";
 import { newConnections } from "./new-connections.ts";
@@ -34,8 +34,7 @@ test("certificates and authorities are replaced under load with no failed reques
   await copyFile(first.key, tls.key);
   const members = [1, 2, 3].map(() => ({ kind: "ours" as const, tls }));
   await Cluster.with({ members }, async (cluster) => {
-    // No write may fail, so a slow one must not time out.
-    const load = await Load.start(cluster, { answerWithinMs: 30_000 });
+    const load = await Load.start(cluster, longTimeouts);
     const everybody = join(old.folder, "both.pem");
     await writeFile(everybody, `${old.certificate}${next.certificate}`);
     const fresh = newConnections(cluster, { ...first, caFile: everybody });

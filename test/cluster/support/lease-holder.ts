@@ -14,13 +14,23 @@ const lease = 0x1ea5en;
 /** Longer than the cluster may be without a leader, shorter than the test. */
 const ttlSeconds = 8;
 const renewEveryMs = 1_000;
-const answerWithinMs = 2_000;
+const answerWithinMsDefault = 2_000;
+
+interface LeaseHolderOptions {
+  readonly onRecord: (record: OperationRecord) => void;
+  readonly answerWithinMs: number | undefined;
+}
 
 export class LeaseHolder {
   readonly #client: FailoverClient;
   readonly #onRecord: (record: OperationRecord) => void;
+  readonly #answerWithinMs: number;
 
-  constructor(targets: Targets, onRecord: (record: OperationRecord) => void) {
+  constructor(
+    targets: Targets,
+    { onRecord, answerWithinMs = answerWithinMsDefault }: LeaseHolderOptions,
+  ) {
+    this.#answerWithinMs = answerWithinMs;
     this.#client = new FailoverClient(targets, 0);
     this.#onRecord = onRecord;
   }
@@ -48,7 +58,7 @@ export class LeaseHolder {
     const request: LeaseRequest = { kind: "keepAlive", lease };
     const outcome = await this.#record(request, async () => {
       const message = LeaseKeepAliveRequest.create({ id: lease });
-      const options = { withinMs: answerWithinMs };
+      const options = { withinMs: this.#answerWithinMs };
       const renewed = await this.#client.exchange(LeaseKeepAlive, message, options);
       if (renewed.kind === "failed") return failureOf(renewed.error);
       const { header, ttl } = renewed.response;
@@ -59,7 +69,7 @@ export class LeaseHolder {
   }
 
   async #ask<Asked, Answered>(call: RecordedCall<Asked, Answered>): Promise<Outcome> {
-    const options = { withinMs: answerWithinMs };
+    const options = { withinMs: this.#answerWithinMs };
     const outcome = await this.#client.call(call.method, call.message, options);
     return outcome.kind === "failed" ? failureOf(outcome.error) : call.outcome(outcome.response);
   }

@@ -28,6 +28,9 @@ const watchersDefault = 3;
 const stallFromMs = 250;
 const violationsShownMax = 20;
 
+/** For tests in which no operation may fail: a slow one does not time out. */
+export const longTimeouts: LoadOptions = { answerWithinMs: 30_000, leaseAnswerWithinMs: 30_000 };
+
 export interface LoadOptions {
   /** @default 4 */
   readonly clients?: number;
@@ -37,6 +40,8 @@ export interface LoadOptions {
   readonly lease?: boolean;
   /** Timeout for a member's response. @default 1000 */
   readonly answerWithinMs?: number;
+  /** The same for the lease holder. @default 2000 */
+  readonly leaseAnswerWithinMs?: number;
   readonly seed?: number;
   /** What the clients use. @default the running members */
   readonly targets?: Targets;
@@ -90,7 +95,13 @@ export class Load {
     const running = Array.from({ length: clients }, (_, number) =>
       new LoadClient({ number, targets, random, answerWithinMs, onRecord }).run(until),
     );
-    if (options.lease ?? true) running.push(new LeaseHolder(targets, onRecord).run(until));
+    if (options.lease ?? true) {
+      const holder = new LeaseHolder(targets, {
+        onRecord,
+        answerWithinMs: options.leaseAnswerWithinMs,
+      });
+      running.push(holder.run(until));
+    }
     this.#clients = running;
     this.#failed = new Promise((_, reject) => {
       for (const client of running) client.catch(reject);
