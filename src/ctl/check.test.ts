@@ -27,10 +27,13 @@ async function serve(t: TestContext, { refuses = false } = {}) {
   /** As latin1, which sorts like the bytes. */
   const keys = new Set<string>();
   const done: string[] = [];
+  /** Only writes advance the clock, so delays of the machine do not change the result. */
+  let clockMs = 0;
   const within = (key: Buffer, end: Buffer): string[] =>
     [...keys].filter((text) => text >= key.toString("latin1") && text < end.toString("latin1"));
   const server = await FakeServer.start(t, [
     answering(Put, ({ key }) => {
+      clockMs += 10;
       if (refuses) throw new Refusal(8, "etcdserver: too many requests");
       keys.add(key.toString("latin1"));
       return PutResponse.create();
@@ -54,19 +57,28 @@ async function serve(t: TestContext, { refuses = false } = {}) {
       return DefragmentResponse.create();
     }),
   ]);
-  return { endpoint: server.endpoint, keys, done };
+  return { server: { endpoint: server.endpoint, nowMs: () => clockMs }, keys, done };
 }
 
-function invoke(name: string, endpoint: string, given: Readonly<Record<string, string>>) {
+function invoke(
+  name: string,
+  { endpoint, nowMs }: { readonly endpoint: string; readonly nowMs: () => number },
+  given: Readonly<Record<string, string>>,
+) {
   const world = fakeWorld();
-  /** Its clock is so slow that delays of the machine do not matter. */
-  const slow = { ...world, nowMs: () => performance.now() / 20 };
   const command: Command = check.commands!.find((one) => one.name === name)!;
   const flags = new FlagValues(command.flags!);
   for (const [flag, text] of Object.entries({ prefix, ...given })) flags.set(flag, text);
   const program = { root: command, version: "", apiVersion: "" };
   const invocation: CliInvocation = {
-    ...{ world: slow, program, flags, path: [command], args: [], argsBeforeDash: undefined },
+    ...{
+      world: { ...world, nowMs },
+      program,
+      flags,
+      path: [command],
+      args: [],
+      argsBeforeDash: undefined,
+    },
   };
   const text = new TextOutput(world.stdout);
   const setting: Setting = {
@@ -80,10 +92,10 @@ function invoke(name: string, endpoint: string, given: Readonly<Record<string, s
 const short = { load: { clients: 3, writesPerSecond: 100 }, seconds: 0.3 };
 
 test("check perf passes with a fast server, and leaves nothing behind", async (t) => {
-  const { endpoint, keys, done } = await serve(t);
+  const { server, keys, done } = await serve(t);
   keys.add("other");
   const given = { "auto-compact": "true", "auto-defrag": "true" };
-  const { world, invocation, setting } = invoke("perf", endpoint, given);
+  const { world, invocation, setting } = invoke("perf", server, given);
   await checkPerf(invocation, setting, short);
   const lines = world.stdoutText.split("\n").map((line) => line.replace(/\d[\d.]*s?/g, "<n>"));
   assert.deepEqual(lines.slice(0, 2), [
@@ -102,8 +114,8 @@ test("check perf passes with a fast server, and leaves nothing behind", async (t
 });
 
 test("check perf fails if the server refuses requests", async (t) => {
-  const { endpoint } = await serve(t, { refuses: true });
-  const { world, invocation, setting } = invoke("perf", endpoint, {});
+  const { server } = await serve(t, { refuses: true });
+  const { world, invocation, setting } = invoke("perf", server, {});
   await assert.rejects(checkPerf(invocation, setting, short), QuietExit);
   assert.match(
     world.stdoutText,
@@ -114,21 +126,21 @@ test("check perf fails if the server refuses requests", async (t) => {
 });
 
 test("no check starts if its prefix has keys, as it would delete them", async (t) => {
-  const { endpoint, keys } = await serve(t);
+  const { server, keys } = await serve(t);
   const own = Buffer.from(`${prefix}x`).toString("latin1");
   keys.add(own);
   const refused = { name: "CliError", exitCode: 3, message: /^prefix "\/prüfung\/" has keys/ };
-  const perf = invoke("perf", endpoint, {});
+  const perf = invoke("perf", server, {});
   await assert.rejects(checkPerf(perf.invocation, perf.setting, short), refused);
-  const scale = invoke("datascale", endpoint, {});
+  const scale = invoke("datascale", server, {});
   const load = { clients: 2, keys: 10 };
   await assert.rejects(checkDatascale(scale.invocation, scale.setting, load), refused);
   assert.deepEqual([...keys], [own]);
 });
 
 test("check datascale writes nothing if the server does not report its memory", async (t) => {
-  const { endpoint, keys } = await serve(t);
-  const { world, invocation, setting } = invoke("datascale", endpoint, {});
+  const { server, keys } = await serve(t);
+  const { world, invocation, setting } = invoke("datascale", server, {});
   const load = { clients: 2, keys: 10 };
   await assert.rejects(checkDatascale(invocation, setting, load), QuietExit);
   const told = /FAIL: Could not read process_resident_memory_bytes before the put operations\.\n$/;
@@ -159,7 +171,7 @@ function load(callers: readonly UnaryCaller[], more: Partial<WriteLoad>): WriteL
     valueBytes: 8,
     until: { writes: 100 },
     signal: new AbortController().signal,
-    nowMs: () => performance.now(),
+    nowMs: () => 0,
     onWrite: () => {},
     ...more,
   };
@@ -194,7 +206,7 @@ test("no more writes start per second than requested", async () => {
   const seen: Buffer[] = [];
   const callers = Array.from({ length: 20 }, () => fakeCaller(seen));
   await writeLoad(load(callers, { writesPerSecond: 100, until: { seconds: 0.2 } }));
-  assert.ok(seen.length > 0 && seen.length <= 20, `${seen.length} writes`);
+  assert.equal(seen.length, 20);
 });
 
 test("an interruption ends the load", async () => {
