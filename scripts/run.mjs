@@ -89,8 +89,8 @@ const testConcurrency = 2 * availableParallelism();
 
 /** Besides these, `npm test` runs the unit tests: one member and one cluster beside upstream etcd, and a few simulated clusters. */
 const quickTests = [
-  "test/compatibility.test.ts",
-  "test/conformance/etcdctl.test.ts",
+  "test/compatibility.quick.test.ts",
+  "test/conformance/etcdctl.quick.test.ts",
   "test/cluster/versions.test.ts",
   "test/sim/few-seeds.test.ts",
   "test/sim/replicas/replicas.test.ts",

@@ -2,7 +2,7 @@
 //
 //     TEST_SEED=<seed> ETCD_DIFFERENTIAL_PATH=<path>
 //
-// ETCD_DIFFERENTIAL_SCALE=50 runs fifty times as many sequences, without a time limit.
+// ETCD_DIFFERENTIAL_SCALE=50 runs fifty times as many sequences.
 
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
@@ -13,8 +13,8 @@ import { type Operation, runSequence } from "./random-sequences.ts";
 
 const scale = Number(process.env.ETCD_DIFFERENTIAL_SCALE ?? 1);
 const path = process.env.ETCD_DIFFERENTIAL_PATH;
-/** Time for all sequences of one test at scale 1, including the search for the shortest failing one. A slower machine runs fewer. */
-const timeLimitMs = 60_000;
+/** Time for the search for the shortest failing sequence, at scale 1. It starts at the first failure, so it cannot change the result. */
+const shrinkTimeoutMs = 60_000;
 
 /** Two servers with equal, new data. */
 export interface ComparedPair extends Compared {
@@ -25,7 +25,7 @@ export interface ComparedPair extends Compared {
 
 /** Both servers, replaced by new ones after a difference, as everything after it would differ too. */
 class Bench {
-  readonly #deadlineMs = performance.now() + timeLimitMs * scale;
+  #shrinkDeadlineMs = Number.POSITIVE_INFINITY;
   readonly #start: () => Promise<ComparedPair>;
   #pair: ComparedPair | undefined;
   #lockstep: Lockstep | undefined;
@@ -38,13 +38,14 @@ class Bench {
   }
 
   async run(operations: readonly Operation[]): Promise<void> {
-    if (performance.now() > this.#deadlineMs) return;
+    if (performance.now() > this.#shrinkDeadlineMs) return;
     this.sequencesRun += 1;
     try {
       this.#pair ??= await this.#start();
       this.#lockstep ??= new Lockstep(this.#pair);
       await runSequence(this.#lockstep, operations);
     } catch (error) {
+      if (this.failure === "") this.#shrinkDeadlineMs = performance.now() + shrinkTimeoutMs * scale;
       const log = this.#pair?.logTail;
       this.failure = `${String(error)}\n\nRequests:\n${this.#lockstep?.journal}\n\nLog:\n${log}`;
       await this.close();

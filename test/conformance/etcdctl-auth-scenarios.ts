@@ -1,5 +1,4 @@
 // Users, roles and permissions. Steps that enable authentication come last, as everything needs a password after that.
-import { officialMinor } from "../official.ts";
 import type { Scenario, Step } from "./etcdctl-session.ts";
 import { inEveryFormat } from "./etcdctl-steps.ts";
 
@@ -114,8 +113,7 @@ export const authScenarios: readonly Scenario[] = [
       "! get a --user u:wrong",
       "get a --user u --password pw",
       { run: "get a --user u", stdin: "pw\n" },
-      // Earlier releases show only what this role was granted.
-      ...(officialMinor() >= 6 ? ["role get root --user root:rootpw"] : []),
+      "role get root --user root:rootpw",
       "user get root --user root:rootpw",
       "! auth disable",
       "auth disable --user root:rootpw",

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { byTier } from "../../src/base/testing/test-run.ts";
 import { CuttingProxy } from "../../src/client/testing/cutting-proxy.ts";
 import { officialEtcdctl, requireOfficial } from "../official.ts";
 import { type CommandResult, Conversation } from "../support/command.ts";
@@ -12,6 +13,7 @@ import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { etcdctlOf } from "./etcdctl-session.ts";
 
 const kinds: readonly ServerKind[] = ["official", "ours"];
+const servers = byTier<readonly ServerKind[]>({ gate: ["ours"], full: kinds });
 const [program, ...own] = ownCommand("etcdctl");
 
 async function startServer(t: TestContext, kind: ServerKind): Promise<TestServer> {
@@ -48,7 +50,7 @@ function messagesOf(stderr: string): string[] {
   return [...stderr.matchAll(/"msg":"([^"]*)"/g)].map(([, message]) => message!);
 }
 
-for (const kind of kinds) {
+for (const kind of servers) {
   test(`a snapshot of ${kind} etcd saved by either etcdctl is the same to either`, async (t) => {
     if (!requireBoth(t)) return;
     const folder = await temporaryDirectory(t);
@@ -126,7 +128,7 @@ async function partBegun(folder: string): Promise<void> {
   }
 }
 
-for (const kind of kinds) {
+for (const kind of servers) {
   test(`a mirror of ${kind} etcd gets existing keys and later changes, and continues where it stopped`, async (t) => {
     if (requireOfficial(t, "etcd") === undefined) return;
     const [source, destination] = await Promise.all([
@@ -171,7 +173,7 @@ async function seen(endpoint: string, key: string, type = "PUT"): Promise<void> 
   await watch.end();
 }
 
-for (const kind of kinds) {
+for (const kind of servers) {
   test(`keys of ${kind} etcd are shown as paths`, async (t) => {
     if (kind === "official" && requireOfficial(t, "etcd") === undefined) return;
     const { endpoint } = await startServer(t, kind);

@@ -100,7 +100,7 @@ const steps: readonly Step[] = [
   [`get a --discovery-srv=secure.test ${quick}`],
   [`get a --discovery-srv=other.test ${own}`],
   [`get a --discovery-srv=mixed.test --insecure-discovery=false ${own}`],
-  [`get a --discovery-srv=plain.test --insecure-discovery=false --endpoints=$plain ${quick}`],
+  ["get a --discovery-srv=plain.test --insecure-discovery=false --endpoints=$plain"],
 ];
 
 /** The certificate is not for the domain. With later libraries, as in new builds of 3.5 and 3.6, upstream etcdctl ignores this. */
@@ -143,7 +143,7 @@ test("endpoint commands use the servers in the DNS, where upstream etcdctl uses 
   if (!requireNamespaces(t)) return;
   const { launcher, plain } = await startPlace(t, "ours");
   const [first, ...rest] = [...launcher, ...etcdctlProgramOf.ours];
-  const args = [...rest, "endpoint", "health", "--discovery-srv=two.test", quick];
+  const args = [...rest, "endpoint", "health", "--discovery-srv=two.test"];
   const { stdout, stderr, exit } = await runCommand(first!, args);
   assert.match(stdout, new RegExp(`^http://m1.plain.test.:${portOf(plain)} is healthy: `));
   assert.match(stderr, /^http:\/\/m2.plain.test.:1 is unhealthy: /m);

@@ -243,3 +243,10 @@ const transactions: readonly Scenario[] = [
 ];
 
 export const keyValueScenarios: readonly Scenario[] = [...reading, ...writing, ...transactions];
+
+/** The scenarios that the gate also runs through proxies. Together they call every unary KV method, with leases and errors. */
+export const proxiedInGate: readonly string[] = [
+  "get reads history until it is compacted",
+  "put keeps the value or the lease if requested",
+  "txn runs every kind of operation in order",
+];

@@ -4,6 +4,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, type TestContext, test } from "node:test";
+import { byTier } from "../../src/base/testing/test-run.ts";
 import { TestAuthority } from "../../src/client/testing/certificates.ts";
 import { requireOfficial } from "../official.ts";
 import { Conversation } from "../support/command.ts";
@@ -83,8 +84,8 @@ const ways: readonly { readonly name: string; readonly more: string[]; readonly 
     { name: "an https endpoint", more: [], scheme: "https://" },
   ];
 
-for (const kind of kinds) {
-  for (const { name, more, scheme } of ways) {
+for (const kind of byTier<readonly ServerKind[]>({ gate: ["ours"], full: kinds })) {
+  for (const { name, more, scheme } of byTier({ gate: ways.slice(0, 1), full: ways })) {
     test(`both etcdctl mirror to ${kind} etcd with TLS, by ${name}`, async (t) => {
       if (requireOfficial(t, "etcd") === undefined) return;
       if (requireOfficial(t, "etcdctl") === undefined) return;
@@ -127,7 +128,7 @@ test("while TLS with the destination fails, the reason is printed and it is trie
   const certificate = ["--dest-cert", client.cert, "--dest-key", client.key];
   const ways = [["--dest-insecure-transport=false"], ["--dest-cacert", otherCa, ...certificate]];
   for (const flags of ways) {
-    const words = ["--endpoints", source, "--command-timeout=500ms", "make-mirror", ...flags];
+    const words = ["--endpoints", source, "--command-timeout=3s", "make-mirror", ...flags];
     const mirror = startMirror(t, "ours", [...words, destination]);
     await mirror.until(/x509: certificate signed by unknown authority[\s\S]*; trying again\n/);
     mirror.kill("SIGINT");

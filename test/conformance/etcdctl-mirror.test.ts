@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
+import { byTier } from "../../src/base/testing/test-run.ts";
 import { CuttingProxy } from "../../src/client/testing/cutting-proxy.ts";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { officialEtcdctl, officialMinor, requireOfficial } from "../official.ts";
@@ -17,8 +18,8 @@ const { CompactionRequest, DeleteRangeRequest, PutRequest, RangeRequest, Request
 const { Compact, DeleteRange, Put, Range, Txn } = services["etcdserverpb.KV"];
 const kinds: readonly ServerKind[] = ["official", "ours"];
 const env = { ETCDCTL_API: "3" };
-/** MIRRORED_KEYS=20000 mirrors more keys. */
-const manyKeys = Number(process.env.MIRRORED_KEYS ?? 20_000);
+/** MIRRORED_KEYS=100000 mirrors more keys. */
+const manyKeys = Number(process.env.MIRRORED_KEYS ?? byTier({ gate: 1_000, full: 20_000 }));
 
 function requireBoth(t: TestContext): boolean {
   return requireOfficial(t, "etcd") !== undefined && requireOfficial(t, "etcdctl") !== undefined;
@@ -95,7 +96,7 @@ const mappings = [
   { flags: ["--dest-prefix=m/"], from: "", to: "m/" },
 ] as const;
 
-for (const { flags, from, to } of mappings) {
+for (const { flags, from, to } of byTier({ gate: mappings.slice(2, 3), full: [...mappings] })) {
   test(`both etcdctl mirror alike with ${flags.join(" ") || "no prefix"}`, async (t) => {
     if (!requireBoth(t)) return;
     const found: unknown[] = [];

@@ -2,12 +2,14 @@
 // 3.6.16 print. 3.4 does not have the flag.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { byTier } from "../../src/base/testing/test-run.ts";
 import { officialMinor, requireOfficial } from "../official.ts";
 import { Conversation } from "../support/command.ts";
 import { type ServerKind, TestServer } from "../support/server.ts";
 import { etcdctlOf, etcdctlProgramOf } from "./etcdctl-session.ts";
 
 const kinds: readonly ServerKind[] = ["official", "ours"];
+const servers = byTier<readonly ServerKind[]>({ gate: ["ours"], full: kinds });
 const brief = ["--experimental-watch-progress-notify-interval=200ms"];
 
 /** The output for repetitions of the same notification. */
@@ -27,7 +29,7 @@ function startWatch(t: TestContext, tool: ServerKind, words: readonly string[]):
   return watch;
 }
 
-for (const kind of kinds) {
+for (const kind of servers) {
   test(`a watch reports progress at ${kind} etcd if requested`, async (t) => {
     if (requireOfficial(t, "etcd") === undefined) return;
     if (requireOfficial(t, "etcdctl") === undefined) return;

@@ -1,4 +1,6 @@
 // Steps that many scenarios share.
+import assert from "node:assert/strict";
+import { byTier } from "../../src/base/testing/test-run.ts";
 import type { Step } from "./etcdctl-session.ts";
 
 /** The same command in every output format. */
@@ -20,3 +22,16 @@ export const threeKeys: readonly Step[] = [
   "put d ''",
   "put c 1",
 ];
+
+/** All scenarios in the full tier, and those with these names in the gate. */
+export function scenariosByTier<T extends { readonly name: string }>(
+  all: readonly T[],
+  gateNames: readonly string[],
+): readonly T[] {
+  const gate = gateNames.map((wanted) => {
+    const scenario = all.find(({ name }) => name === wanted);
+    assert.ok(scenario !== undefined, `No scenario is named "${wanted}"`);
+    return scenario;
+  });
+  return byTier({ gate, full: all });
+}

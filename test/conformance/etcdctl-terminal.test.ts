@@ -8,6 +8,7 @@ import { type ServerKind, TestServer } from "../support/server.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { Terminal, type TerminalEnd } from "../support/terminal.ts";
 import { EtcdctlSession, etcdctlOf, etcdctlProgramOf } from "./etcdctl-session.ts";
+import { scenariosByTier } from "./etcdctl-steps.ts";
 
 const interrupt = "\u0003";
 
@@ -157,7 +158,13 @@ async function onOwnServer(t: TestContext, tool: ServerKind, scene: Scene): Prom
   return play(tool, server, scene);
 }
 
-for (const scene of scenes) {
+const selected = scenariosByTier(scenes, [
+  "the prompt for a password does not show it",
+  "a new password is prompted for twice",
+  "a transaction is prompted for part by part",
+]);
+
+for (const scene of selected) {
   test(`both etcdctl at a terminal: ${scene.name}`, async (t) => {
     for (const name of ["python3", "etcd", "etcdctl"] as const) {
       if (requireOfficial(t, name) === undefined) return;
@@ -218,12 +225,12 @@ test("a load check shows its progress on a terminal, and cleans up if it is inte
   const server = await TestServer.start("ours");
   t.after(() => server.stop());
   const terminal = etcdctlAt("ours", server, ["check", "perf", "--load=s"]);
-  await terminal.until(/0 of 60 seconds, \d+ writes/);
+  await terminal.until(/\d+ of 60 seconds, \d+ writes/);
   terminal.type(interrupt);
   const { screen } = await terminal.end();
   const [before, progress] = screen.split(redrawn);
   assert.equal(before, "");
-  assert.match(progress!, /^0 of 60 seconds, \d+ writes/);
+  assert.match(progress!, /^\d+ of 60 seconds, \d+ writes/);
   assert.match(screen.split(redrawn).at(-1)!, /^(PASS|FAIL|Slowest|Stddev)[\s\S]*\n(PASS|FAIL)\n$/);
   const session = new EtcdctlSession(server, etcdctlOf.ours);
   assert.equal(

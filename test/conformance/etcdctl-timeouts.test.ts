@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { type TestContext, test } from "node:test";
+import { byTier } from "../../src/base/testing/test-run.ts";
 import { requireOfficial } from "../official.ts";
 import { freeAddress } from "../support/addresses.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
@@ -85,10 +86,12 @@ async function saidBy(tool: "official" | "ours", endpoint: string, out: string):
   return asNewer(await transcriptOf(server, scenario, etcdctlOf[tool]));
 }
 
-const places = {
-  "where nobody listens": freeAddress,
-  "where connections are accepted and nothing is said": silentServer,
-} as const;
+const silent = { "where connections are accepted and nothing is said": silentServer };
+/** In the gate, a recorded scenario has the address where nobody listens. */
+const places = byTier<Record<string, (t: TestContext) => Promise<string>>>({
+  gate: silent,
+  full: { ...silent, "where nobody listens": () => freeAddress() },
+});
 
 for (const [where, open] of Object.entries(places)) {
   test(`both etcdctl respect their timeout, ${where}`, async (t) => {
@@ -112,17 +115,4 @@ test("the appliance's etcdctl respects its timeout even where upstream etcdctl w
     assert.deepEqual({ stdout, exit }, { stdout: "", exit: wanted }, command);
     assert.match(stderr, /^Error: .*context deadline exceeded/m, command);
   }
-});
-
-test("for a lease that they cannot renew, both etcdctl only report that it is gone", async (t) => {
-  if (requireOfficial(t, "etcdctl") === undefined) return;
-  const env = { ETCDCTL_API: "3", ETCDCTL_ENDPOINTS: await freeAddress() };
-  const words = ["lease", "keep-alive", "1"];
-  const [official, ours] = await Promise.all([
-    etcdctlOf.official(words, { env }),
-    etcdctlOf.ours(words, { env }),
-  ]);
-  const stdout = "lease 0000000000000001 expired or revoked.\n";
-  assert.deepEqual(official, { stdout, stderr: "", exit: 0 });
-  assert.deepEqual(ours, official);
 });

@@ -5,12 +5,14 @@ import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
+import { byTier } from "../../src/base/testing/test-run.ts";
 import { TestAuthority } from "../../src/client/testing/certificates.ts";
 import { requireOfficial } from "../official.ts";
 import { runCommand } from "../support/command.ts";
 import type { ServerKind } from "../support/server.ts";
 import { startTlsServer, type TlsIdentity } from "../support/tls-server.ts";
 import { etcdctlOf, etcdctlProgramOf, type Scenario, transcriptOf } from "./etcdctl-session.ts";
+import { scenariosByTier } from "./etcdctl-steps.ts";
 import { tlsScenarios } from "./etcdctl-tls-scenarios.ts";
 import { asNewer } from "./etcdctl-versions.ts";
 
@@ -63,18 +65,25 @@ async function transcript(tool: ServerKind, kind: ServerKind, scenario: Scenario
   }
 }
 
-for (const scenario of tlsScenarios) {
+/** Where the appliance's etcdctl runs. */
+const servers = byTier<readonly ServerKind[]>({ gate: ["ours"], full: ["ours", "official"] });
+
+const scenarios = scenariosByTier(tlsScenarios, [
+  "a client with a certificate is served, whatever the command",
+  "a client with an expired or unknown certificate is refused",
+  "a client that does not verify the server's certificate still needs its own",
+]);
+
+for (const scenario of scenarios) {
   test(`both etcdctl, with TLS: ${scenario.name}`, async (t) => {
     if (requireOfficial(t, "etcd") === undefined) return;
     if (requireOfficial(t, "etcdctl") === undefined) return;
-    const [official, oursOnOurs, oursOnOfficial] = await Promise.all([
+    const [official, ...others] = await Promise.all([
       transcript("official", "official", scenario),
-      transcript("ours", "ours", scenario),
-      transcript("ours", "official", scenario),
+      ...servers.map((server) => transcript("ours", server, scenario)),
     ]);
     assert.doesNotMatch(official, /\(unexpected\)/);
-    assert.equal(oursOnOfficial, official, "the appliance's etcdctl on upstream etcd");
-    assert.equal(oursOnOurs, official, "the appliance's etcdctl on the appliance");
+    for (const other of others) assert.equal(other, official);
   });
 }
 

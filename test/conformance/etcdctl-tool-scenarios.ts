@@ -186,7 +186,6 @@ export const toolScenarios: readonly Scenario[] = [
   },
 ];
 
-/** Only for upstream etcd. */
 export const userScenarios: readonly Scenario[] = [
   {
     name: "a user is required once there are users",

@@ -1,46 +1,23 @@
-// The two etcdctl must be indistinguishable, too: on both servers, the appliance's etcdctl prints what upstream etcdctl prints on upstream
-// etcd. Where 3.4 and 3.5 differ, it follows 3.5; see etcdctl-versions.ts.
+// On the appliance, its etcdctl prints what upstream etcdctl 3.4 and 3.7 have printed on upstream etcd. Where versions differ, it follows
+// 3.5; see etcdctl-versions.ts and etcdctl-changes-3.7.ts.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { requireOfficial } from "../official.ts";
-import { type ServerKind, TestServer } from "../support/server.ts";
-import { keyValueScenarios } from "./etcdctl-key-value-scenarios.ts";
-import { memberScenarios } from "./etcdctl-member-scenarios.ts";
-import { etcdctlOf, type Scenario, transcriptOf } from "./etcdctl-session.ts";
-import { toolScenarios, userScenarios } from "./etcdctl-tool-scenarios.ts";
+import { withoutChangesOf37 } from "./etcdctl-changes-3.7.ts";
+import { userScenarios } from "./etcdctl-tool-scenarios.ts";
+import { recordedScenarios, recordedTranscript, runScenario } from "./etcdctl-transcripts.ts";
 import { asNewer } from "./etcdctl-versions.ts";
 
-async function transcript(tool: ServerKind, kind: ServerKind, scenario: Scenario): Promise<string> {
-  const server = await TestServer.start(kind, scenario.serverArgs);
-  try {
-    return asNewer(await transcriptOf(server, scenario, etcdctlOf[tool]));
-  } finally {
-    await server.stop();
-  }
-}
-
-for (const scenario of [...keyValueScenarios, ...memberScenarios, ...toolScenarios]) {
-  test(`both etcdctl: ${scenario.name}`, async (t) => {
-    if (requireOfficial(t, "etcd") === undefined) return;
-    if (requireOfficial(t, "etcdctl") === undefined) return;
-    const [official, oursOnOurs, oursOnOfficial] = await Promise.all([
-      transcript("official", "official", scenario),
-      transcript("ours", "ours", scenario),
-      transcript("ours", "official", scenario),
-    ]);
-    assert.equal(oursOnOurs, official, "the appliance's etcdctl on the appliance");
-    assert.equal(oursOnOfficial, official, "the appliance's etcdctl on upstream etcd");
-  });
-}
-
-for (const scenario of userScenarios) {
-  test(`both etcdctl, on upstream etcd: ${scenario.name}`, async (t) => {
-    if (requireOfficial(t, "etcd") === undefined) return;
-    if (requireOfficial(t, "etcdctl") === undefined) return;
-    const [official, ours] = await Promise.all([
-      transcript("official", "official", scenario),
-      transcript("ours", "official", scenario),
-    ]);
-    assert.equal(ours, official);
+for (const scenario of recordedScenarios) {
+  test(`the appliance's etcdctl: ${scenario.name}`, async (t) => {
+    const actual = await runScenario(scenario, { tool: "ours", server: "ours" });
+    await t.test("as 3.7.4", () => {
+      const expected = recordedTranscript("3.7.4", scenario);
+      assert.equal(withoutChangesOf37(actual), withoutChangesOf37(expected));
+    });
+    // A server of 3.4 checks no permissions for move-leader, compaction and member list.
+    if (userScenarios.includes(scenario)) return;
+    await t.test("as 3.4.23", () => {
+      assert.equal(asNewer(actual), asNewer(recordedTranscript("3.4.23", scenario)));
+    });
   });
 }

@@ -1,6 +1,7 @@
 // Output of upstream etcdctl 3.4 that differs from 3.5, which the appliance follows.
+import { officialMinor } from "../official.ts";
 
-interface Rewriting {
+export interface Rewriting {
   readonly why: string;
   /** Steps that start with this; all if absent. */
   readonly command?: string;
@@ -116,26 +117,47 @@ const newerSteps: readonly { readonly why: string; readonly step: RegExp }[] = [
   { why: "a flag of 3.5", step: /^get .*--count-only/ },
   { why: "3.4 does not look at alarms", step: /^endpoint health$/ },
   { why: "3.4 does not write identifiers in hexadecimal", step: /^member list .*--hex/ },
+  { why: "before 3.6, the root role shows only what it was granted", step: /^role get root / },
 ];
+
+/** The parts of a transcript, each with a command line and its output. */
+export function stepsOf(transcript: string): string[] {
+  return transcript.split(/^(?=\$ etcdctl )/m);
+}
+
+function commandLineOf(step: string): string {
+  return /^\$ etcdctl (.*)/.exec(step)?.[1] ?? "";
+}
+
+export function rewriteSteps(transcript: string, rules: readonly Rewriting[]): string {
+  const rewrite = (step: string) =>
+    rules
+      .filter(({ command = "" }) => commandLineOf(step).startsWith(command))
+      .reduce((result, { pattern, replacement }) => result.replace(pattern, replacement), step);
+  return stepsOf(transcript).map(rewrite).join("");
+}
 
 /** A transcript of upstream etcdctl, of any version, as 3.5 would have written it. */
 export function asNewer(transcript: string): string {
-  return transcript
-    .split(/^(?=\$ etcdctl )/m)
-    .map((text) => rewritten(text, /^\$ etcdctl (.*)/.exec(text)?.[1] ?? ""))
+  const steps = stepsOf(transcript).filter(
+    (text) => !newerSteps.some(({ step }) => step.test(commandLineOf(text))),
+  );
+  return rewriteSteps(steps.map(withoutOrder).join(""), rewritings);
+}
+
+/** A transcript without what the appliance and upstream etcd of this minor version are known to return differently. */
+export function withoutServerChanges(transcript: string, minor = officialMinor()): string {
+  // 3.7 writes no space after an alarm in the errors of a status.
+  if (minor >= 7) return transcript.replaceAll(/(?<=alarm:NOSPACE) /g, "");
+  if (minor === 6) return transcript;
+  return stepsOf(transcript)
+    .filter((step) => !commandLineOf(step).startsWith("role get root "))
     .join("");
 }
 
-function rewritten(text: string, step: string): string {
-  if (newerSteps.some((newer) => newer.step.test(step))) return "";
-  const ordered = /^member (list$|add )/.test(step) ? withoutOrder(text) : text;
-  return rewritings
-    .filter(({ command = "" }) => step.startsWith(command))
-    .reduce((result, { pattern, replacement }) => result.replace(pattern, replacement), ordered);
-}
-
 /** Members are listed by ID, and new IDs are random, so their order has no meaning. */
-function withoutOrder(text: string): string {
+export function withoutOrder(text: string): string {
+  if (!/^member (list$|add )/.test(commandLineOf(text))) return text;
   const cluster = text.replace(/(?<=ETCD_INITIAL_CLUSTER=")[^"]*/, (members) =>
     members.split(",").sort().join(","),
   );

@@ -1,4 +1,4 @@
-// Where upstream etcd 3.4.23, which the tests compare with, and later versions, which the appliance follows, are known to differ.
+// Where the appliance is known to differ from upstream etcd 3.4.23 or 3.7.4, which the tests compare with.
 // Any other difference is a bug.
 import type { Plain, PlainMessage } from "../support/plain-message.ts";
 
@@ -64,6 +64,17 @@ export const knownDifferences: readonly KnownDifference[] = [
     reason: "Late releases refuse them, 3.4.23 ignores them.",
   },
   {
+    rpc: "/etcdserverpb.KV/Range",
+    what: "3.7.4 omits leases from the response to a keys-only range",
+    reason: "It reads only its index then. The appliance returns them, as releases up to 3.6 do.",
+  },
+  {
+    rpc: "/etcdserverpb.KV/Txn",
+    what: "which of several errors 3.7.4 returns",
+    reason:
+      "It checks operations in their order, and the lease of a put before its key. The appliance checks all puts first, and the key before the lease, as 3.4.23 does.",
+  },
+  {
     rpc: "/etcdserverpb.KV/Txn",
     what: "a put that keeps the value or lease of a key that the same transaction deletes with an open-ended range",
     reason:
@@ -83,6 +94,12 @@ export const knownDifferences: readonly KnownDifference[] = [
     rpc: "/etcdserverpb.Watch/Watch",
     what: "3.4.23 answers a progress request at once, also when a watcher is still behind",
     reason: "Fixed in 3.5.8: the answer promises that all events up to its revision were sent.",
+  },
+  {
+    rpc: "/etcdserverpb.Watch/Watch",
+    what: "3.7.4 ignores progress requests on a stream with a watcher that it has cancelled because of a compaction",
+    reason:
+      "It counts that watcher as unsynced until the client cancels it too. The appliance responds, as 3.4.23 does.",
   },
 ];
 

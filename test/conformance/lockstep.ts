@@ -28,9 +28,25 @@ export interface Compared {
   readonly isOfficialProxied?: boolean;
 }
 
+/** One server, whose responses go to a transcript that the caller compares. */
+interface Transcribed {
+  readonly subject: { readonly endpoint: string };
+  readonly transcript: Transcript;
+}
+
+export interface Transcript {
+  request(line: string): void;
+  /** Everything that is compared if there are two servers. */
+  response(rpc: string, response: Answer): void;
+}
+
 export class Lockstep {
   readonly subject: GrpcClient;
+  /** The subject itself if there is only one server. */
   readonly official: GrpcClient;
+  /** One for each server: the subject is the first, and upstream etcd the last. */
+  readonly clients: readonly GrpcClient[];
+  readonly transcript: Transcript | undefined;
   readonly world: World = { revision: 1, compacted: 0 };
   #journal: string[] = [];
   /** Upstream etcd's database may still contain compacted data, which a hash would include. */
@@ -39,16 +55,18 @@ export class Lockstep {
   readonly #isNamespaced: boolean;
   readonly #isOfficialProxied: boolean;
 
-  constructor(pair: Compared) {
-    this.#isNamespaced = pair.isNamespaced === true;
-    this.#isOfficialProxied = pair.isOfficialProxied === true;
-    this.subject = new GrpcClient(pair.subject.endpoint);
-    this.official = new GrpcClient(pair.official.endpoint);
+  constructor(servers: Compared | Transcribed) {
+    const pair = "official" in servers ? servers : undefined;
+    this.#isNamespaced = pair?.isNamespaced === true;
+    this.#isOfficialProxied = pair?.isOfficialProxied === true;
+    this.transcript = "transcript" in servers ? servers.transcript : undefined;
+    this.subject = new GrpcClient(servers.subject.endpoint);
+    this.official = pair === undefined ? this.subject : new GrpcClient(pair.official.endpoint);
+    this.clients = pair === undefined ? [this.subject] : [this.subject, this.official];
   }
 
   close(): void {
-    this.subject.close();
-    this.official.close();
+    for (const client of this.clients) client.close();
   }
 
   /** Requests since the last reset, one per line. */
@@ -57,7 +75,9 @@ export class Lockstep {
   }
 
   note(what: string, detail: PlainMessage): void {
-    this.#journal.push(`${what} ${JSON.stringify(detail)}`);
+    const line = `${what} ${JSON.stringify(detail)}`;
+    this.#journal.push(line);
+    this.transcript?.request(line);
   }
 
   /** Deletes every key and lease, so that sequences are independent except for the revision. */
@@ -82,23 +102,23 @@ export class Lockstep {
     request: Request,
   ): Promise<Answer> {
     this.note(method.name, plainOf(method.request, request));
-    const [subject, official] = await Promise.all([
-      this.subject.call(method, request),
-      this.official.call(method, request),
-    ]);
-    this.compare(method.path, subject, official);
-    return official;
+    const responses = await Promise.all(this.clients.map((client) => client.call(method, request)));
+    return this.compare(method.path, responses);
   }
 
-  compare(rpc: string, subject: Answer, official: Answer): void {
+  /** Takes one response for each of `clients`, and returns that of upstream etcd. */
+  compare(rpc: string, responses: readonly Answer[]): Answer {
+    const [subject, official] = [responses[0]!, responses.at(-1)!];
+    this.transcript?.response(rpc, subject);
     const [own, upstream] = [subject, official].map((answer) => {
       if ("message" in answer || !this.#isOfficialProxied) return shown(rpc, answer);
       return { ...answer, code: 0 };
     });
     assert.deepEqual(own, upstream, rpc);
-    if (!("message" in official)) return;
+    if (!("message" in official)) return official;
     const header = official.message.header as PlainMessage | undefined;
     this.world.revision = Math.max(this.world.revision, Number(header?.revision ?? 0));
+    return official;
   }
 
   async range(request: etcdserverpb.RangeRequest): Promise<void> {
@@ -143,8 +163,8 @@ export class Lockstep {
   /** A lease is renewed on a stream, from which one response is read. */
   async keepAlive(request: etcdserverpb.LeaseKeepAliveRequest): Promise<void> {
     this.note("LeaseKeepAlive", plainOf(etcdserverpb.LeaseKeepAliveRequest, request));
-    const [subject, official] = await Promise.all(
-      [this.subject, this.official].map(async (client) => {
+    const responses = await Promise.all(
+      this.clients.map(async (client) => {
         const stream = client.stream(Lease.LeaseKeepAlive);
         stream.send(request);
         const answer = await stream.next();
@@ -152,7 +172,7 @@ export class Lockstep {
         return answer;
       }),
     );
-    this.compare(Lease.LeaseKeepAlive.path, subject!, official!);
+    this.compare(Lease.LeaseKeepAlive.path, responses);
   }
 
   /** The same keys, versions, leases and history, whatever was requested before. */

@@ -113,6 +113,8 @@ export const sequences = {
   ofKeys: fc.array(fc.oneof(...ofKeys), { minLength: 4, maxLength: 30 }),
   withoutWatch: fc.array(fc.oneof(...withoutWatch), { minLength: 4, maxLength: 30 }),
   withWatch: fc.array(fc.oneof(...withWatch), { minLength: 4, maxLength: 30 }),
+  /** Long ones, as fewer of their requests meet an empty store. */
+  recorded: fc.array(fc.oneof(...withWatch), { minLength: 30, maxLength: 40 }),
 } as const;
 
 /** @throws {assert.AssertionError} At the first difference. */

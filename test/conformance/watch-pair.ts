@@ -4,6 +4,7 @@
 // order; watchers that start now or later get one response for each revision.
 import assert from "node:assert/strict";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
+import { officialMinor } from "../official.ts";
 import type { Answer, GrpcClient, GrpcStream } from "../support/grpc-client.ts";
 import { type PlainMessage, plainOf } from "../support/plain-message.ts";
 import type { Lockstep } from "./lockstep.ts";
@@ -80,15 +81,14 @@ function reaches(id: string, revision: number): (response: PlainMessage) => bool
 
 export class WatchPair {
   readonly #lockstep: Lockstep;
-  readonly #sides: { readonly subject: WatchSide; readonly official: WatchSide };
+  /** In the order of the lockstep's clients. */
+  readonly #sides: readonly WatchSide[];
   readonly #watchers: Watcher[] = [];
+  #hasCompactedWatcher = false;
 
   private constructor(lockstep: Lockstep) {
     this.#lockstep = lockstep;
-    this.#sides = {
-      subject: new WatchSide(lockstep.subject),
-      official: new WatchSide(lockstep.official),
-    };
+    this.#sides = lockstep.clients.map((client) => new WatchSide(client));
   }
 
   static async open(lockstep: Lockstep): Promise<WatchPair> {
@@ -130,6 +130,9 @@ export class WatchPair {
   }
 
   async progress(): Promise<void> {
+    // See the known differences. Transcripts are of 3.7, whichever version is installed.
+    const isRecent = this.#lockstep.transcript !== undefined || officialMinor() > 4;
+    if (this.#hasCompactedWatcher && isRecent) return;
     // Servers answer once the first revision of every watcher is there. Each round writes one.
     const starts = this.#watchers.map(({ request }) => Number(request.startRevision));
     do await this.settle();
@@ -158,8 +161,7 @@ export class WatchPair {
   }
 
   close(): void {
-    this.#sides.subject.close();
-    this.#sides.official.close();
+    for (const side of this.#sides) side.close();
   }
 
   /** Creates an event that this watcher must receive, after all others. */
@@ -175,14 +177,16 @@ export class WatchPair {
     }
     await this.#bothReach(watcher.id, this.#lockstep.world.revision);
     watcher.isBehind = false;
-    const last = this.#sides.official.received(watcher.id).at(-1);
-    if (last?.canceled === true) this.#compareAndForget(watcher);
+    const last = this.#sides.at(-1)!.received(watcher.id).at(-1);
+    if (last?.canceled !== true) return;
+    this.#hasCompactedWatcher = true;
+    this.#compareAndForget(watcher);
   }
 
   async #bothReach(id: string, revision: number): Promise<void> {
     const isReached = reaches(id, revision);
     await Promise.all(
-      Object.values(this.#sides).map(async (side) => {
+      this.#sides.map(async (side) => {
         if (!side.received(id).some(isReached)) await side.until(isReached);
       }),
     );
@@ -203,27 +207,29 @@ export class WatchPair {
     request: etcdserverpb.WatchRequest,
     isAwaited: (response: PlainMessage) => boolean,
   ): Promise<PlainMessage> {
-    const [subject, official] = await Promise.all(
-      [this.#sides.subject, this.#sides.official].map((side) => {
+    const responses = await Promise.all(
+      this.#sides.map((side) => {
         side.send(request);
         return side.until(isAwaited);
       }),
     );
-    this.#lockstep.compare(Watch.path, subject!, official!);
-    assert.ok("message" in official!, "upstream etcd keeps the stream");
+    const official = this.#lockstep.compare(Watch.path, responses);
+    assert.ok("message" in official, "upstream etcd keeps the stream");
     return official.message;
   }
 
   #compareAndForget(watcher: Watcher): void {
-    const [subject, official] = [this.#sides.subject, this.#sides.official].map((side) =>
+    const received = this.#sides.map((side) =>
       // Groups and their headers are compared only if upstream etcd has no choice.
       watcher.startedBehind
         ? side.received(watcher.id).flatMap((r) => (r.events === undefined ? [r] : eventsOf(r)))
         : side.received(watcher.id),
     );
-    assert.deepEqual(subject, official, `what watcher ${watcher.id} was sent`);
-    this.#sides.subject.forget(watcher.id);
-    this.#sides.official.forget(watcher.id);
+    assert.deepEqual(received[0], received.at(-1), `what watcher ${watcher.id} was sent`);
+    const { transcript } = this.#lockstep;
+    transcript?.request(`Watcher ${watcher.id} has received`);
+    for (const message of received[0]!) transcript?.response(Watch.path, { message });
+    for (const side of this.#sides) side.forget(watcher.id);
     this.#watchers.splice(this.#watchers.indexOf(watcher), 1);
   }
 }

@@ -1,5 +1,6 @@
 // Random sequences of operations: clients cannot tell whether they talk to a member or to a proxy in front of it.
 import { test } from "node:test";
+import { byTier } from "../../src/base/testing/test-run.ts";
 import { type ComparedPair, compareSequences } from "../conformance/compare-sequences.ts";
 import { sequences } from "../conformance/random-sequences.ts";
 import { requireOfficial } from "../official.ts";
@@ -40,19 +41,31 @@ async function startProxies(): Promise<ComparedPair> {
   };
 }
 
-test("random sequences get the same answers as through an upstream proxy", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  await compareSequences(t, sequences.ofKeys, { count: 100, start: startProxies });
-});
+// In the gate, the sequences with watchers below stand for these two: they have the same operations.
+if (byTier({ gate: false, full: true })) {
+  test("random sequences get the same answers as through an upstream proxy", async (t) => {
+    if (requireOfficial(t, "etcd") === undefined) return;
+    await compareSequences(t, sequences.ofKeys, {
+      count: 100,
+      start: startProxies,
+    });
+  });
 
-test("random sequences on keys and leases get the same answers through a proxy", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  await compareSequences(t, sequences.withoutWatch, { count: 150, start: () => start([]) });
-});
+  test("random sequences on keys and leases get the same answers through a proxy", async (t) => {
+    if (requireOfficial(t, "etcd") === undefined) return;
+    await compareSequences(t, sequences.withoutWatch, {
+      count: 150,
+      start: () => start([]),
+    });
+  });
+}
 
 test("random sequences with watchers get the same answers and events through a proxy", async (t) => {
   if (requireOfficial(t, "etcd") === undefined) return;
-  await compareSequences(t, sequences.withWatch, { count: 50, start: () => start([]) });
+  await compareSequences(t, sequences.withWatch, {
+    count: byTier({ gate: 10, full: 50 }),
+    start: () => start([]),
+  });
 });
 
 test("random sequences get the same answers in a namespace", async (t) => {
@@ -60,5 +73,8 @@ test("random sequences get the same answers in a namespace", async (t) => {
   const namespaced = async () => {
     return { ...(await start(["--namespace", "one/"])), isNamespaced: true };
   };
-  await compareSequences(t, sequences.withWatch, { count: 50, start: namespaced });
+  await compareSequences(t, sequences.withWatch, {
+    count: byTier({ gate: 10, full: 50 }),
+    start: namespaced,
+  });
 });

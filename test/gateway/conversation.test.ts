@@ -1,23 +1,12 @@
 // Goal: every route, and every kind of mistake in a request, is answered byte for byte as by upstream etcd 3.7. Method: one conversation
-// with a fresh member, beside what upstream etcd said; where that is here itself (ETCD_OFFICIAL), it is asked again.
+// with a fresh member, compared with the recorded responses of upstream etcd.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { routes } from "../../src/api/http/gateway/routes.ts";
-import { officialMinor } from "../official.ts";
-import { type ServerKind, TestServer } from "../support/server.ts";
 import { conversation } from "./conversation.ts";
 import { holdConversation } from "./hold-conversation.ts";
 import type { JsonAnswer } from "./json-client.ts";
 import { recordedAnswers } from "./recorded-answers.ts";
-
-async function answersOf(kind: ServerKind): Promise<readonly JsonAnswer[]> {
-  const server = await TestServer.start(kind);
-  try {
-    return await holdConversation(server.endpoint);
-  } finally {
-    await server.stop();
-  }
-}
 
 /** Each answer behind its request, so that a difference says which it is. */
 function shown(answers: readonly JsonAnswer[]): readonly unknown[] {
@@ -28,15 +17,7 @@ function shown(answers: readonly JsonAnswer[]): readonly unknown[] {
 }
 
 test("every route and every mistake is answered as by upstream etcd 3.7", async () => {
-  assert.deepEqual(shown(await answersOf("ours")), shown(recordedAnswers()));
-});
-
-test("upstream etcd still says what is written down", async (t) => {
-  if (officialMinor() < 7) {
-    t.diagnostic("ETCD_OFFICIAL names no 3.7");
-    return;
-  }
-  assert.deepEqual(shown(await answersOf("official")), shown(recordedAnswers()));
+  assert.deepEqual(shown(await holdConversation("ours")), shown(recordedAnswers()));
 });
 
 test("the conversation leaves no route out but streams without an end", () => {

@@ -1,3 +1,4 @@
+import { type ServerKind, TestServer } from "../support/server.ts";
 import { conversation } from "./conversation.ts";
 import { askJson, type JsonAnswer, withoutWhims } from "./json-client.ts";
 
@@ -13,8 +14,17 @@ const masks: readonly (readonly [RegExp, string])[] = [
   [/\{(?:"remaining_bytes":"\d+",)?"blob":".*/s, "<snapshot>"],
 ];
 
-/** Asks a fresh member everything. */
-export async function holdConversation(endpoint: string): Promise<readonly JsonAnswer[]> {
+/** Sends every request to a new member. */
+export async function holdConversation(kind: ServerKind): Promise<readonly JsonAnswer[]> {
+  const server = await TestServer.start(kind);
+  try {
+    return await sendRequests(server.endpoint);
+  } finally {
+    await server.stop();
+  }
+}
+
+async function sendRequests(endpoint: string): Promise<readonly JsonAnswer[]> {
   const answers: JsonAnswer[] = [];
   let token = "";
   for (const request of conversation) {

@@ -6,9 +6,9 @@
 // an older gateway: there errors have another form, and what is broken is a matter of taste.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { fc } from "../../src/base/testing/fast-check.ts";
-import { testSeed as seed } from "../../src/base/testing/test-run.ts";
+import { byTier, testSeed } from "../../src/base/testing/test-run.ts";
 import { hideKnownDifferences } from "../conformance/known-differences.ts";
 import type { World } from "../conformance/random-requests.ts";
 import { officialMinor, requireOfficial } from "../official.ts";
@@ -18,8 +18,7 @@ import { type RandomJson, randomJson } from "./random-json.ts";
 
 const scale = Number(process.env.ETCD_DIFFERENTIAL_SCALE ?? 1);
 const path = process.env.ETCD_DIFFERENTIAL_PATH;
-/** A slower machine asks less. */
-const timeLimitMs = 20_000 * scale;
+const sequenceCount = byTier({ gate: 12, full: 100 }) * scale;
 
 /** grpc-gateway 1 adds `error`, and has its own status for two codes. */
 function asToday(answer: JsonAnswer): JsonAnswer {
@@ -58,15 +57,17 @@ function comparable(answer: JsonAnswer, { rpc, body }: Asked): JsonAnswer {
   return { ...same, body: shown.join("\n") };
 }
 
-test("random JSON requests get the answers of upstream etcd", async (t) => {
+async function compareRequests(
+  t: TestContext,
+  run: { readonly seed: number; readonly numRuns: number; readonly path?: string },
+): Promise<void> {
   if (requireOfficial(t, "etcd") === undefined) return;
   const pair = await startPair();
   t.after(() => stopPair(pair));
   const world: World = { revision: 1, compacted: 0 };
-  const deadlineMs = performance.now() + timeLimitMs;
   let asked = 0;
   const ask = async ({ path, rpc, isBroken, build }: RandomJson): Promise<void> => {
-    if (performance.now() > deadlineMs || (isBroken && officialMinor() < 6)) return;
+    if (isBroken && officialMinor() < 6) return;
     asked += 1;
     const body = build(world);
     const answers = await onBoth(pair, ({ endpoint }) => askJson(endpoint, { path, body }));
@@ -80,15 +81,25 @@ test("random JSON requests get the answers of upstream etcd", async (t) => {
       world.compacted = Number(/"revision"\s*:\s*"?(\d+)/.exec(body)?.[1] ?? world.compacted);
     }
   };
-  t.diagnostic(`seed ${seed}`);
+  t.diagnostic(`seed ${run.seed}`);
   const result = await fc.check(
     fc.asyncProperty(fc.array(randomJson, { minLength: 10, maxLength: 40 }), async (requests) => {
       for (const request of requests) await ask(request);
     }),
     // What was asked before is part of the case, so a shorter one proves nothing.
-    { seed, numRuns: 100 * scale, endOnFailure: true, ...(path !== undefined && { path }) },
+    { ...run, endOnFailure: true },
   );
   t.diagnostic(`${asked} requests`);
   const replay = `TEST_SEED=${result.seed} ETCD_DIFFERENTIAL_PATH=${result.counterexamplePath}`;
   assert.ok(!result.failed, `${replay}\n${result.errorInstance}`);
-});
+}
+
+test("random JSON requests get the answers of upstream etcd", (t) =>
+  compareRequests(t, {
+    seed: testSeed,
+    numRuns: sequenceCount,
+    ...(path !== undefined && { path }),
+  }));
+
+test("the JSON requests of seed 806337489 get the answers of upstream etcd", (t) =>
+  compareRequests(t, { seed: 806_337_489, numRuns: byTier({ gate: 20, full: 100 }) }));

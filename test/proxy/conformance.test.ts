@@ -5,10 +5,11 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { fc } from "../../src/base/testing/fast-check.ts";
-import { testSeed as seed } from "../../src/base/testing/test-run.ts";
-import { keyValueScenarios } from "../conformance/etcdctl-key-value-scenarios.ts";
+import { byTier, testSeed as seed } from "../../src/base/testing/test-run.ts";
+import { keyValueScenarios, proxiedInGate } from "../conformance/etcdctl-key-value-scenarios.ts";
 import { memberScenarios } from "../conformance/etcdctl-member-scenarios.ts";
 import { transcriptOf } from "../conformance/etcdctl-session.ts";
+import { scenariosByTier } from "../conformance/etcdctl-steps.ts";
 import { Lockstep } from "../conformance/lockstep.ts";
 import { runSequence, sequences } from "../conformance/random-sequences.ts";
 import { askJson } from "../gateway/json-client.ts";
@@ -19,8 +20,8 @@ import { runCommand } from "../support/command.ts";
 import { type ServerKind, TestServer } from "../support/server.ts";
 import { startHidden } from "./support/hidden-server.ts";
 
-const sequencesMax = 75;
-const timeLimitMs = 40_000;
+const sequenceCount = byTier({ gate: 8, full: 75 });
+const scenarios = scenariosByTier([...keyValueScenarios, ...memberScenarios], proxiedInGate);
 
 interface Sides {
   /** A server behind a proxy. */
@@ -43,7 +44,7 @@ async function startSides(
   return { subject: proxy, official };
 }
 
-for (const scenario of [...keyValueScenarios, ...memberScenarios]) {
+for (const scenario of scenarios) {
   test(`etcdctl through a proxy: ${scenario.name}`, async (t) => {
     if (requireOfficial(t, "etcd") === undefined) return;
     if (requireOfficial(t, "etcdctl") === undefined) return;
@@ -61,10 +62,8 @@ test("random sequences with watchers get the same answers and events through a p
   t.diagnostic(`TEST_SEED=${seed}`);
   const lockstep = new Lockstep(await startSides(t));
   t.after(() => lockstep.close());
-  const deadlineMs = performance.now() + timeLimitMs;
   let count = 0;
-  for (const operations of fc.sample(sequences.withWatch, { seed, numRuns: sequencesMax })) {
-    if (performance.now() > deadlineMs) break;
+  for (const operations of fc.sample(sequences.withWatch, { seed, numRuns: sequenceCount })) {
     try {
       await runSequence(lockstep, operations);
     } catch (error) {
@@ -72,7 +71,6 @@ test("random sequences with watchers get the same answers and events through a p
     }
     count++;
   }
-  t.diagnostic(`${count} sequences`);
 });
 
 test("Python's etcd3 gets the same answers through a proxy to the appliance", async (t) => {

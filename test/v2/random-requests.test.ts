@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../../src/base/testing/fast-check.ts";
-import { testSeed as seed } from "../../src/base/testing/test-run.ts";
+import { byTier, testSeed as seed } from "../../src/base/testing/test-run.ts";
 import { officialMinor, requireOfficial } from "../official.ts";
 import { onBoth, startPair, stopPair } from "../support/pair.ts";
 import { comparable, levelIndexes } from "./comparable.ts";
@@ -15,8 +15,7 @@ import { askV2, openV2, readV2, type V2Answer, type V2Request } from "./v2-clien
 
 const scale = Number(process.env.ETCD_DIFFERENTIAL_SCALE ?? 1);
 const path = process.env.ETCD_DIFFERENTIAL_PATH;
-/** A slower machine asks less. */
-const timeLimitMs = 20_000 * scale;
+const sequenceCount = byTier({ gate: 15, full: 100 }) * scale;
 
 async function answerTo(endpoint: string, request: V2Request): Promise<V2Answer> {
   if (!request.path.includes("wait=true")) return askV2(endpoint, request);
@@ -30,10 +29,8 @@ test("random requests to /v2/keys get the answers of upstream etcd", async (t) =
   const pair = await startPair(["--enable-v2"]);
   t.after(() => stopPair(pair));
   let index = await levelIndexes([pair.subject, pair.official]);
-  const deadlineMs = performance.now() + timeLimitMs;
   let asked = 0;
   const ask = async (build: BuildV2): Promise<void> => {
-    if (performance.now() > deadlineMs) return;
     asked += 1;
     const request = build(index);
     const answers = await onBoth(pair, ({ endpoint }) => answerTo(endpoint, request));
@@ -48,7 +45,7 @@ test("random requests to /v2/keys get the answers of upstream etcd", async (t) =
       for (const request of requests) await ask(request);
     }),
     // What was asked before is part of the case, so a shorter one proves nothing.
-    { seed, numRuns: 100 * scale, endOnFailure: true, ...(path !== undefined && { path }) },
+    { seed, numRuns: sequenceCount, endOnFailure: true, ...(path !== undefined && { path }) },
   );
   t.diagnostic(`${asked} requests`);
   const replay = `TEST_SEED=${result.seed} ETCD_DIFFERENTIAL_PATH=${result.counterexamplePath}`;

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CuttingProxy } from "../../src/client/testing/cutting-proxy.ts";
 import { requireOfficial } from "../official.ts";
+import { freeAddress } from "../support/addresses.ts";
 import { Conversation } from "../support/command.ts";
 import { type ServerKind, TestServer } from "../support/server.ts";
 import { etcdctlOf, etcdctlProgramOf } from "./etcdctl-session.ts";
@@ -46,4 +47,17 @@ test("a watch leaves a silent connection after the keepalive time and timeout", 
     [2, 2, 1],
   );
   assert.equal(waiting.watch.stdout, "PUT\nk\nfirst\n");
+});
+
+// Both wait five seconds for the first response.
+test("for a lease that they cannot renew, both etcdctl only report that it is gone", async (t) => {
+  if (requireOfficial(t, "etcdctl") === undefined) return;
+  const words = ["lease", "keep-alive", "1", `--endpoints=${await freeAddress()}`];
+  const [official, ours] = await Promise.all([
+    etcdctlOf.official(words, { env }),
+    etcdctlOf.ours(words, { env }),
+  ]);
+  const stdout = "lease 0000000000000001 expired or revoked.\n";
+  assert.deepEqual(official, { stdout, stderr: "", exit: 0 });
+  assert.deepEqual(ours, official);
 });

@@ -1,0 +1,29 @@
+// All transcripts of upstream etcd in the repository.
+import { join, relative } from "node:path";
+import { gatewayRecordingFile, recordGateway } from "../gateway/recorded-answers.ts";
+import { etcdctlRecordingFile, recordEtcdctl } from "./etcdctl-transcripts.ts";
+import { grpcRecordingFile, grpcTranscript } from "./grpc-transcript.ts";
+
+interface Recording {
+  readonly version: string;
+  /** Relative to the repository. */
+  readonly path: string;
+  /** Returns the contents of the file. ETCD_OFFICIAL must select the version. */
+  record(): Promise<string>;
+}
+
+const inRepository = (file: string) => relative(join(import.meta.dirname, "../.."), file);
+
+export const recordings: readonly Recording[] = [
+  ...["3.4.23", "3.7.4"].map((version) => ({
+    version,
+    path: inRepository(etcdctlRecordingFile(version)),
+    record: recordEtcdctl,
+  })),
+  {
+    version: "3.7.4",
+    path: inRepository(grpcRecordingFile),
+    record: () => grpcTranscript("official"),
+  },
+  { version: "3.7.4", path: inRepository(gatewayRecordingFile), record: recordGateway },
+];
