@@ -3,11 +3,11 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { assertSameTranscript } from "../conformance/same-transcript.ts";
 import { requireOfficial } from "../official.ts";
 import { runCommand } from "../support/command.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { recordings } from "./recordings.ts";
-import { assertSameTranscript } from "./same-transcript.ts";
 
 const root = join(import.meta.dirname, "../..");
 /** Enough to build upstream etcd first. */
