@@ -75,7 +75,8 @@ const bin = (name) => join(root, "node_modules", ".bin", name);
 
 function lint(node) {
   step(bin("biome"), ["check", "--error-on-warnings", "."]);
-  step(node, ["scripts/tidy.ts"]);
+  step(node, ["scripts/lint/tidy.ts"]);
+  step(node, [bin("knip"), "--no-progress"]);
   step(bin("tsc"), ["--noEmit"]);
   // The console's page runs in browsers, with other types around it.
   step(bin("tsc"), ["--noEmit", "--project", "src/console/page"]);

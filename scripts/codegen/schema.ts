@@ -7,7 +7,7 @@ import { camelCase, enumName, messageName } from "./names.ts";
 /** Declares only custom options, and imports a file of protoc's that is not needed here. */
 const optionsFile = "options.proto";
 
-export type ScalarType = "bytes" | "string" | "bool" | "uint32" | "int64" | "uint64";
+type ScalarType = "bytes" | "string" | "bool" | "uint32" | "int64" | "uint64";
 
 /** A message or enum that a field refers to. */
 export interface TypeReference {
@@ -52,7 +52,7 @@ export interface EnumSchema {
   }[];
 }
 
-export interface MethodSchema {
+interface MethodSchema {
   readonly name: string;
   readonly comment: string | undefined;
   readonly request: TypeReference;
@@ -61,7 +61,7 @@ export interface MethodSchema {
   readonly responseStream: boolean;
 }
 
-export interface ServiceSchema {
+interface ServiceSchema {
   readonly fullName: string;
   readonly comment: string | undefined;
   readonly methods: readonly MethodSchema[];

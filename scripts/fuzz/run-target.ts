@@ -5,7 +5,7 @@ import type { FuzzTarget } from "./targets.ts";
 /** A single decode of at most some kilobytes that takes longer counts as a hang. */
 const decodeMsMax = 2_000;
 
-export interface FuzzFailure {
+interface FuzzFailure {
   readonly target: string;
   /** To replay the input: `npm run fuzz -- --target <name> --seed <seed>` reaches it again after `runs` inputs. */
   readonly seed: number;

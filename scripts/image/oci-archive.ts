@@ -6,9 +6,9 @@ import { type TarEntry, tarOf } from "./tar.ts";
 
 /** `none` is for tests, as compression takes most of the time. */
 export const imageCompressions = ["gzip", "none"] as const;
-export type ImageCompression = (typeof imageCompressions)[number];
+type ImageCompression = (typeof imageCompressions)[number];
 
-export interface Layer {
+interface Layer {
   readonly purpose: string;
   readonly entries: readonly TarEntry[];
 }

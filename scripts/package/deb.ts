@@ -8,7 +8,7 @@ import { requireTools, run } from "./tools.ts";
 
 /** `none` is for tests: xz takes most of the time, and everything else is as in published packages. */
 export const compressions = ["xz", "none"] as const;
-export type Compression = (typeof compressions)[number];
+type Compression = (typeof compressions)[number];
 
 export interface PackageOptions {
   readonly machine: Architecture;

@@ -42,7 +42,7 @@ function folderLines(entries: readonly Entry[]): string[] {
 }
 
 /** @param recipe packaging/rpm/etcd.spec.in */
-export function rpmSpec(recipe: string, entries: readonly Entry[], epoch: number): string {
+function rpmSpec(recipe: string, entries: readonly Entry[], epoch: number): string {
   const {
     rpmName,
     epoch: versionEpoch,

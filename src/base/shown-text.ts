@@ -24,7 +24,7 @@ export function withoutCredentials(text: string): string {
  */
 const secretFlag = /(?:^|-)(?:user|(?<!^no-)password)$/;
 
-export function mayBeSecret(flag: string): boolean {
+function mayBeSecret(flag: string): boolean {
   return secretFlag.test(flag);
 }
 

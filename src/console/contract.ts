@@ -149,7 +149,7 @@ export interface ConsoleWriters {
   readonly writers: Readonly<Record<string, ConsoleWriter>>;
 }
 
-export interface ConsoleWriter {
+interface ConsoleWriter {
   readonly user?: string;
   /** The name in the client's certificate. */
   readonly certificate?: string;

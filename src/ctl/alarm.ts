@@ -36,7 +36,7 @@ function listAlarms({ caller, options }: Connection): Promise<etcdserverpb.Alarm
   return caller.unary(Alarm, AlarmRequest.create({ action: AlarmAction.GET }), options);
 }
 
-export function disarm(
+function disarm(
   { caller, options }: Connection,
   { memberId, alarm }: etcdserverpb.AlarmMember,
 ): Promise<etcdserverpb.AlarmResponse> {

@@ -373,7 +373,7 @@ async function requireNoKeys(
 }
 
 /** @returns the revision of the deletion @throws {ClientError} */
-export async function deleteKeys(caller: UnaryCaller, prefix: string): Promise<number> {
+async function deleteKeys(caller: UnaryCaller, prefix: string): Promise<number> {
   const request = etcdserverpb.DeleteRangeRequest.create(prefixRange(Buffer.from(prefix)));
   const answer = await caller.unary(DeleteRange, request, { timeoutMs: cleanupTimeoutMs });
   return answer.header?.revision ?? 0;

@@ -272,7 +272,7 @@ interface EndpointAnswer<T> {
   readonly answer: T;
 }
 
-export interface Question<T> {
+interface Question<T> {
   readonly endpoints: readonly string[];
   readonly setting: Setting;
   readonly world: CliWorld;

@@ -275,7 +275,7 @@ const zeroByte = Buffer.of(0);
 const nothing = Buffer.alloc(0);
 
 /** Parses `<key> [range_end]` with the flags `--prefix` and `--from-key`. @throws {CliError} */
-export function keyRangeOf(args: readonly string[], flags: FlagValues): KeyRange {
+function keyRangeOf(args: readonly string[], flags: FlagValues): KeyRange {
   const isPrefix = flags.bool("prefix");
   const isFromKey = flags.bool("from-key");
   const key = Buffer.from(args[0]!);
@@ -349,7 +349,7 @@ export function deleteFields(text: TextOutput, answer: etcdserverpb.DeleteRangeR
  * Like `--write-out=json`, with keys and values as text. Invalid UTF-8 becomes base64, and the name says so: "value_base64". Characters
  * with a meaning in HTML are not escaped.
  */
-export function textJson(answer: etcdserverpb.RangeResponse): string {
+function textJson(answer: etcdserverpb.RangeResponse): string {
   const { header } = answer;
   const pairs = answer.kvs.map(pairJson).join(",");
   const members = [

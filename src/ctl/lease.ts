@@ -216,6 +216,6 @@ function jsonBesideHeader(
 }
 
 /** As protobuf, those structures are only their header. */
-export function headerBytes(header: etcdserverpb.ResponseHeader | undefined): Buffer {
+function headerBytes(header: etcdserverpb.ResponseHeader | undefined): Buffer {
   return ResponseHeader.encode(header ?? ResponseHeader.create());
 }

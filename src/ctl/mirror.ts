@@ -299,10 +299,10 @@ export function byRevision(events: readonly mvccpb.Event[]): (readonly mvccpb.Ev
 }
 
 /** Pairs per response while reading the current state: at most this many values of 1.5 MB are in memory. */
-export const pageKeysMax = 100;
+const pageKeysMax = 100;
 
 /** Size of one transaction at the destination: servers accept requests of 1.5 MiB by default. */
-export const batchBytesMax = 1024 * 1024;
+const batchBytesMax = 1024 * 1024;
 
 /** How often the number of mirrored keys is printed (etcd: make_mirror_command.go). */
 const reportMs = 30_000;

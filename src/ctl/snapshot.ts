@@ -218,6 +218,6 @@ async function writeAll(file: FileHandle, bytes: Buffer): Promise<void> {
 }
 
 /** The C library's message, which Go's errors end in too: Node's are `ENOSPC: no space left on device, write`. */
-export function reasonOf(error: unknown): string {
+function reasonOf(error: unknown): string {
   return (error as Error).message.replace(/^E[A-Z0-9]+: /, "").replace(/, \w+( '.*')?$/, "");
 }

@@ -41,7 +41,7 @@ async function newUser(
 }
 
 /** Asks for a password twice or, without a terminal, reads the first word of standard input. @throws {CliError} */
-export async function newPassword(
+async function newPassword(
   world: CliWorld,
   { user, isInteractive }: { user: string; isInteractive: boolean },
 ): Promise<string> {

@@ -87,7 +87,7 @@ export interface PeerHash {
 }
 
 /** A member's state, available even without a quorum. Identifiers are hex. */
-export interface PeerState {
+interface PeerState {
   readonly member: string;
   /** "0" if no leader is known. */
   readonly leader: string;

@@ -114,7 +114,7 @@ export interface ReceivedEntry extends Omit<Entry, "data"> {
   readonly data: Buffer | undefined;
 }
 
-export interface ReceivedSnapshot extends Omit<Snapshot, "data"> {
+interface ReceivedSnapshot extends Omit<Snapshot, "data"> {
   readonly data: Buffer | undefined;
 }
 

@@ -18,7 +18,7 @@ function sorted(values: Plain | undefined): readonly Plain[] {
   return Array.isArray(values) ? [...values].sort() : [];
 }
 
-export const knownDifferences: readonly KnownDifference[] = [
+const knownDifferences: readonly KnownDifference[] = [
   {
     rpc: "/etcdserverpb.Maintenance/Alarm",
     what: "3.4.23 sends no header",

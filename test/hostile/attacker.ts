@@ -59,7 +59,7 @@ export class Attacker {
   }
 }
 
-export async function within<T>(
+async function within<T>(
   promise: Promise<T>,
   otherwise: string,
   limitMs = answerWithinMs,

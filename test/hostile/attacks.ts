@@ -1,7 +1,7 @@
 // What a client can do to have its connection closed, and the expected error code (RFC 9113 section 7).
 import { type Attacker, Flag, FrameType, frame, uint32Bytes } from "./attacker.ts";
 
-export const errorCode = {
+const errorCode = {
   protocolError: 1,
   flowControlError: 3,
   frameSizeError: 6,

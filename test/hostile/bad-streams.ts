@@ -9,7 +9,7 @@ const { LeaseKeepAliveRequest, WatchRequest, WatchCreateRequest, WatchCancelRequ
   etcdserverpb;
 
 /** A message, and the number of responses from every server; they are awaited before the next message. */
-export type Step = readonly [message: Buffer, answers: number];
+type Step = readonly [message: Buffer, answers: number];
 
 export interface StreamCase {
   readonly what: string;

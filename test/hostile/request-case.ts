@@ -3,7 +3,7 @@ import type { Codec, MethodDescriptor } from "../../src/wire/protobuf/index.ts";
 import type { Answer, GrpcClient } from "../support/grpc-client.ts";
 
 /** A unary method without its response type. */
-export type Method = MethodDescriptor<never, never>;
+type Method = MethodDescriptor<never, never>;
 
 export interface RequestCase {
   readonly what: string;

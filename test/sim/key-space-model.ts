@@ -4,7 +4,7 @@ import { etcdserverpb } from "../../src/wire/protobuf/index.ts";
 const { CompactionRequest, DeleteRangeRequest, LeaseGrantRequest, PutRequest } = etcdserverpb;
 const { RequestOp, TxnRequest } = etcdserverpb;
 
-export interface Pair {
+interface Pair {
   readonly key: string;
   readonly value: string;
   readonly created: number;

@@ -10,7 +10,7 @@ import { temporaryDirectory } from "./temporary-directory.ts";
 const recordType = { a: 1, srv: 33 } as const;
 const dnsPort = 53;
 
-export interface SrvRecord {
+interface SrvRecord {
   readonly priority: number;
   readonly weight: number;
   readonly port: number;

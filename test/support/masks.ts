@@ -1,7 +1,7 @@
 // Allowed differences between two servers that behave the same. Each mask is as narrow as possible and says why it exists.
 
 /** Replaces the differences with a name. */
-export type Mask = (text: string) => string;
+type Mask = (text: string) => string;
 
 function replacing(pattern: RegExp, replacement: string): Mask {
   return (text) => text.replace(pattern, replacement);

@@ -18,7 +18,7 @@ const escapes = Array.from(
 );
 
 /** Bytes as unambiguous text: printable ASCII is unchanged, the rest is \xNN. */
-export function plainBytes(bytes: Buffer): string {
+function plainBytes(bytes: Buffer): string {
   return bytes
     .toString("latin1")
     .replace(/[^\x20-\x5b\x5d-\x7e]/g, (char) => escapes[char.charCodeAt(0)]!);

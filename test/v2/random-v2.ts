@@ -13,7 +13,7 @@ const key = fc
   .array(fc.constantFrom(...names), { minLength: 0, maxLength: 3 })
   .map((parts) => parts.map((part) => `/${part}`).join(""));
 
-export const path = fc.oneof(
+const path = fc.oneof(
   { weight: 30, arbitrary: key },
   { weight: 1, arbitrary: key.map((one) => `${one}/`) },
   {

@@ -8,17 +8,7 @@ import {
   type SettingName,
   settingNames,
 } from "../../../src/config/table/settings-table.ts";
-import {
-  bold,
-  escaped,
-  italic,
-  item,
-  page,
-  paragraph,
-  section,
-  subsection,
-  verbatim,
-} from "./roff.ts";
+import { bold, italic, item, page, paragraph, section, subsection, verbatim } from "./roff.ts";
 
 export interface PageDate {
   /** YYYY-MM-DD */
@@ -154,9 +144,4 @@ export function confPage(dated: PageDate): string {
     ...dated,
   } as const;
   return page(head, body.join(""));
-}
-
-/** Names are escaped in a page. */
-export function isNamedIn(text: string, name: string): boolean {
-  return text.includes(escaped(name));
 }

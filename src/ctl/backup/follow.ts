@@ -244,7 +244,7 @@ class GapError extends Error {
 }
 
 /** Where recording continues. */
-export interface Place {
+interface Place {
   /** The last recorded revision, or that of the backup. */
   readonly last: number;
   /** Undefined: nothing was recorded yet. */
@@ -263,7 +263,7 @@ interface SessionOptions {
 }
 
 /** One watch, from the last recorded revision on. */
-export class Session {
+class Session {
   readonly #options: SessionOptions;
   readonly #knownLeases = new Set<bigint>();
   #last: number;

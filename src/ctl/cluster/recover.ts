@@ -277,7 +277,7 @@ interface LogEnd {
   readonly index: number;
 }
 
-export interface Survivor extends ListedMember {
+interface Survivor extends ListedMember {
   /** "m1 (10.0.0.1)" */
   readonly shown: string;
   readonly host: string;
@@ -386,7 +386,7 @@ async function heardOut(
   return { ...survey, members };
 }
 
-export function isAhead(one: Survivor["has"], other: LogEnd): boolean {
+function isAhead(one: Survivor["has"], other: LogEnd): boolean {
   if (typeof one === "string") return false;
   return one.term === other.term ? one.index > other.index : one.term > other.term;
 }

@@ -228,7 +228,7 @@ const { Compare, CompareResult, CompareTarget, DeleteRangeRequest, PutRequest, R
   etcdserverpb;
 
 /** One key that differs. At least one of `before` and `now` is set. */
-export interface Difference {
+interface Difference {
   readonly key: Buffer;
   readonly before: mvccpb.KeyValue | undefined;
   readonly now: mvccpb.KeyValue | undefined;
@@ -269,7 +269,7 @@ function shown(value: Buffer): string {
 }
 
 /** Groups that fit into a transaction each. */
-export function batchesOf(differences: readonly Difference[]): Difference[][] {
+function batchesOf(differences: readonly Difference[]): Difference[][] {
   const batches: Difference[][] = [];
   let bytes = 0;
   for (const difference of differences) {

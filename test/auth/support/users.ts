@@ -24,7 +24,7 @@ export interface Span {
   readonly end?: string;
 }
 
-export type PermissionKind = keyof typeof PermissionType;
+type PermissionKind = keyof typeof PermissionType;
 
 export interface Grant extends Span {
   readonly kind: PermissionKind;

@@ -7,7 +7,7 @@ import { type CommandResult, runCommand } from "../../support/command.ts";
 import type { Host } from "../../support/hosts.ts";
 import { ServerLog } from "../../support/server-log.ts";
 
-export interface ImageConfig {
+interface ImageConfig {
   readonly Cmd: readonly string[];
   readonly Env: readonly string[];
   readonly WorkingDir: string;

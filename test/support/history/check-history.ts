@@ -11,7 +11,7 @@ import { describe, text, type Violation } from "./violation.ts";
 
 export type { Violation };
 
-export const emptyKeySpace: KeySpaceRecord = { revision: 1, pairs: [] };
+const emptyKeySpace: KeySpaceRecord = { revision: 1, pairs: [] };
 
 /**
  * Checks a whole history. Returns what is wrong with it, [] for a history that a linearizable store may have. In detail:

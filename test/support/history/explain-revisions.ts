@@ -16,7 +16,7 @@ export interface Explanation {
 }
 
 /** True if the response says that something was written; then its revision is the operation's own. */
-export function hasWritten({ request, outcome }: OperationRecord): boolean {
+function hasWritten({ request, outcome }: OperationRecord): boolean {
   if (outcome.kind !== "ok") return false;
   if (request.kind === "put" || (outcome.deleted ?? 0) > 0) return true;
   if (request.kind !== "txn") return false;

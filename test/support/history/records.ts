@@ -63,7 +63,7 @@ export type LeaseRequest =
   /** Deletes the lease's keys, in key order, in one revision. */
   | { readonly kind: "revoke"; readonly lease: bigint };
 
-export interface CompactRequest {
+interface CompactRequest {
   readonly kind: "compact";
   readonly revision: number;
 }

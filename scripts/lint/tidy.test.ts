@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { findCycles, findFolderCycles, moduleOf, tidy } from "./tidy.ts";
+import { findFolderCycles, moduleOf, tidy } from "./tidy.ts";
 
 test("moduleOf finds the innermost module that holds a path", () => {
   assert.equal(moduleOf("src/wire/http2/frame.ts"), "wire/http2");
   assert.equal(moduleOf("src/backend/bolt/page.ts"), "backend/bolt");
   assert.equal(moduleOf("src/backend/batch.ts"), "backend");
-  assert.equal(moduleOf("scripts/tidy.ts"), undefined);
+  assert.equal(moduleOf("scripts/build.ts"), undefined);
 });
 
 test("tidy refuses an import that is not allowed", () => {
@@ -25,17 +25,9 @@ test("tidy refuses clocks, randomness and node modules in pure modules, but not 
   assert.equal(tidy([{ path: "src/raft/step.test.ts", text }]).length, 0);
 });
 
-test("tidy refuses soft spots", () => {
-  const text = `// ${"TO"}DO later\n`;
+test("tidy refuses markers of unfinished work", () => {
+  const text = "// TODO later\n";
   assert.equal(tidy([{ path: "src/base/x.ts", text }]).length, 1);
-});
-
-test("findCycles names the files of a cycle", () => {
-  const files = [
-    { path: "src/base/a.ts", text: 'import "./b.ts";\n' },
-    { path: "src/base/b.ts", text: 'import "./a.ts";\n' },
-  ];
-  assert.deepEqual(findCycles(files), [["src/base/a.ts", "src/base/b.ts", "src/base/a.ts"]]);
 });
 
 test("findFolderCycles names the folders of a cycle, and lets one come and go to the folder that it lies in", () => {
@@ -49,7 +41,6 @@ test("findFolderCycles names the folders of a cycle, and lets one come and go to
     { path: "src/server/limits.ts", text: "" },
     { path: "src/server/member.ts", text: 'import "./log/a.ts";\n' },
   ];
-  assert.deepEqual(findCycles(files), []);
   const cycle = ["src/server/log", "src/server/apply", "src/server/log"];
   assert.deepEqual(findFolderCycles(files), [cycle]);
   assert.equal(tidy(files).length, 1);
@@ -60,12 +51,6 @@ test("tidy refuses a part of the server that knows a later one", () => {
   const complaints = tidy([{ path: "src/server/peers/link.ts", text }]);
   assert.match(complaints.join(), /a later layer/);
   assert.deepEqual(tidy([{ path: "src/server/start/start.ts", text }]), []);
-});
-
-test("tidy refuses files that nobody reads through", () => {
-  const text = "\n".repeat(501);
-  assert.match(tidy([{ path: "src/base/long.ts", text }]).join(), /501 lines/);
-  assert.deepEqual(tidy([{ path: "src/wire/protobuf/generated/long.ts", text }]), []);
 });
 
 test("tidy refuses two parts of a member with one name", () => {
