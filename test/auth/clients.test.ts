@@ -16,8 +16,8 @@ const { UserChangePassword } = services["etcdserverpb.Auth"];
 
 const users: Users = { ann: [{ kind: "READWRITE", key: "a", end: "b" }] };
 
-async function start(t: TestContext, ...args: readonly string[]) {
-  const server = await TestServer.start("ours", args);
+async function start(t: TestContext) {
+  const server = await TestServer.start("ours");
   t.after(() => server.stop());
   const { client, as } = await startUsers(server.endpoint, users);
   t.after(() => client.close());
@@ -54,12 +54,14 @@ test("the appliance's client continues when its token has expired", async (t) =>
 
 test("upstream etcdctl, a Go client, unlocks with a new token when the first has expired", async (t) => {
   if (requireOfficial(t, "etcdctl") === undefined) return;
-  // The token expires a second after its last use: while the command runs.
-  const { endpoint } = await start(t, "--auth-token-ttl", "1");
+  const { endpoint } = await start(t);
   const ctl = (...args: readonly string[]) =>
     runCommand(officialEtcdctl, ["--endpoints", endpoint, "--user", "ann:ann", ...args], {
       env: { ETCDCTL_API: "3" },
     });
-  assert.equal((await ctl("lock", "a", "sleep", "2")).exit, 0);
+  // The command that holds the lock ends the token.
+  const passwd = `echo ann | "$0" --endpoints ${endpoint} --user root:root user passwd ann --interactive=false`;
+  const locked = await ctl("lock", "a", "--", "sh", "-c", passwd, officialEtcdctl);
+  assert.deepEqual([locked.exit, locked.stdout], [0, "Password updated\n"], locked.stderr);
   assert.equal((await ctl("get", "a", "a0", "--keys-only")).stdout, "");
 });

@@ -1,5 +1,6 @@
 // Services of a test, with a `systemctl` for the programs under test: it passes its arguments to this process, which starts etcd from the
 // settings file of the service.
+// @weight core
 import { chmod, mkdir, writeFile } from "node:fs/promises";
 import { createServer, type Server } from "node:net";
 import { delimiter, join } from "node:path";

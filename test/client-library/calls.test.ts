@@ -1,4 +1,5 @@
 // Every kind of call of the client library, at both servers.
+// @mixed-versions
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type TestContext, test } from "node:test";

@@ -1,5 +1,6 @@
 // What users of other clients complain about: watches that fall silent after the connection broke (microsoft/etcd3 issues 31, 72 and 78),
 // and leases that are lost without a word, or told much later (issues 13, 57 and 110).
+// @mixed-versions
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { CuttingProxy } from "../../src/client/testing/cutting-proxy.ts";

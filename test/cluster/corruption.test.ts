@@ -1,5 +1,6 @@
 // Goal: different data on one member is noticed. Method: a value in an upstream member's file is changed while it is stopped (bbolt has no
 // checksums for pages of data), and the others' checks are observed.
+// @mixed-versions
 import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,4 +1,7 @@
+// @mixed-versions
+
 import { type TestContext, test } from "node:test";
+import { byTier } from "../../src/base/testing/test-run.ts";
 import { requireOfficial } from "../official.ts";
 import { Cluster, quickElections } from "./support/cluster.ts";
 import { killLeader } from "./support/kill-leader.ts";
@@ -43,21 +46,21 @@ async function loseLeaders(t: TestContext, kinds: readonly MemberKind[]): Promis
   });
 }
 
-test("three upstream members lose no write when leaders are killed or hang, which tests the test", async (t) => {
-  await loseLeaders(t, ["official", "official", "official"]);
+const clusters = byTier<readonly (readonly MemberKind[])[]>({
+  gate: [["official", "ours", "ours"]],
+  full: [
+    // Upstream members alone test the test.
+    ["official", "official", "official"],
+    ["official", "official", "ours"],
+    ["official", "ours", "ours"],
+    ["ours", "ours", "ours"],
+  ],
 });
 
-test("three members of the appliance lose no write when leaders are killed or hang", async (t) => {
-  await loseLeaders(t, ["ours", "ours", "ours"]);
-});
-
-test("two upstream members and one of the appliance lose no write when leaders are killed or hang", async (t) => {
-  await loseLeaders(t, ["official", "official", "ours"]);
-});
-
-test("one upstream member and two of the appliance lose no write when leaders are killed or hang", async (t) => {
-  await loseLeaders(t, ["official", "ours", "ours"]);
-});
+for (const kinds of clusters) {
+  test(`no write is lost when leaders are killed or hang: ${kinds.join(", ")}`, (t) =>
+    loseLeaders(t, kinds));
+}
 
 /** The maximum. It is longer than `killLeader` waits, so it cannot cause an election there. */
 const longestElections = ["--election-timeout", "50000"];

@@ -1,4 +1,5 @@
 // A new cluster of which one member has not started yet: its version is undecided, and the missing member may be of any kind.
+// @mixed-versions
 import assert from "node:assert/strict";
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";

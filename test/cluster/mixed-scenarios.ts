@@ -31,7 +31,7 @@ const keptEntries = { upstream: 5_000, appliance: 500 } as const;
 const snapshotCount = 100;
 const resourceExhausted = 8;
 const largeValueBytes = 1_500_000;
-/** The minimum that these election timeouts allow. */
+/** Members raise it to the minimum that their election timeout allows. */
 const shortTtlSeconds = 1;
 const longTtlSeconds = 600;
 

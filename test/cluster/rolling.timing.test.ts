@@ -1,10 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { requireOfficial } from "../official.ts";
-import { replaceAndRevert } from "./support/rolling-replacement.ts";
-
-/** etcd's default, with which this test runs. */
-const electionTimeoutMs = 1_000;
+import { electionTimeoutMs, replaceAndRevert } from "./support/rolling-replacement.ts";
 
 test("a replacement of all members stalls writes for less than two election timeouts", async (t) => {
   if (requireOfficial(t, "etcd") === undefined) return;

@@ -1,7 +1,7 @@
 // Commands of etcdctl that need a cluster of several members: moving the leader, and enabling a downgrade.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Cluster, quickElections } from "../cluster/support/cluster.ts";
+import { Cluster } from "../cluster/support/cluster.ts";
 import type { ClusterMember } from "../cluster/support/member.ts";
 import { allSay, ourMinor } from "../cluster/support/versions.ts";
 import { officialMinor, requireOfficial } from "../official.ts";
@@ -10,7 +10,7 @@ import { etcdctlOf } from "./etcdctl-session.ts";
 import { asNewer } from "./etcdctl-versions.ts";
 
 function threeOf(kind: ServerKind) {
-  return { members: [{ kind }, { kind }, { kind }], args: quickElections };
+  return { members: [{ kind }, { kind }, { kind }] };
 }
 
 /** A tool's output for the members of a cluster, with names for their addresses and IDs. */

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { etcdVersion } from "../../src/base/index.ts";
 import { type CertificateFiles, TestAuthority } from "../../src/client/testing/certificates.ts";
-import { Cluster, quickElections } from "../cluster/support/cluster.ts";
+import { Cluster } from "../cluster/support/cluster.ts";
 import { allSay, ourMinor } from "../cluster/support/versions.ts";
 import { officialMinor, officialVersion, requireOfficial } from "../official.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
@@ -51,7 +51,7 @@ const ours = { kind: "ours" } as const;
 
 test("the doctor finds a healthy cluster, and reports on its backups", async (t) => {
   const folder = await temporaryDirectory(t);
-  await Cluster.with({ members: [ours, ours, ours], args: quickElections }, async (cluster) => {
+  await Cluster.with({ members: [ours, ours, ours] }, async (cluster) => {
     const unknown = await diagnose(cluster.endpoints, []);
     assert.deepEqual(faults(unknown), [noBackup]);
     assert.equal(unknown.exit, 0);
@@ -81,7 +81,7 @@ test("the doctor finds a healthy cluster, and reports on its backups", async (t)
 });
 
 test("the doctor finds missing members and a lost quorum", async () => {
-  await Cluster.with({ members: [ours, ours, ours], args: quickElections }, async (cluster) => {
+  await Cluster.with({ members: [ours, ours, ours] }, async (cluster) => {
     const { endpoints } = cluster;
     const [first, second, third] = cluster.members;
     const quick = ["--command-timeout=1s"];
@@ -117,7 +117,7 @@ test("the doctor finds missing members and a lost quorum", async () => {
 test("the doctor finds members of another version", async (t) => {
   if (requireOfficial(t, "etcd") === undefined) return;
   const members = [ours, ours, { kind: "official" }] as const;
-  await Cluster.with({ members, args: quickElections }, async (cluster) => {
+  await Cluster.with({ members }, async (cluster) => {
     await allSay(cluster, `3.${Math.min(officialMinor(), ourMinor)}.0`);
     const { exit, findings } = await diagnose(cluster.endpoints, []);
     const skew = findings.find(({ text }) => text.startsWith("members are of versions"));

@@ -1,5 +1,7 @@
 // Raft and the transport with an upstream member: a cluster of two, whose other member is only src/raft and src/peer. Neither can commit
 // anything alone.
+// @weight core
+// @mixed-versions
 
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";

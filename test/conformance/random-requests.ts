@@ -14,9 +14,7 @@ export type Build<T> = (world: World) => T;
 const bytes = (latin1: string) => Buffer.from(latin1, "latin1");
 
 /** Few enough for Go's sort to keep the order of equal elements, as insertion sort does (up to 12 elements). */
-export const keys = ["a", "aa", "ab", "a\0", "b", "b\xff", "\0", "\xff", "\xff\xff", "c"].map(
-  bytes,
-);
+const keys = ["a", "aa", "ab", "a\0", "b", "b\xff", "\0", "\xff", "\xff\xff", "c"].map(bytes);
 
 /** Most requests name a key; some do not, and are refused. */
 const key = fc.oneof(
@@ -35,7 +33,7 @@ const rangeEnd = fc.oneof(
 );
 
 const value = fc.constantFrom("", "1", "2", "two words", "\0\xff\0").map(bytes);
-export const leaseIds = [1n, 2n, 3n, 0x7fffffffffffffffn] as const;
+const leaseIds = [1n, 2n, 3n, 0x7fffffffffffffffn] as const;
 const lease = fc.oneof(
   { weight: 6, arbitrary: fc.constant(0n) },
   { weight: 3, arbitrary: fc.constantFrom(...leaseIds) },

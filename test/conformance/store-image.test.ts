@@ -1,4 +1,5 @@
 // Upstream members and the appliance exchange stores as bbolt files: each reads the other's, and finds the same in it.
+// @mixed-versions
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";

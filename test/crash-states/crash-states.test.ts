@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, type TestContext, test } from "node:test";
-import { testSeed as seed } from "../../src/base/testing/test-run.ts";
+import { byTier, testSeed as seed } from "../../src/base/testing/test-run.ts";
 import { requireOfficial } from "../official.ts";
 import { skipOutsideCi } from "../support/skip.ts";
 import { type Laboratory, openLaboratory } from "./laboratory.ts";
@@ -10,7 +10,7 @@ import type { Workload } from "./workload.ts";
 import { workloads } from "./workloads/index.ts";
 
 /** TEST_SEED repeats the choices of a run; the timing of the servers still differs. */
-const statesEach = 20;
+const statesEach = byTier({ gate: 2, full: 20 });
 
 let opened: Promise<Laboratory> | undefined;
 after(async () => (await opened)?.dispose());

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
-import { testSeed as seed } from "../../src/base/testing/test-run.ts";
+import { byTier, testSeed as seed } from "../../src/base/testing/test-run.ts";
 import { CrashingMember } from "./crashing-member.ts";
 import { temporaryDirectory } from "./member-process.ts";
 
 /** DURABILITY_ROUNDS and TEST_SEED repeat a run; the times of kills also depend on the machine. */
-const rounds = Number(process.env.DURABILITY_ROUNDS ?? 50);
+const rounds = Number(process.env.DURABILITY_ROUNDS ?? byTier({ gate: 6, full: 50 }));
 
 /**
  * Each start uses one of these: either snapshots and store batches are so frequent that kills hit every step of them, or so rare

@@ -1,4 +1,4 @@
-// `etcdctl cluster grow` and `etcdctl init --from`. secure.test.ts interrupts them.
+// `etcdctl cluster grow` and `etcdctl init --from`. secure.full.test.ts interrupts them.
 import assert from "node:assert/strict";
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";

@@ -1,5 +1,6 @@
 // Machines with a loopback address each and the same ports, as `etcdctl init` and `etcdctl cluster` set them up. Their members start with the
 // written settings only.
+// @weight core
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";

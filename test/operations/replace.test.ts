@@ -1,4 +1,4 @@
-// `etcdctl init --replace`: a new machine takes the place of a dead member while clients write. secure.test.ts interrupts it.
+// `etcdctl init --replace`: a new machine takes the place of a dead member while clients write. secure.full.test.ts interrupts it.
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";

@@ -2,7 +2,7 @@
 // later revision than the one at which it began. Method: the metrics of an upstream member show when the proxy has asked how far the watch has come.
 import { test } from "node:test";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
-import { Cluster, quickElections } from "../cluster/support/cluster.ts";
+import { Cluster } from "../cluster/support/cluster.ts";
 import { eventually } from "../cluster/support/eventually.ts";
 import { requireOfficial } from "../official.ts";
 import { ProxyProcess } from "./support/proxy-process.ts";
@@ -17,7 +17,7 @@ const patience = { withinMs: 150_000, everyMs: 500 };
 
 test("an idle watch survives a compaction and the restart of its member", async (t) => {
   if (requireOfficial(t, "etcd") === undefined) return;
-  await Cluster.with({ members: [{ kind: "official" }], args: quickElections }, async (cluster) => {
+  await Cluster.with({ members: [{ kind: "official" }] }, async (cluster) => {
     const [member] = cluster.members;
     const proxy = await ProxyProcess.start({
       args: ["--proxy-endpoints", member!.clientUrl, "--proxy-failure-wait=100"],

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { EtcdError } from "../../src/base/index.ts";
 import type { SeededRandom } from "../../src/base/testing/seeded-random.ts";
-import { testSeeds } from "../../src/base/testing/test-run.ts";
+import { byTier, testSeeds } from "../../src/base/testing/test-run.ts";
 import { type Member, pairOf } from "../../src/server/index.ts";
 import { etcdserverpb } from "../../src/wire/protobuf/index.ts";
 import {
@@ -222,7 +222,7 @@ async function runSeed(seed: number, lives: number): Promise<number> {
   return served;
 }
 
-const seeds = testSeeds(200);
+const seeds = testSeeds(byTier({ gate: 40, full: 200 }));
 
 test("after a power failure or disk error at any moment a member has everything it acknowledged", async () => {
   let served = 0;

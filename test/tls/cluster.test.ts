@@ -1,3 +1,4 @@
+// @mixed-versions
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TestAuthority } from "../../src/tls/testing/test-authority.ts";

@@ -74,7 +74,8 @@ test("5,000 clients come back at once after a restart", async (t) => {
   const members = [1, 2, 3].map(
     () => ({ kind: "ours", tls, nodeArgs: ["--import", monitor] }) as const,
   );
-  await Cluster.with({ members }, async (cluster) => {
+  // etcd's default, as the test is about its heartbeats.
+  await Cluster.with({ members, args: ["--election-timeout", "1000"] }, async (cluster) => {
     const [member, other] = cluster.members;
     await cluster.moveLeader(other!);
     await member!.kill();

@@ -1,3 +1,4 @@
+// @mixed-versions
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { readFile, stat } from "node:fs/promises";

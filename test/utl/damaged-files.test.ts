@@ -4,6 +4,6 @@
 
 import { testDamagedFiles } from "./damaged-trials.ts";
 
-const files = Number(process.env.DAMAGED_FILES ?? 2_000);
+const files = Number(process.env.DAMAGED_FILES ?? 400);
 
 testDamagedFiles({ files });

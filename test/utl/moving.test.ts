@@ -5,7 +5,7 @@ import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
-import { testSeed as seed } from "../../src/base/testing/test-run.ts";
+import { byTier, testSeed as seed } from "../../src/base/testing/test-run.ts";
 import { officialEtcdctl, officialMinor, requireOfficial } from "../official.ts";
 import { runCommand } from "../support/command.ts";
 import { filesOf } from "../support/files-of.ts";
@@ -13,7 +13,7 @@ import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { etcdutl, saidBy, startOn } from "./etcdutl.ts";
 
 /** MOVED_KEYS=200000 moves more of them, besides three more megabytes. TEST_SEED repeats the data. */
-const keys = Number(process.env.MOVED_KEYS ?? 20_000);
+const keys = Number(process.env.MOVED_KEYS ?? byTier({ gate: 4_000, full: 20_000 }));
 const leases = [11n, 0x7fff_ffff_ffff_ffffn];
 
 /** Data that members ignore until authentication is enabled; both keep it. */

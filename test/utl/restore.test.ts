@@ -1,4 +1,5 @@
 // Snapshots of upstream etcd and the appliance: what the tools print about them, and what is restored from them.
+// @weight core
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";

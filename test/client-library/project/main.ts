@@ -1,4 +1,4 @@
-// A project that has installed the package: see scripts/npm-install.test.ts.
+// A project that has installed the package: see scripts/npm-install.full.test.ts.
 import { Client, compare, EtcdError, op, type WatchEvent } from "etcd-appliance/client";
 import { startEtcd, type TestEtcd } from "etcd-appliance/testing";
 

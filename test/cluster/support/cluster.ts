@@ -1,4 +1,5 @@
 // A cluster of processes of both kinds: starts, changes and stops it. Queries are in observe.ts.
+// @weight core
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { officialEtcdctl } from "../../official.ts";
 import { type CommandResult, runCommand } from "../../support/command.ts";

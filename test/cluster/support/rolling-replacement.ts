@@ -12,13 +12,17 @@ async function replaceAll(cluster: Cluster, kind: MemberKind, load: Load): Promi
   }
 }
 
+/** etcd's default. */
+export const electionTimeoutMs = 1_000;
+
 /**
  * Replaces three upstream members by the appliance and back, under load.
  * @returns how long writes stalled in all, in milliseconds
  */
 export async function replaceAndRevert(t: TestContext): Promise<number> {
   const kind: MemberKind = "official";
-  return Cluster.with({ members: [{ kind }, { kind }, { kind }] }, async (cluster) => {
+  const args = ["--election-timeout", `${electionTimeoutMs}`];
+  return Cluster.with({ members: [{ kind }, { kind }, { kind }], args }, async (cluster) => {
     const load = await Load.start(cluster);
     await load.goesOn();
     await makeRoomFor(cluster, ourMinor);

@@ -1,4 +1,5 @@
 // Debian's Chromium, which shows nothing but the pages of the tests.
+// @weight core
 import { existsSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

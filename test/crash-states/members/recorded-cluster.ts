@@ -1,4 +1,5 @@
 // Members with one recorded directory each, which are added, removed, killed and restarted.
+// @weight core
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { idText } from "../../../src/base/index.ts";

@@ -1,4 +1,4 @@
-// `test-cache.mjs <file>...`: fills Node's compile cache for these test files and all that they import, without running them. Otherwise the
+// `fill-compile-cache.mjs <file>...`: compiles these test files and all that they import, without running them. Otherwise the
 // process of each file would load Node's type stripper, which takes longer than most unit tests.
 import { globSync } from "node:fs";
 import { pathToFileURL } from "node:url";

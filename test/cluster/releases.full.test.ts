@@ -1,27 +1,23 @@
 // Goal: an earlier release of the appliance, this one and upstream members form one cluster, as while a cluster is migrated. Method: each
-// leads in turn, each is written through, and all must have the same data. CLUSTER_TEST_EARLIER names the earlier release's program: `npm
-// run build` in a checkout of it creates dist/bin/etcd.
+// leads in turn, each is written through, and all must have the same data.
+
 import { type TestContext, test } from "node:test";
+import { buildRelease, releases } from "../../scripts/official/build-release.ts";
 import { officialMinor, requireOfficial } from "../official.ts";
 import { leasesThroughEveryMember, writesThroughEveryMember } from "./mixed-scenarios.ts";
 import { Cluster } from "./support/cluster.ts";
 import { agreement } from "./support/observe.ts";
 import { allSay } from "./support/versions.ts";
 
-const earlier = process.env.CLUSTER_TEST_EARLIER;
-/** Of the previous release. */
-const earlierMinor = 5;
+type Kind = "earlier" | "ours" | "official";
 
-async function inTurn(t: TestContext, kinds: readonly ("earlier" | "ours" | "official")[]) {
+async function inTurn(t: TestContext, release: (typeof releases)[number], kinds: readonly Kind[]) {
   if (requireOfficial(t, "etcd") === undefined) return;
-  if (earlier === undefined) {
-    t.skip("CLUSTER_TEST_EARLIER names no program of an earlier release");
-    return;
-  }
+  const earlier = await buildRelease(release.commit);
   const members = kinds.map((kind) =>
     kind === "earlier" ? ({ kind: "ours", program: earlier } as const) : { kind },
   );
-  const minors = kinds.includes("official") ? [earlierMinor, officialMinor()] : [earlierMinor];
+  const minors = kinds.includes("official") ? [release.minor, officialMinor()] : [release.minor];
   await Cluster.with({ members }, async (cluster) => {
     for (const member of cluster.members) {
       await cluster.moveLeader(member);
@@ -38,10 +34,10 @@ async function inTurn(t: TestContext, kinds: readonly ("earlier" | "ours" | "off
   });
 }
 
-test("an earlier release, this one and an upstream member are one cluster, whoever leads", async (t) => {
-  await inTurn(t, ["earlier", "ours", "official"]);
-});
+for (const release of releases) {
+  test(`release ${release.commit}, this one and an upstream member are one cluster, whoever leads`, (t) =>
+    inTurn(t, release, ["earlier", "ours", "official"]));
 
-test("an earlier release and this one are one cluster, whoever leads", async (t) => {
-  await inTurn(t, ["earlier", "ours", "ours"]);
-});
+  test(`release ${release.commit} and this one are one cluster, whoever leads`, (t) =>
+    inTurn(t, release, ["earlier", "ours", "ours"]));
+}

@@ -1,5 +1,6 @@
 // Goal: a cluster's version is that of its oldest member, and there is a way back. Method: members of both kinds are added and removed;
 // their responses at /version are compared, and the data at the end.
+// @mixed-versions
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";

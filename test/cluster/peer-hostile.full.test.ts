@@ -1,3 +1,4 @@
+// @mixed-versions
 import assert from "node:assert/strict";
 import { readdir } from "node:fs/promises";
 import { request as httpRequest } from "node:http";

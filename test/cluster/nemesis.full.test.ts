@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
-import { testSeed as seed } from "../../src/base/testing/test-run.ts";
+import { byTier, testSeed as seed } from "../../src/base/testing/test-run.ts";
 import { requireOfficial } from "../official.ts";
 import { Cluster, quickElections } from "./support/cluster.ts";
 import { Load } from "./support/load.ts";
 import type { ClusterMember } from "./support/member.ts";
 
 /** CLUSTER_ROUNDS and TEST_SEED repeat a run, though its timing also depends on the machine. */
-const rounds = Number(process.env.CLUSTER_ROUNDS ?? 8);
+const rounds = Number(process.env.CLUSTER_ROUNDS ?? byTier({ gate: 3, full: 8 }));
 /** Members of the appliance keep so little of the log that a member that was away needs a snapshot under load. */
 const args = [...quickElections, "--snapshot-count", "100"];
 const forgetful = {

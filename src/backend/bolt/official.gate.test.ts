@@ -1,4 +1,5 @@
 // Files of this module against upstream etcd, which reads and writes them with bbolt itself.
+// @mixed-versions
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { once } from "node:events";

@@ -1,4 +1,5 @@
 // Three upstream members that are killed while they write, each with a different end of its log and of its store.
+// @weight core
 
 import assert from "node:assert/strict";
 import { rm } from "node:fs/promises";

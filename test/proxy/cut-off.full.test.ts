@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CuttingProxy } from "../../src/client/testing/cutting-proxy.ts";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
-import { Cluster, quickElections } from "../cluster/support/cluster.ts";
+import { Cluster } from "../cluster/support/cluster.ts";
 import { eventually } from "../cluster/support/eventually.ts";
 import { Load } from "../cluster/support/load.ts";
 import type { ClusterMember } from "../cluster/support/member.ts";
@@ -28,7 +28,7 @@ test("streams leave a member that is cut off from the others", async (t) => {
   const network = await Network.create(3);
   try {
     const members = [1, 2, 3].map((n) => ({ kind: "ours", place: network.place(n) }) as const);
-    await Cluster.with({ members, args: quickElections }, async (cluster) => {
+    await Cluster.with({ members }, async (cluster) => {
       const proxy = await ProxyProcess.start({
         args: ["--proxy-endpoints", endpointsOf(cluster.members), "--proxy-failure-wait=500"],
       });

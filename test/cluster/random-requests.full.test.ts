@@ -1,4 +1,5 @@
 // The random requests of test/sim/replicas in a cluster of an upstream member and two appliances, proposed by each of them in turn.
+// @mixed-versions
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

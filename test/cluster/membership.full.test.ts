@@ -1,5 +1,6 @@
 // Goal: operators who change a cluster see the usual output. Method: the same commands of etcdctl for three upstream members, for three of
 // the appliance, and for both kinds together, as leaders or followers; the output must be equal except for IDs, addresses and times.
+// @mixed-versions
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { officialMinor, requireOfficial } from "../official.ts";

@@ -1,3 +1,4 @@
+// @mixed-versions
 import { test } from "node:test";
 import { requireOfficial } from "../official.ts";
 import { replaceAndRevert } from "./support/rolling-replacement.ts";

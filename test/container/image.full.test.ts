@@ -1,4 +1,5 @@
 // The image as people use it: the cluster of compose.yaml, the commands of tutorials, and the variables of Bitnami's image.
+// @weight core
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";

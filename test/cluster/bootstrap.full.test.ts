@@ -1,5 +1,6 @@
 // Goal: members find their cluster in every supported way, members of both kinds find the same one, and a member that does not belong to it
 // is refused. Method: processes, with an upstream etcd as the discovery service.
+// @mixed-versions
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";

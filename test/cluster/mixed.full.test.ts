@@ -1,3 +1,4 @@
+// @mixed-versions
 import { type TestContext, test } from "node:test";
 import { requireOfficial } from "../official.ts";
 import {
@@ -12,10 +13,10 @@ import {
   spaceRunsOut,
   writesThroughEveryMember,
 } from "./mixed-scenarios.ts";
-import { Cluster, quickElections } from "./support/cluster.ts";
+import { Cluster } from "./support/cluster.ts";
 import type { MemberKind } from "./support/member.ts";
 
-const args = [...quickElections, ...mixedArgs, "--strict-reconfig-check=false"];
+const args = [...mixedArgs, "--strict-reconfig-check=false"];
 
 async function withLeaderOf(cluster: Cluster, kind: MemberKind): Promise<void> {
   if ((await cluster.leader()).kind !== kind) await cluster.moveLeader(cluster.of(kind)[0]!);
@@ -83,7 +84,7 @@ async function spaceRunsOutOn(t: TestContext, kind: MemberKind): Promise<void> {
   if (requireOfficial(t, "etcd") === undefined) return;
   const small = { kind, args: ["--quota-backend-bytes", String(smallQuotaBytes)] };
   const members = [{ kind: "official" }, { kind: "ours" }, small] as const;
-  await Cluster.with({ members, args: quickElections }, async (cluster) => {
+  await Cluster.with({ members }, async (cluster) => {
     await spaceRunsOut(cluster, cluster.members[2]!);
   });
 }

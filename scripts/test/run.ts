@@ -1,0 +1,96 @@
+// `run.ts quick|gate|full` runs a tier, and `run.ts files [--test-... flag] <pattern>...` some test files. See CONTRIBUTING.md.
+import { randomInt } from "node:crypto";
+import { globSync, mkdtempDisposableSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, relative, resolve } from "node:path";
+import { baseCommit, suitesWithChangedInputs } from "./changed-inputs.ts";
+import { runFiles } from "./run-files.ts";
+import { Steps, startInBackground, succeeds } from "./steps.ts";
+import { findTestFiles, type Tier, tierOf } from "./tiers.ts";
+
+const root = join(import.meta.dirname, "../..");
+const packageSuite = "test/appliance";
+
+const filesOf = (...tiers: Tier[]): string[] =>
+  findTestFiles(root).filter((path) => tiers.includes(tierOf(path)));
+
+const lint = (): Promise<boolean> => succeeds(process.execPath, ["scripts/run.mjs", "lint"]);
+
+/** Builds the packages and a Debian root in the background. @returns the step that tests them under systemd */
+function preparePackages(cache: string, scope: "smoke" | "all"): () => Promise<boolean> {
+  const script = join(root, "scripts/test-appliance");
+  const flags = ["--cache", cache, ...(scope === "smoke" ? ["--smoke"] : [])];
+  const prepared = startInBackground(script, [...flags, "--prepare"]);
+  return async () => {
+    if (!(await prepared())) return false;
+    if (scope === "smoke") return succeeds(script, flags);
+    // Sections wait most of the time, so two containers fit on two cores.
+    const second = startInBackground(script, [...flags, "--part", "2/2"], { niceness: 0 });
+    const first = await succeeds(script, [...flags, "--part", "1/2"]);
+    return (await second()) && first;
+  };
+}
+
+async function quick(steps: Steps): Promise<void> {
+  await steps.run("lint and types", lint);
+  await steps.run("quick tests", () => runFiles(filesOf("quick")));
+}
+
+/** What the gate has beyond the quick tier; `.ci/run` runs both. */
+async function gate(steps: Steps): Promise<void> {
+  const base = baseCommit(root, process.env.TEST_BASE);
+  const suites = suitesWithChangedInputs(root, base);
+  console.log(`slow suites with inputs changed since ${base}: ${suites.join(", ") || "none"}`);
+  const joined = filesOf("full").filter((path) => suites.some((dir) => path.startsWith(`${dir}/`)));
+  const scope = suites.includes(packageSuite) ? "all" : "smoke";
+  using cache = mkdtempDisposableSync(join(tmpdir(), "etcd-packages-"));
+  const testPackages = preparePackages(cache.path, scope);
+  await steps.run("integration tests", () => runFiles([...filesOf("gate"), ...joined]));
+  await steps.run(`packages under systemd (${scope})`, testPackages);
+}
+
+async function full(steps: Steps): Promise<void> {
+  process.env.TEST_TIER = "full";
+  process.env.TEST_SEED ??= `${randomInt(2 ** 31)}`;
+  const seed = `TEST_SEED=${process.env.TEST_SEED}`;
+  console.log(seed);
+  await steps.run("lint and types", lint);
+  using cache = mkdtempDisposableSync(join(tmpdir(), "etcd-packages-"));
+  const testPackages = preparePackages(cache.path, "all");
+  const mutants = startInBackground(process.execPath, ["scripts/sim-mistakes.ts"]);
+  await steps.run(`tests with ${seed}`, () => runFiles(filesOf("quick", "gate", "full")));
+  await steps.run("mixed versions", () =>
+    succeeds(process.execPath, ["scripts/mixed-versions.ts"]),
+  );
+  await steps.run("packages under systemd (all)", testPackages);
+  await steps.run("mutants in the simulator", mutants);
+  await steps.run("timing tests", () => runFiles(filesOf("timing")));
+}
+
+async function runSome(args: readonly string[]): Promise<boolean> {
+  const flags = args.filter((arg) => arg.startsWith("--"));
+  const files = new Set<string>();
+  for (const pattern of args.filter((arg) => !flags.includes(arg))) {
+    const matches = globSync(pattern, { cwd: root }).filter((path) => path.endsWith(".test.ts"));
+    if (matches.length === 0) {
+      console.error(`Cannot run ${pattern}: no file matches, want a path that ends in .test.ts`);
+      return false;
+    }
+    for (const path of matches.sort()) files.add(relative(root, resolve(root, path)));
+  }
+  return runFiles(files.size > 0 ? [...files] : filesOf("quick"), { flags });
+}
+
+async function main([mode, ...args]: readonly string[]): Promise<boolean> {
+  if (mode === "files") return runSome(args);
+  const tier = new Map(Object.entries({ quick, gate, full })).get(mode ?? "");
+  if (tier === undefined || args.length > 0) {
+    console.error(`Cannot run ${[mode, ...args].join(" ")}: want quick, gate or full alone`);
+    return false;
+  }
+  const steps = new Steps();
+  await tier(steps);
+  return steps.report();
+}
+
+if (!(await main(process.argv.slice(2)))) process.exitCode = 1;

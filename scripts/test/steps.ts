@@ -1,0 +1,56 @@
+// The steps of a tier: each is timed, none is repeated, and a failure does not prevent the later ones.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
+
+const root = join(import.meta.dirname, "../..");
+
+/** Runs a program in the repository, with its output on ours. @returns whether it succeeded */
+export async function succeeds(program: string, args: readonly string[]): Promise<boolean> {
+  const child = spawn(program, args, { cwd: root, stdio: ["ignore", "inherit", "inherit"] });
+  const [code] = await once(child, "close");
+  return code === 0;
+}
+
+/**
+ * Starts a program, by default at the lowest priority: on the CPU time that tests leave.
+ * @returns a function that waits for it, prints its output and tells whether it succeeded
+ */
+export function startInBackground(
+  program: string,
+  args: readonly string[],
+  { niceness = 19 } = {},
+): () => Promise<boolean> {
+  const child = spawn("nice", ["-n", `${niceness}`, program, ...args], {
+    cwd: root,
+    stdio: ["ignore", "pipe", "pipe"],
+  });
+  const output: Buffer[] = [];
+  for (const stream of [child.stdout, child.stderr]) stream.on("data", (data) => output.push(data));
+  const closed = once(child, "close");
+  return async () => {
+    const [code] = await closed;
+    process.stdout.write(Buffer.concat(output));
+    return code === 0;
+  };
+}
+
+export class Steps {
+  readonly #results: { name: string; isPassed: boolean; seconds: number }[] = [];
+
+  async run(name: string, step: () => Promise<boolean>): Promise<void> {
+    console.log(`\n== ${name} ==`);
+    const startMs = performance.now();
+    const isPassed = await step();
+    this.#results.push({ name, isPassed, seconds: (performance.now() - startMs) / 1_000 });
+  }
+
+  /** Prints one line per step. @returns whether all passed */
+  report(): boolean {
+    console.log();
+    for (const { name, isPassed, seconds } of this.#results) {
+      console.log(`${isPassed ? "passed" : "FAILED"} ${seconds.toFixed(0).padStart(5)} s  ${name}`);
+    }
+    return this.#results.every(({ isPassed }) => isPassed);
+  }
+}

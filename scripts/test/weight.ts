@@ -1,0 +1,44 @@
+// Scheduling by weight. Members of a cluster hold elections when they are starved of CPU, so a test that starts a cluster gets a
+// core, as does one with a browser. The launcher has the line `// @weight core`, which holds for every test that imports it, directly or not.
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { relativeImportsOf } from "../lint/imports.ts";
+import { tierOf } from "./tiers.ts";
+
+const tag = /^\/\/ @weight core$/m;
+
+export interface Batch {
+  readonly name: string;
+  readonly files: readonly string[];
+  /** Files that run at the same time. */
+  readonly concurrency: number;
+}
+
+function needsCore(root: string, testFile: string): boolean {
+  const reached = new Set([testFile]);
+  for (const path of reached) {
+    const text = readFileSync(join(root, path), "utf8");
+    if (tag.test(text)) return true;
+    for (const target of relativeImportsOf({ path, text })) {
+      if (/^test\/.*\.ts$/.test(target)) reached.add(target);
+    }
+  }
+  return false;
+}
+
+/** Splits the files into batches, to be run one after another. In each, the full tier's files are first, as they take longest. */
+export function schedule(root: string, files: readonly string[], cores: number): Batch[] {
+  const { timing = [], full = [] } = Object.groupBy(files, tierOf);
+  const rest = files.filter((path) => !timing.includes(path) && !full.includes(path));
+  const inOrder = [...full, ...rest.sort((a, b) => isUnitTest(a) - isUnitTest(b))];
+  const heavy = inOrder.filter((path) => needsCore(root, path));
+  const light = inOrder.filter((path) => !heavy.includes(path));
+  return [
+    // Most of them wait for other programs much of the time.
+    { name: "two files per core", files: light, concurrency: 2 * cores },
+    { name: "one file per core", files: heavy, concurrency: cores },
+    { name: "one file at a time", files: timing, concurrency: 1 },
+  ].filter((batch) => batch.files.length > 0);
+}
+
+const isUnitTest = (path: string): number => Number(path.startsWith("src/"));

@@ -1,0 +1,25 @@
+// Simulations run in a worker thread: Node's test runner tracks every promise of the main thread, which makes them half again as slow.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { parentPort, Worker, workerData } from "node:worker_threads";
+import { describeFailure } from "./cluster/report.ts";
+import { type RunReport, SimulatedCluster } from "./cluster/simulated-cluster.ts";
+
+const minutes = 0.5;
+
+/** Simulates a cluster with each seed. @throws {AssertionError} At the first that fails a check. */
+export async function passingRuns(seeds: readonly number[]): Promise<RunReport[]> {
+  const worker = new Worker(import.meta.filename, { workerData: seeds });
+  const [reports] = await once(worker, "message");
+  return reports;
+}
+
+if (parentPort !== null) {
+  const reports: RunReport[] = [];
+  for (const seed of workerData as number[]) {
+    const report = await new SimulatedCluster({ seed, minutes }).run();
+    assert.equal(report.failure, undefined, describeFailure(report));
+    reports.push(report);
+  }
+  parentPort.postMessage(reports);
+}
