@@ -4,7 +4,7 @@ import { CliError, type CliInvocation, exitCodes } from "../../cli/index.ts";
 import { ClientError, officialText } from "../../client/light/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { changed } from "../lasting-changes.ts";
-import type { ClusterAccess, MemberReport } from "./cluster-access.ts";
+import { type ClusterAccess, type MemberReport, patiently } from "./cluster-access.ts";
 import type { Step } from "./steps.ts";
 
 const { MemberAdd, MemberPromote, MemberRemove, MemberUpdate } = services["etcdserverpb.Cluster"];
@@ -47,6 +47,11 @@ export async function recordPeerUrls(
   await access.change(MemberUpdate, request);
 }
 
+/** A running member responds to status requests before the cluster lists its name and client URLs. */
+export function hasStarted({ clientUrls, status }: MemberReport): boolean {
+  return clientUrls.length > 0 || status !== undefined;
+}
+
 /** Waits until the learner has started and caught up, then promotes it. @throws {CliError} */
 export async function promoted(
   access: ClusterAccess,
@@ -54,6 +59,15 @@ export async function promoted(
   withinMs: number,
 ): Promise<undefined> {
   const deadlineMs = performance.now() + withinMs;
+  // It can catch up before it is listed as started. A repeated command would then take a voter for a new member, and set its data aside.
+  await patiently({
+    what: "the new member to start",
+    withinMs,
+    async look() {
+      const member = (await access.members()).find((listed) => listed.id === id);
+      return member === undefined || member.clientUrls.length > 0 ? true : undefined;
+    },
+  });
   const request = etcdserverpb.MemberPromoteRequest.create({ id });
   for (;;) {
     try {
@@ -111,7 +125,7 @@ export async function removeUnstarted(
   name: string,
 ): Promise<string | undefined> {
   const member = await findByPeerUrl(access, peerUrl);
-  if (member === undefined || !member.isLearner || member.clientUrls.length > 0) return undefined;
+  if (member === undefined || !member.isLearner || hasStarted(member)) return undefined;
   await access.change(MemberRemove, etcdserverpb.MemberRemoveRequest.create({ id: member.id }));
   return `${name} never started, and is removed from the cluster`;
 }

@@ -12,7 +12,7 @@ import { joinedAs } from "../init/join-cluster.ts";
 import { type JoinPlan, readPlan, url } from "../init/plan.ts";
 import { secureJoining } from "../init/secure-cluster.ts";
 import { changed } from "../lasting-changes.ts";
-import { addLearner, findByPeerUrl, promoted, removeUnstarted } from "./bring-in.ts";
+import { addLearner, findByPeerUrl, hasStarted, promoted, removeUnstarted } from "./bring-in.ts";
 import { ClusterAccess, leaderOf, type MemberReport, patiently } from "./cluster-access.ts";
 import { type JoinFile, joinPlanOf, readJoinFile, tlsOfMember } from "./join-file.ts";
 import { returnSteps } from "./move.ts";
@@ -225,13 +225,13 @@ async function initReplacement(invocation: CliInvocation): Promise<void> {
   }
   const others = members.filter((member) => member !== dead && member !== successor);
   await refuseLiving(access, others, dead);
-  const hasStarted = successor !== undefined && successor.clientUrls.length > 0;
+  const isSetUp = successor !== undefined && hasStarted(successor);
   await carryOut(invocation, {
     title: `Replace ${dead?.shown ?? name} by this machine (${plan.address})`,
     notes: [],
     steps: [
       ...(dead === undefined ? [] : [removeStep(work, dead)]),
-      ...(hasStarted ? [] : [addStep(work), settingsStep(work)]),
+      ...(isSetUp ? [] : [addStep(work), settingsStep(work)]),
       ...(successor?.status === undefined ? [startStep(work)] : []),
       promoteStep(work),
     ],
