@@ -269,7 +269,8 @@ test("with TLS and users, which are those of the backup", async (t) => {
     const world = fakeWorld({ env: { ETCDCTL_ENDPOINTS: `https://${m1.client}` } });
     const files = ["--cacert", caFile, "--cert", cert, "--key", key];
     // A busy machine takes its time to check a password.
-    const exit = await runEtcdctl([...args, ...files, "--command-timeout=60s"], world);
+    const timeouts = ["--dial-timeout=60s", "--command-timeout=60s"];
+    const exit = await runEtcdctl([...args, ...files, ...timeouts], world);
     return exit === 0 ? world.stdoutText : world.stderrText;
   };
   const root = ["--user", "root:secret"];

@@ -160,7 +160,12 @@ export class Cluster {
 
   /** Resolves when the member has applied everything that the leader had applied. */
   async hasCaughtUp(member: ClusterMember): Promise<void> {
-    const other = await this.#anyOther(member);
+    const others = this.running.filter((candidate) => candidate !== member);
+    // Leadership may have passed to the member itself.
+    const other = await eventually(
+      `the members beside ${member.name} name one leader`,
+      async () => (await agreedLeader(others)) ?? agreedLeader(this.running),
+    );
     const { raftAppliedIndex: target } = await statusOf(other);
     await eventually(`member ${member.name} has applied index ${target}`, async () => {
       if (member.isOfficial) await stirLog(other);
@@ -264,12 +269,6 @@ export class Cluster {
       ...["--initial-cluster-state", state, "--initial-cluster-token", this.#token],
       ...this.#args,
     ];
-  }
-
-  async #anyOther(member: ClusterMember): Promise<ClusterMember> {
-    return eventually(`a member beside ${member.name} leads`, async () =>
-      agreedLeader(this.running.filter((candidate) => candidate !== member)),
-    );
   }
 
   /**
