@@ -95,6 +95,17 @@ test("no member campaigns once there is a leader, a newer term or an election in
   }
 });
 
+test("a member that has withdrawn for another one lets a turn pass before it campaigns again", async () => {
+  const { clock, raft, asked, gone } = start({ id: 3n });
+  gone.gone(leader);
+  await clock.advance(165);
+  raft.role = "follower";
+  await clock.advance(630);
+  raft.role = "follower";
+  await clock.advance(10_000);
+  assert.deepEqual(asked, [160, 480, 1_120]);
+});
+
 test("a member that did not follow the lost leader does nothing", async () => {
   const other = start();
   other.gone.gone(3n);

@@ -28,6 +28,8 @@ interface Turns {
   readonly lastMs: number;
 }
 
+type Attempt = { readonly kind: "asked" } | { readonly kind: "waiting"; readonly untilMs: number };
+
 /**
  * Elects a new leader when the process of the old one is known to have ended, without waiting for the election timeout. The remaining
  * voters take turns in order of their ids, to avoid split votes: a turn is a heartbeat interval, which should be about a round trip.
@@ -37,6 +39,7 @@ interface Turns {
 export class LeaderGone {
   readonly #modules: LeaderGoneModules;
   #timer: Timer | undefined;
+  #attempt: Attempt = { kind: "waiting", untilMs: 0 };
 
   constructor(modules: LeaderGoneModules) {
     this.#modules = modules;
@@ -66,6 +69,7 @@ export class LeaderGone {
     // By then a member that was not told has forgotten the leader, too, and every member has had a turn since.
     const lastMs = electionTimeoutMs + left.length * turnMs;
     this.stop();
+    this.#attempt = { kind: "waiting", untilMs: 0 };
     this.#askNext(asksOf({ rank, members: left.length, turnMs, lastMs }), raft.term);
   }
 
@@ -76,14 +80,25 @@ export class LeaderGone {
   #askNext(asks: Iterator<number>, term: number, nowMs = 0): void {
     const { value: nextMs, done } = asks.next();
     if (done === true) return;
-    const { raft, clock, poke } = this.#modules;
+    const { raft, clock } = this.#modules;
     this.#timer = clock.after(nextMs - nowMs, () => {
       const mayAsk = raft.role === "follower" || raft.role === "preCandidate";
       if (!mayAsk || raft.leader !== 0n || raft.term !== term) return;
-      raft.campaign();
-      poke();
+      this.#ask(nextMs);
       this.#askNext(asks, term, nextMs);
     });
+  }
+
+  #ask(nowMs: number): void {
+    const { raft, poke, heartbeatIntervalMs: turnMs } = this.#modules;
+    // It has withdrawn for another member. Answers to its earlier requests may still arrive, and would make both of them candidates.
+    if (this.#attempt.kind === "asked" && raft.role === "follower") {
+      this.#attempt = { kind: "waiting", untilMs: nowMs + turnMs };
+    }
+    if (this.#attempt.kind === "waiting" && nowMs < this.#attempt.untilMs) return;
+    this.#attempt = { kind: "asked" };
+    raft.campaign();
+    poke();
   }
 }
 
