@@ -1,8 +1,8 @@
-// `etcdctl restore` on machines with a service each.
+// `etcdctl restore` repeated, interrupted, with differing backups, and with TLS and users.
 import assert from "node:assert/strict";
-import { readdir, rename, writeFile } from "node:fs/promises";
+import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type TestContext, test } from "node:test";
+import { test } from "node:test";
 import { fakeWorld } from "../../src/cli/testing/fake-world.ts";
 import { TestAuthority } from "../../src/client/testing/certificates.ts";
 import { runEtcdctl } from "../../src/ctl/index.ts";
@@ -11,53 +11,9 @@ import { Operator } from "../operations/cluster-command.ts";
 import { loopbackHost } from "../support/addresses.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { BackupPlace } from "./etcdctl-backup.ts";
-import { startRecording } from "./recording.ts";
 import { Machine } from "./restored-member.ts";
 import { ServiceManager } from "./service-manager.ts";
-
-async function startMachines(t: TestContext, ...names: readonly string[]) {
-  const folder = await temporaryDirectory(t);
-  const services = await ServiceManager.start(t, folder);
-  const place = await BackupPlace.make(t);
-  return { services, place, machines: await Machine.start(names, { t, folder, services }) };
-}
-
-test("a member comes back as it was just before a delete", async (t) => {
-  const { machines, place } = await startMachines(t, "m1");
-  const [m1] = machines as [Machine];
-  await m1.put("a", "1");
-  await place.made(m1.client);
-  const recording = startRecording(t, { directory: place.path, endpoint: m1.client });
-  await recording.begun();
-  await m1.put("a", "2");
-  const wanted = await m1.put("b", "1");
-  const content = await m1.content();
-  await recording.until(wanted);
-  const atMs = Date.now();
-  const last = await m1.put("a", "spoilt");
-  await recording.until(last);
-  await recording.stop();
-  const from = ["--directory", place.path, "--revision", String(wanted)];
-  const dry = await m1.restore(...from, "--dry-run");
-  assert.match(
-    dry.stdout,
-    /restores {2}revision 4 of .*: the backup, and 2 revisions recorded after it/,
-  );
-  const at = new Date(atMs).toISOString();
-  const byTime = await m1.restore("--directory", place.path, "--at", at, "--dry-run");
-  assert.match(byTime.stdout, /restores {2}revision 4 of /, byTime.stderr);
-  assert.match(dry.stdout, /drops {5}what was written later, up to revision 5/);
-  assert.equal((await m1.content()).revision, last);
-  const { exit, stdout, stderr } = await m1.restore(...from);
-  assert.equal(exit, 0, stderr + stdout);
-  assert.deepEqual(await m1.content(), { ...content, revision: 1_000_000_000 });
-  const names = await readdir(m1.dataDir);
-  assert.deepEqual(names.filter((name) => name.startsWith("member.before-")).length, 1);
-  assert.ok(!names.includes("restored"));
-  const again = await m1.restore(...from);
-  assert.match(again.stdout, /has had these data since/);
-  assert.equal(again.exit, 0, again.stderr);
-});
+import { startMachines } from "./start-machines.ts";
 
 test("a second restore to the same point drops what was written since the first", async (t) => {
   const { machines, place, services } = await startMachines(t, "m1");
@@ -118,22 +74,6 @@ test("a cluster is restored to the same point again, but not by the retry of one
   const results = await Promise.all(machines.map((one) => one.restore(backup, "--token=second")));
   for (const { exit, stderr } of results) assert.equal(exit, 0, stderr);
   assert.deepEqual(await m2.content(), { keys, revision: 2_000_000_000 });
-});
-
-test("three members that run the same command are one cluster", async (t) => {
-  const { machines, place } = await startMachines(t, "m1", "m2", "m3");
-  const [m1, m2, m3] = machines as [Machine, Machine, Machine];
-  await m1.put("a", "1");
-  const { keys } = await m2.content();
-  await place.made(m1.client);
-  await m3.put("a", "2");
-  const results = await Promise.all(
-    machines.map((machine) => machine.restore("--directory", place.path, "--latest")),
-  );
-  for (const { exit, stderr, stdout } of results) assert.equal(exit, 0, stderr + stdout);
-  for (const machine of machines) {
-    assert.deepEqual(await machine.content(), { keys, revision: 1_000_000_000 });
-  }
 });
 
 test("a machine with other backups is told what the first one was restored to", async (t) => {

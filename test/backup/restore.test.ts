@@ -1,0 +1,60 @@
+// `etcdctl restore` on machines with a service each.
+import assert from "node:assert/strict";
+import { readdir } from "node:fs/promises";
+import { test } from "node:test";
+import { startRecording } from "./recording.ts";
+import type { Machine } from "./restored-member.ts";
+import { startMachines } from "./start-machines.ts";
+
+test("a member comes back as it was just before a delete", async (t) => {
+  const { machines, place } = await startMachines(t, "m1");
+  const [m1] = machines as [Machine];
+  await m1.put("a", "1");
+  await place.made(m1.client);
+  const recording = startRecording(t, { directory: place.path, endpoint: m1.client });
+  await recording.begun();
+  await m1.put("a", "2");
+  const wanted = await m1.put("b", "1");
+  const content = await m1.content();
+  await recording.until(wanted);
+  const atMs = Date.now();
+  const last = await m1.put("a", "spoilt");
+  await recording.until(last);
+  await recording.stop();
+  const from = ["--directory", place.path, "--revision", String(wanted)];
+  const dry = await m1.restore(...from, "--dry-run");
+  assert.match(
+    dry.stdout,
+    /restores {2}revision 4 of .*: the backup, and 2 revisions recorded after it/,
+  );
+  const at = new Date(atMs).toISOString();
+  const byTime = await m1.restore("--directory", place.path, "--at", at, "--dry-run");
+  assert.match(byTime.stdout, /restores {2}revision 4 of /, byTime.stderr);
+  assert.match(dry.stdout, /drops {5}what was written later, up to revision 5/);
+  assert.equal((await m1.content()).revision, last);
+  const { exit, stdout, stderr } = await m1.restore(...from);
+  assert.equal(exit, 0, stderr + stdout);
+  assert.deepEqual(await m1.content(), { ...content, revision: 1_000_000_000 });
+  const names = await readdir(m1.dataDir);
+  assert.deepEqual(names.filter((name) => name.startsWith("member.before-")).length, 1);
+  assert.ok(!names.includes("restored"));
+  const again = await m1.restore(...from);
+  assert.match(again.stdout, /has had these data since/);
+  assert.equal(again.exit, 0, again.stderr);
+});
+
+test("three members that run the same command are one cluster", async (t) => {
+  const { machines, place } = await startMachines(t, "m1", "m2", "m3");
+  const [m1, m2, m3] = machines as [Machine, Machine, Machine];
+  await m1.put("a", "1");
+  const { keys } = await m2.content();
+  await place.made(m1.client);
+  await m3.put("a", "2");
+  const results = await Promise.all(
+    machines.map((machine) => machine.restore("--directory", place.path, "--latest")),
+  );
+  for (const { exit, stderr, stdout } of results) assert.equal(exit, 0, stderr + stdout);
+  for (const machine of machines) {
+    assert.deepEqual(await machine.content(), { keys, revision: 1_000_000_000 });
+  }
+});
