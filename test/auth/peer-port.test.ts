@@ -1,4 +1,5 @@
 // What needs the role root at the client port is not open at a peer port without certificates.
+// @mixed-versions
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TestAuthority } from "../../src/tls/testing/test-authority.ts";
