@@ -30,12 +30,7 @@ const passingRefusal =
  * The default of test clusters. A leader transfers leadership when it was stalled for half an election timeout, and on a busy machine a
  * stall of some hundred milliseconds is normal.
  */
-export const stableElections = [
-  "--heartbeat-interval",
-  "100",
-  "--election-timeout",
-  "2000",
-] as const;
+export const stableElections = ["--election-timeout", "2000"] as const;
 
 /** Only for tests that wait for many election timeouts and accept a change of leader at any time. */
 export const quickElections = ["--heartbeat-interval", "50", "--election-timeout", "500"] as const;
@@ -44,7 +39,7 @@ let clustersStarted = 0;
 
 export interface ClusterOptions {
   readonly members: readonly MemberSpec[];
-  /** Flags of all members. They follow `stableElections`, and so override it. */
+  /** Flags of all members. Without an election timeout, `stableElections` is added. */
   readonly args?: readonly string[];
 }
 
@@ -71,7 +66,8 @@ export class Cluster {
   #named = 0;
 
   private constructor(args: readonly string[]) {
-    this.#args = [...stableElections, ...args];
+    const hasTimeout = args.some((arg) => arg.startsWith("--election-timeout"));
+    this.#args = hasTimeout ? args : [...stableElections, ...args];
     this.#token = `cluster-test-${process.pid}-${++clustersStarted}`;
   }
 
