@@ -5,5 +5,5 @@ export const halfADeleteOnDisk: Mistake = {
   file: "src/server/state-machine/entry-applier.ts",
   find: "const release = state.backend.hold();",
   replace: "const release = () => undefined;",
-  seeds: 40,
+  seeds: 80,
 };
