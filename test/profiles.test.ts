@@ -7,7 +7,7 @@ import { askJson } from "./gateway/json-client.ts";
 import { TestServer } from "./support/server.ts";
 
 test("a member with --enable-pprof serves profiles of its CPU time and heap", async (t) => {
-  const server = await TestServer.start("ours", ["--enable-pprof"]);
+  const server = await TestServer.start("ours", ["--enable-pprof", "--enable-v2"]);
   t.after(() => server.stop());
   const get = async (path: string) => {
     const answer = await fetch(`http://${server.endpoint}/debug/pprof/${path}`);
@@ -27,6 +27,16 @@ test("a member with --enable-pprof serves profiles of its CPU time and heap", as
   while (!isDone) await askJson(server.endpoint, { path: "/v3/kv/range", body: '{"key":"YQ=="}' });
   await done;
   assert.deepEqual(profileOf(await cpu), ["samples", "cpu"]);
+  // A heap profile has one random sample per MiB in use. The v2 store keeps its values on the JavaScript heap.
+  const body = new URLSearchParams({ value: "x".repeat(500_000) });
+  for (let key = 0; key < 60; key++) {
+    const response = await fetch(`http://${server.endpoint}/v2/keys/${key}`, {
+      method: "PUT",
+      body,
+    });
+    await response.arrayBuffer();
+    assert.equal(response.status, 201);
+  }
   assert.deepEqual(profileOf(await get("heap")), ["inuse_space"]);
   const both = await Promise.all([get("profile?seconds=1"), get("profile?seconds=1")]);
   assert.deepEqual(both.map(({ status }) => status).sort(), [200, 500]);
