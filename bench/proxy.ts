@@ -4,7 +4,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { reservePort } from "../src/base/testing/reserve-port.ts";
+import { reservePort } from "../src/platform/base/testing/reserve-port.ts";
 import { etcdserverpb } from "../src/wire/protobuf/index.ts";
 import { runH2load } from "./h2load.ts";
 import { runLoad } from "./load/closed-loop.ts";

@@ -2,7 +2,7 @@
 // soon as it is measured. docs/benchmarks.md explains the options.
 import { readFileSync, writeFileSync } from "node:fs";
 import { cpus, release, totalmem } from "node:os";
-import { applianceVersion } from "../src/base/index.ts";
+import { applianceVersion } from "../src/platform/base/index.ts";
 import { clusterRows } from "./cluster/rows.ts";
 import { rows as manyKeysRows } from "./many-keys.ts";
 import type { Measured } from "./measured.ts";

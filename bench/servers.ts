@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { performance } from "node:perf_hooks";
 import { fileURLToPath } from "node:url";
 import { officialFolder } from "../scripts/official/build-official.ts";
-import { reservePort } from "../src/base/testing/reserve-port.ts";
+import { reservePort } from "../src/platform/base/testing/reserve-port.ts";
 
 export type ServerKind = "upstream" | "appliance";
 

@@ -2,10 +2,10 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Backend, openLevelBackend } from "../src/backend/index.ts";
-import type { Clock } from "../src/base/index.ts";
-import { hostDisk } from "../src/host/index.ts";
-import { openStore, type Store } from "../src/mvcc/index.ts";
+import type { Clock } from "../src/platform/base/index.ts";
+import { hostDisk } from "../src/platform/host/index.ts";
+import { type Backend, openLevelBackend } from "../src/store/backend/index.ts";
+import { openStore, type Store } from "../src/store/mvcc/index.ts";
 
 const keys = Number(process.argv[2] ?? 1_000_000);
 const valueBytes = 256;

@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import * as grpc from "@grpc/grpc-js";
-import { RealClock } from "../src/host/index.ts";
+import { RealClock } from "../src/platform/host/index.ts";
 import {
   createGrpcServer,
   type MessageCodec,

@@ -24,7 +24,7 @@ async function main() {
   if (process.argv[2] === "pid") return console.log(process.pid);
   const level = new Level(process.argv[2], { keyEncoding: "buffer", valueEncoding: "buffer" });
   await level.put(Buffer.from("key"), Buffer.from("value"));
-  const { Metrics, SystemdNotify, RealClock } = await import(${JSON.stringify(join(import.meta.dirname, "../src/host/index.ts"))});
+  const { Metrics, SystemdNotify, RealClock } = await import(${JSON.stringify(join(import.meta.dirname, "../src/platform/host/index.ts"))});
   const { text } = await new Metrics().scrape();
   let warnings = 0;
   const log = { debug() {}, info() {}, error() {}, warn() { warnings++; } };

@@ -73,7 +73,7 @@ const nativeModules: Plugin = {
 const shippedConfInside: Plugin = {
   name: "shipped-conf-inside",
   setup({ onLoad }) {
-    onLoad({ filter: /\/ctl\/init\/shipped-conf\.ts$/ }, async () => {
+    onLoad({ filter: /\/admin\/init\/shipped-conf\.ts$/ }, async () => {
       const conf = await readFile(join(root, "etc", "etcd.conf"), "utf8");
       return {
         contents: `export const shippedConf = () => ${JSON.stringify(conf)};`,
@@ -83,7 +83,7 @@ const shippedConfInside: Plugin = {
   },
 };
 
-/** Embeds what threads run: `x-code.ts` exports the code of `x-work.ts` as `xCode`. See `credentials/password-code.ts`. */
+/** Embeds what threads run: `x-code.ts` exports the code of `x-work.ts` as `xCode`. See `server/tokens/password-code.ts`. */
 const threadCodeInside: Plugin = {
   name: "thread-code-inside",
   setup({ onLoad }) {

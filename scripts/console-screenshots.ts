@@ -4,9 +4,9 @@ import { mkdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Page } from "playwright-core";
-import { Cluster } from "../test/cluster/support/cluster.ts";
 import { startBrowser } from "../test/console/page/browser.ts";
 import { ask, putAll, ServedPage, toBase64 } from "../test/console/page/served-page.ts";
+import { Cluster } from "../test/support/cluster/cluster.ts";
 
 const folder = process.argv[2] ?? fileURLToPath(new URL("../docs/images", import.meta.url));
 const bytesMax = 150_000;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { inspect } from "node:util";
-import { testSeed as seed } from "../src/base/testing/test-run.ts";
+import { testSeed as seed } from "../src/platform/base/testing/test-run.ts";
 import { runTarget } from "./fuzz/run-target.ts";
 import { fuzzTargets } from "./fuzz/targets.ts";
 

@@ -7,7 +7,7 @@ import { chmod, cp, mkdir, readdir, readFile, writeFile } from "node:fs/promises
 import { delimiter, dirname, join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
-import { reservePort } from "../src/base/testing/reserve-port.ts";
+import { reservePort } from "../src/platform/base/testing/reserve-port.ts";
 import { temporaryDirectory } from "../test/support/temporary-directory.ts";
 
 const root = join(import.meta.dirname, "..");
@@ -89,7 +89,7 @@ async function assertWorking(place: Place): Promise<string> {
 
 /** A project imports the library with types, which need nothing that the package does not bring. */
 async function assertUsable(place: Place, node: string): Promise<void> {
-  await cp(join(root, "test/client-library/project"), place.cwd, { recursive: true });
+  await cp(join(root, "test/client/library/project"), place.cwd, { recursive: true });
   await writeFile(join(place.cwd, "package.json"), '{ "private": true, "type": "module" }\n');
   const compiler = join(root, "node_modules", "typescript", "bin", "tsc");
   await run(place, process.execPath, compiler);

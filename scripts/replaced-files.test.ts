@@ -7,10 +7,10 @@ import { once } from "node:events";
 import { glob, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { reservePort } from "../src/base/testing/reserve-port.ts";
-import { fakeWorld } from "../src/cli/testing/fake-world.ts";
-import { Client } from "../src/client/index.ts";
-import { runEtcdctl } from "../src/ctl/index.ts";
+import { runEtcdctl } from "../src/bin/etcdctl/index.ts";
+import { Client } from "../src/client/core/index.ts";
+import { reservePort } from "../src/platform/base/testing/reserve-port.ts";
+import { fakeWorld } from "../src/platform/cli/testing/fake-world.ts";
 import { etcdserverpb, services, v3electionpb, v3lockpb } from "../src/wire/protobuf/index.ts";
 import { temporaryDirectory } from "../test/support/temporary-directory.ts";
 import { buildPrograms } from "./build.ts";
@@ -127,16 +127,16 @@ test("a member without its program files serves everything, and stops cleanly", 
 
 /** Files with lazily loaded modules, and why each is loaded before a member serves. */
 const lazy: Readonly<Record<string, string>> = {
-  "src/bin/open-store.ts": "a damaged store is rebuilt, at the start",
-  "src/bin/run-etcd.ts": "chosen by the command line",
-  "src/bin/run-member.ts": "data of upstream etcd, at the start",
-  "src/bin/user-limits/keep-limits.ts": "limits are read at the start, too",
-  "src/bootstrap/open-discovery.ts": "a new member looks for its cluster",
-  "src/config/readers/config-file.ts": "settings are read",
-  "src/gateway/command.ts": "chosen by the command line",
-  "src/grpc-proxy/command.ts": "chosen by the command line",
-  "src/grpc-proxy/start.ts": "profiles are prepared at the start",
-  "src/host/metrics/metrics.ts": "prepared before it serves",
+  "src/server/startup/open-store.ts": "a damaged store is rebuilt, at the start",
+  "src/bin/etcd/run-etcd.ts": "chosen by the command line",
+  "src/server/startup/run-member.ts": "data of upstream etcd, at the start",
+  "src/server/limits-file/keep-limits.ts": "limits are read at the start, too",
+  "src/server/bootstrap/open-discovery.ts": "a new member looks for its cluster",
+  "src/platform/config/readers/config-file.ts": "settings are read",
+  "src/proxy/tcp/command.ts": "chosen by the command line",
+  "src/proxy/grpc/command.ts": "chosen by the command line",
+  "src/proxy/grpc/start.ts": "profiles are prepared at the start",
+  "src/platform/host/metrics/metrics.ts": "prepared before it serves",
 };
 /** Modules of tools, which run for a moment, and of other projects' tests. */
 const tools = /^src\/(cli|ctl|test-member|utl)\//;

@@ -121,7 +121,7 @@ switch (task) {
     step(node, ["scripts/sim-mistakes.ts", ...args]);
     break;
   case "crash-states":
-    step(node, ["test/crash-states/run.ts", ...args]);
+    step(node, ["test/store/crash-states/run.ts", ...args]);
     break;
   case "official":
     step(node, ["scripts/official-versions.ts", ...args]);

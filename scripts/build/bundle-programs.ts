@@ -19,7 +19,7 @@ export interface ProgramsOptions {
 const librariesApart = {
   "grpc-js": "@grpc/grpc-js",
   "node-forge": "node-forge",
-  console: "src/console/cluster/index.ts",
+  console: "src/console/backend/cluster/index.ts",
 };
 
 const apart: Plugin = {
@@ -30,7 +30,7 @@ const apart: Plugin = {
         ? undefined
         : { path: `./${path.replace("@grpc/", "")}.cjs`, external: true },
     );
-    onResolve({ filter: /\/console\/cluster\/index\.ts$/ }, ({ kind }) =>
+    onResolve({ filter: /\/console\/backend\/cluster\/index\.ts$/ }, ({ kind }) =>
       kind === "entry-point" ? undefined : { path: "./console.cjs", external: true },
     );
   },

@@ -1,7 +1,7 @@
 // Builds what other projects import from the package: JavaScript for Node >= 20, and types that need nothing else.
 //
 //   lib/client.js, lib/testing.js, lib/guard.js, lib/chunk-*.js
-//   types/library/*.d.ts, types/test-member/*.d.ts
+//   types/client/library/*.d.ts, types/client/test-member/*.d.ts
 import { spawnSync } from "node:child_process";
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { createRequire } from "node:module";
@@ -11,14 +11,14 @@ import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 
 /** Name in the package to folder in src/, whose index.ts has the public names. */
-const entries = { client: "library", testing: "test-member" };
+const entries = { client: "client/library", testing: "client/test-member" };
 
 /** `target`: the folder that gets `lib` and `types`. */
 export async function buildLibrary({ root, target }) {
   const sources = Object.entries(entries).map(([name, folder]) => [name, `src/${folder}/index.ts`]);
   await build({
     absWorkingDir: root,
-    entryPoints: { ...Object.fromEntries(sources), guard: "src/test-member/guard.ts" },
+    entryPoints: { ...Object.fromEntries(sources), guard: "src/client/test-member/guard.ts" },
     outdir: join(target, "lib"),
     bundle: true,
     // Dependencies are installed by npm.

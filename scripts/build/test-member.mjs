@@ -5,7 +5,7 @@ import { copyFile } from "node:fs/promises";
 import { join } from "node:path";
 import { build } from "esbuild";
 
-/** What the flags in src/test-member/throw-away-member.ts never lead to, and large packages that are loaded when they are needed. */
+/** What the flags in src/client/test-member/throw-away-member.ts never lead to, and large packages that are loaded when they are needed. */
 const leftOut =
   /\/(run-proxy|sub-programs|check-config|open-console|settings-mistake|take-over-official-data)\.ts$/;
 const packagesApart = /^(node-forge|@grpc\/grpc-js|yaml|sd-notify|classic-level\/package\.json)$/;
@@ -31,8 +31,8 @@ export async function buildTestMember({ root, target, plugins }) {
   await build({
     absWorkingDir: root,
     stdin: {
-      contents: `import "./src/test-member/guard.ts";
-        import { runEtcd } from "./src/bin/run-etcd.ts";
+      contents: `import "./src/client/test-member/guard.ts";
+        import { runEtcd } from "./src/bin/etcd/run-etcd.ts";
         void runEtcd();`,
       resolveDir: root,
       loader: "ts",

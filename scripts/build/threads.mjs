@@ -1,7 +1,7 @@
 // The programs' threads, for every kind of build. Each runs `x-work.ts`, which it finds through `x-code.ts` beside it.
 export const threadSources = {
-  "password-work": "src/credentials/password-work.ts",
-  "limits-work": "src/bin/user-limits/limits-work.ts",
+  "password-work": "src/server/tokens/password-work.ts",
+  "limits-work": "src/server/limits-file/limits-work.ts",
 };
 
 const stems = Object.values(threadSources).map((path) => path.replace("-work.ts", ""));

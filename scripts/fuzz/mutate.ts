@@ -1,4 +1,4 @@
-import type { SeededRandom } from "../../src/base/testing/seeded-random.ts";
+import type { SeededRandom } from "../../src/platform/base/testing/seeded-random.ts";
 
 const changesMax = 6;
 const pieceBytesMax = 40;

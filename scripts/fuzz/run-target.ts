@@ -1,4 +1,4 @@
-import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
+import { SeededRandom } from "../../src/platform/base/testing/seeded-random.ts";
 import { mutated } from "./mutate.ts";
 import type { FuzzTarget } from "./targets.ts";
 

@@ -1,24 +1,24 @@
 // Every decoder of external bytes, with its samples and the only errors that it may throw.
 
-import { boundedTxnCodec } from "../../src/api/txn-request.ts";
-import { BoltError, openBolt, planBolt } from "../../src/backend/bolt/index.ts";
+import { ManualClock } from "../../src/platform/base/testing/manual-clock.ts";
+import { MemoryDisk } from "../../src/platform/base/testing/memory-disk.ts";
+import { ConfigError } from "../../src/platform/config/index.ts";
+import { readEnvironmentFile } from "../../src/platform/config/readers/env-file.ts";
+import { readCommandLine } from "../../src/platform/config/readers/flags.ts";
+import { readYamlFile } from "../../src/platform/config/readers/yaml-file.ts";
+import { boundedTxnCodec } from "../../src/server/api/txn-request.ts";
+import { BoltError, openBolt, planBolt } from "../../src/store/backend/bolt/index.ts";
 import {
   bucketOf,
   bytesOf,
   numberedPairs,
   pairsOf,
   sourceOf,
-} from "../../src/backend/bolt/testing/fixture.ts";
-import { ManualClock } from "../../src/base/testing/manual-clock.ts";
-import { MemoryDisk } from "../../src/base/testing/memory-disk.ts";
-import { ConfigError } from "../../src/config/index.ts";
-import { readEnvironmentFile } from "../../src/config/readers/env-file.ts";
-import { readCommandLine } from "../../src/config/readers/flags.ts";
-import { readYamlFile } from "../../src/config/readers/yaml-file.ts";
-import { CorruptPageError } from "../../src/mvcc/index.ts";
-import { checkPage, pageKey, writeRecordHeader } from "../../src/mvcc/page.ts";
-import { SnapshotFiles, WalCorruptionError } from "../../src/wal/index.ts";
-import { diskWith, open, segmentOf } from "../../src/wal/testing/log-fixture.ts";
+} from "../../src/store/backend/bolt/testing/fixture.ts";
+import { CorruptPageError } from "../../src/store/mvcc/index.ts";
+import { checkPage, pageKey, writeRecordHeader } from "../../src/store/mvcc/page.ts";
+import { SnapshotFiles, WalCorruptionError } from "../../src/store/wal/index.ts";
+import { diskWith, open, segmentOf } from "../../src/store/wal/testing/log-fixture.ts";
 import { MessageAssembler } from "../../src/wire/grpc/message-assembler.ts";
 import { StatusError } from "../../src/wire/grpc/status.ts";
 import { ConnectionError } from "../../src/wire/http2/error-code.ts";

@@ -1,7 +1,7 @@
 // What the programs need around them: libraries, a shell, authorities, users and folders.
 import { lstat, readdir, readFile, readlink } from "node:fs/promises";
 import { join } from "node:path";
-import { ownUser } from "../../src/container/index.ts";
+import { ownUser } from "../../src/server/container/index.ts";
 import type { DebianPackage } from "./debian-packages.ts";
 import type { TarEntry } from "./tar.ts";
 

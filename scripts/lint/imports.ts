@@ -7,13 +7,22 @@ export interface SourceFile {
   readonly text: string;
 }
 
-const anyImport =
-  /(?:^|\n)\s*(?:import|export)\b[^;"']*?["']([^"']+)["']|\bimport\(\s*["']([^"']+)["']/g;
+const staticImport = /(?:^|\n)\s*(?:import|export)\b[^;"'(]*?["']([^"']+)["']/g;
+const dynamicImport = /\bimport\(\s*["']([^"']+)["']/g;
 
-/** The files that it imports by a relative path, statically or not, relative to the repository. */
-export function relativeImportsOf({ path, text }: SourceFile): string[] {
-  return [...text.matchAll(anyImport)]
-    .map((match) => (match[1] ?? match[2])!)
+function findImports({ path, text }: SourceFile, pattern: RegExp): string[] {
+  return [...text.matchAll(pattern)]
+    .map((match) => match[1]!)
     .filter((specifier) => specifier.startsWith("."))
     .map((specifier) => posix.join(posix.dirname(path), specifier));
+}
+
+/** The targets of static imports with a relative path, relative to the repository. */
+export function findStaticImports(file: SourceFile): string[] {
+  return findImports(file, staticImport);
+}
+
+/** Like `findStaticImports`, and also the targets of `import()`. */
+export function findRelativeImports(file: SourceFile): string[] {
+  return [...findStaticImports(file), ...findImports(file, dynamicImport)];
 }

@@ -2,8 +2,18 @@
 // pure modules, unique type names within a member, and no markers of unfinished work. Run by `npm run lint`.
 import { globSync, readFileSync } from "node:fs";
 import { join, posix } from "node:path";
-import { relativeImportsOf, type SourceFile } from "./imports.ts";
-import { allowedImports, injectedModules, layers, memberModules, pureModules } from "./modules.ts";
+import { findRelativeImports, findStaticImports, type SourceFile } from "./imports.ts";
+import {
+  allowedImports,
+  injectedModules,
+  layers,
+  memberModules,
+  modulesWithoutIndex,
+  pureModules,
+  topLevelDirectories,
+} from "./modules.ts";
+
+const baseModule = "platform/base";
 
 type LineRule = readonly [pattern: RegExp, advice: string];
 
@@ -30,55 +40,56 @@ function isTest(path: string): boolean {
 /** The longest module name that prefixes the path, or undefined outside src/ and for files in no module. */
 export function moduleOf(path: string): string | undefined {
   if (!path.startsWith("src/")) return undefined;
-  const folder = posix.dirname(path).slice("src/".length);
+  const directory = posix.dirname(path).slice("src/".length);
   const candidates = Object.keys(allowedImports).filter(
-    (r) => folder === r || folder.startsWith(`${r}/`),
+    (r) => directory === r || directory.startsWith(`${r}/`),
   );
   return candidates.sort((a, b) => b.length - a.length)[0];
 }
 
-function checkImports(file: SourceFile, module: string): string[] {
-  const complaints: string[] = [];
-  for (const target of relativeImportsOf(file)) {
-    const targetModule = moduleOf(target);
-    if (targetModule === undefined || targetModule === module) continue;
-    const allowed = allowedImports[module] ?? [];
-    if (
-      targetModule !== "base" &&
-      !allowed.includes("*") &&
-      !allowed.includes(targetModule) &&
-      !isTest(file.path)
-    ) {
-      complaints.push(
-        `${file.path}: ${module} may not import ${targetModule} (allowed: base, ${allowed.join(", ")})`,
-      );
-    }
-    if (
-      targetModule !== "base" &&
-      posix.basename(target) !== "index.ts" &&
-      !target.includes("/testing/")
-    ) {
-      complaints.push(
-        `${file.path}: reaches into ${targetModule}: want src/${targetModule}/index.ts`,
-      );
-    }
-  }
-  return complaints;
+const rankOf = (module: string): number => topLevelDirectories.indexOf(module.split("/")[0]!);
+
+/** Tests may import any module. */
+function checkDependencies(file: SourceFile, module: string): string[] {
+  if (isTest(file.path)) return [];
+  const allowed = [baseModule, ...(allowedImports[module] ?? [])];
+  return findRelativeImports(file).flatMap((target) => {
+    const other = moduleOf(target);
+    if (other === undefined || other === module) return [];
+    const problem = `${file.path}: ${module} may not import ${other}`;
+    if (rankOf(other) > rankOf(module) && !allowed.includes(other))
+      return [`${problem}, which is in a higher layer`];
+    if (allowed.includes("*") || allowed.includes(other)) return [];
+    return [`${problem} (allowed: ${allowed.join(", ")})`];
+  });
+}
+
+/** A static import of another module names its `index.ts`. A dynamic one may name the file that it needs. */
+function checkEntryPoints(file: SourceFile, module: string): string[] {
+  return findStaticImports(file).flatMap((target) => {
+    const other = moduleOf(target);
+    if (other === undefined || other === module || other === baseModule) return [];
+    if (modulesWithoutIndex.has(other) || target.includes("/testing/")) return [];
+    if (posix.basename(target) === "index.ts") return [];
+    return [`${file.path}: imports ${target}; expected src/${other}/index.ts`];
+  });
 }
 
 /** Imports within a module that lead to a later layer. */
 function checkLayers(file: SourceFile, module: string): string[] {
   const layer = layerOf(file.path, module);
   if (layer === undefined || isTest(file.path)) return [];
-  return relativeImportsOf(file)
+  return findRelativeImports(file)
     .filter((target) => (layerOf(target, module) ?? -1) > layer)
-    .map((target) => `${file.path}: imports ${target}, which is a later layer of the ${module}`);
+    .map((target) => `${file.path}: imports ${target}, which is a later layer of ${module}`);
 }
 
 function layerOf(path: string, module: string): number | undefined {
-  const [, top, part, ...below] = path.split("/");
-  if (top !== module || below.length === 0 || part === "testing") return undefined;
-  return layers[module]?.indexOf(part!);
+  const prefix = `src/${module}/`;
+  if (!path.startsWith(prefix)) return undefined;
+  const [directory, ...below] = path.slice(prefix.length).split("/");
+  if (below.length === 0 || directory === "testing") return undefined;
+  return layers[module]?.indexOf(directory!);
 }
 
 /** Cycles of a graph, each as the list of nodes in it. */
@@ -101,17 +112,17 @@ function cyclesOf(graph: ReadonlyMap<string, Iterable<string>>): string[][] {
 }
 
 /**
- * Import cycles between folders, tests apart, each as the list of folders in it. What a folder has to do with the one that it
- * lies in does not count: there are the parts of all and what puts them together.
+ * Import cycles between directories, without tests. Imports between a directory and its ancestors do not count: a parent holds both
+ * shared code and the wiring of its subdirectories.
  */
-export function findFolderCycles(files: readonly SourceFile[]): string[][] {
+export function findDirectoryCycles(files: readonly SourceFile[]): string[][] {
   const graph = new Map<string, Set<string>>();
   for (const file of files.filter(({ path }) => !isTest(path))) {
-    const folder = posix.dirname(file.path);
-    const others = graph.get(folder) ?? new Set();
-    graph.set(folder, others);
-    for (const other of relativeImportsOf(file).map((target) => posix.dirname(target))) {
-      if (!`${folder}/`.startsWith(`${other}/`) && !`${other}/`.startsWith(`${folder}/`)) {
+    const directory = posix.dirname(file.path);
+    const others = graph.get(directory) ?? new Set();
+    graph.set(directory, others);
+    for (const other of findRelativeImports(file).map((target) => posix.dirname(target))) {
+      if (!`${directory}/`.startsWith(`${other}/`) && !`${other}/`.startsWith(`${directory}/`)) {
         others.add(other);
       }
     }
@@ -120,52 +131,57 @@ export function findFolderCycles(files: readonly SourceFile[]): string[][] {
 }
 
 function checkLines(file: SourceFile, rules: readonly LineRule[]): string[] {
-  const complaints: string[] = [];
+  const errors: string[] = [];
   for (const [index, line] of file.text.split("\n").entries()) {
     for (const [pattern, advice] of rules) {
       if (pattern.test(line))
-        complaints.push(`${file.path}:${index + 1}: ${pattern.source}: ${advice}`);
+        errors.push(`${file.path}:${index + 1}: ${pattern.source}: ${advice}`);
     }
   }
-  return complaints;
+  return errors;
 }
 
 function checkTypeNames(files: readonly SourceFile[]): string[] {
-  const complaints: string[] = [];
+  const errors: string[] = [];
   const owners = new Map<string, string>();
   for (const { path, text } of files) {
     if (isTest(path) || !memberModules.has(moduleOf(path) ?? "")) continue;
     for (const [, name = ""] of text.matchAll(/^export (?:class|interface|type) (\w+)/gm)) {
       const owner = owners.getOrInsert(name, path);
-      if (owner !== path) complaints.push(`${path}: ${owner} exports ${name} too: rename one`);
+      if (owner !== path) errors.push(`${path}: ${owner} exports ${name} too: rename one`);
     }
   }
-  return complaints;
+  return errors;
 }
 
-/** All breaches of the rules in these files, one sentence each. */
+/** All violations of the rules in these files, one sentence each. */
 export function tidy(files: readonly SourceFile[]): string[] {
-  const complaints = checkTypeNames(files);
+  const errors = checkTypeNames(files);
   for (const file of files) {
-    if (!file.path.startsWith("scripts/lint/")) complaints.push(...checkLines(file, markers));
+    if (!file.path.startsWith("scripts/lint/")) errors.push(...checkLines(file, markers));
     const module = moduleOf(file.path);
-    if (module === undefined) continue;
-    complaints.push(...checkImports(file, module), ...checkLayers(file, module));
+    if (module === undefined) {
+      if (file.path.startsWith("src/"))
+        errors.push(`${file.path}: not in a module of scripts/lint/modules.ts`);
+      continue;
+    }
+    for (const check of [checkDependencies, checkEntryPoints, checkLayers])
+      errors.push(...check(file, module));
     if (isTest(file.path)) continue;
-    if (injectedModules.has(module)) complaints.push(...checkLines(file, impurities));
-    if (pureModules.has(module)) complaints.push(...checkLines(file, [nodeImport]));
+    if (injectedModules.has(module)) errors.push(...checkLines(file, impurities));
+    if (pureModules.has(module)) errors.push(...checkLines(file, [nodeImport]));
   }
-  for (const cycle of findFolderCycles(files)) {
-    complaints.push(`import cycle: ${cycle.join(" -> ")}`);
+  for (const cycle of findDirectoryCycles(files)) {
+    errors.push(`import cycle: ${cycle.join(" -> ")}`);
   }
-  return complaints;
+  return errors;
 }
 
 if (import.meta.main) {
   const root = join(import.meta.dirname, "../..");
   const paths = globSync("{src,test,bench,scripts}/**/*.{ts,tsx}", { cwd: root }).sort();
   const files = paths.map((path) => ({ path, text: readFileSync(join(root, path), "utf8") }));
-  const complaints = tidy(files);
-  for (const complaint of complaints) console.error(complaint);
-  if (complaints.length > 0) process.exitCode = 1;
+  const errors = tidy(files);
+  for (const error of errors) console.error(error);
+  if (errors.length > 0) process.exitCode = 1;
 }

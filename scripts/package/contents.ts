@@ -2,9 +2,12 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { completionScript, type Shell } from "../../src/cli/completion/completion-script.ts";
-import { etcdctl } from "../../src/ctl/commands.ts";
-import { etcdutl } from "../../src/utl/commands.ts";
+import { etcdctl } from "../../src/bin/etcdctl/commands.ts";
+import { etcdutl } from "../../src/bin/etcdutl/commands.ts";
+import {
+  completionScript,
+  type Shell,
+} from "../../src/platform/cli/completion/completion-script.ts";
 import { type Entry, fileEntry, folderEntries, textEntry } from "./entries.ts";
 import { type Architecture, identity, root } from "./identity.ts";
 import { backupPage } from "./man/backup-page.ts";

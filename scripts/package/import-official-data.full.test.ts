@@ -4,12 +4,12 @@ import { spawnSync } from "node:child_process";
 import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
-import { requireOfficial } from "../../test/official.ts";
+import { SeededRandom } from "../../src/platform/base/testing/seeded-random.ts";
+import { startOn } from "../../test/bin/etcdutl/etcdutl.ts";
+import type { FoundHash } from "../../test/bin/etcdutl/filling.ts";
+import { requireOfficial } from "../../test/support/official.ts";
 import { ownCommand } from "../../test/support/own-command.ts";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
-import { startOn } from "../../test/utl/etcdutl.ts";
-import type { FoundHash } from "../../test/utl/filling.ts";
 import { root } from "./identity.ts";
 
 interface Machine {

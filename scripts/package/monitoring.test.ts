@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { parse } from "yaml";
-import { backupMetrics } from "../../src/ctl/backup/make-backup.ts";
-import { Metrics } from "../../src/host/index.ts";
+import { backupMetrics } from "../../src/admin/backup/make-backup.ts";
+import { Metrics } from "../../src/platform/host/index.ts";
 import { services } from "../../src/wire/protobuf/index.ts";
 import { root } from "./identity.ts";
 

@@ -44,7 +44,7 @@ async function repositoryWithSuites(t: TestContext): Promise<[root: string, firs
 test("the tier follows from the suffix, or else from the directory", () => {
   assert.equal(tierOf("src/raft/step.test.ts"), "quick");
   assert.equal(tierOf("src/client/resume.gate.test.ts"), "gate");
-  assert.equal(tierOf("test/tls/start.test.ts"), "gate");
+  assert.equal(tierOf("test/server/tls/start.test.ts"), "gate");
   assert.equal(tierOf("test/sim/cluster.quick.test.ts"), "quick");
   assert.equal(tierOf("scripts/npm-install.full.test.ts"), "full");
   assert.equal(tierOf("src/base/hash.timing.test.ts"), "timing");

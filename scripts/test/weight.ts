@@ -2,7 +2,7 @@
 // core, as does one with a browser. The launcher has the line `// @weight core`, which holds for every test that imports it, directly or not.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { relativeImportsOf } from "../lint/imports.ts";
+import { findRelativeImports } from "../lint/imports.ts";
 import { tierOf } from "./tiers.ts";
 
 const tag = /^\/\/ @weight core$/m;
@@ -19,7 +19,7 @@ function needsCore(root: string, testFile: string): boolean {
   for (const path of reached) {
     const text = readFileSync(join(root, path), "utf8");
     if (tag.test(text)) return true;
-    for (const target of relativeImportsOf({ path, text })) {
+    for (const target of findRelativeImports({ path, text })) {
       if (/^test\/.*\.ts$/.test(target)) reached.add(target);
     }
   }

@@ -10,7 +10,15 @@ import {
   resolveSettings,
   type Settings,
   tlsPairs,
-} from "../config/index.ts";
+} from "../platform/config/index.ts";
+import {
+  dataDirLockName,
+  keepAliveDuring,
+  Log,
+  lookAtDataDir,
+  RealClock,
+} from "../platform/host/index.ts";
+import { guardKeys } from "../platform/tls/index.ts";
 import {
   becomeOwnUser,
   type Environment,
@@ -20,12 +28,9 @@ import {
   requireRootPassword,
   translateBitnami,
   withFileContents,
-} from "../container/index.ts";
-import { dataDirLockName, keepAliveDuring, Log, lookAtDataDir, RealClock } from "../host/index.ts";
-import { guardKeys } from "../tls/index.ts";
-import { tlsAsClient } from "./member-tls.ts";
-import { rootPasswordVariable } from "./require-logins.ts";
-import { storeDir } from "./store-dir.ts";
+} from "../server/container/index.ts";
+import { storeDir, tlsAsClient } from "../server/service/index.ts";
+import { rootPasswordVariable } from "../server/startup/require-logins.ts";
 
 /** Where the package in the image installs its programs. */
 const programs = "/usr/bin";

@@ -1,6 +1,6 @@
 // argv -> settings -> member or proxy. No top-level await: the built program is CommonJS, which starts faster.
-import { runToEnd } from "../cli/index.ts";
-import { runEtcd } from "./run-etcd.ts";
+import { runToEnd } from "../platform/cli/index.ts";
+import { runEtcd } from "./etcd/run-etcd.ts";
 
 runToEnd(runEtcd(), (exitCode) => {
   process.exitCode = exitCode;

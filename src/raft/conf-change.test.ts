@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fc } from "../base/testing/fast-check.ts";
+import { fc } from "../platform/base/testing/fast-check.ts";
 import { changeMembership, changeSimply, enterJoint, leaveJoint } from "./conf-change.ts";
 import { RaftError } from "./errors.ts";
 import { confStateOf, type Membership, membershipFrom } from "./membership.ts";

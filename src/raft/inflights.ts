@@ -1,4 +1,4 @@
-import { assert } from "../base/index.ts";
+import { assert } from "../platform/base/index.ts";
 
 export interface InflightsLimits {
   readonly inflightMessagesMax: number;

@@ -1,4 +1,4 @@
-import { assert } from "../base/index.ts";
+import { assert } from "../platform/base/index.ts";
 import { applyingBytesMax, committedBytesMax, entryOverheadBytes } from "./limits.ts";
 import { type Entry, EntryType, type Snapshot } from "./types.ts";
 

@@ -1,7 +1,7 @@
 // The cluster's configuration as an immutable value. While a change of several voters is under way the configuration is
 // joint (raft thesis 4.3): decisions need a majority of the incoming and of the outgoing voters.
 
-import { assert } from "../base/index.ts";
+import { assert } from "../platform/base/index.ts";
 import type { ConfState } from "./types.ts";
 
 /**

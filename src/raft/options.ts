@@ -1,4 +1,4 @@
-import type { Logger } from "../base/index.ts";
+import type { Logger } from "../platform/base/index.ts";
 import * as limits from "./limits.ts";
 
 export interface RaftOptions {

@@ -1,4 +1,4 @@
-import { assert } from "../base/index.ts";
+import { assert } from "../platform/base/index.ts";
 import { Inflights, type InflightsLimits } from "./inflights.ts";
 
 /** How the leader sends to one follower. */

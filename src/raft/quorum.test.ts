@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fc } from "../base/testing/fast-check.ts";
+import { fc } from "../platform/base/testing/fast-check.ts";
 import { membershipFrom } from "./membership.ts";
 import { majorityIndex, majorityVote, quorumIndex, quorumVote } from "./quorum.ts";
 import { emptyConfState } from "./types.ts";

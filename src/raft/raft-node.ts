@@ -1,4 +1,4 @@
-import { assert } from "../base/index.ts";
+import { assert } from "../platform/base/index.ts";
 import { hup } from "./campaign.ts";
 import { asConfChangeV2, leavesJoint } from "./conf-change.ts";
 import { Core } from "./core.ts";

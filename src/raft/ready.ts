@@ -1,4 +1,4 @@
-import { assert } from "../base/index.ts";
+import { assert } from "../platform/base/index.ts";
 import type { Core, ReadState } from "./core.ts";
 import { releaseUncommitted } from "./proposals.ts";
 import { broadcastAppend, broadcastPending } from "./replication.ts";

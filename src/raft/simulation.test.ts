@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { testSeeds } from "../base/testing/test-run.ts";
+import { testSeeds } from "../platform/base/testing/test-run.ts";
 import { Simulation, type SimulationOptions } from "./testing/simulation.ts";
 
 const runs = Number(process.env.RAFT_RUNS ?? "12");

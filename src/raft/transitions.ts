@@ -1,6 +1,6 @@
 // All changes of role or term (raft paper, figure 4).
 
-import { assert } from "../base/index.ts";
+import { assert } from "../platform/base/index.ts";
 import type { Core, LeaderState } from "./core.ts";
 import { hex } from "./core.ts";
 import { membersOf } from "./membership.ts";

@@ -5,18 +5,18 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { Client, credentials, status } from "@grpc/grpc-js";
-import { type BoltFile, openBolt } from "../../src/backend/bolt/index.ts";
-import { clientSnapshotsMax } from "../../src/server/index.ts";
+import { clientSnapshotsMax } from "../../src/server/core/index.ts";
+import { type BoltFile, openBolt } from "../../src/store/backend/bolt/index.ts";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
+import { runCommand } from "../support/command.ts";
+import { GrpcClient } from "../support/grpc-client.ts";
 import {
   officialEtcdctl,
   officialMinor,
   officialSnapshotTool,
   requireOfficial,
   startOfficialEtcd,
-} from "../official.ts";
-import { runCommand } from "../support/command.ts";
-import { GrpcClient } from "../support/grpc-client.ts";
+} from "../support/official.ts";
 import { onBoth, startPair, stopPair } from "../support/pair.ts";
 import { TestServer } from "../support/server.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";

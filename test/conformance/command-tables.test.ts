@@ -3,10 +3,10 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { type Command, commandPath, flagsOf } from "../../src/cli/command.ts";
-import { type Flag, initialValue, parseFlagValue } from "../../src/cli/flag.ts";
-import { etcdctl } from "../../src/ctl/commands.ts";
-import { etcdutl } from "../../src/utl/commands.ts";
+import { etcdctl } from "../../src/bin/etcdctl/commands.ts";
+import { etcdutl } from "../../src/bin/etcdutl/commands.ts";
+import { type Command, commandPath, flagsOf } from "../../src/platform/cli/command.ts";
+import { type Flag, initialValue, parseFlagValue } from "../../src/platform/cli/flag.ts";
 
 interface OfficialFlag extends Pick<Flag, "name" | "short" | "kind"> {
   /** As given on the command line. */

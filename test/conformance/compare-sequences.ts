@@ -6,8 +6,8 @@
 
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
-import { fc } from "../../src/base/testing/fast-check.ts";
-import { testSeed as seed } from "../../src/base/testing/test-run.ts";
+import { fc } from "../../src/platform/base/testing/fast-check.ts";
+import { testSeed as seed } from "../../src/platform/base/testing/test-run.ts";
 import { type Compared, Lockstep } from "./lockstep.ts";
 import { type Operation, runSequence } from "./random-sequences.ts";
 

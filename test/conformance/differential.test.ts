@@ -2,8 +2,8 @@
 //
 //     TEST_SEED=<seed> ETCD_DIFFERENTIAL_PATH=<path> npm test -- test/conformance/differential.test.ts
 import { test } from "node:test";
-import { byTier } from "../../src/base/testing/test-run.ts";
-import { requireOfficial } from "../official.ts";
+import { byTier } from "../../src/platform/base/testing/test-run.ts";
+import { requireOfficial } from "../support/official.ts";
 import { startPair, stopPair } from "../support/pair.ts";
 import { type ComparedPair, compareSequences } from "./compare-sequences.ts";
 import { sequences } from "./random-sequences.ts";

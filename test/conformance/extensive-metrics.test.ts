@@ -1,8 +1,8 @@
 // --metrics extensive adds the same series as in upstream etcd.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { requireOfficial } from "../official.ts";
 import { getText } from "../support/get-text.ts";
+import { requireOfficial } from "../support/official.ts";
 import { type ServerKind, TestServer } from "../support/server.ts";
 
 /** Names and labels; the order of labels has no meaning. */

@@ -1,7 +1,7 @@
 // Fixed sequences of gRPC requests, and the responses and watch events of a server. `npm run record` writes those of upstream etcd:
 // a line `> <request>`, then a line `< <response>` for each response.
 import { join } from "node:path";
-import { fc } from "../../src/base/testing/fast-check.ts";
+import { fc } from "../../src/platform/base/testing/fast-check.ts";
 import type { Answer } from "../support/grpc-client.ts";
 import { type ServerKind, TestServer } from "../support/server.ts";
 import { Lockstep } from "./lockstep.ts";

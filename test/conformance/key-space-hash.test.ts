@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { type TestContext, test } from "node:test";
 import { promisify } from "node:util";
-import { createMemoryBackend } from "../../src/backend/testing/memory-backend.ts";
-import { openStore, type Store } from "../../src/mvcc/index.ts";
-import { EagerClock } from "../../src/mvcc/testing/eager-clock.ts";
-import { requireOfficial, startOfficialEtcd } from "../official.ts";
+import { createMemoryBackend } from "../../src/store/backend/testing/memory-backend.ts";
+import { openStore, type Store } from "../../src/store/mvcc/index.ts";
+import { EagerClock } from "../../src/store/mvcc/testing/eager-clock.ts";
+import { requireOfficial, startOfficialEtcd } from "../support/official.ts";
 
 type Operation =
   | { readonly put: string; readonly value: string; readonly lease?: string }

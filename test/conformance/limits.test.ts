@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { etcdserverpb, type MethodDescriptor, services } from "../../src/wire/protobuf/index.ts";
-import { requireOfficial } from "../official.ts";
 import type { GrpcClient } from "../support/grpc-client.ts";
+import { requireOfficial } from "../support/official.ts";
 import { startPair, stopPair } from "../support/pair.ts";
 import type { PlainMessage } from "../support/plain-message.ts";
 import { Lockstep } from "./lockstep.ts";

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdserverpb, services, v3electionpb, v3lockpb } from "../../src/wire/protobuf/index.ts";
-import { requireOfficial } from "../official.ts";
 import type { Answer, GrpcClient } from "../support/grpc-client.ts";
+import { requireOfficial } from "../support/official.ts";
 import { startPair, stopPair } from "../support/pair.ts";
 import type { PlainMessage } from "../support/plain-message.ts";
 import { Lockstep } from "./lockstep.ts";

@@ -6,9 +6,9 @@ import { cp, mkdtemp, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { reservePort } from "../../src/base/testing/reserve-port.ts";
-import { requireOfficial } from "../official.ts";
+import { reservePort } from "../../src/platform/base/testing/reserve-port.ts";
 import { runCommand } from "../support/command.ts";
+import { requireOfficial } from "../support/official.ts";
 
 const repository = join(import.meta.dirname, "../..");
 const startWithinMs = 30_000;

@@ -1,4 +1,4 @@
-// Raft and the transport with an upstream member: a cluster of two, whose other member is only src/raft and src/peer. Neither can commit
+// Raft and the transport with an upstream member: a cluster of two, whose other member is only src/raft and src/server/peer. Neither can commit
 // anything alone.
 // @weight core
 // @mixed-versions
@@ -9,18 +9,18 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { reservePort } from "../../src/base/testing/reserve-port.ts";
+import { reservePort } from "../../src/platform/base/testing/reserve-port.ts";
 import { etcdserverpb } from "../../src/wire/protobuf/index.ts";
-import { eventually } from "../cluster/support/eventually.ts";
+import { BareMember, type BareMemberOptions, bareMinor } from "../support/bare-member.ts";
+import { eventually } from "../support/cluster/eventually.ts";
+import { runCommand } from "../support/command.ts";
 import {
   officialEtcd,
   officialEtcdctl,
   officialMinor,
   officialVersion,
   requireOfficial,
-} from "../official.ts";
-import { BareMember, type BareMemberOptions, bareMinor } from "../support/bare-member.ts";
-import { runCommand } from "../support/command.ts";
+} from "../support/official.ts";
 
 const token = "two-of-a-kind";
 

@@ -1,6 +1,6 @@
 // Random requests for few keys, so that they interact. Revisions are relative to that of the servers when the request is sent: an arbitrary
 // returns a function of the world, not a message.
-import { fc } from "../../src/base/testing/fast-check.ts";
+import { fc } from "../../src/platform/base/testing/fast-check.ts";
 import { etcdserverpb } from "../../src/wire/protobuf/index.ts";
 
 /** The current state of both servers. */

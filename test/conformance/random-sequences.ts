@@ -1,5 +1,5 @@
 // Random sequences of operations: their kinds, their frequency, and how one sequence is run.
-import { fc } from "../../src/base/testing/fast-check.ts";
+import { fc } from "../../src/platform/base/testing/fast-check.ts";
 import { etcdserverpb, type MethodDescriptor, services } from "../../src/wire/protobuf/index.ts";
 import type { Lockstep } from "./lockstep.ts";
 import * as random from "./random-requests.ts";

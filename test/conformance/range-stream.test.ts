@@ -5,10 +5,10 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { type TestContext, test } from "node:test";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
-import { officialMinor } from "../official.ts";
+import { etcdctlOf } from "../bin/etcdctl/session.ts";
 import { EtcdClient } from "../support/etcd-client.ts";
+import { officialMinor } from "../support/official.ts";
 import { type ServerKind, TestServer } from "../support/server.ts";
-import { etcdctlOf } from "./etcdctl-session.ts";
 
 const { Compact, Put, Range, RangeStream, Txn } = services["etcdserverpb.KV"];
 const { CompactionRequest, PutRequest, RangeRequest, RangeResponse } = etcdserverpb;

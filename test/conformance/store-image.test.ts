@@ -6,13 +6,11 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { promisify } from "node:util";
-import { silentLogger } from "../../src/apply/testing/key-space.ts";
-import { MemoryDisk } from "../../src/base/testing/memory-disk.ts";
-import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
-import { EagerClock } from "../../src/mvcc/testing/eager-clock.ts";
+import { MemoryDisk } from "../../src/platform/base/testing/memory-disk.ts";
+import { SeededRandom } from "../../src/platform/base/testing/seeded-random.ts";
 import { emptyConfState } from "../../src/raft/index.ts";
-import { successorOfStoreFile } from "../../src/server/snapshots/make-successor.ts";
-import { loadState } from "../../src/server/state-machine/load-state.ts";
+import { successorOfStoreFile } from "../../src/server/core/snapshots/make-successor.ts";
+import { loadState } from "../../src/server/core/state-machine/load-state.ts";
 import {
   bytesOf,
   confState,
@@ -23,15 +21,17 @@ import {
   openLive,
   stateOptions,
   storeFilesOn,
-} from "../../src/server/testing/random-state.ts";
-import { planStoreImage } from "../../src/snapshot/index.ts";
+} from "../../src/server/core/testing/random-state.ts";
+import { silentLogger } from "../../src/store/apply/testing/key-space.ts";
+import { EagerClock } from "../../src/store/mvcc/testing/eager-clock.ts";
+import { planStoreImage } from "../../src/store/snapshot/index.ts";
 import {
   type OfficialEtcd,
   officialMinor,
   officialSnapshotTool,
   requireOfficial,
   startOfficialEtcd,
-} from "../official.ts";
+} from "../support/official.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 const run = promisify(execFile);

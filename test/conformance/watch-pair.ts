@@ -4,8 +4,8 @@
 // order; watchers that start now or later get one response for each revision.
 import assert from "node:assert/strict";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
-import { officialMinor } from "../official.ts";
 import type { Answer, GrpcClient, GrpcStream } from "../support/grpc-client.ts";
+import { officialMinor } from "../support/official.ts";
 import { type PlainMessage, plainOf } from "../support/plain-message.ts";
 import type { Lockstep } from "./lockstep.ts";
 

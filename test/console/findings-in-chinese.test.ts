@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { findingInChinese } from "../../src/console/page/texts/chinese-findings.ts";
 
-const sources = ["src/ctl/doctor/examine.ts", "src/base/finding.ts"];
+const sources = ["src/admin/doctor/examine.ts", "src/platform/base/finding.ts"];
 /** Pieces that the doctor puts together, with 7 for what varies. The texts that come of them follow. */
 const pieces = new Set([
   ...[

@@ -1,8 +1,8 @@
 // Runs the session of a page: with a member of its own, and with a line for each program that can be cut.
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
-import { CuttingProxy } from "../../src/client/testing/cutting-proxy.ts";
-import { ClusterMember } from "../cluster/support/member.ts";
+import { CuttingProxy } from "../../src/client/core/testing/cutting-proxy.ts";
+import { ClusterMember } from "../support/cluster/member.ts";
 import { ownCommand } from "../support/own-command.ts";
 import { Job } from "./job.ts";
 import type { Step } from "./transcript.ts";

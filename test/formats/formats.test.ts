@@ -4,8 +4,8 @@ import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { startOn } from "../bin/etcdutl/etcdutl.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-import { startOn } from "../utl/etcdutl.ts";
 import { type Contents, contentsOf, endings, etcdctl } from "./contents.ts";
 
 const testdata = join(import.meta.dirname, "testdata");

@@ -1,7 +1,7 @@
 // `record-version.ts <version> <directory>`: writes the transcripts of one version below the directory. scripts/record.ts starts it.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { officialEtcd, officialVersion } from "../official.ts";
+import { officialEtcd, officialVersion } from "../support/official.ts";
 import { recordings } from "./recordings.ts";
 
 const [version, directory] = process.argv.slice(2);

@@ -4,8 +4,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { assertSameTranscript } from "../conformance/same-transcript.ts";
-import { requireOfficial } from "../official.ts";
 import { runCommand } from "../support/command.ts";
+import { requireOfficial } from "../support/official.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { recordings } from "./recordings.ts";
 

@@ -1,8 +1,8 @@
 // All transcripts of upstream etcd in the repository.
 import { join, relative } from "node:path";
-import { etcdctlRecordingFile, recordEtcdctl } from "../conformance/etcdctl-transcripts.ts";
+import { etcdctlRecordingFile, recordEtcdctl } from "../bin/etcdctl/transcripts.ts";
 import { grpcRecordingFile, grpcTranscript } from "../conformance/grpc-transcript.ts";
-import { gatewayRecordingFile, recordGateway } from "../gateway/recorded-answers.ts";
+import { gatewayRecordingFile, recordGateway } from "../server/json-gateway/recorded-answers.ts";
 
 interface Recording {
   readonly version: string;

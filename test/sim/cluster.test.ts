@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { byTier } from "../../src/base/testing/test-run.ts";
+import { byTier } from "../../src/platform/base/testing/test-run.ts";
 import { summary } from "./cluster/report.ts";
 import type { RunReport } from "./cluster/simulated-cluster.ts";
 import { passingRuns } from "./passing-runs.ts";

@@ -3,10 +3,10 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { EtcdError } from "../../src/base/index.ts";
-import type { SeededRandom } from "../../src/base/testing/seeded-random.ts";
-import { byTier, testSeeds } from "../../src/base/testing/test-run.ts";
-import { type Member, pairOf } from "../../src/server/index.ts";
+import { EtcdError } from "../../src/platform/base/index.ts";
+import type { SeededRandom } from "../../src/platform/base/testing/seeded-random.ts";
+import { byTier, testSeeds } from "../../src/platform/base/testing/test-run.ts";
+import { type Member, pairOf } from "../../src/server/core/index.ts";
 import { etcdserverpb } from "../../src/wire/protobuf/index.ts";
 import {
   afterOperation,

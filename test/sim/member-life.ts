@@ -1,16 +1,21 @@
 // One member in a simulated world: a disk that loses power, and a manual clock. Each life of the member ends in a crash, and the next one
 // begins with what the crash left.
 import { createHash } from "node:crypto";
-import type { Backend } from "../../src/backend/index.ts";
-import { openSimulatedBackend } from "../../src/backend/testing/simulated-backend.ts";
-import type { Clock, Logger } from "../../src/base/index.ts";
-import { ManualClock } from "../../src/base/testing/manual-clock.ts";
-import { type CrashOptions, MemoryDisk } from "../../src/base/testing/memory-disk.ts";
-import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
-import { Metrics } from "../../src/host/index.ts";
-import { type Member, type MemberOptions, noPeers, startMember } from "../../src/server/index.ts";
-import { optionsInTest } from "../../src/server/testing/options-in-test.ts";
-import { plainCredentials } from "../../src/server/testing/plain-credentials.ts";
+import type { Clock, Logger } from "../../src/platform/base/index.ts";
+import { ManualClock } from "../../src/platform/base/testing/manual-clock.ts";
+import { type CrashOptions, MemoryDisk } from "../../src/platform/base/testing/memory-disk.ts";
+import { SeededRandom } from "../../src/platform/base/testing/seeded-random.ts";
+import { Metrics } from "../../src/platform/host/index.ts";
+import {
+  type Member,
+  type MemberOptions,
+  noPeers,
+  startMember,
+} from "../../src/server/core/index.ts";
+import { optionsInTest } from "../../src/server/core/testing/options-in-test.ts";
+import { plainCredentials } from "../../src/server/core/testing/plain-credentials.ts";
+import type { Backend } from "../../src/store/backend/index.ts";
+import { openSimulatedBackend } from "../../src/store/backend/testing/simulated-backend.ts";
 
 const nobody = (): void => undefined;
 const silent: Logger = { debug: nobody, info: nobody, warn: nobody, error: nobody };

@@ -1,5 +1,5 @@
 import { test } from "node:test";
-import { testSeeds } from "../../src/base/testing/test-run.ts";
+import { testSeeds } from "../../src/platform/base/testing/test-run.ts";
 import { summary } from "./cluster/report.ts";
 import { passingRuns } from "./passing-runs.ts";
 

@@ -5,14 +5,11 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
-import type { Logger } from "../../src/base/index.ts";
-import { ManualClock } from "../../src/base/testing/manual-clock.ts";
-import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
-import { testSeed } from "../../src/base/testing/test-run.ts";
-import { Metrics } from "../../src/host/index.ts";
-import { encodeV2State, initialMembers } from "../../src/membership/index.ts";
-import { EagerClock } from "../../src/mvcc/testing/eager-clock.ts";
-import type { PeerHandler, SnapshotFormat } from "../../src/peer/index.ts";
+import type { Logger } from "../../src/platform/base/index.ts";
+import { ManualClock } from "../../src/platform/base/testing/manual-clock.ts";
+import { SeededRandom } from "../../src/platform/base/testing/seeded-random.ts";
+import { testSeed } from "../../src/platform/base/testing/test-run.ts";
+import { Metrics } from "../../src/platform/host/index.ts";
 import {
   type ConfState,
   emptyConfState,
@@ -22,17 +19,20 @@ import {
   type Snapshot,
 } from "../../src/raft/index.ts";
 import { messageInTest } from "../../src/raft/testing/message-in-test.ts";
-import { noPeers, type RunningMember, startMember } from "../../src/server/index.ts";
-import { plainCredentials } from "../../src/server/testing/plain-credentials.ts";
+import { noPeers, type RunningMember, startMember } from "../../src/server/core/index.ts";
+import { plainCredentials } from "../../src/server/core/testing/plain-credentials.ts";
 import {
   bytesOf,
   type Found,
   fillRandomly,
   inPieces,
   openLive,
-} from "../../src/server/testing/random-state.ts";
-import { sentFiles } from "../../src/server/testing/sent-files.ts";
-import { planStoreImage } from "../../src/snapshot/index.ts";
+} from "../../src/server/core/testing/random-state.ts";
+import { sentFiles } from "../../src/server/core/testing/sent-files.ts";
+import type { PeerHandler, SnapshotFormat } from "../../src/server/peer/index.ts";
+import { encodeV2State, initialMembers } from "../../src/store/membership/index.ts";
+import { EagerClock } from "../../src/store/mvcc/testing/eager-clock.ts";
+import { planStoreImage } from "../../src/store/snapshot/index.ts";
 import { Machine, passTimeUntil, settle, simulatedOptions } from "./member-life.ts";
 
 const nobody = (): void => undefined;

@@ -2,21 +2,7 @@
 // of raft and transport with upstream members.
 import { createHash, randomInt } from "node:crypto";
 import { createServer, type Server } from "node:net";
-import { RealClock } from "../../src/host/index.ts";
-import {
-  type ClusterMember,
-  computeClusterId,
-  encodeConfChange,
-  initialMembers,
-} from "../../src/membership/index.ts";
-import {
-  createTransport,
-  type PeerDialer,
-  type PeerHandler,
-  type PeerMetrics,
-  type ReceivedSnapshotBody,
-  type ServedTransport,
-} from "../../src/peer/index.ts";
+import { RealClock } from "../../src/platform/host/index.ts";
 import {
   type Entry,
   EntryType,
@@ -29,6 +15,20 @@ import {
   type ReceivedMessage,
   type Snapshot,
 } from "../../src/raft/index.ts";
+import {
+  createTransport,
+  type PeerDialer,
+  type PeerHandler,
+  type PeerMetrics,
+  type ReceivedSnapshotBody,
+  type ServedTransport,
+} from "../../src/server/peer/index.ts";
+import {
+  type ClusterMember,
+  computeClusterId,
+  encodeConfChange,
+  initialMembers,
+} from "../../src/store/membership/index.ts";
 import { raftpb } from "../../src/wire/protobuf/index.ts";
 
 const tickMs = 100;

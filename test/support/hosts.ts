@@ -9,7 +9,7 @@ import {
   freeSubnet,
   inNamespace,
   ip,
-} from "../cluster/support/network/ip.ts";
+} from "./cluster/network/ip.ts";
 
 const prefix = "etcd-host";
 

@@ -1,7 +1,6 @@
 // Starts either server, with free ports and a new data directory, for tests that compare the two.
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { officialEtcd } from "../official.ts";
 import { freeAddress } from "./addresses.ts";
 import {
   type Addresses,
@@ -11,6 +10,7 @@ import {
   withQuickPasswords,
 } from "./etcd-process.ts";
 import { getText } from "./get-text.ts";
+import { officialEtcd } from "./official.ts";
 import { ownCommand } from "./own-command.ts";
 
 export type ServerKind = "ours" | "official";

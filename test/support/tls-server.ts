@@ -4,8 +4,11 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { reservePort } from "../../src/base/testing/reserve-port.ts";
-import type { CertificateFiles, TestAuthority } from "../../src/client/testing/certificates.ts";
+import type {
+  CertificateFiles,
+  TestAuthority,
+} from "../../src/client/core/testing/certificates.ts";
+import { reservePort } from "../../src/platform/base/testing/reserve-port.ts";
 import { withQuickPasswords } from "./etcd-process.ts";
 import { getText } from "./get-text.ts";
 import { type ServerKind, serverCommand } from "./server.ts";

@@ -1,6 +1,6 @@
 // etcdctl(1) and etcdutl(1), from the tables of their commands.
-import { type Command, commandPath, flagsOf } from "../../../src/cli/command.ts";
-import { type Flag, shownInitial, valueWhenBare } from "../../../src/cli/flag.ts";
+import { type Command, commandPath, flagsOf } from "../../../src/platform/cli/command.ts";
+import { type Flag, shownInitial, valueWhenBare } from "../../../src/platform/cli/flag.ts";
 import {
   bold,
   escaped,

@@ -1,13 +1,13 @@
 // etcd(8) and etcd.conf(5), from the table of settings.
-import { notesOf } from "../../../src/config/help.ts";
-import { type Group, groups, variableOf } from "../../../src/config/table/setting.ts";
+import { notesOf } from "../../../src/platform/config/help.ts";
+import { type Group, groups, variableOf } from "../../../src/platform/config/table/setting.ts";
 import {
   flagsOf,
   ignoredFlags,
   rowOf,
   type SettingName,
   settingNames,
-} from "../../../src/config/table/settings-table.ts";
+} from "../../../src/platform/config/table/settings-table.ts";
 import { bold, italic, item, page, paragraph, section, subsection, verbatim } from "./roff.ts";
 
 export interface PageDate {

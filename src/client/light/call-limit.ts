@@ -1,4 +1,4 @@
-import type { Timer } from "../../base/index.ts";
+import type { Timer } from "../../platform/base/index.ts";
 import { type ClientError, canceledError, deadlineError } from "./client-error.ts";
 import type { CallOptions } from "./client-options.ts";
 import type { ClientWorld } from "./world.ts";

@@ -1,5 +1,5 @@
 // Calls to a cluster, over any kind of connection: choice of server, token and retries. All clients share this.
-import { apiVersion, assert } from "../../base/index.ts";
+import { apiVersion, assert } from "../../platform/base/index.ts";
 import {
   type Codec,
   type etcdserverpb,

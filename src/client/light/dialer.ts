@@ -1,4 +1,4 @@
-import { assert, type Timer } from "../../base/index.ts";
+import { assert, type Timer } from "../../platform/base/index.ts";
 import type { CallLimit } from "./call-limit.ts";
 import { ClientError } from "./client-error.ts";
 import type { ClientSettings } from "./client-options.ts";

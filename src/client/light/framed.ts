@@ -1,4 +1,4 @@
-import { assert } from "../../base/index.ts";
+import { assert } from "../../platform/base/index.ts";
 
 /** gRPC's message prefix: one byte for compression, four for the length. */
 export const prefixBytes = 5;

@@ -1,7 +1,7 @@
 // The client side of one HTTP/2 connection, as far as unary calls need it. It is ready when the server's SETTINGS have arrived: the kernel
 // accepts connections even for a process that is suspended.
 import type { Duplex } from "node:stream";
-import { assert, type Timer } from "../../base/index.ts";
+import { assert, type Timer } from "../../platform/base/index.ts";
 import {
   ConnectionError,
   ErrorCode,

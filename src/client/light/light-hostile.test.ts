@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import type { Socket } from "node:net";
 import { test } from "node:test";
-import { ManualClock } from "../../base/testing/manual-clock.ts";
+import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { Flag, FrameType, SettingId } from "../../wire/http2/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import {
@@ -14,7 +14,7 @@ import {
   type RawRequest,
   RawServer,
   uint32Bytes,
-} from "../testing/raw-server.ts";
+} from "../core/testing/raw-server.ts";
 import { ClientError } from "./client-error.ts";
 import { LightClient } from "./light-client.ts";
 import { Status } from "./status.ts";

@@ -1,5 +1,5 @@
 // When a failed call is repeated, as in clientv3 (etcd: client/v3/retry.go, retry_interceptor.go).
-import { etcdErrors } from "../../base/index.ts";
+import { etcdErrors } from "../../platform/base/index.ts";
 import type { ClientError } from "./client-error.ts";
 import { clientLimits } from "./limits.ts";
 import { Status } from "./status.ts";

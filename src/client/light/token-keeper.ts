@@ -1,4 +1,4 @@
-import { etcdErrors } from "../../base/index.ts";
+import { etcdErrors } from "../../platform/base/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { CallLimit } from "./call-limit.ts";
 import { ClientError } from "./client-error.ts";

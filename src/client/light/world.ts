@@ -1,4 +1,4 @@
-import type { MonotonicMs, Timer } from "../../base/index.ts";
+import type { MonotonicMs, Timer } from "../../platform/base/index.ts";
 
 /** The client's sources of time and randomness. */
 export interface ClientWorld {

@@ -1,5 +1,5 @@
-import type { Clock, MonotonicMs, Timer } from "../../base/index.ts";
-import { EtcdError } from "../../base/index.ts";
+import type { Clock, MonotonicMs, Timer } from "../../platform/base/index.ts";
+import { EtcdError } from "../../platform/base/index.ts";
 import type {
   HeaderPair,
   Http2Stream,

@@ -1,4 +1,4 @@
-import { InvariantError } from "../../base/index.ts";
+import { InvariantError } from "../../platform/base/index.ts";
 import { goWords, ProtobufError } from "../protobuf/index.ts";
 import { StatusCode, StatusError } from "./status.ts";
 

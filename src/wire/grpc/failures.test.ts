@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
-import { InvariantError } from "../../base/index.ts";
-import { ManualClock } from "../../base/testing/manual-clock.ts";
+import { InvariantError } from "../../platform/base/index.ts";
+import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { ErrorCode, type HeaderPair } from "../http2/index.ts";
 import { Flag, type Frame, FrameType, frame, RawClient } from "../http2/testing/raw-client.ts";
 import {

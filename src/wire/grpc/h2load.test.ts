@@ -5,7 +5,7 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { RealClock } from "../../host/index.ts";
+import { RealClock } from "../../platform/host/index.ts";
 import { createGrpcServer, unary } from "./index.ts";
 import { rawMethod } from "./testing/raw-methods.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createServer, type Server } from "node:net";
 import { after, before, test } from "node:test";
 import * as grpc from "@grpc/grpc-js";
-import { RealClock } from "../../host/index.ts";
+import { RealClock } from "../../platform/host/index.ts";
 import {
   createGrpcServer,
   type GrpcServer,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { etcdError } from "../../base/index.ts";
-import { ManualClock } from "../../base/testing/manual-clock.ts";
+import { etcdError } from "../../platform/base/index.ts";
+import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import {
   type BidiCall,
   type CallReport,

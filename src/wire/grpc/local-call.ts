@@ -1,6 +1,6 @@
 // A gRPC call from within the process, without a connection. Gateways use it for requests in other protocols. Methods see no difference,
 // so size limits, deadlines, metrics and errors are the same.
-import { assert } from "../../base/index.ts";
+import { assert } from "../../platform/base/index.ts";
 import {
   Http2Stream,
   type InPlaceBody,

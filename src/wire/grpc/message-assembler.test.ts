@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
-import { fc } from "../../base/testing/fast-check.ts";
+import { fc } from "../../platform/base/testing/fast-check.ts";
 import { MessageAssembler } from "./message-assembler.ts";
 import { prefixBytes, writePrefix } from "./message-prefix.ts";
 import { StatusCode, StatusError } from "./status.ts";

@@ -1,4 +1,4 @@
-import { freeBuffer } from "../../base/index.ts";
+import { freeBuffer } from "../../platform/base/index.ts";
 import { unpacked } from "./gzip.ts";
 import { prefixBytes, prefixLength } from "./message-prefix.ts";
 import { StatusCode, StatusError } from "./status.ts";

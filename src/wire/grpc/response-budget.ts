@@ -1,4 +1,4 @@
-import { etcdError } from "../../base/index.ts";
+import { etcdError } from "../../platform/base/index.ts";
 
 /** Encoded responses that clients have not read yet, over all connections of a server. */
 export const unreadResponseBytesMax: number = 1024 ** 3;

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { gunzipSync, gzipSync } from "node:zlib";
-import { etcdError } from "../../base/index.ts";
-import { ManualClock } from "../../base/testing/manual-clock.ts";
+import { etcdError } from "../../platform/base/index.ts";
+import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import type { HeaderPair } from "../http2/index.ts";
 import { Flag, FrameType, frame, RawClient, uint32Bytes } from "../http2/testing/raw-client.ts";
 import {

@@ -1,6 +1,6 @@
 import type { Server as HttpServer } from "node:http";
 import type { Duplex } from "node:stream";
-import type { Clock, Logger } from "../../base/index.ts";
+import type { Clock, Logger } from "../../platform/base/index.ts";
 import {
   type ConnectionError,
   errorName,

@@ -1,4 +1,4 @@
-import { StatusCode } from "../../base/index.ts";
+import { StatusCode } from "../../platform/base/index.ts";
 import type { HeaderPair } from "../http2/index.ts";
 
 export { StatusCode };

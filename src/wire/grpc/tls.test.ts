@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { createServer } from "node:tls";
 import * as grpc from "@grpc/grpc-js";
 import forge from "node-forge";
-import { RealClock } from "../../host/index.ts";
+import { RealClock } from "../../platform/host/index.ts";
 import { createGrpcServer, unary } from "./index.ts";
 import { rawMethod } from "./testing/raw-methods.ts";
 

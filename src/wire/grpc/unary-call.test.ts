@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ManualClock } from "../../base/testing/manual-clock.ts";
+import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { Flag, FrameType, frame, RawClient } from "../http2/testing/raw-client.ts";
 import { createGrpcServer, unary } from "./index.ts";
 import { writePrefix } from "./message-prefix.ts";

@@ -1,7 +1,7 @@
 // The output that clients do not read is limited over all streams of a server.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ManualClock } from "../../base/testing/manual-clock.ts";
+import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { ErrorCode, type Http2Limits } from "../http2/index.ts";
 import { Flag, FrameType, frame, RawClient, uint32Bytes } from "../http2/testing/raw-client.ts";
 import { type BidiCall, createGrpcServer, LocalCalls, Metadata, streaming } from "./index.ts";

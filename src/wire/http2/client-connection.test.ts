@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { type Duplex, duplexPair } from "node:stream";
 import { test } from "node:test";
-import type { Clock } from "../../base/index.ts";
-import { ManualClock } from "../../base/testing/manual-clock.ts";
-import { RealClock } from "../../host/index.ts";
+import type { Clock } from "../../platform/base/index.ts";
+import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
+import { RealClock } from "../../platform/host/index.ts";
 import { Http2ClientConnection } from "./client-connection.ts";
 import { ErrorCode } from "./error-code.ts";
 import { type Http2Limits, http2Limits } from "./limits.ts";

@@ -2,7 +2,7 @@
 // clients. `client/light` has a smaller one, for unary calls.
 import { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { assert, BriefMap, type Clock } from "../../base/index.ts";
+import { assert, BriefMap, type Clock } from "../../platform/base/index.ts";
 import { Exchange, type ResponseReceiver } from "./client-exchange.ts";
 import { checkOrder, checkSize, protocolError, windowOverflow } from "./client-rules.ts";
 import { ConnectionError, ErrorCode, StreamError } from "./error-code.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ManualClock } from "../../base/testing/manual-clock.ts";
+import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { ErrorCode } from "./error-code.ts";
 import { Flag, FrameType, SettingId, uint32 } from "./frame.ts";
 import { encodeSettings } from "./settings.ts";

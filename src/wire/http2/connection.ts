@@ -1,5 +1,5 @@
 import type { Duplex } from "node:stream";
-import type { Clock } from "../../base/index.ts";
+import type { Clock } from "../../platform/base/index.ts";
 import { ConnectionError, ErrorCode } from "./error-code.ts";
 import type { FirstHeads } from "./first-heads.ts";
 import { FloodGuard } from "./flood-guard.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fc } from "../../base/testing/fast-check.ts";
+import { fc } from "../../platform/base/testing/fast-check.ts";
 import { ConnectionError, ErrorCode } from "./error-code.ts";
 import { FrameReader } from "./frame-reader.ts";
 import { type Frame, frame } from "./testing/raw-client.ts";

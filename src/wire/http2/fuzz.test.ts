@@ -2,7 +2,7 @@
 // frame is a GOAWAY with an error code.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fc } from "../../base/testing/fast-check.ts";
+import { fc } from "../../platform/base/testing/fast-check.ts";
 import { clientPreface, Flag, FrameType, uint32 } from "./frame.ts";
 import { type Frame, frame, postHead, RawClient, uint32Bytes } from "./testing/raw-client.ts";
 import { echo, RecordingHandler } from "./testing/recording-handler.ts";

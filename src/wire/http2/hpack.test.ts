@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import http2 from "node:http2";
 import { test } from "node:test";
-import { fc } from "../../base/testing/fast-check.ts";
-import { RealClock } from "../../host/index.ts";
+import { fc } from "../../platform/base/testing/fast-check.ts";
+import { RealClock } from "../../platform/host/index.ts";
 import { ConnectionError, ErrorCode } from "./error-code.ts";
 import { HpackDecoder } from "./hpack-decoder.ts";
 import { ConstantHeaders, type HeaderPair, HpackEncoder } from "./hpack-encoder.ts";

@@ -1,7 +1,7 @@
 // HPACK's string code (RFC 7541 appendix B). It is a canonical Huffman code: codes of one length are consecutive numbers in
 // symbol order, shorter codes come first. So the 257 lengths below are the whole table; symbol 256 is EOS, which may only
 // appear as the padding of the last byte.
-import { assert } from "../../base/index.ts";
+import { assert } from "../../platform/base/index.ts";
 
 const eos = 256;
 const codeLengths: readonly number[] = [

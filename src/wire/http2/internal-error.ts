@@ -1,4 +1,4 @@
-import type { Logger } from "../../base/index.ts";
+import type { Logger } from "../../platform/base/index.ts";
 
 /**
  * Receives an unexpected exception that has failed one request or connection. Request handlers never change replicated state, so even a

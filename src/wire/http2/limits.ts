@@ -1,4 +1,4 @@
-import { assert } from "../../base/index.ts";
+import { assert } from "../../platform/base/index.ts";
 
 const kib = 1024;
 const mib = 1024 * kib;

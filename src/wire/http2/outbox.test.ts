@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Duplex } from "node:stream";
 import { test } from "node:test";
-import { fc } from "../../base/testing/fast-check.ts";
+import { fc } from "../../platform/base/testing/fast-check.ts";
 import { Outbox, Slab } from "./outbox.ts";
 
 interface Line {

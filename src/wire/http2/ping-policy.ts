@@ -1,4 +1,4 @@
-import type { MonotonicMs } from "../../base/index.ts";
+import type { MonotonicMs } from "../../platform/base/index.ts";
 
 /** How often a client may ping, and how the server finds dead clients; grpc-go's enforcement policy and server parameters. */
 export interface KeepaliveOptions {

@@ -1,4 +1,4 @@
-import type { Clock } from "../../base/index.ts";
+import type { Clock } from "../../platform/base/index.ts";
 import { ErrorCode } from "./error-code.ts";
 import type { OnInternalError } from "./internal-error.ts";
 import type { Http2Limits } from "./limits.ts";

@@ -1,4 +1,4 @@
-import { assert, BriefMap } from "../../base/index.ts";
+import { assert, BriefMap } from "../../platform/base/index.ts";
 import { ConnectionError, ErrorCode, StreamError } from "./error-code.ts";
 import type { FirstHeads } from "./first-heads.ts";
 import type { FloodGuard } from "./flood-guard.ts";

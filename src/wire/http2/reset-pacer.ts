@@ -1,4 +1,4 @@
-import type { Clock } from "../../base/index.ts";
+import type { Clock } from "../../platform/base/index.ts";
 import type { Http2Limits } from "./limits.ts";
 
 const intervalMs = 1_000;

@@ -1,5 +1,5 @@
 import type { Duplex } from "node:stream";
-import { assert } from "../../base/index.ts";
+import { assert } from "../../platform/base/index.ts";
 import type { ErrorCode } from "./error-code.ts";
 import {
   addEndStream,

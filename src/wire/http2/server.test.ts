@@ -3,7 +3,7 @@ import http from "node:http";
 import http2 from "node:http2";
 import { createServer, type Server } from "node:net";
 import { after, before, test } from "node:test";
-import { RealClock } from "../../host/index.ts";
+import { RealClock } from "../../platform/host/index.ts";
 import { Http2Server } from "./server.ts";
 import { RecordingHandler } from "./testing/recording-handler.ts";
 

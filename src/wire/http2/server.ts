@@ -1,7 +1,7 @@
 import type { Server as HttpServer } from "node:http";
 import { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import type { Clock, Timer } from "../../base/index.ts";
+import type { Clock, Timer } from "../../platform/base/index.ts";
 import { type ConnectionOptions, Http2Connection, unlimitedStreams } from "./connection.ts";
 import type { ConnectionError } from "./error-code.ts";
 import { FirstHeads } from "./first-heads.ts";

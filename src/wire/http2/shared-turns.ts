@@ -1,4 +1,4 @@
-import type { Clock } from "../../base/index.ts";
+import type { Clock } from "../../platform/base/index.ts";
 
 /**
  * Limits how many connections are served per turn of the event loop, in arrival order. Otherwise thousands of clients that send or

@@ -1,4 +1,4 @@
-import { assert } from "../../base/index.ts";
+import { assert } from "../../platform/base/index.ts";
 import type { AnyCodec, FieldDescriptor } from "../protobuf/index.ts";
 
 /** A field with its bit in bit sets of the message's fields. */

@@ -1,7 +1,7 @@
-// Reading and writing of messages. What upstream etcd's protojson makes of the same is in test/gateway.
+// Reading and writing of messages. What upstream etcd's protojson makes of the same is in test/server/json-gateway.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fc } from "../../base/testing/fast-check.ts";
+import { fc } from "../../platform/base/testing/fast-check.ts";
 import { type AnyCodec, etcdserverpb, mvccpb, services } from "../protobuf/index.ts";
 import { messageArbitrary } from "../protobuf/testing/arbitrary.ts";
 import { JsonError } from "./json-error.ts";

@@ -1,6 +1,6 @@
 // Converts JSON to messages like protojson: fields have two names, unknown fields and enum names are ignored, and 64-bit integers may be
 // numbers or strings. Maps are not supported: no request has one.
-import { assert } from "../../base/index.ts";
+import { assert } from "../../platform/base/index.ts";
 import {
   type AnyCodec,
   type AnyMessage,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setFlagsFromString } from "node:v8";
 import { runInThisContext } from "node:vm";
-import { fc } from "../../base/testing/fast-check.ts";
+import { fc } from "../../platform/base/testing/fast-check.ts";
 import { type AnyCodec, etcdserverpb, ProtobufError, raftpb } from "./index.ts";
 import { messageArbitrary } from "./testing/arbitrary.ts";
 import { everyMessage } from "./testing/every-message.ts";

@@ -1,4 +1,4 @@
-import { assert } from "../../base/index.ts";
+import { assert } from "../../platform/base/index.ts";
 import { Reader } from "./reader.ts";
 
 /** The fields that all messages have. */

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import protobuf from "protobufjs";
 import { loadRoot } from "../../../scripts/codegen/schema.ts";
-import { fc } from "../../base/testing/fast-check.ts";
+import { fc } from "../../platform/base/testing/fast-check.ts";
 import type { AnyCodec, AnyMessage, FieldDescriptor } from "./codec.ts";
 import { fieldValue } from "./index.ts";
 import { messageArbitrary } from "./testing/arbitrary.ts";

@@ -1,4 +1,4 @@
-import { assert } from "../../base/index.ts";
+import { assert } from "../../platform/base/index.ts";
 import { emptyBytes } from "./empty.ts";
 import { nestingDepthMax } from "./limits.ts";
 import { ProtobufError, type ProtobufFault } from "./protobuf-error.ts";

@@ -3,7 +3,7 @@
 //
 // Functions whose names end in Before write so that the last byte lands just before `end`, and return the position of the first:
 // a message is written from its end to its start, so that each length is known when it is written.
-import { assert } from "../../base/index.ts";
+import { assert } from "../../platform/base/index.ts";
 import { highWord, lowWord, signed, words } from "./words.ts";
 
 const twoTo32 = 0x1_0000_0000;

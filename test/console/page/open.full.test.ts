@@ -3,11 +3,11 @@ import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { eventually } from "../../cluster/support/eventually.ts";
 import { freeAddress } from "../../support/addresses.ts";
+import { eventually } from "../../support/cluster/eventually.ts";
 import { skipOutsideCi } from "../../support/skip.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
-import { startConsole } from "../host/console-program.ts";
+import { startConsole } from "../backend/console-program.ts";
 import { missingBrowser, startBrowser } from "./browser.ts";
 
 test("a browser that opens the private file is logged in", async (t) => {

@@ -1,6 +1,6 @@
-import { nobody } from "../../../src/auth/index.ts";
-import type { EtcdErrorKind } from "../../../src/base/index.ts";
-import type { Member } from "../../../src/server/index.ts";
+import type { EtcdErrorKind } from "../../../src/platform/base/index.ts";
+import type { Member } from "../../../src/server/core/index.ts";
+import { nobody } from "../../../src/store/auth/index.ts";
 import { authpb, etcdserverpb } from "../../../src/wire/protobuf/index.ts";
 import { between, chance, pick } from "../world/dice.ts";
 import { type AccountChange, AccountModel } from "./account-model.ts";

@@ -1,4 +1,4 @@
-import type { EtcdErrorKind } from "../../../src/base/index.ts";
+import type { EtcdErrorKind } from "../../../src/platform/base/index.ts";
 
 export type AccountChange =
   | { readonly kind: "add user" | "delete user"; readonly user: string }

@@ -1,5 +1,5 @@
-import { type AuthStore, nobody } from "../../../src/auth/index.ts";
-import { EtcdError } from "../../../src/base/index.ts";
+import { EtcdError } from "../../../src/platform/base/index.ts";
+import { type AuthStore, nobody } from "../../../src/store/auth/index.ts";
 import type { Machine } from "../world/machine.ts";
 import type { StateWatch } from "./state-watch.ts";
 

@@ -1,5 +1,9 @@
-import type { EtcdErrorKind, Random } from "../../../src/base/index.ts";
-import { pairOf as decode, type Member, type OperationResult } from "../../../src/server/index.ts";
+import type { EtcdErrorKind, Random } from "../../../src/platform/base/index.ts";
+import {
+  pairOf as decode,
+  type Member,
+  type OperationResult,
+} from "../../../src/server/core/index.ts";
 import { etcdserverpb } from "../../../src/wire/protobuf/index.ts";
 import { deleteOf, pairOf, putOf, rangeOf, txnOf } from "../../support/history/messages.ts";
 import type { Outcome, Request } from "../../support/history/records.ts";

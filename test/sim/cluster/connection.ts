@@ -1,5 +1,5 @@
-import { EtcdError, type Random } from "../../../src/base/index.ts";
-import type { Member } from "../../../src/server/index.ts";
+import { EtcdError, type Random } from "../../../src/platform/base/index.ts";
+import type { Member } from "../../../src/server/core/index.ts";
 import { between } from "../world/dice.ts";
 import type { Machine } from "../world/machine.ts";
 import type { VirtualLoop } from "../world/virtual-loop.ts";

@@ -1,4 +1,4 @@
-import { EtcdError } from "../../../src/base/index.ts";
+import { EtcdError } from "../../../src/platform/base/index.ts";
 import type { Machine } from "../world/machine.ts";
 import type { StateWatch } from "./state-watch.ts";
 

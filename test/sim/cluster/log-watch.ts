@@ -1,5 +1,5 @@
 // Raft properties that are visible in messages (raft paper, figure 3), checked for everything that members send.
-import { crc32c } from "../../../src/base/index.ts";
+import { crc32c } from "../../../src/platform/base/index.ts";
 import { type Entry, type Message, MessageType } from "../../../src/raft/index.ts";
 import { SimulationFailure } from "./failure.ts";
 

@@ -1,5 +1,5 @@
-import type { Random } from "../../../src/base/index.ts";
-import type { ClusterMember, JoinedCluster, Member } from "../../../src/server/index.ts";
+import type { Random } from "../../../src/platform/base/index.ts";
+import type { ClusterMember, JoinedCluster, Member } from "../../../src/server/core/index.ts";
 import { between, chance, pick } from "../world/dice.ts";
 import type { Machine } from "../world/machine.ts";
 import type { Trace } from "../world/trace.ts";

@@ -1,4 +1,4 @@
-import type { Random } from "../../../src/base/index.ts";
+import type { Random } from "../../../src/platform/base/index.ts";
 import { between, chance, pick, pickSome } from "../world/dice.ts";
 import type { Machine } from "../world/machine.ts";
 import { calmDisk } from "../world/machine-disks.ts";

@@ -1,6 +1,6 @@
-import type { Random } from "../../../src/base/index.ts";
-import type { JoinedCluster, MemberOptions } from "../../../src/server/index.ts";
-import { optionsInTest } from "../../../src/server/testing/options-in-test.ts";
+import type { Random } from "../../../src/platform/base/index.ts";
+import type { JoinedCluster, MemberOptions } from "../../../src/server/core/index.ts";
+import { optionsInTest } from "../../../src/server/core/testing/options-in-test.ts";
 import { between, chance, pick } from "../world/dice.ts";
 import type { ClockFaults } from "../world/machine-clock.ts";
 import type { StoreHabits } from "../world/machine-disks.ts";

@@ -1,5 +1,5 @@
-import { SeededRandom } from "../../../src/base/testing/seeded-random.ts";
-import type { JoinedCluster } from "../../../src/server/index.ts";
+import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
+import type { JoinedCluster } from "../../../src/server/core/index.ts";
 import { chance } from "../world/dice.ts";
 import { Machine, type Running } from "../world/machine.ts";
 import { Network } from "../world/network.ts";

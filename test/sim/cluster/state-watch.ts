@@ -1,5 +1,5 @@
-import type { Member } from "../../../src/server/index.ts";
-import { pairOf } from "../../../src/server/index.ts";
+import type { Member } from "../../../src/server/core/index.ts";
+import { pairOf } from "../../../src/server/core/index.ts";
 import type { Change, RevisionRecord } from "../../support/history/records.ts";
 import { SimulationFailure } from "./failure.ts";
 

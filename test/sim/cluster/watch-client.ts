@@ -1,4 +1,4 @@
-import type { Member } from "../../../src/server/index.ts";
+import type { Member } from "../../../src/server/core/index.ts";
 import { etcdserverpb } from "../../../src/wire/protobuf/index.ts";
 import type { WatchEventRecord, WatchRecord } from "../../support/history/records.ts";
 import { between, chance } from "../world/dice.ts";

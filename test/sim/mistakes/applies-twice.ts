@@ -2,7 +2,7 @@ import type { Mistake } from "./mistake.ts";
 
 export const appliesTwice: Mistake = {
   name: "after a crash entries are applied that are already in the store",
-  file: "src/server/state-machine/entry-applier.ts",
+  file: "src/server/core/state-machine/entry-applier.ts",
   find: "this.#skipUntil = modules.consistentIndex;",
   replace: "this.#skipUntil = 0;",
   seeds: 20,

@@ -2,7 +2,7 @@ import type { Mistake } from "./mistake.ts";
 
 export const believesBehindGap: Mistake = {
   name: "data after a gap in the store's log are accepted",
-  file: "src/backend/recovery/mend-database.ts",
+  file: "src/store/backend/recovery/mend-database.ts",
   find: "const end: number = isBroken ? 0 : unbroken.read(bytes);",
   replace: "const end: number = bytes.length;",
   seeds: 300,

@@ -2,7 +2,7 @@ import type { Mistake } from "./mistake.ts";
 
 export const compactsDifferently: Mistake = {
   name: "one member compacts at another revision than the others",
-  file: "src/apply/requests.ts",
+  file: "src/store/apply/requests.ts",
   find: "({ store }: ReplicatedState, request: etcdserverpb.CompactionRequest) =>\n      store.compact(clampToNumber(request.revision)),",
   replace:
     "({ store, lessor }: ReplicatedState, request: etcdserverpb.CompactionRequest) => {\n      const revision = clampToNumber(request.revision);\n      store.compact(lessor.isPrimary && revision > store.compactRevision + 1 ? revision - 1 : revision);\n    },",

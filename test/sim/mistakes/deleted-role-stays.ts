@@ -2,7 +2,7 @@ import type { Mistake } from "./mistake.ts";
 
 export const deletedRoleStays: Mistake = {
   name: "users keep a role that was deleted",
-  file: "src/auth/accounts.ts",
+  file: "src/store/auth/accounts.ts",
   find: "if (changed !== user) this.putUser(changed);",
   replace: "if (changed !== user) this.putUser(user);",
   seeds: 20,

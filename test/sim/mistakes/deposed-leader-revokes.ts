@@ -2,7 +2,7 @@ import type { Mistake } from "./mistake.ts";
 
 export const deposedLeaderRevokes: Mistake = {
   name: "a deposed leader revokes leases that it considers expired",
-  file: "src/server/leases/member-leases.ts",
+  file: "src/server/core/leases/member-leases.ts",
   find: "await proposer.requestAsLeader({ leaseRevoke }, state.auth.itself);",
   replace: "await proposer.request({ leaseRevoke }, state.auth.itself);",
   seeds: 400,

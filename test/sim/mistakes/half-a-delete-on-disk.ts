@@ -2,7 +2,7 @@ import type { Mistake } from "./mistake.ts";
 
 export const halfADeleteOnDisk: Mistake = {
   name: "a commit contains half of a delete",
-  file: "src/server/state-machine/entry-applier.ts",
+  file: "src/server/core/state-machine/entry-applier.ts",
   find: "const release = state.backend.hold();",
   replace: "const release = () => undefined;",
   seeds: 80,

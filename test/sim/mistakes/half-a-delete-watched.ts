@@ -2,7 +2,7 @@ import type { Mistake } from "./mistake.ts";
 
 export const halfADeleteWatched: Mistake = {
   name: "watchers that catch up see a half-finished delete",
-  file: "src/mvcc/changes.ts",
+  file: "src/store/mvcc/changes.ts",
   find: "if (main > view.currentRevision) return",
   replace: "if (main > view.currentRevision + 1) return",
   seeds: 40,

@@ -2,7 +2,7 @@ import type { Mistake } from "./mistake.ts";
 
 export const leaseEndsWithLeader: Mistake = {
   name: "a new leader does not extend leases",
-  file: "src/server/leadership/leadership.ts",
+  file: "src/server/core/leadership/leadership.ts",
   find: "lessor.promote(this.#options.electionTimeoutMs);",
   replace: "lessor.promote(-3_600_000);",
   seeds: 20,

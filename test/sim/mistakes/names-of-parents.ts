@@ -2,7 +2,7 @@ import type { Mistake } from "./mistake.ts";
 
 export const namesOfParents: Mistake = {
   name: "the directories created by a first start are not synced",
-  file: "src/server/start/open-log.ts",
+  file: "src/server/core/start/open-log.ts",
   find: `await makeNamesDurable(disk, dirs.wal);
   await makeNamesDurable(disk, dirs.snap);`,
   replace: "",

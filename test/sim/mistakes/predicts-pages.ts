@@ -2,7 +2,7 @@ import type { Mistake } from "./mistake.ts";
 
 export const predictsPages: Mistake = {
   name: "the pages for a transaction's ranges are predicted before it runs",
-  file: "src/apply/txn.ts",
+  file: "src/store/apply/txn.ts",
   find: "  return yield* runPath(keyTxn, path);",
   replace: `
     const { rangeQuery } = globalThis.applyRange;
@@ -12,13 +12,13 @@ export const predictsPages: Mistake = {
     return yield* runPath(keyTxn, path);`,
   also: [
     {
-      file: "src/apply/range.ts",
+      file: "src/store/apply/range.ts",
       find: "type RangeRequest = etcdserverpb.RangeRequest;",
       replace:
         "type RangeRequest = etcdserverpb.RangeRequest; globalThis.applyRange = { rangeQuery };",
     },
     {
-      file: "src/apply/key-txn.ts",
+      file: "src/store/apply/key-txn.ts",
       find: "      yield* this.scan(query, (step) => {",
       replace: `
         assert(this.#write.range(query).kind === "found", "pages are loaded before the transaction that reads them");
@@ -26,12 +26,12 @@ export const predictsPages: Mistake = {
     },
     // No page is evicted during a transaction, so that only a wrong prediction fails.
     {
-      file: "src/mvcc/mvcc-store.ts",
+      file: "src/store/mvcc/mvcc-store.ts",
       find: "    this.#isWriting = true;",
       replace: "    this.#isWriting = true; this.#parts.cache.isHeld = () => this.#isWriting;",
     },
     {
-      file: "src/mvcc/page-cache.ts",
+      file: "src/store/mvcc/page-cache.ts",
       find: "  #evict(): void {",
       replace: "  #evict(): void { if (this.isHeld?.()) return;",
     },

@@ -2,7 +2,7 @@ import type { Mistake } from "./mistake.ts";
 
 export const proposesAgain: Mistake = {
   name: "a forwarded request is proposed again after a leader change",
-  file: "src/server/consensus/proposals.ts",
+  file: "src/server/core/consensus/proposals.ts",
   find: "    this.#byId.add(proposal.id, proposal);\n    this.#add(proposal);",
   replace:
     "    this.#byId.add(proposal.id, proposal);\n    this.#leaderless.add(proposal);\n    this.#add(proposal);",

@@ -2,7 +2,7 @@ import type { Mistake } from "./mistake.ts";
 
 export const rangesWithoutLimit: Mistake = {
   name: "the ranges of a transaction collect any number of key-values",
-  file: "src/apply/key-txn.ts",
+  file: "src/store/apply/key-txn.ts",
   find: "    budget.keep(result.payloads);",
   replace: "",
   simulation: "replicas",
@@ -11,7 +11,7 @@ export const rangesWithoutLimit: Mistake = {
 
 export const rangesWithoutClient: Mistake = {
   name: "the ranges of a transaction run on every member, and during replay",
-  file: "src/server/state-machine/entry-applier.ts",
+  file: "src/server/core/state-machine/entry-applier.ts",
   find: "hasClient: proposal !== undefined",
   replace: "hasClient: true",
   simulation: "replicas",

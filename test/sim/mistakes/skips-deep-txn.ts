@@ -2,7 +2,7 @@ import type { Mistake } from "./mistake.ts";
 
 export const skipsDeepTxn: Mistake = {
   name: "members skip a transaction that is nested too deeply for their decoder",
-  file: "src/server/state-machine/entry-applier.ts",
+  file: "src/server/core/state-machine/entry-applier.ts",
   find: "    return decodeEntry(entry.data);",
   replace: "try { return decodeEntry(entry.data); } catch {}",
   also: [

@@ -2,12 +2,12 @@ import type { Mistake } from "./mistake.ts";
 
 export const snapshotBeforeCommitIndex: Mistake = {
   name: "a received snapshot is used before the commit index is durable",
-  file: "src/server/consensus/raft-loop.ts",
+  file: "src/server/core/consensus/raft-loop.ts",
   find: "await wal.sync();",
   replace: "",
   also: [
     {
-      file: "src/server/start/log-and-store.ts",
+      file: "src/server/core/start/log-and-store.ts",
       find: "const confState = configurationOf(store.members());",
       replace: "const confState = lastConfState(persisted, () => true);",
     },

@@ -2,7 +2,7 @@ import type { Mistake } from "./mistake.ts";
 
 export const snapshotLeavesUsers: Mistake = {
   name: "a snapshot from the leader leaves the old users and roles",
-  file: "src/server/state-machine/live-state.ts",
+  file: "src/server/core/state-machine/live-state.ts",
   find: "    this.auth = loaded.auth;\n    loaded.v2.replace(this.v2);",
   replace: "    loaded.v2.replace(this.v2);",
   seeds: 60,

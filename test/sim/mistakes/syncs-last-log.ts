@@ -2,7 +2,7 @@ import type { Mistake } from "./mistake.ts";
 
 export const syncsLastLog: Mistake = {
   name: "a durable commit syncs only LevelDB's current log",
-  file: "src/backend/batch-writer.ts",
+  file: "src/store/backend/batch-writer.ts",
   find: "if (sync) await this.#makeDurable();",
   replace: "",
   seeds: 200,

@@ -2,7 +2,7 @@ import type { Mistake } from "./mistake.ts";
 
 export const trustsFirstManifest: Mistake = {
   name: "an unfinished new database is not replaced",
-  file: "src/backend/recovery/mend-database.ts",
+  file: "src/store/backend/recovery/mend-database.ts",
   find: "if (names.length > 0) await removeUnbegun(disk, path, names);",
   replace: "",
   seeds: 100,

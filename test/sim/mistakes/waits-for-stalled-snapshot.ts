@@ -2,7 +2,7 @@ import type { Mistake } from "./mistake.ts";
 
 export const waitsForStalledSnapshot: Mistake = {
   name: "a leader waits two minutes for the response to a stalled snapshot",
-  file: "src/peer/limits.ts",
+  file: "src/server/peer/limits.ts",
   find: "return snapshotSilenceMaxMs + bodyBytes",
   replace: "return 120_000 + bodyBytes",
   seeds: 40,

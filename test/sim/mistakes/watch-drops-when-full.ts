@@ -2,7 +2,7 @@ import type { Mistake } from "./mistake.ts";
 
 export const watchDropsWhenFull: Mistake = {
   name: "a watcher with a slow client loses events",
-  file: "src/watch/hub.ts",
+  file: "src/store/watch/hub.ts",
   find: "if (fields === undefined || stream.isFull) this.#roster.lag(watcher, this.#revision);",
   replace:
     "if (stream.isFull) continue;\n      if (fields === undefined) this.#roster.lag(watcher, this.#revision);",

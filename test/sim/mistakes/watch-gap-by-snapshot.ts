@@ -2,7 +2,7 @@ import type { Mistake } from "./mistake.ts";
 
 export const watchGapBySnapshot: Mistake = {
   name: "watchers miss the events of a snapshot from the leader",
-  file: "src/watch/hub.ts",
+  file: "src/store/watch/hub.ts",
   find: "if (fromRevision <= this.#revision) this.#roster.lag(watcher, fromRevision);",
   replace: "",
   seeds: 100,

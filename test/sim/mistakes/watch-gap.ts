@@ -2,7 +2,7 @@ import type { Mistake } from "./mistake.ts";
 
 export const watchGap: Mistake = {
   name: "a watcher that reconnects does not get the events it missed",
-  file: "src/watch/hub.ts",
+  file: "src/store/watch/hub.ts",
   find: "else this.#roster.lag(watcher, state.fromRevision);",
   replace: "else this.#roster.sync(watcher, this.#revision + 1);",
   seeds: 20,

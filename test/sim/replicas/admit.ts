@@ -1,6 +1,6 @@
-import { checkDeleteRange, checkPut, checkTxn } from "../../../src/api/check-kv.ts";
-import { boundedTxnCodec } from "../../../src/api/txn-request.ts";
-import { EtcdError } from "../../../src/base/index.ts";
+import { EtcdError } from "../../../src/platform/base/index.ts";
+import { checkDeleteRange, checkPut, checkTxn } from "../../../src/server/api/check-kv.ts";
+import { boundedTxnCodec } from "../../../src/server/api/txn-request.ts";
 import type { etcdserverpb } from "../../../src/wire/protobuf/index.ts";
 import { nestTxn } from "../../../src/wire/protobuf/testing/nest-txn.ts";
 import { operationsMax, type RandomRequest, requestBytesMax } from "./random-requests.ts";

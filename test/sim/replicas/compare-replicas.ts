@@ -1,11 +1,11 @@
 // Applies one random log to replicas in different conditions. Their state and responses must equal each other's and the model's.
 import { isDeepStrictEqual } from "node:util";
-import { clientError, readLimitsDefault } from "../../../src/apply/index.ts";
-import { Semaphore } from "../../../src/base/index.ts";
-import { SeededRandom } from "../../../src/base/testing/seeded-random.ts";
-import { EagerClock } from "../../../src/mvcc/testing/eager-clock.ts";
+import { Semaphore } from "../../../src/platform/base/index.ts";
+import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { EntryType } from "../../../src/raft/index.ts";
-import { readTxn } from "../../../src/server/kv/read-txn.ts";
+import { readTxn } from "../../../src/server/core/kv/read-txn.ts";
+import { clientError, readLimitsDefault } from "../../../src/store/apply/index.ts";
+import { EagerClock } from "../../../src/store/mvcc/testing/eager-clock.ts";
 import { encodeEntry, etcdserverpb } from "../../../src/wire/protobuf/index.ts";
 import { nestTxn } from "../../../src/wire/protobuf/testing/nest-txn.ts";
 import { SimulationFailure } from "../cluster/failure.ts";

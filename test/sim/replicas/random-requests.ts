@@ -1,5 +1,5 @@
 // Random requests at and around the limits. Values are large enough that the keys spread over many pages.
-import type { Random } from "../../../src/base/index.ts";
+import type { Random } from "../../../src/platform/base/index.ts";
 import { etcdserverpb } from "../../../src/wire/protobuf/index.ts";
 import { chance, pick, pickSome } from "../world/dice.ts";
 import type { Model } from "./model.ts";

@@ -1,21 +1,26 @@
 // A member's state machine without raft, kept in one condition while it applies a log.
-import { deleteRangeResponse, putResponse, txnResponse } from "../../../src/api/kv-encoding.ts";
-import type { OperationResult, ReadLimits } from "../../../src/apply/index.ts";
-import { noCluster, silentLogger } from "../../../src/apply/testing/key-space.ts";
-import { SimpleTokens } from "../../../src/auth/index.ts";
-import { openBolt } from "../../../src/backend/bolt/index.ts";
-import { createMemoryDisk } from "../../../src/backend/testing/memory-backend.ts";
-import { EtcdError, etcdError, type Random } from "../../../src/base/index.ts";
-import { ManualClock } from "../../../src/base/testing/manual-clock.ts";
-import { Metrics } from "../../../src/host/index.ts";
-import { EagerClock } from "../../../src/mvcc/testing/eager-clock.ts";
+
+import { EtcdError, etcdError, type Random } from "../../../src/platform/base/index.ts";
+import { ManualClock } from "../../../src/platform/base/testing/manual-clock.ts";
+import { Metrics } from "../../../src/platform/host/index.ts";
 import type { Entry } from "../../../src/raft/index.ts";
-import { type Proposal, Proposals } from "../../../src/server/consensus/proposals.ts";
-import { EntryApplier } from "../../../src/server/state-machine/entry-applier.ts";
-import { LiveState } from "../../../src/server/state-machine/live-state.ts";
-import { loadState, type StateOptions } from "../../../src/server/state-machine/load-state.ts";
-import { bytesOf, confState, stateOptions } from "../../../src/server/testing/random-state.ts";
-import { importStore, planStoreImage } from "../../../src/snapshot/index.ts";
+import {
+  deleteRangeResponse,
+  putResponse,
+  txnResponse,
+} from "../../../src/server/api/kv-encoding.ts";
+import { type Proposal, Proposals } from "../../../src/server/core/consensus/proposals.ts";
+import { EntryApplier } from "../../../src/server/core/state-machine/entry-applier.ts";
+import { LiveState } from "../../../src/server/core/state-machine/live-state.ts";
+import { loadState, type StateOptions } from "../../../src/server/core/state-machine/load-state.ts";
+import { bytesOf, confState, stateOptions } from "../../../src/server/core/testing/random-state.ts";
+import type { OperationResult, ReadLimits } from "../../../src/store/apply/index.ts";
+import { noCluster, silentLogger } from "../../../src/store/apply/testing/key-space.ts";
+import { SimpleTokens } from "../../../src/store/auth/index.ts";
+import { openBolt } from "../../../src/store/backend/bolt/index.ts";
+import { createMemoryDisk } from "../../../src/store/backend/testing/memory-backend.ts";
+import { EagerClock } from "../../../src/store/mvcc/testing/eager-clock.ts";
+import { importStore, planStoreImage } from "../../../src/store/snapshot/index.ts";
 import type { MessageEncoder } from "../../../src/wire/grpc/index.ts";
 import { etcdserverpb } from "../../../src/wire/protobuf/index.ts";
 import { chance } from "../world/dice.ts";

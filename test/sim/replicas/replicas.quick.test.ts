@@ -1,5 +1,5 @@
 import { test } from "node:test";
-import { testSeeds } from "../../../src/base/testing/test-run.ts";
+import { testSeeds } from "../../../src/platform/base/testing/test-run.ts";
 import { compareReplicas } from "./compare-replicas.ts";
 
 for (const seed of testSeeds(6)) {

@@ -1,4 +1,4 @@
-import type { Random } from "../../../src/base/index.ts";
+import type { Random } from "../../../src/platform/base/index.ts";
 
 /** True with this probability, in thousandths. */
 export function chance(random: Random, perMille: number): boolean {

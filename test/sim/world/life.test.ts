@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../../src/base/testing/seeded-random.ts";
+import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { Life } from "./life.ts";
 import { MachineClock } from "./machine-clock.ts";
 import { VirtualLoop } from "./virtual-loop.ts";

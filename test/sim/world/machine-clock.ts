@@ -1,4 +1,10 @@
-import type { Clock, MonotonicMs, Random, Timer, WallMs } from "../../../src/base/index.ts";
+import type {
+  Clock,
+  MonotonicMs,
+  Random,
+  Timer,
+  WallMs,
+} from "../../../src/platform/base/index.ts";
 import type { Life } from "./life.ts";
 import type { VirtualLoop } from "./virtual-loop.ts";
 

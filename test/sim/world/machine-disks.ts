@@ -1,11 +1,11 @@
-import { openSimulatedBackend } from "../../../src/backend/testing/simulated-backend.ts";
-import type { Clock, Random } from "../../../src/base/index.ts";
+import type { Clock, Random } from "../../../src/platform/base/index.ts";
 import {
   type CrashOptions,
   type DiskFate,
   type DiskOperation,
   MemoryDisk,
-} from "../../../src/base/testing/memory-disk.ts";
+} from "../../../src/platform/base/testing/memory-disk.ts";
+import { openSimulatedBackend } from "../../../src/store/backend/testing/simulated-backend.ts";
 import { between, chance, pick } from "./dice.ts";
 import type { Life } from "./life.ts";
 

@@ -1,14 +1,14 @@
 import { createHash } from "node:crypto";
-import type { LogFields, Logger, LogLevel, Random } from "../../../src/base/index.ts";
-import { SeededRandom } from "../../../src/base/testing/seeded-random.ts";
-import { Metrics } from "../../../src/host/index.ts";
+import type { LogFields, Logger, LogLevel, Random } from "../../../src/platform/base/index.ts";
+import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
+import { Metrics } from "../../../src/platform/host/index.ts";
 import {
   type Member,
   type MemberOptions,
   type RunningMember,
   startMember,
-} from "../../../src/server/index.ts";
-import { plainCredentials } from "../../../src/server/testing/plain-credentials.ts";
+} from "../../../src/server/core/index.ts";
+import { plainCredentials } from "../../../src/server/core/testing/plain-credentials.ts";
 import { Life } from "./life.ts";
 import { type ClockFaults, MachineClock } from "./machine-clock.ts";
 import { MachineDisks, type StoreHabits } from "./machine-disks.ts";

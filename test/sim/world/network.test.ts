@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../../src/base/testing/seeded-random.ts";
-import type { PeerHandler } from "../../../src/peer/index.ts";
+import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { type Message, MessageType } from "../../../src/raft/index.ts";
 import { messageInTest } from "../../../src/raft/testing/message-in-test.ts";
+import type { PeerHandler } from "../../../src/server/peer/index.ts";
 import { Life } from "./life.ts";
 import { calmWeather, Network } from "./network.ts";
 import { Trace } from "./trace.ts";

@@ -1,7 +1,7 @@
-import type { Random } from "../../../src/base/index.ts";
-import { decodeMessage, encodeMessage } from "../../../src/peer/codec/message.ts";
-import type { PeerHandler } from "../../../src/peer/index.ts";
+import type { Random } from "../../../src/platform/base/index.ts";
 import { type Message, MessageType, type ReceivedMessage } from "../../../src/raft/index.ts";
+import { decodeMessage, encodeMessage } from "../../../src/server/peer/codec/message.ts";
+import type { PeerHandler } from "../../../src/server/peer/index.ts";
 import { between, chance } from "./dice.ts";
 import type { Life } from "./life.ts";
 import type { Trace } from "./trace.ts";

@@ -1,13 +1,16 @@
-import type { Clock, MonotonicMs, Random } from "../../../src/base/index.ts";
-import { decodeMessage, encodeMessage } from "../../../src/peer/codec/message.ts";
+import type { Clock, MonotonicMs, Random } from "../../../src/platform/base/index.ts";
+import type { Message, ReceivedMessage } from "../../../src/raft/index.ts";
+import { decodeMessage, encodeMessage } from "../../../src/server/peer/codec/message.ts";
 import type {
   PeerHandler,
   PeerQueries,
   PeerTransport,
   SnapshotBody,
-} from "../../../src/peer/index.ts";
-import { snapshotResponseTimeoutMs, snapshotSilenceMaxMs } from "../../../src/peer/limits.ts";
-import type { Message, ReceivedMessage } from "../../../src/raft/index.ts";
+} from "../../../src/server/peer/index.ts";
+import {
+  snapshotResponseTimeoutMs,
+  snapshotSilenceMaxMs,
+} from "../../../src/server/peer/limits.ts";
 import { chance } from "./dice.ts";
 import type { Life } from "./life.ts";
 import type { Endpoint, Network } from "./network.ts";

@@ -1,4 +1,4 @@
-import type { Timer } from "../../../src/base/index.ts";
+import type { Timer } from "../../../src/platform/base/index.ts";
 
 interface Event {
   readonly atMs: number;

@@ -2,7 +2,7 @@
 // is correct by construction; then one error is inserted.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fc } from "../../../src/base/testing/fast-check.ts";
+import { fc } from "../../../src/platform/base/testing/fast-check.ts";
 import { checkHistory } from "./check-history.ts";
 import { KeySpace } from "./key-space.ts";
 import type {

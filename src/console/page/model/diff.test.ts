@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fc } from "../../../base/testing/fast-check.ts";
+import { fc } from "../../../platform/base/testing/fast-check.ts";
 import { diffLines, foldDiff } from "./diff.ts";
 
 const texts = fc

@@ -1,4 +1,4 @@
-// What `etcdctl doctor` says (src/ctl/doctor/examine.ts), in Chinese. {1}, {2} and so on stand for names and numbers.
+// What `etcdctl doctor` says (src/admin/doctor/examine.ts), in Chinese. {1}, {2} and so on stand for names and numbers.
 const pairs: readonly (readonly [string, string])[] = [
   ["cluster", "集群"],
   ["backups", "备份"],

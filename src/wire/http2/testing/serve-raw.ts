@@ -1,4 +1,4 @@
-import { ManualClock } from "../../../base/testing/manual-clock.ts";
+import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import type { Http2Connection } from "../connection.ts";
 import type { ConnectionError } from "../error-code.ts";
 import { Http2Server, type Http2ServerOptions } from "../server.ts";

@@ -1,5 +1,5 @@
 // Random messages of any type, generated from the codec's own field descriptors.
-import { type Arbitrary, fc } from "../../../base/testing/fast-check.ts";
+import { type Arbitrary, fc } from "../../../platform/base/testing/fast-check.ts";
 import type { AnyCodec, AnyMessage, FieldDescriptor, MessageField } from "../codec.ts";
 
 const nestingMax = 3;

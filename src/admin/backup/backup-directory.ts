@@ -1,0 +1,235 @@
+// A directory of backups, used by one process at a time:
+//
+//   etcd-<time>-r<revision>.db    a verified backup
+//   etcd-<time>-r<revision>.<first>.changes
+//                                 changes written after that backup, see change-file.ts
+//   .etcd-backup-lock             held while one is made
+//   .etcd-backup-in-progress/     the snapshot being verified, and the test restore
+import { mkdir, readdir, rename, rm, stat, statfs } from "node:fs/promises";
+import { join } from "node:path";
+import { humanBytes } from "../../platform/base/index.ts";
+import {
+  type Account,
+  actAs,
+  findAccountById,
+  findOwner,
+  handOver,
+  hostDisk,
+  isRoot,
+  isThere,
+  makeDurableDirectory,
+  makeNamesDurable,
+  may,
+  rejectUntrustedLinks,
+  tryLock,
+} from "../../platform/host/index.ts";
+import { parseChangeFileName, stemOf } from "./change-file.ts";
+
+const directoryMode = 0o700;
+const lockName = ".etcd-backup-lock";
+const clearRetriesMax = 5;
+const scratchName = ".etcd-backup-in-progress";
+
+/** What backups and their recording create. */
+const backupNames = /^\.?etcd-/;
+
+/**
+ * Creates the directory if it is missing, durably.
+ * @returns the account that root has to use it as, which now owns the backups in it; undefined if there is none to switch to
+ */
+export async function prepareBackupDirectory(path: string): Promise<Account | undefined> {
+  const account = await findOwner(path);
+  if (account !== undefined && isRoot() && (await isThere(path))) {
+    await handOver(path, { account, names: backupNames });
+    const found = await stat(path);
+    if (found.uid !== account.uid && !may(account, found, "write")) {
+      // A directory of root with unrelated files in it.
+      await rejectUntrustedLinks(path);
+      return undefined;
+    }
+  }
+  await actAs(account, () => makeDurableDirectory(path, { mode: directoryMode }));
+  return account;
+}
+
+/** If root could not act as the directory's owner, this gives that owner the backups afterwards. No lock may be held in it. */
+export async function handOverBackups(path: string): Promise<void> {
+  const found = await stat(path);
+  if (!isRoot() || found.uid === 0) return;
+  await handOver(path, { account: await findAccountById(found), names: backupNames });
+}
+
+export interface BackupDirectory {
+  readonly path: string;
+  /** The account to use its files as: see `actAs`. The methods do that themselves. */
+  readonly owner: Account | undefined;
+  /** The snapshot that is not verified yet. */
+  readonly unverified: string;
+  /** Directory of the test restore. */
+  readonly restored: string;
+  /** Existing backups, in no particular order. */
+  list(): Promise<Backup[]>;
+  sizeOf(backup: Backup): Promise<number>;
+  /** @throws {Error} if less space is free */
+  needRoom(bytes: number, what: string): Promise<void>;
+  /** Turns the verified snapshot into a backup, durably. It replaces one of the same second and revision. */
+  accept(backup: Backup): Promise<void>;
+  /** Removes a backup, durably. */
+  remove(backup: Backup): Promise<void>;
+  /** Removes everything not accepted, and releases the lock. */
+  close(): Promise<void>;
+}
+
+/**
+ * Creates the directory if it is missing, durably, and removes what a killed process has left.
+ * @throws {Error} if another process is using it, or it cannot be used
+ */
+export async function openBackupDirectory(path: string): Promise<BackupDirectory> {
+  const owner = await prepareBackupDirectory(path);
+  const asOwner = <T>(work: () => Promise<T>): Promise<T> => actAs(owner, work);
+  const lock = await asOwner(async () => lockOr(path));
+  const scratch = join(path, scratchName);
+  // An interrupted restore may still be writing.
+  const clear = () =>
+    asOwner(() => rm(scratch, { recursive: true, force: true, maxRetries: clearRetriesMax }));
+  try {
+    await clear();
+    await asOwner(() => mkdir(scratch, { mode: directoryMode }));
+  } catch (error) {
+    lock.release();
+    throw error;
+  }
+  const unverified = join(scratch, "snapshot.db");
+  return {
+    path,
+    owner,
+    unverified,
+    restored: join(scratch, "restored"),
+    list: () => listBackups(path),
+    sizeOf: async ({ name }) => (await stat(join(path, name))).size,
+    async needRoom(bytes, what) {
+      const { bavail, bsize } = await statfs(path);
+      const free = bavail * bsize;
+      if (free >= bytes) return;
+      throw new Error(
+        `${path} has ${humanBytes(free)} free, ${what} needs ${humanBytes(bytes)}: make room, or choose another --directory`,
+      );
+    },
+    accept: ({ name }) =>
+      asOwner(async () => {
+        await rename(unverified, join(path, name));
+        await makeNamesDurable(hostDisk(), join(path, name));
+      }),
+    remove: ({ name }) =>
+      asOwner(async () => {
+        // Change files are useless without their backup.
+        for (const file of await readdir(path)) {
+          if (parseChangeFileName(file)?.backup === stemOf(name)) await rm(join(path, file));
+        }
+        await rm(join(path, name));
+        await makeNamesDurable(hostDisk(), join(path, name));
+      }),
+    async close() {
+      await clear().finally(() => lock.release());
+      if (owner === undefined) await handOverBackups(path);
+    },
+  };
+}
+
+/** Undefined if there is none. */
+export async function newestBackup(directory: string): Promise<Backup | undefined> {
+  return newestFirst(await listBackups(directory))[0];
+}
+
+/** The content of the directory, without creating anything in it. */
+async function listBackups(path: string): Promise<Backup[]> {
+  const entries = await readdir(path, { withFileTypes: true });
+  return entries
+    .filter((entry) => entry.isFile())
+    .flatMap(({ name }) => parseBackupName(name) ?? []);
+}
+
+function lockOr(path: string): { release(): void } {
+  let lock: { release(): void } | undefined;
+  try {
+    lock = tryLock(join(path, lockName));
+  } catch (error) {
+    const { message } = error as Error;
+    throw new Error(`cannot lock ${join(path, lockName)}: ${message}`, { cause: error });
+  }
+  if (lock === undefined) throw new Error(`another backup into ${path} is running`);
+  return lock;
+}
+
+// The name of a backup contains its time and the cluster's revision: `etcd-2030-06-15T021503Z-r48211.db`. Names sort by time. Files
+// with other names are ignored: a renamed backup is kept for good.
+
+export interface Backup {
+  readonly name: string;
+  /** Milliseconds since 1970, in whole seconds. */
+  readonly takenAtMs: number;
+  readonly revision: number;
+}
+
+const form = /^etcd-(\d{4}-\d\d-\d\dT)(\d\d)(\d\d)(\d\d)Z-r(\d{1,16})\.db$/;
+
+export function backupOf(takenAt: Date, revision: number): Backup {
+  const time = takenAt.toISOString().slice(0, 19).replaceAll(":", "");
+  const name = `etcd-${time}Z-r${revision}.db`;
+  return { name, takenAtMs: Math.floor(takenAt.getTime() / 1_000) * 1_000, revision };
+}
+
+/** Undefined if it is not the name of a backup. */
+export function parseBackupName(name: string): Backup | undefined {
+  const match = form.exec(name);
+  if (match === null) return undefined;
+  const [, day, hour, minute, second, digits] = match;
+  const takenAtMs = Date.parse(`${day}${hour}:${minute}:${second}Z`);
+  const revision = Number(digits);
+  if (Number.isNaN(takenAtMs)) return undefined;
+  // A name that differs from the one written for these values belongs to another program.
+  return backupOf(new Date(takenAtMs), revision).name === name
+    ? { name, takenAtMs, revision }
+    : undefined;
+}
+
+// Decides which backups to remove after a new one was verified. Pure functions.
+
+export interface Retention {
+  /** Maximum number of backups; 0 for no limit. */
+  readonly countMax: number;
+  /** Age at which a backup is removed, in milliseconds; 0 for no limit. */
+  readonly ageMsMax: number;
+  /** Number of newest backups, at least 1, that are kept regardless of age. */
+  readonly countMin: number;
+}
+
+/** What to do with earlier backups. */
+export type Clearance =
+  | { readonly kind: "remove"; readonly surplus: readonly Backup[] }
+  /** An earlier backup is ahead of the new one: they are from different clusters, or the cluster was restored to an earlier state. */
+  | { readonly kind: "hold"; readonly ahead: Backup };
+
+/**
+ * The new backup counts, and is never removed. If the cluster has lost revisions nothing is removed: the old backups may be the last
+ * ones that contain them.
+ */
+export function clearanceOf(
+  added: Backup,
+  earlier: readonly Backup[],
+  { countMax, ageMsMax, countMin }: Retention,
+): Clearance {
+  const ahead = earlier.find(({ revision }) => revision > added.revision);
+  if (ahead !== undefined) return { kind: "hold", ahead };
+  const surplus = newestFirst(earlier).filter((backup, n) => {
+    const place = n + 1;
+    const isTooMany = countMax > 0 && place >= countMax;
+    const isTooOld = ageMsMax > 0 && added.takenAtMs - backup.takenAtMs > ageMsMax;
+    return isTooMany || (isTooOld && place >= countMin);
+  });
+  return { kind: "remove", surplus };
+}
+
+export function newestFirst<B extends Backup>(backups: readonly B[]): B[] {
+  return backups.toSorted((a, b) => b.takenAtMs - a.takenAtMs || b.revision - a.revision);
+}

@@ -1,0 +1,225 @@
+// A change file holds the writes to a cluster after a backup. It is stored next to the backup:
+//
+//   etcd-<time>-r<revision>.<first revision, 16 digits>.changes
+//
+// It is a sequence of frames, and only ever grows: 4 bytes length of kind and body, 4 bytes CRC-32C of both, 1 byte kind, body. Numbers are
+// big-endian, times are milliseconds since 1970. A crash may leave an incomplete frame at the end, which the next writer cuts off.
+import { type FileHandle, open } from "node:fs/promises";
+import { join } from "node:path";
+import { crc32c } from "../../platform/base/index.ts";
+import { hostDisk, makeNamesDurable, openTrusted } from "../../platform/host/index.ts";
+import { etcdserverpb, type mvccpb } from "../../wire/protobuf/index.ts";
+import { frameBytesMax, readBlockBytes } from "./limits.ts";
+
+export type ChangeFrame =
+  /** The first frame: the cluster ID and the revision of the backup. */
+  | { readonly kind: "begin"; readonly clusterId: bigint; readonly after: number }
+  /** Whole revisions, in order. Late: written at an unknown time since the frame before. */
+  | {
+      readonly kind: "changes";
+      readonly atMs: number;
+      readonly isLate: boolean;
+      readonly events: readonly mvccpb.Event[];
+    }
+  /** Until this time the cluster had written nothing after the last recorded revision. */
+  | { readonly kind: "quiet"; readonly atMs: number }
+  /** The TTL of a lease in seconds. Precedes the first change that uses the lease. */
+  | { readonly kind: "lease"; readonly id: bigint; readonly term: bigint };
+
+const kinds = ["begin", "changes", "late changes", "quiet", "lease"] as const;
+const headBytes = 8;
+const fileMode = 0o600;
+
+function encodeFrame(frame: ChangeFrame): Buffer {
+  const [kind, body] = contentOf(frame);
+  const bytes = Buffer.allocUnsafe(headBytes + 1 + body.length);
+  bytes.writeUInt32BE(1 + body.length, 0);
+  bytes.writeUInt8(kinds.indexOf(kind), headBytes);
+  body.copy(bytes, headBytes + 1);
+  bytes.writeUInt32BE(crc32c(0, bytes.subarray(headBytes)), 4);
+  return bytes;
+}
+
+function contentOf(frame: ChangeFrame): [kind: (typeof kinds)[number], body: Buffer] {
+  switch (frame.kind) {
+    case "begin":
+      return ["begin", numbers(frame.clusterId, BigInt(frame.after))];
+    case "changes": {
+      const answer = etcdserverpb.WatchResponse.create({ events: frame.events });
+      const events = etcdserverpb.WatchResponse.encode(answer);
+      const kind = frame.isLate ? "late changes" : "changes";
+      return [kind, Buffer.concat([numbers(BigInt(frame.atMs)), events])];
+    }
+    case "quiet":
+      return ["quiet", numbers(BigInt(frame.atMs))];
+    case "lease":
+      return ["lease", numbers(BigInt.asUintN(64, frame.id), frame.term)];
+  }
+}
+
+function numbers(...values: readonly bigint[]): Buffer {
+  const bytes = Buffer.alloc(8 * values.length);
+  for (const [n, value] of values.entries()) bytes.writeBigUInt64BE(value, 8 * n);
+  return bytes;
+}
+
+function decodeFrame(kind: (typeof kinds)[number], body: Buffer): ChangeFrame {
+  const number = (n: number): bigint => body.readBigUInt64BE(8 * n);
+  switch (kind) {
+    case "begin":
+      return { kind, clusterId: number(0), after: Number(number(1)) };
+    case "changes":
+    case "late changes": {
+      const { events } = etcdserverpb.WatchResponse.decode(body.subarray(8));
+      return {
+        kind: "changes",
+        atMs: Number(number(0)),
+        isLate: kind === "late changes",
+        events,
+      };
+    }
+    case "quiet":
+      return { kind, atMs: Number(number(0)) };
+    case "lease":
+      return { kind, id: BigInt.asIntN(64, number(0)), term: number(1) };
+  }
+}
+
+interface FoundFrame {
+  readonly frame: ChangeFrame;
+  /** Offset of the next frame. */
+  readonly end: number;
+}
+
+/** Yields frames in order, and stops at the first incomplete or damaged one. */
+export async function* readFrames(path: string): AsyncGenerator<FoundFrame> {
+  const file = await openTrusted(path);
+  try {
+    yield* readOpenFrames(file);
+  } finally {
+    await file.close();
+  }
+}
+
+/** Like `readFrames`; the file stays open. */
+export async function* readOpenFrames(file: FileHandle): AsyncGenerator<FoundFrame> {
+  let bytes: Buffer = Buffer.alloc(0);
+  for (let at = 0; ; ) {
+    const wanted = bytes.length < headBytes ? headBytes : headBytes + bytes.readUInt32BE(0);
+    if (wanted > headBytes + frameBytesMax) return;
+    if (bytes.length < wanted) {
+      const more = await readAt(file, at + bytes.length, Math.max(readBlockBytes, wanted));
+      if (more.length === 0) return;
+      bytes = Buffer.concat([bytes, more]);
+      continue;
+    }
+    const content = bytes.subarray(headBytes, wanted);
+    const kind = kinds[content[0] ?? kinds.length];
+    if (crc32c(0, content) !== bytes.readUInt32BE(4) || kind === undefined) return;
+    at += wanted;
+    yield { frame: decodeFrame(kind, content.subarray(1)), end: at };
+    bytes = bytes.subarray(wanted);
+  }
+}
+
+async function readAt(file: FileHandle, position: number, length: number): Promise<Buffer> {
+  const { bytesRead, buffer } = await file.read(Buffer.alloc(length), 0, length, position);
+  return buffer.subarray(0, bytesRead);
+}
+
+/** Appends frames to a file. */
+export class ChangeWriter {
+  readonly path: string;
+  readonly #file: FileHandle;
+  #sizeBytes: number;
+  #isSynced = false;
+
+  private constructor(path: string, file: FileHandle, sizeBytes: number) {
+    this.path = path;
+    this.#file = file;
+    this.#sizeBytes = sizeBytes;
+  }
+
+  /** A new file, whose name is durable when it resolves. One that was left empty by a crash is replaced. */
+  static async create(path: string, begin: ChangeFrame & { kind: "begin" }): Promise<ChangeWriter> {
+    const file = await open(path, "w", fileMode);
+    const writer = new ChangeWriter(path, file, 0);
+    await writer.append([begin]);
+    await writer.sync();
+    await makeNamesDurable(hostDisk(), path);
+    return writer;
+  }
+
+  /** Continues a file after its last complete frame. */
+  static async resume(path: string, end: number): Promise<ChangeWriter> {
+    const file = await open(path, "r+");
+    await file.truncate(end);
+    return new ChangeWriter(path, file, end);
+  }
+
+  get sizeBytes(): number {
+    return this.#sizeBytes;
+  }
+
+  get isSynced(): boolean {
+    return this.#isSynced;
+  }
+
+  async append(frames: readonly ChangeFrame[]): Promise<void> {
+    const bytes = Buffer.concat(frames.map(encodeFrame));
+    this.#isSynced = false;
+    for (let from = 0; from < bytes.length; ) {
+      const { bytesWritten } = await this.#file.write(
+        bytes,
+        from,
+        bytes.length - from,
+        this.#sizeBytes,
+      );
+      from += bytesWritten;
+      this.#sizeBytes += bytesWritten;
+    }
+  }
+
+  async sync(): Promise<void> {
+    if (this.#isSynced) return;
+    await this.#file.datasync();
+    this.#isSynced = true;
+  }
+
+  async close(): Promise<void> {
+    try {
+      await this.sync();
+    } finally {
+      await this.#file.close();
+    }
+  }
+}
+
+// File names. Change files share the prefix of their backup, and sort by revision.
+
+export interface ChangeFileName {
+  readonly name: string;
+  /** `etcd-2030-06-15T021503Z-r48211` */
+  readonly backup: string;
+  readonly firstRevision: number;
+}
+
+const form = /^(etcd-\d{4}-\d\d-\d\dT\d{6}Z-r\d{1,16})\.(\d{16})\.changes$/;
+
+export function stemOf(backupName: string): string {
+  return backupName.replace(/\.db$/, "");
+}
+
+export function changeFilePath(
+  directory: string,
+  { backup, firstRevision }: Omit<ChangeFileName, "name">,
+): string {
+  return join(directory, `${backup}.${String(firstRevision).padStart(16, "0")}.changes`);
+}
+
+/** Undefined if it is not the name of such a file. */
+export function parseChangeFileName(name: string): ChangeFileName | undefined {
+  const match = form.exec(name);
+  if (match === null) return undefined;
+  return { name, backup: match[1]!, firstRevision: Number(match[2]) };
+}

@@ -1,0 +1,266 @@
+// Reads what was recorded after a backup, and finds the revision that the cluster had at a time.
+import { type FileHandle, readdir } from "node:fs/promises";
+import { join } from "node:path";
+import { openTrusted } from "../../platform/host/index.ts";
+import type { Point, RecordedRevision } from "../../store/datadir/index.ts";
+import type { mvccpb } from "../../wire/protobuf/index.ts";
+import { type Backup, newestFirst, parseBackupName } from "./backup-directory.ts";
+import {
+  type ChangeFileName,
+  type ChangeFrame,
+  parseChangeFileName,
+  readFrames,
+  readOpenFrames,
+  stemOf,
+} from "./change-file.ts";
+
+/** In order of backup and revision. */
+export async function listChangeFiles(directory: string): Promise<ChangeFileName[]> {
+  const names = await readdir(directory);
+  return names.sort().flatMap((name) => parseChangeFileName(name) ?? []);
+}
+
+/** The cluster's progress at a point in time. */
+interface Progress {
+  readonly atMs: number;
+  /** Whole revisions, in order; empty if nothing was written. */
+  readonly revisions: readonly RecordedRevision[];
+  /** Whether the revisions were written at an unknown time since the previous `Progress`. */
+  readonly isLate: boolean;
+}
+
+interface ProgressOptions {
+  readonly onLease?: (lease: ChangeFrame & { readonly kind: "lease" }) => void;
+  /** The change files by path, in order, if they are open already. */
+  readonly opened?: ReadonlyMap<string, FileHandle> | undefined;
+}
+
+/** The paths of the change files of this backup and of later ones, in order. */
+async function listFilesAfter(directory: string, backup: Backup): Promise<string[]> {
+  const files = await listChangeFiles(directory);
+  const stem = stemOf(backup.name);
+  return files.filter((file) => file.backup >= stem).map(({ name }) => join(directory, name));
+}
+
+/**
+ * All that was recorded after the backup, also in the files of later backups.
+ * @throws {Error} naming the revisions that are missing, if something follows them
+ */
+async function* progressAfter(
+  directory: string,
+  backup: Backup,
+  { onLease, opened }: ProgressOptions = {},
+): AsyncGenerator<Progress> {
+  let last = backup.revision;
+  let lastMs: number | undefined;
+  let clusterId: bigint | undefined;
+  for (const path of opened?.keys() ?? (await listFilesAfter(directory, backup))) {
+    const file = opened?.get(path);
+    for await (const { frame } of file === undefined ? readFrames(path) : readOpenFrames(file)) {
+      if (frame.kind === "begin") {
+        clusterId ??= frame.clusterId;
+        if (frame.clusterId !== clusterId) return;
+        continue;
+      }
+      if (frame.kind === "lease") {
+        onLease?.(frame);
+        continue;
+      }
+      // The clock may have been set back.
+      const atMs = Math.max(frame.atMs, lastMs ?? 0);
+      const isLate = frame.kind === "changes" && frame.isLate;
+      const all = frame.kind === "changes" ? revisionsOf(frame.events) : [];
+      const revisions = all.filter(({ revision }) => revision > last);
+      // The file of an earlier backup has covered that time.
+      if (revisions.length === 0 && frame.atMs < atMs) continue;
+      const next = revisions[0]?.revision ?? last + 1;
+      if (next !== last + 1)
+        throw new Error(gapText({ from: last + 1, to: next - 1, lastMs, atMs }));
+      last = revisions.at(-1)?.revision ?? last;
+      lastMs = atMs;
+      yield { atMs, revisions, isLate };
+    }
+  }
+}
+
+interface Gap {
+  readonly from: number;
+  readonly to: number;
+  readonly lastMs: number | undefined;
+  readonly atMs: number;
+}
+
+function gapText({ from, to, lastMs, atMs }: Gap): string {
+  const which = from === to ? `revision ${from} was` : `revisions ${from} to ${to} were`;
+  const since = lastMs === undefined ? "before" : `between ${timeText(lastMs)} and`;
+  return `${which} not recorded, ${since} ${timeText(atMs)}`;
+}
+
+function revisionsOf(events: readonly mvccpb.Event[]): RecordedRevision[] {
+  const revisions: { revision: number; events: mvccpb.Event[] }[] = [];
+  for (const event of events) {
+    const revision = event.kv!.modRevision;
+    const current = revisions.at(-1);
+    if (current?.revision === revision) current.events.push(event);
+    else revisions.push({ revision, events: [event] });
+  }
+  return revisions;
+}
+
+export function timeText(ms: number): string {
+  return new Date(ms).toISOString().replace(/\.000Z$/, "Z");
+}
+
+export type Wanted =
+  | { readonly kind: "latest" }
+  | { readonly kind: "revision"; readonly revision: number }
+  /** Includes all writes up to this time. */
+  | { readonly kind: "time"; readonly atMs: number };
+
+export interface ChosenPoint {
+  readonly backup: Backup;
+  readonly revision: number;
+  /** When the cluster is known to have been at this revision; undefined if only the backup's time is known. */
+  readonly atMs: number | undefined;
+  readonly point: Point;
+}
+
+/** @throws {Error} saying what can be reached instead */
+export async function choosePoint(directory: string, wanted: Wanted): Promise<ChosenPoint> {
+  const names = await readdir(directory).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === "ENOENT") return [];
+    throw new Error(`cannot read the backups: ${error.message}`, { cause: error });
+  });
+  const backups = newestFirst(names.flatMap((name) => parseBackupName(name) ?? []));
+  if (backups.length === 0) throw new Error(`${directory} has no backup`);
+  switch (wanted.kind) {
+    case "latest":
+      return chosen(directory, backups[0]!, await endOf(directory, backups[0]!));
+    case "revision":
+      return atRevision(directory, backups, wanted.revision);
+    case "time":
+      return atTime(directory, backups, wanted.atMs);
+  }
+}
+
+interface Reached {
+  readonly revision: number;
+  readonly atMs: number | undefined;
+}
+
+async function endOf(directory: string, backup: Backup): Promise<Reached> {
+  let reached: Reached = { revision: backup.revision, atMs: undefined };
+  for await (const { revisions, atMs } of progressAfter(directory, backup)) {
+    reached = { revision: revisions.at(-1)?.revision ?? reached.revision, atMs };
+  }
+  return reached;
+}
+
+async function atRevision(
+  directory: string,
+  backups: readonly Backup[],
+  revision: number,
+): Promise<ChosenPoint> {
+  const backup = backups.find((candidate) => candidate.revision <= revision);
+  if (backup === undefined) {
+    const oldest = backups.at(-1)!;
+    throw new Error(
+      `revision ${revision} is before the oldest backup, of ${timeText(oldest.takenAtMs)} at revision ${oldest.revision}`,
+    );
+  }
+  if (backup.revision === revision) return chosen(directory, backup, { revision, atMs: undefined });
+  let last = backup.revision;
+  for await (const { revisions, atMs, isLate } of progressAfter(directory, backup)) {
+    last = revisions.at(-1)?.revision ?? last;
+    if (last < revision) continue;
+    return chosen(directory, backup, { revision, atMs: isLate ? undefined : atMs });
+  }
+  throw new Error(
+    `revision ${revision} is not in the backups: after the backup of ${timeText(backup.takenAtMs)} at revision ${backup.revision}, ${last === backup.revision ? "nothing was recorded" : `changes are recorded up to revision ${last}`}`,
+  );
+}
+
+async function atTime(
+  directory: string,
+  backups: readonly Backup[],
+  atMs: number,
+): Promise<ChosenPoint> {
+  const before = backups.filter(({ takenAtMs }) => takenAtMs <= atMs);
+  if (before.length === 0) {
+    const oldest = timeText(backups.at(-1)!.takenAtMs);
+    throw new Error(`${timeText(atMs)} is before the oldest backup, of ${oldest}`);
+  }
+  let known: string | undefined;
+  for (const backup of before) {
+    const found = await lastUntil(directory, backup, atMs);
+    if (found.kind === "found") return chosen(directory, backup, found);
+    // A backup may contain writes from just after its timestamp. In that case the previous backup is needed.
+    known ??= found.reason;
+  }
+  throw new Error(`what was written until ${timeText(atMs)} is not known: ${known}`);
+}
+
+type Search =
+  | { readonly kind: "found"; readonly revision: number; readonly atMs: number }
+  | { readonly kind: "unknown"; readonly reason: string };
+
+async function lastUntil(directory: string, backup: Backup, atMs: number): Promise<Search> {
+  let reached: { readonly revision: number; readonly atMs: number } | undefined;
+  let revision = backup.revision;
+  for await (const step of progressAfter(directory, backup)) {
+    const next = step.revisions.at(-1)?.revision ?? revision;
+    if (step.atMs > atMs) {
+      if (reached === undefined) {
+        const reason = `changes are recorded from ${timeText(step.atMs)} on, when the cluster was at revision ${next}`;
+        return { kind: "unknown", reason };
+      }
+      if (!step.isLate || next === revision) return { kind: "found", ...reached };
+      const which = `revisions ${revision + 1} to ${next}`;
+      const reason = `nobody recorded when ${which} were written, between ${timeText(reached.atMs)} and ${timeText(step.atMs)}; choose one of them by --revision`;
+      return { kind: "unknown", reason };
+    }
+    revision = next;
+    reached = { revision, atMs: step.atMs };
+  }
+  const from = `the backup of ${timeText(backup.takenAtMs)} at revision ${backup.revision}`;
+  const reason =
+    reached === undefined
+      ? `nothing was recorded after ${from}`
+      : `changes are recorded until ${timeText(reached.atMs)}, revision ${reached.revision}`;
+  return { kind: "unknown", reason };
+}
+
+function chosen(directory: string, backup: Backup, { revision, atMs }: Reached): ChosenPoint {
+  const terms = new Map<bigint, bigint>();
+  let opened: Map<string, FileHandle> | undefined;
+  const point: Point = {
+    snapshot: join(directory, backup.name),
+    async withOpenFiles(work) {
+      opened = new Map();
+      try {
+        const paths = revision === backup.revision ? [] : await listFilesAfter(directory, backup);
+        for (const path of paths) opened.set(path, await openTrusted(path));
+        return await work();
+      } finally {
+        for (const file of opened.values()) await file.close();
+        opened = undefined;
+      }
+    },
+    async *changes() {
+      if (revision === backup.revision) return;
+      const onLease = ({ id, term }: { readonly id: bigint; readonly term: bigint }): void => {
+        terms.set(id, term);
+      };
+      for await (const { revisions } of progressAfter(directory, backup, { onLease, opened })) {
+        for (const recorded of revisions) {
+          if (recorded.revision > revision) return;
+          yield recorded;
+          if (recorded.revision === revision) return;
+        }
+      }
+      throw new Error(`revision ${revision} is no longer recorded`);
+    },
+    leaseTerm: (id) => terms.get(id) || undefined,
+  };
+  return { backup, revision, atMs, point };
+}

@@ -1,0 +1,254 @@
+// What the commands write and say. The clock is the test's; members are not running: test/server/tls has those.
+import assert from "node:assert/strict";
+import { X509Certificate } from "node:crypto";
+import { mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { runEtcdctl } from "../../bin/etcdctl/commands.ts";
+import { fakeWorld } from "../../platform/cli/testing/fake-world.ts";
+import { namesOf, readCertificates, readRevocationList } from "../../platform/tls/index.ts";
+import { TestAuthority } from "../../platform/tls/testing/test-authority.ts";
+
+const dayMs = 24 * 3_600_000;
+const conf = `ETCD_NAME=m1
+ETCD_LISTEN_CLIENT_URLS=https://0.0.0.0:2379
+ETCD_ADVERTISE_CLIENT_URLS=https://m1.test:2379
+ETCD_LISTEN_PEER_URLS=https://10.0.0.1:2380
+ETCD_INITIAL_ADVERTISE_PEER_URLS=https://10.0.0.1:2380
+ETCD_INITIAL_CLUSTER=m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380
+ETCD_CERT_FILE=PKI/m1.crt
+ETCD_KEY_FILE=PKI/m1.key
+ETCD_PEER_CERT_FILE=PKI/m1.crt
+ETCD_PEER_KEY_FILE=PKI/m1.key
+`;
+
+async function machine(t: TestContext) {
+  const folder = await mkdtemp(join(tmpdir(), "etcdctl-certs-"));
+  t.after(() => rm(folder, { recursive: true, force: true }));
+  const file = join(folder, "etcd.conf");
+  await writeFile(file, conf.replaceAll("PKI", join(folder, "pki")));
+  const at = (...path: string[]) => join(folder, ...path);
+  const run = async (...args: string[]) => {
+    const world = fakeWorld();
+    const exitCode = await runEtcdctl(["certs", ...args, "--file", file], world);
+    return { exitCode, stdout: world.stdoutText, stderr: world.stderrText };
+  };
+  return {
+    at,
+    run,
+    /** @returns standard output */
+    async certs(...args: string[]) {
+      const { exitCode, stdout, stderr } = await run(...args);
+      assert.equal(exitCode, 0, stderr);
+      return stdout;
+    },
+    certificate: async (...path: string[]) => new X509Certificate(await readFile(at(...path))),
+    trusted: async (...path: string[]) =>
+      readCertificates({ setting: "", path: "" }, await readFile(at(...path))),
+  };
+}
+
+test("members get certificates for all names in the settings, and files where the settings have them", async (t) => {
+  const { at, certs, certificate, run } = await machine(t);
+  assert.match(
+    await certs("init"),
+    /^Created the certificate authority "etcd CA .*authority\.json, valid until/,
+  );
+  assert.match((await run("show")).stdout, /m1: its files were not checked|--cert-file/);
+  const printed = await certs("issue", "member");
+  const own = await certificate("pki", "m1.crt");
+  assert.deepEqual(namesOf(own), {
+    dns: ["m1.test", "localhost", "etcd-member"],
+    ip: ["10.0.0.1", "127.0.0.1", "0:0:0:0:0:0:0:1"],
+  });
+  const [authority] = readCertificates({ setting: "", path: "" }, await readFile(at("pki/ca.crt")));
+  assert.ok(own.verify(authority!.publicKey));
+  const other = at("ca", "members", "m2");
+  assert.ok(printed.includes(`Next:\n  tar -cC ${other} pki | ssh root@10.0.0.2 tar -xC ${at()}`));
+  assert.deepEqual(await readdir(join(other, "pki")), [
+    "ca.crt",
+    "m2.crt",
+    "m2.key",
+    "revoked.crl",
+  ]);
+  for (const path of ["ca", "pki", "ca/members/m2/pki"]) {
+    assert.equal((await stat(at(path))).mode & 0o777, 0o700, path);
+  }
+  for (const path of ["ca/authority.json", "pki/m1.key", "ca/members/m2/pki/m2.key"]) {
+    assert.equal((await stat(at(path))).mode & 0o777, 0o600, path);
+  }
+});
+
+test("a second run changes nothing, and mends what is missing or no longer right", async (t) => {
+  const { at, certs, certificate } = await machine(t);
+  await certs("init");
+  assert.match(await certs("init"), /^Found the certificate authority/);
+  await certs("issue", "member", "m4=10.0.0.4,m4.test");
+  const first = await certificate("ca/members/m4/pki/m4.crt");
+  assert.match(
+    await certs("issue", "member", "m4=10.0.0.4,m4.test"),
+    /^Kept the certificate for m4.*\n$/,
+  );
+  await rm(at("ca/members/m4/pki/m4.key"));
+  assert.match(
+    await certs("issue", "member", "m4=10.0.0.4,m4.test"),
+    /^Issued a certificate for m4/,
+  );
+  const second = await certificate("ca/members/m4/pki/m4.crt");
+  assert.notEqual(second.serialNumber, first.serialNumber);
+  assert.match(await certs("issue", "member", "m4=10.0.0.44"), /^Issued a certificate for m4/);
+});
+
+test("without the authority, the certificate of this machine is shown", async (t) => {
+  const { at, certs, run } = await machine(t);
+  assert.match((await run("show")).stdout, /^Found no authority in .*, and no certificate of/);
+  assert.ok(
+    (await certs("init")).includes(
+      `Next:\n  etcdctl certs --file ${at("etcd.conf")} issue member\n`,
+    ),
+  );
+  await certs("issue", "member");
+  await rm(at("ca"), { recursive: true });
+  const { stdout } = await run("show");
+  assert.match(
+    stdout,
+    /^Found no authority.*\nm1 {2}member .* days left, for 10\.0\.0\.1, .*m1\.test/,
+  );
+});
+
+test("files of other authorities are left as they are", async (t) => {
+  const { at, certs, run } = await machine(t);
+  await certs("init");
+  await certs("issue", "client", "app");
+  const other = await TestAuthority.create(t);
+  const { cert, key } = await other.issue("m1");
+  await certs("issue", "member");
+  for (const [path, foreign] of [
+    ["pki/m1.crt", cert],
+    ["pki/ca.crt", other.caFile],
+    ["pki/revoked.crl", cert],
+  ] as const) {
+    const before = await readFile(at(path));
+    const bytes = await readFile(foreign);
+    await writeFile(at(path), bytes);
+    const { exitCode, stderr } = await run("renew", "m1");
+    assert.equal(exitCode, 1);
+    assert.match(
+      stderr,
+      new RegExp(`${path} was not issued by this authority and is not replaced`),
+    );
+    assert.deepEqual(await readFile(at(path)), bytes);
+    await writeFile(at(path), before);
+  }
+  await rm(at("pki/m1.crt"));
+  await writeFile(at("pki/m1.key"), await readFile(key));
+  assert.match((await run("renew", "m1")).stderr, /m1\.key was not issued by this authority/);
+});
+
+test("what is due is renewed, and shown before it fails", async (t) => {
+  const { certs, run, certificate } = await machine(t);
+  t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
+  await certs("init");
+  await certs("issue", "client", "long", "--days", "1000");
+  await certs("issue", "client", "short", "--days", "90");
+  assert.match(await certs("renew"), /^No certificate needs renewal: all 2 have more than a third/);
+  t.mock.timers.tick(70 * dayMs);
+  assert.match(
+    (await run("show")).stdout,
+    /warning {2}short: the certificate ends in \d+ days.*\n.*etcdctl certs renew short/,
+  );
+  const before = await certificate("ca/clients/long/long.crt");
+  assert.match(await certs("renew"), /^Issued a certificate for short/);
+  assert.equal((await certificate("ca/clients/long/long.crt")).serialNumber, before.serialNumber);
+  assert.match(
+    await certs("renew", "--all"),
+    /^Issued a certificate for long.*(?:\n .*)*\nIssued a certificate for short/,
+  );
+});
+
+test("all certificates of somebody are revoked, and members are told", async (t) => {
+  const { at, certs, run, certificate } = await machine(t);
+  await certs("init");
+  await certs("issue", "member");
+  await certs("issue", "client", "alice", "bob");
+  const first = await certificate("ca/clients/alice/alice.crt");
+  await certs("renew", "alice");
+  const second = await certificate("ca/clients/alice/alice.crt");
+  assert.match(
+    await certs("revoke", "alice"),
+    /^Revoked all certificates of alice\n {2}wrote .*(?:\n {2}wrote .*)*\nNext:\n {2}tar /,
+  );
+  for (const path of [at("pki/revoked.crl"), at("ca/members/m2/pki/revoked.crl")]) {
+    const file = { setting: "", path };
+    const { serials } = await readRevocationList(file, await readFile(path), async () => {});
+    assert.deepEqual(serials, new Set([second.serialNumber, first.serialNumber]));
+  }
+  assert.equal(await certs("revoke", "alice"), "alice has no valid certificate left\n");
+  const { stderr, exitCode } = await run("revoke", "carol");
+  assert.equal(exitCode, 128);
+  assert.match(stderr, /carol has no valid certificate\. Valid are those of bob, m1, m2/);
+  const shown = JSON.parse((await run("show", "-w", "json")).stdout) as {
+    certificates: { name: string; isRevoked: boolean }[];
+  };
+  const revoked = shown.certificates.filter(({ isRevoked }) => isRevoked);
+  assert.deepEqual(
+    revoked.map(({ name }) => name),
+    ["alice"],
+  );
+  assert.match(await certs("issue", "client", "alice"), /^Issued a certificate for alice/);
+});
+
+test("the authority is replaced in three steps, and one that was broken off is finished", async (t) => {
+  const { at, certs, run, certificate, trusted } = await machine(t);
+  await certs("init");
+  await certs("issue", "member");
+  const [old] = await trusted("pki/ca.crt");
+  assert.match(await certs("rotate-ca"), /^Step 1 of 3/);
+  assert.equal((await trusted("pki/ca.crt")).length, 2);
+  assert.ok((await certificate("pki/m1.crt")).verify(old!.publicKey));
+
+  const own = await readFile(at("pki/m1.crt"));
+  await writeFile(at("pki/m1.crt"), "somebody else's");
+  assert.equal((await run("rotate-ca", "--force")).exitCode, 1);
+  await writeFile(at("pki/m1.crt"), own);
+  assert.match(await certs("rotate-ca", "--force"), /^Step 2 of 3: /);
+  const state = JSON.parse(await readFile(at("ca/authority.json"), "utf8"));
+  state.issued[0].isPending = true;
+  await writeFile(at("ca/authority.json"), JSON.stringify(state));
+  assert.match(
+    await certs("rotate-ca", "--force"),
+    /^Step 2 of 3, continued.*\nIssued a certificate for m2/,
+  );
+  const [next] = await trusted("pki/ca.crt");
+  for (const path of ["pki/m1.crt", "ca/members/m2/pki/m2.crt"]) {
+    assert.ok((await certificate(path)).verify(next!.publicKey), path);
+  }
+  assert.equal((await trusted("ca/members/m2/pki/ca.crt")).length, 2);
+  assert.match(await certs("rotate-ca", "--force"), /^Step 3 of 3/);
+  assert.deepEqual(
+    (await trusted("ca/members/m2/pki/ca.crt")).map(({ subject }) => subject),
+    [next!.subject],
+  );
+});
+
+test("mistakes are told with what is allowed", async (t) => {
+  const { certs, run } = await machine(t);
+  const refusals: [string[], RegExp][] = [
+    [["renew"], /there is no authority in .*: create one with etcdctl certs init/],
+    [["issue", "member", "m4"], /members must be given as NAME=ADDRESS,\.\.\.: "m4"/],
+    [["issue", "client"], /needs names/],
+    [["issue", "client", "../a"], /a name must be of letters, .*: "\.\.\/a"/],
+    [["issue", "client", "m1"], /m1 is a member already: want another name/],
+    [["issue", "client", "a", "--days", "0"], /--days must be at least 1: 0/],
+  ];
+  for (const [args, message] of refusals) {
+    const { exitCode, stderr } = await run(...args);
+    assert.notEqual(exitCode, 0, args.join(" "));
+    assert.match(stderr, message);
+    if (args[0] === "renew") {
+      await certs("init");
+      await certs("issue", "member");
+    }
+  }
+});

@@ -1,0 +1,263 @@
+// Delivers files: to the member of this machine directly, to other machines and clients through folders that are copied there.
+//
+//   <ca-dir>/members/m2/pki/   to be copied next to the settings file of m2
+//   <ca-dir>/clients/alice/    to be copied to alice
+import { X509Certificate } from "node:crypto";
+import { lchown, readFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { CliError, exitCodes } from "../../platform/cli/index.ts";
+import {
+  type Account,
+  accountOf,
+  asOwnerOfName,
+  isRoot,
+  isThere,
+  makeDurableDirectory,
+  replaceFile,
+} from "../../platform/host/index.ts";
+import { isRevocationListOf, readCertificates } from "../../platform/tls/index.ts";
+import type { Authority, HolderRequest, Issued, MadeCertificate } from "./authority.ts";
+import {
+  certificateFolder,
+  filesIn,
+  type HostSettings,
+  type MemberFiles,
+} from "./host-settings.ts";
+
+type OwnMember = Pick<HostSettings, "name" | "files">;
+type Holder = Pick<Issued, "name" | "kind" | "hosts">;
+
+export class Deliveries {
+  readonly #authority: Authority;
+  readonly #settingsFile: string;
+  readonly #host: OwnMember | undefined;
+  readonly #owner: Account | undefined;
+  readonly #undelivered = new Map<string, Holder>();
+
+  /** @param host - Undefined if this machine has no member. */
+  static async begin(
+    authority: Authority,
+    settingsFile: string,
+    host: OwnMember | undefined,
+  ): Promise<Deliveries> {
+    const owner = isRoot() ? await accountOf({ isService: true }) : undefined;
+    return new Deliveries(authority, { settingsFile, host, owner });
+  }
+
+  private constructor(
+    authority: Authority,
+    facts: {
+      readonly settingsFile: string;
+      readonly host: OwnMember | undefined;
+      readonly owner: Account | undefined;
+    },
+  ) {
+    this.#authority = authority;
+    this.#settingsFile = facts.settingsFile;
+    this.#host = facts.host;
+    this.#owner = facts.owner;
+  }
+
+  isHere({ name, kind }: Pick<Holder, "name" | "kind">): boolean {
+    return kind === "member" && name === this.#host?.name;
+  }
+
+  filesOf({ name, kind }: Pick<Holder, "name" | "kind">): MemberFiles {
+    if (this.isHere({ name, kind })) return this.#host!.files;
+    if (kind === "client") return { ...filesIn(this.folderOf({ name, kind }), name), revoked: [] };
+    const folder = join(this.folderOf({ name, kind }), "pki");
+    return filesIn(folder, name);
+  }
+
+  /** The folder to copy to the holder. */
+  folderOf({ name, kind }: Pick<Holder, "name" | "kind">): string {
+    return join(this.#authority.folder, `${kind}s`, name);
+  }
+
+  /** Call it before changing anything. @throws {CliError} if a file of the holder may not be replaced */
+  async check(holder: Pick<Holder, "name" | "kind">): Promise<void> {
+    await checkFiles(this.filesOf(holder), this.#authority.known);
+  }
+
+  /** @param made - Undefined: only authorities and revocation list. @returns the paths of changed files */
+  async give(holder: Holder, made?: MadeCertificate): Promise<string[]> {
+    const owner = holder.kind === "member" ? this.#owner : undefined;
+    const options = { authority: this.#authority, owner };
+    const written = await writeFiles(this.filesOf(holder), made, options);
+    if (written.length > 0 && !this.isHere(holder)) this.#undelivered.set(holder.name, holder);
+    return written;
+  }
+
+  /** Commands that the operator still has to run. */
+  steps(): string[] {
+    return [...this.#undelivered.values()].map((holder) => {
+      if (holder.kind === "member") return this.copyCommand(holder, ["pki"]);
+      const { name } = holder;
+      const flags = `--cacert ca.crt --cert ${name}.crt --key ${name}.key`;
+      return `copy ${this.folderOf(holder)} to ${name}    (etcdctl ${flags})`;
+    });
+  }
+
+  /** tar preserves owners and modes. */
+  copyCommand(holder: Holder, names: readonly string[]): string {
+    const target = dirname(certificateFolder(this.#settingsFile));
+    return `tar -cC ${this.folderOf(holder)} ${names.join(" ")} | ssh root@${holder.hosts[0]!} tar -xC ${target}`;
+  }
+}
+
+// Writes certificates, keys and revocation lists. Never replaces files of another authority.
+
+interface WriteOptions {
+  readonly authority: Authority;
+  /** Owner of files written by root. @default the current user */
+  readonly owner: Account | undefined;
+}
+
+/** @throws {CliError} if a file exists and is not from this authority */
+async function checkFiles(
+  { pairs, authorities, revoked }: MemberFiles,
+  known: readonly X509Certificate[],
+): Promise<void> {
+  for (const path of authorities) await mustBeOurs(path, (bytes) => areAmong(known, bytes));
+  for (const path of revoked) await mustBeOurs(path, (bytes) => isRevocationListOf(known, bytes));
+  for (const { cert, key } of pairs) {
+    await mustBeOurs(cert, (bytes) => isSignedBy(known, bytes));
+    if (!(await isThere(cert))) await mustBeOurs(key, () => false);
+  }
+}
+
+/**
+ * Writes all files of a holder; without `made`, only authorities and revocation list.
+ * @returns the paths of changed files
+ * @throws {CliError}
+ */
+async function writeFiles(
+  { pairs, authorities, revoked }: MemberFiles,
+  made: MadeCertificate | undefined,
+  { authority, owner }: WriteOptions,
+): Promise<string[]> {
+  // The certificate is written before the key: after a crash in between, it proves that the key may be replaced.
+  const files = [
+    ...authorities.map((path) => ({ path, content: authority.trusted, mode: 0o644 })),
+    ...revoked.map((path) => ({ path, content: authority.revocationList, mode: 0o644 })),
+    ...(made === undefined
+      ? []
+      : pairs.flatMap(({ cert, key }) => [
+          { path: cert, content: made.certificate, mode: 0o644 },
+          { path: key, content: made.key, mode: 0o600 },
+        ])),
+  ];
+  const written: string[] = [];
+  for (const { path, content, mode } of files) {
+    const old = await readFile(path).catch(() => undefined);
+    if (old?.equals(Buffer.from(content)) === true) continue;
+    try {
+      // Replacing a file follows no link in its directory, so only the path to that directory matters.
+      await asOwnerOfName(dirname(path), async () => {
+        await makeFolder(dirname(path), owner);
+        await replaceFile(path, content, { mode, owner: owner && ownership(owner) });
+      });
+    } catch (error) {
+      throw new CliError(exitCodes.io, `cannot write ${path}: ${(error as Error).message}`);
+    }
+    written.push(path);
+  }
+  return written;
+}
+
+function ownership({ uid, gids }: Account): { readonly uid: number; readonly gid: number } {
+  return { uid, gid: gids[0]! };
+}
+
+/** An existing directory keeps its owner and mode. */
+async function makeFolder(path: string, owner: Account | undefined): Promise<void> {
+  if (await isThere(path)) return;
+  await makeDurableDirectory(path, { mode: 0o700 });
+  if (owner !== undefined) await lchown(path, owner.uid, owner.gids[0]!);
+}
+
+async function mustBeOurs(path: string, isOurs: (bytes: Buffer) => boolean): Promise<void> {
+  if (!(await isThere(path)) || isOurs(await readFile(path))) return;
+  const advice = "move it away, or configure another path";
+  throw new CliError(
+    exitCodes.error,
+    `${path} was not issued by this authority and is not replaced: ${advice}`,
+  );
+}
+
+function certificatesIn(bytes: Buffer): readonly X509Certificate[] {
+  try {
+    return readCertificates({ setting: "", path: "" }, bytes);
+  } catch {
+    return [];
+  }
+}
+
+function areAmong(known: readonly X509Certificate[], bytes: Buffer): boolean {
+  const found = certificatesIn(bytes);
+  const isKnown = (one: X509Certificate) => known.some(({ raw }) => raw.equals(one.raw));
+  return found.length > 0 && found.every(isKnown);
+}
+
+function isSignedBy(known: readonly X509Certificate[], bytes: Buffer): boolean {
+  const [first] = certificatesIn(bytes);
+  return first !== undefined && known.some(({ publicKey }) => first.verify(publicKey));
+}
+
+// Issues certificates where they are missing, outdated or about to expire.
+
+export interface Outcome {
+  /** One line. */
+  readonly text: string;
+  readonly written: readonly string[];
+}
+
+interface IssueOptions {
+  readonly authority: Authority;
+  readonly deliveries: Deliveries;
+  readonly now: Date;
+  /** Replaces valid certificates, too. */
+  readonly isForced?: boolean;
+}
+
+/** Keeps a certificate that is in place, has the right names and is not due for renewal. */
+export async function provide(request: HolderRequest, options: IssueOptions): Promise<Outcome> {
+  const { authority, deliveries, now, isForced = false } = options;
+  const holder = authority.holders.find(({ name }) => name === request.name);
+  const isKept =
+    !isForced &&
+    holder !== undefined &&
+    holder.isPending !== true &&
+    holder.hosts.join() === request.hosts.join() &&
+    !isDue(holder, now) &&
+    (await isInPlace(holder, deliveries));
+  await deliveries.check(request);
+  const made = isKept ? undefined : await authority.issue(request);
+  const written = await deliveries.give(request, made);
+  if (made !== undefined) await authority.settle(request.name);
+  const end = made === undefined ? holder!.to : new X509Certificate(made.certificate).validToDate;
+  const action = made === undefined ? "Kept the" : "Issued a";
+  const names = request.hosts.length === 0 ? "" : ` (${request.hosts.join(", ")})`;
+  const day = new Date(end).toISOString().slice(0, 10);
+  const text = `${action} certificate for ${request.name}, valid until ${day}${names}`;
+  return { text, written };
+}
+
+/** A certificate is due for renewal after two thirds of its lifetime. */
+export function isDue({ from, to }: Issued, now: Date): boolean {
+  const [fromMs, toMs] = [new Date(from).getTime(), new Date(to).getTime()];
+  return now.getTime() - fromMs > ((toMs - fromMs) * 2) / 3;
+}
+
+async function isInPlace(holder: Issued, deliveries: Deliveries): Promise<boolean> {
+  for (const { cert, key } of deliveries.filesOf(holder).pairs) {
+    try {
+      const certificate = new X509Certificate(await readFile(cert));
+      if (certificate.serialNumber !== holder.serialNumber) return false;
+      await readFile(key);
+    } catch {
+      return false;
+    }
+  }
+  return true;
+}

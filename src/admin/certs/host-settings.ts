@@ -1,0 +1,148 @@
+// What the settings of this machine's member imply for its certificates: host names and file paths.
+import { readFile } from "node:fs/promises";
+import { dirname, join, resolve } from "node:path";
+import { CliError, exitCodes } from "../../platform/cli/index.ts";
+import {
+  checkSettings,
+  decodeFileText,
+  type EtcdUrl,
+  readServiceSettings,
+  type Settings,
+  type SettingsCheck,
+  serviceFiles,
+} from "../../platform/config/index.ts";
+import { isThere } from "../../platform/host/index.ts";
+import { memberMark } from "./authority.ts";
+
+interface MemberHosts {
+  readonly name: string;
+  /** Names and addresses of the member, the advertised ones first. */
+  readonly hosts: readonly string[];
+}
+
+/** Paths without duplicates: several settings may have the same one. */
+export interface MemberFiles {
+  readonly pairs: readonly { readonly cert: string; readonly key: string }[];
+  readonly authorities: readonly string[];
+  readonly revoked: readonly string[];
+}
+
+export interface HostSettings extends MemberHosts {
+  readonly files: MemberFiles;
+  /** Whether a certificate is configured. */
+  readonly isSecure: boolean;
+  /** All members in `--initial-cluster`, including this one. */
+  readonly members: readonly MemberHosts[];
+  /** Advertised client URLs. */
+  readonly clientUrls: readonly string[];
+}
+
+const ownHosts = ["localhost", "127.0.0.1", "::1"];
+
+/** Adds the names by which clients on the same machine connect. */
+export function withOwnHosts(hosts: readonly string[]): readonly string[] {
+  return [...new Set([...hosts.filter((host) => !ownHosts.includes(host)), ...ownHosts])];
+}
+
+/** The folder for certificates beside a settings file, the same on all machines. */
+export function certificateFolder(settingsFile: string): string {
+  return join(dirname(resolve(settingsFile)), "pki");
+}
+
+/** Certificate and key are named after the member, since several members may share a machine. */
+export function filesIn(folder: string, name: string): MemberFiles {
+  return {
+    pairs: [{ cert: join(folder, `${name}.crt`), key: join(folder, `${name}.key`) }],
+    authorities: [join(folder, "ca.crt")],
+    revoked: [join(folder, "revoked.crl")],
+  };
+}
+
+/** Settings to use these files, and to require certificates of clients and members. */
+export function tlsSettings({ pairs, authorities, revoked }: MemberFiles): [string, string][] {
+  const [{ cert, key }] = pairs as [MemberFiles["pairs"][number]];
+  return ["", "PEER_"].flatMap((side): [string, string][] => [
+    [`ETCD_${side}CERT_FILE`, cert],
+    [`ETCD_${side}KEY_FILE`, key],
+    [`ETCD_${side}TRUSTED_CA_FILE`, authorities[0]!],
+    [`ETCD_${side}CLIENT_CERT_AUTH`, "true"],
+    side === "" ? ["ETCD_CLIENT_CRL_FILE", revoked[0]!] : ["ETCD_PEER_CRL_FILE", revoked[0]!],
+    ...(side === "" ? [] : [["ETCD_PEER_CERT_ALLOWED_HOSTNAME", memberMark] as [string, string]]),
+  ]);
+}
+
+/** Undefined if the file does not exist. @throws {CliError} for invalid settings */
+export async function readHostSettings(file: string): Promise<HostSettings | undefined> {
+  if (!(await isThere(file))) return undefined;
+  const settings = await readMemberSettings(file);
+  const { name, advertiseClientUrls, initialCluster } = settings;
+  const urls = [
+    ...advertiseClientUrls,
+    ...settings.initialAdvertisePeerUrls,
+    ...settings.listenClientUrls,
+    ...settings.listenPeerUrls,
+  ];
+  // Members found through DNS may be asked for a certificate for the domain.
+  const domain = settings.discoverySrv === "" ? [] : [settings.discoverySrv];
+  const own: MemberHosts = { name, hosts: withOwnHosts([...hostsOf(urls), ...domain]) };
+  const others = initialCluster
+    .filter((member) => member.name !== name)
+    .map((member) => ({ name: member.name, hosts: withOwnHosts(hostsOf(member.peerUrls)) }));
+  return {
+    ...own,
+    files: filesNamed(settings, filesIn(certificateFolder(file), name)),
+    isSecure: settings.certFile !== "",
+    members: [own, ...others],
+    clientUrls: advertiseClientUrls.map(({ href }) => href),
+  };
+}
+
+/** Everything that a member with this settings file uses. @throws {CliError} for invalid settings */
+export async function readMemberSettings(file: string): Promise<Settings> {
+  const { mistakes, resolution } = await settle(file);
+  if (resolution === undefined) throw new CliError(exitCodes.error, mistakes[0]!.message);
+  return resolution.settings;
+}
+
+/** The service reads a second file, and flags that either file may contain. */
+async function settle(file: string): Promise<SettingsCheck> {
+  if (file !== serviceFiles[0]) {
+    return checkSettings({ argv: ["--config-file", file], env: {}, readFile });
+  }
+  const texts = await Promise.all(
+    serviceFiles.map(async (path) => {
+      const bytes = await readFile(path).catch(() => new Uint8Array());
+      return { path, text: decodeFileText(bytes).text };
+    }),
+  );
+  const { argv, environment } = readServiceSettings(texts);
+  return checkSettings({ argv, env: {}, readFile }, environment);
+}
+
+const everywhere: ReadonlySet<string> = new Set(["", "0.0.0.0", "::"]);
+
+function hostsOf(urls: readonly EtcdUrl[]): string[] {
+  const hosts = urls.flatMap((url) => (url.kind === "tcp" ? [url.host] : []));
+  return [...new Set(hosts)].filter((host) => !everywhere.has(host));
+}
+
+/** Paths of systemd credentials are copies, which systemd makes from other files. */
+function isOwn(path: string): boolean {
+  return path !== "" && !path.startsWith("/run/credentials/");
+}
+
+function filesNamed(settings: Settings, usual: MemberFiles): MemberFiles {
+  const pairs = [
+    { cert: settings.certFile, key: settings.keyFile },
+    { cert: settings.peerCertFile, key: settings.peerKeyFile },
+  ].filter(({ cert, key }) => isOwn(cert) && isOwn(key));
+  const unique = new Map(pairs.map((pair) => [pair.cert, pair]));
+  const named = (paths: readonly string[]) => [...new Set(paths.filter(isOwn))];
+  const authorities = named([settings.trustedCaFile, settings.peerTrustedCaFile]);
+  const revoked = named([settings.clientCrlFile, settings.peerCrlFile]);
+  return {
+    pairs: unique.size === 0 ? usual.pairs : [...unique.values()],
+    authorities: authorities.length === 0 ? usual.authorities : authorities,
+    revoked: revoked.length === 0 ? usual.revoked : revoked,
+  };
+}

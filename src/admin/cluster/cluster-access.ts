@@ -1,0 +1,369 @@
+// The cluster as seen from this machine: its members, their reachable endpoints and their status.
+import { setTimeout as pause } from "node:timers/promises";
+import { type Setting, settingOf, withEndpoint } from "../../bin/etcdctl/connection.ts";
+import {
+  ClientError,
+  officialText,
+  Status as StatusCode,
+  type UnaryCaller,
+} from "../../client/light/index.ts";
+import { CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
+import { etcdserverpb, type MethodDescriptor, services } from "../../wire/protobuf/index.ts";
+import { askHttp, readMetrics } from "../ask-http.ts";
+import { changed } from "../lasting-changes.ts";
+
+const { MemberList } = services["etcdserverpb.Cluster"];
+const { Alarm, HashKV, MoveLeader, Status } = services["etcdserverpb.Maintenance"];
+
+const betweenLooksMs = 200;
+/** Transient errors: an election, or members connected for less than five seconds. */
+const passingRefusal =
+  /unhealthy cluster|not enough started members|leader changed|timed out|no leader|stopped|leadership/;
+/** A member within this many entries of the leader counts as caught up. Under load the lag is never zero. */
+const entriesBehindMax = 500;
+
+export interface MemberReport {
+  readonly id: bigint;
+  readonly name: string;
+  /** "m1 (10.0.0.1)" */
+  readonly shown: string;
+  /** The host of the member's client URL or, before it has started, of its peer URL. */
+  readonly host: string;
+  readonly peerUrls: readonly string[];
+  readonly clientUrls: readonly string[];
+  readonly isLearner: boolean;
+  /** The endpoint that responded; undefined if none did. */
+  readonly endpoint: string | undefined;
+  readonly status: etcdserverpb.StatusResponse | undefined;
+  /** Why there is no status. */
+  readonly failure: string | undefined;
+}
+
+export interface ProcessFacts {
+  /** Differs after each restart. */
+  readonly startedAtSeconds: number;
+  readonly isAppliance: boolean;
+}
+
+export class ClusterAccess {
+  readonly #setting: Setting;
+  /** Endpoints from the command line come first: advertised ones may be on other networks. */
+  readonly #endpoints: Set<string>;
+
+  constructor(setting: Setting) {
+    const { clientOptions } = setting;
+    // Members that are down are expected here, and need no log lines.
+    const quiet = { whenUnreachable: "fail", onFailedAttempt: () => {} } as const;
+    this.#setting = { ...setting, clientOptions: { ...clientOptions, ...quiet } };
+    this.#endpoints = new Set(clientOptions.endpoints);
+  }
+
+  static async open(invocation: CliInvocation): Promise<ClusterAccess> {
+    return new ClusterAccess(await settingOf(invocation));
+  }
+
+  get endpoints(): readonly string[] {
+    return [...this.#endpoints];
+  }
+
+  /**
+   * Tries each endpoint in turn until one responds.
+   * @throws {ClientError} the last error, preferring one from a server that was reached
+   */
+  async ask<Request, Response>(
+    method: MethodDescriptor<Request, Response>,
+    request: Request,
+  ): Promise<Response> {
+    let last: ClientError | undefined;
+    for (const endpoint of this.#endpoints) {
+      try {
+        return await this.askAt(endpoint, method, request);
+      } catch (error) {
+        if (!(error instanceof ClientError && error.isPassing)) throw error;
+        if (last?.endpoint === undefined || error.endpoint !== undefined) last = error;
+      }
+    }
+    throw last;
+  }
+
+  askAt<Request, Response>(
+    endpoint: string,
+    method: MethodDescriptor<Request, Response>,
+    request: Request,
+  ): Promise<Response> {
+    const work = (caller: UnaryCaller) => caller.unary(method, request, this.#setting.options);
+    return withEndpoint(this.#setting, endpoint, work);
+  }
+
+  /** Like `ask`, but retries transient errors. @throws {CliError} */
+  async change<Request, Response>(
+    method: MethodDescriptor<Request, Response>,
+    request: Request,
+  ): Promise<Response> {
+    const outcome = await patiently({
+      what: "the cluster to accept the change",
+      withinMs: 30_000,
+      look: async () => {
+        try {
+          const answer = await this.ask(method, request);
+          changed(`the cluster took ${method.name} ${plainText(request)}`);
+          return { answer };
+        } catch (error) {
+          if (!(error instanceof ClientError)) throw error;
+          if (error.isPassing || passingRefusal.test(error.message)) throw error;
+          return { refusal: error };
+        }
+      },
+    });
+    if (outcome.answer !== undefined) return outcome.answer;
+    throw new CliError(exitCodes.error, officialText(outcome.refusal!));
+  }
+
+  /** @param isAgreed - false also works without a quorum. @throws {CliError} if no endpoint responds */
+  async members(isAgreed = true): Promise<readonly MemberReport[]> {
+    const request = etcdserverpb.MemberListRequest.create({ linearizable: isAgreed });
+    const list = await this.ask(MemberList, request).catch((error: unknown) => {
+      if (!(error instanceof ClientError)) throw error;
+      const text = `cannot get the members from ${this.endpoints.join(", ")}: ${officialText(error)}`;
+      throw new CliError(exitCodes.badConnection, text, { cause: error });
+    });
+    const given = await Promise.all(this.endpoints.map((endpoint) => this.#look(endpoint)));
+    const byId = new Map(
+      given.flatMap((seen) =>
+        seen.status === undefined ? [] : [[seen.status.header!.memberId, seen] as const],
+      ),
+    );
+    return Promise.all(
+      list.members.map(async (member): Promise<MemberReport> => {
+        const seen = byId.get(member.id) ?? (await this.#find(member));
+        if (seen.endpoint !== undefined) this.#endpoints.add(seen.endpoint);
+        return { ...member, ...seen, ...shownAs(member) };
+      }),
+    );
+  }
+
+  /** A member may advertise an address that leads elsewhere from here, such as localhost. */
+  async #find({ id, clientUrls }: etcdserverpb.Member): Promise<Seen> {
+    let failure = clientUrls.length === 0 ? "it has not started yet" : "it does not answer";
+    for (const url of clientUrls) {
+      const seen = await this.#look(url);
+      if (seen.status?.header?.memberId === id) return seen;
+      failure = seen.failure ?? `another server answers at ${url}`;
+    }
+    return { endpoint: undefined, status: undefined, failure };
+  }
+
+  /** Waits until the member responds at `endpoint`. @throws {CliError} */
+  answersAt(endpoint: string, { id, shown }: MemberReport, withinMs: number): Promise<true> {
+    return patiently({
+      what: `${shown} to answer at ${endpoint}`,
+      withinMs,
+      look: async () => {
+        const { failure, status } = await this.#look(endpoint);
+        if (status === undefined) throw new Error(failure);
+        if (status.header!.memberId !== id) throw new Error("another member answers");
+        this.#endpoints.add(endpoint);
+        return true as const;
+      },
+    });
+  }
+
+  async #look(endpoint: string): Promise<Seen> {
+    try {
+      const request = etcdserverpb.StatusRequest.create();
+      const status = await this.askAt(endpoint, Status, request);
+      return { endpoint, status, failure: undefined };
+    } catch (error) {
+      if (!(error instanceof ClientError)) throw error;
+      return { endpoint: undefined, status: undefined, failure: officialText(error) };
+    }
+  }
+
+  /** @throws {Error} if the member does not report these facts */
+  async processOf({
+    endpoint,
+    shown,
+  }: Pick<MemberReport, "endpoint" | "shown">): Promise<ProcessFacts> {
+    if (endpoint === undefined) throw new Error(`${shown} does not answer`);
+    const metrics = await readMetrics(...this.#http(endpoint));
+    const startedAtSeconds = metrics.get("process_start_time_seconds");
+    if (startedAtSeconds === undefined) throw new Error(`${shown} has no start time at /metrics`);
+    return { startedAtSeconds, isAppliance: metrics.has("nodejs_eventloop_utilization") };
+  }
+
+  /** The version that all members have in common, `3.7.0`. @throws {Error} */
+  async clusterVersion(endpoint: string): Promise<string> {
+    const [options, timeoutMs] = this.#http(endpoint);
+    const { text } = await askHttp(options, { path: "/version", timeoutMs });
+    return (JSON.parse(text) as { etcdcluster: string }).etcdcluster;
+  }
+
+  /** Metrics of the member by name, with their labels. @throws {Error} */
+  metricsOf(endpoint: string): ReturnType<typeof readMetrics> {
+    return readMetrics(...this.#http(endpoint));
+  }
+
+  #http(endpoint: string): Parameters<typeof readMetrics> {
+    const { clientOptions, options } = this.#setting;
+    return [{ ...clientOptions, endpoints: [endpoint] }, options.timeoutMs || 5_000];
+  }
+
+  /** Reasons why changing the cluster is unsafe, one line each; empty if it is healthy. */
+  async troubles(members: readonly MemberReport[]): Promise<string[]> {
+    const silent = members.filter(({ status }) => status === undefined);
+    if (silent.length > 0) return silent.map(({ shown, failure }) => `${shown}: ${failure}`);
+    const leader = leaderOf(members);
+    if (leader === undefined) return ["the members do not agree on a leader"];
+    // This request also appends a log entry. Upstream 3.6, started from a snapshot, reports nothing as applied until it applies one.
+    const request = etcdserverpb.AlarmRequest.create({ action: etcdserverpb.AlarmAction.GET });
+    const { alarms } = await this.ask(Alarm, request);
+    const corrupt = alarms.filter(({ alarm }) => alarm === etcdserverpb.AlarmType.CORRUPT);
+    if (corrupt.length > 0) return ["there is a CORRUPT alarm: see etcdctl doctor"];
+    const target = leader.status!.raftAppliedIndex;
+    return members
+      .map(({ shown, status }) => ({ shown, behind: target - status!.raftAppliedIndex }))
+      .filter(({ behind }) => behind > entriesBehindMax)
+      .map(({ shown, behind }) => `${shown} is ${behind} log entries behind`);
+  }
+
+  /**
+   * Waits until all members are healthy and caught up.
+   * @param except - Members that need not be healthy.
+   * @throws {CliError} on timeout, with the remaining problems
+   */
+  async settled(
+    withinMs: number,
+    except: (member: MemberReport) => boolean = () => false,
+  ): Promise<readonly MemberReport[]> {
+    return patiently({
+      what: "all members to be healthy and caught up",
+      withinMs,
+      look: async () => {
+        const members = await this.members();
+        const troubles = await this.troubles(members.filter((member) => !except(member)));
+        if (troubles.length > 0) throw new Error(troubles.join("; "));
+        return members;
+      },
+    });
+  }
+
+  /** Waits until the start time of the member's process differs from `startedAtSeconds`. @throws {CliError} */
+  restarted(
+    member: MemberReport,
+    startedAtSeconds: number,
+    withinMs: number,
+  ): Promise<ProcessFacts> {
+    return patiently({
+      what: `${member.shown} to come back`,
+      withinMs,
+      look: async () => {
+        const facts = await this.processOf(member);
+        return facts.startedAtSeconds === startedAtSeconds ? undefined : facts;
+      },
+    });
+  }
+
+  /** Transfers leadership to another voter. @returns the new leader */
+  async handOver(from: MemberReport, members: readonly MemberReport[]): Promise<MemberReport> {
+    const others = members.filter(({ id, isLearner }) => id !== from.id && !isLearner);
+    const [to] = others.toSorted((a, b) => appliedOf(b) - appliedOf(a));
+    if (to === undefined) throw new CliError(exitCodes.error, "there is no other voter");
+    return patiently({
+      what: `another member than ${from.shown} to lead`,
+      withinMs: 30_000,
+      look: async () => {
+        const present = await this.members();
+        const leader = leaderOf(present);
+        if (leader !== undefined && leader.id !== from.id) return leader;
+        const request = etcdserverpb.MoveLeaderRequest.create({ targetId: to.id });
+        await this.askAt(from.endpoint!, MoveLeader, request);
+        return undefined;
+      },
+    });
+  }
+
+  /** Compares two members at one revision. @throws {CliError} if their data differ */
+  async sameData(one: MemberReport, other: MemberReport): Promise<number> {
+    const revisionOf = ({ status }: MemberReport) => status!.header!.revision;
+    const revision = Math.min(revisionOf(one), revisionOf(other));
+    const request = etcdserverpb.HashKVRequest.create({ revision: BigInt(revision) });
+    const hashes = await patiently({
+      what: `${one.shown} and ${other.shown} to tell their hashes`,
+      withinMs: 60_000,
+      look: async () => {
+        const [a, b] = await Promise.all(
+          [one, other].map(({ endpoint }) => this.askAt(endpoint!, HashKV, request)),
+        );
+        // A compaction is under way: it changes the hash.
+        return a!.compactRevision === b!.compactRevision ? [a!.hash, b!.hash] : undefined;
+      },
+    });
+    if (hashes[0] === hashes[1]) return revision;
+    const text = `${one.shown} and ${other.shown} have different data at revision ${revision}`;
+    throw new CliError(exitCodes.error, `${text}: see etcdctl doctor`);
+  }
+}
+
+function plainText(request: unknown): string {
+  return JSON.stringify(request, (_, value: unknown) =>
+    typeof value === "bigint" ? value.toString(16) : value,
+  );
+}
+
+type Seen = Pick<MemberReport, "endpoint" | "status" | "failure">;
+
+const appliedOf = ({ status }: MemberReport) => status?.raftAppliedIndex ?? 0;
+
+/** Undefined unless all responding members agree on the leader. */
+export function leaderOf(members: readonly MemberReport[]): MemberReport | undefined {
+  const ids = new Set(members.flatMap(({ status }) => (status ? [status.leader] : [])));
+  return ids.size === 1 ? members.find(({ id }) => ids.has(id)) : undefined;
+}
+
+/** How messages name a member. */
+export function shownAs({
+  clientUrls,
+  id,
+  name: given,
+  peerUrls,
+}: Pick<MemberReport, "clientUrls" | "id" | "name" | "peerUrls">): Pick<
+  MemberReport,
+  "host" | "name" | "shown"
+> {
+  const host = hostOf(clientUrls[0] ?? peerUrls[0]!);
+  const name = given || id.toString(16);
+  return { host, name, shown: `${name} (${host})` };
+}
+
+/** Without the brackets of IPv6. */
+function hostOf(url: string): string {
+  return new URL(url.replace(/^[a-z]+:/, "http:")).hostname.replace(/^\[|\]$/g, "");
+}
+
+interface Patience<T> {
+  /** Completes the timeout message "waited N s for ...". */
+  readonly what: string;
+  readonly withinMs: number;
+  /** Retried if it returns undefined or throws. Permission errors, and any `CliError` but a connection failure, end the wait. */
+  look(): Promise<T | undefined>;
+}
+
+/** Polls until `look` returns a value. @throws {CliError} on timeout, with the last error */
+export async function patiently<T>({ what, withinMs, look }: Patience<T>): Promise<T> {
+  const deadlineMs = performance.now() + withinMs;
+  for (let reason = ""; ; ) {
+    try {
+      const found = await look();
+      if (found !== undefined) return found;
+    } catch (error) {
+      if (error instanceof CliError && error.exitCode !== exitCodes.badConnection) throw error;
+      if (error instanceof ClientError && error.code === StatusCode.permissionDenied) throw error;
+      reason = `: ${error instanceof ClientError ? officialText(error) : (error as Error).message}`;
+    }
+    if (performance.now() > deadlineMs) {
+      const seconds = Math.round(withinMs / 1_000);
+      throw new CliError(exitCodes.error, `waited ${seconds} s for ${what}${reason}`);
+    }
+    await pause(betweenLooksMs);
+  }
+}

@@ -1,0 +1,222 @@
+// etcdctl cluster grow: adds machines to a running cluster, with one file for each of them.
+import { createSocket } from "node:dgram";
+import { isIP } from "node:net";
+import { badArguments, CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
+import { certificateFolder } from "../certs/host-settings.ts";
+import { type Host, parseHosts, readPorts } from "../init/plan.ts";
+import { bringInStep, recordPeerUrls } from "./bring-in.ts";
+import { ClusterAccess, type MemberReport } from "./cluster-access.ts";
+import { type JoinFile, peerUrlOf, urlAt } from "./join-file.ts";
+import { filesStep, newcomerOf } from "./machine-files.ts";
+import {
+  addressSettings,
+  changeSettings,
+  type Own,
+  ownMember,
+  portOf,
+  putText,
+} from "./own-member.ts";
+import { restarterOf } from "./restart.ts";
+import { carryOut, type Step } from "./steps.ts";
+
+const firstLookMs = 15_000;
+const loopbackHosts: ReadonlySet<string> = new Set(["localhost", "127.0.0.1", "::1"]);
+
+export async function growCluster(invocation: CliInvocation): Promise<void> {
+  const { args } = invocation;
+  if (args.length !== 1) {
+    throw badArguments("cluster grow command needs the machines: m2=10.0.0.2,m3=10.0.0.3");
+  }
+  const hosts = parseHosts(args[0]!, "the list of machines");
+  const access = await ClusterAccess.open(invocation);
+  // An interrupted run may have added a machine that is not set up yet.
+  const isAwaited = ({ clientUrls, host, isLearner }: MemberReport) =>
+    isLearner && clientUrls.length === 0 && hosts.some(({ address }) => address === host);
+  const listed = await access.settled(firstLookMs, isAwaited);
+  const members = listed.filter((member) => !isAwaited(member));
+  const own = await ownMember(invocation, members);
+  const grown = await plannedCluster(invocation, { hosts, members, own });
+  const { files } = grown;
+  await carryOut(invocation, {
+    title: `Grow the cluster of ${names(members)} by ${names(hosts)}`,
+    notes: notesOn(grown),
+    steps: [
+      ...(own === undefined ? [] : [ownSettingsStep(invocation, access, { grown, own })]),
+      filesStep(invocation, files, own !== undefined),
+      ...(own !== undefined && grown.ownAddress !== undefined
+        ? [await reachableStep(invocation, access, { grown, own })]
+        : []),
+      ...files.map((file) => bringInStep(invocation, access, newcomerOf(invocation, file))),
+    ],
+  });
+}
+
+const names = (all: readonly { readonly name: string }[]) => all.map(({ name }) => name).join(", ");
+
+interface OwnGrown {
+  readonly grown: Grown;
+  readonly own: Own;
+}
+
+interface Grown {
+  readonly isSecure: boolean;
+  /** The current members, except learners that an interrupted run added and that have not started. */
+  readonly members: readonly MemberReport[];
+  readonly own: Own | undefined;
+  /** The new address of this machine's member, if its peer URL is on loopback. */
+  readonly ownAddress: string | undefined;
+  readonly files: readonly JoinFile[];
+  readonly initialCluster: string;
+}
+
+async function plannedCluster(
+  { flags }: CliInvocation,
+  { hosts, members, own }: Pick<Grown, "members" | "own"> & { readonly hosts: readonly Host[] },
+): Promise<Grown> {
+  const isSecure = members.every(({ peerUrls }) => peerUrls[0]!.startsWith("https:"));
+  const ports = readPorts(flags);
+  const hidden = members.find(
+    ({ peerUrls }) => loopbackHosts.has(new URL(peerUrls[0]!).hostname) && !areAllLocal(hosts),
+  );
+  if (hidden !== undefined && (members.length > 1 || own === undefined)) {
+    const text = `${hidden.name} has the peer address ${hidden.peerUrls[0]}, which other machines cannot reach`;
+    throw new CliError(exitCodes.error, `${text}: run this command on its machine`);
+  }
+  const ownAddress = hidden && (flags.text("address") || (await sourceAddress(hosts[0]!.address)));
+  const urlsOf = (member: MemberReport) =>
+    member === hidden
+      ? [urlAt(ownAddress!, portOf(member.peerUrls[0]!), isSecure)]
+      : member.peerUrls;
+  const peerUrls = members.flatMap(urlsOf);
+  const files = hosts.map(
+    ({ name, address }): JoinFile => ({
+      ...{ format: 1, name, address, dataDir: flags.text("data-dir"), ports, isSecure, peerUrls },
+      ...{ certificates: {}, replacesData: false },
+    }),
+  );
+  for (const file of files) refuseTaken(file, members, peerUrlOf(file));
+  const initialCluster = [
+    ...members.flatMap((member) => urlsOf(member).map((peerUrl) => `${member.name}=${peerUrl}`)),
+    ...files
+      .filter(({ name }) => !members.some((member) => member.name === name))
+      .map((file) => `${file.name}=${peerUrlOf(file)}`),
+  ].join(",");
+  return { isSecure, members, own, ownAddress, files, initialCluster };
+}
+
+function areAllLocal(hosts: readonly Host[]): boolean {
+  return hosts.every(({ address }) => loopbackHosts.has(address));
+}
+
+/** Refuses a name that is in use. A member with the same peer URL was added by an earlier run, and is accepted. */
+function refuseTaken({ name }: JoinFile, members: readonly MemberReport[], peerUrl: string): void {
+  const taken = members.find((member) => member.name === name);
+  if (taken === undefined || taken.peerUrls.includes(peerUrl)) return;
+  const text = `${name} is a member already, at ${taken.peerUrls.join(", ")}`;
+  throw new CliError(
+    exitCodes.error,
+    `${text}: to replace it, run etcdctl init --replace ${name} on the machine`,
+  );
+}
+
+/** The local address that this machine uses to reach `host`. No packet is sent. */
+function sourceAddress(host: string): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const socket = createSocket(isIP(host) === 6 ? "udp6" : "udp4");
+    const fail = ({ message }: Error) => {
+      socket.close();
+      const text = `cannot find the address of this machine for ${host}: ${message}`;
+      reject(badArguments(`${text}; --address names it`));
+    };
+    socket.once("error", fail);
+    socket.connect(1, host, () => {
+      const { address } = socket.address();
+      socket.close();
+      resolve(address);
+    });
+  });
+}
+
+function notesOn({ initialCluster, members, own, ownAddress }: Grown): string[] {
+  const others = members.filter(({ name }) => name !== own?.member.name);
+  const settings = `ETCD_INITIAL_CLUSTER=${initialCluster} ETCD_INITIAL_CLUSTER_STATE=existing`;
+  return [
+    ...(ownAddress === undefined ? [] : ["writes wait while the member of this machine restarts"]),
+    ...(others.length === 0
+      ? []
+      : [`set in the settings of ${names(others)}, in case one loses its data: ${settings}`]),
+  ];
+}
+
+/** Writes the grown cluster to the local member's settings, so that it does not bootstrap a new cluster after losing its data. */
+function ownSettingsStep(
+  { flags }: CliInvocation,
+  access: ClusterAccess,
+  { grown, own: { member } }: OwnGrown,
+): Step {
+  const file = flags.text("file");
+  let before: string | undefined;
+  return {
+    text: `write the grown cluster to ${file}, the settings of ${member.name}`,
+    async run() {
+      before = await changeSettings(file, ownSettings(grown, member, file));
+      return undefined;
+    },
+    async undo() {
+      if (before === undefined || (await hasGrown(access, grown))) return;
+      await putText(file, before);
+      return `${file} is as it was`;
+    },
+  };
+}
+
+/** Whether a new member has joined. If so, address changes must not be rolled back: the members need them to reach each other. */
+async function hasGrown(access: ClusterAccess, { files }: Grown): Promise<boolean> {
+  const members = await access.members();
+  return members.some(({ name }) => files.some((file) => file.name === name));
+}
+
+function ownSettings(
+  { initialCluster, isSecure, ownAddress }: Grown,
+  { clientUrls, name, peerUrls }: MemberReport,
+  file: string,
+): ReadonlyMap<string, string> {
+  const changed = new Map([
+    ["ETCD_INITIAL_CLUSTER", initialCluster],
+    ["ETCD_INITIAL_CLUSTER_STATE", "existing"],
+  ]);
+  if (ownAddress === undefined) return changed;
+  const ports = { client: portOf(clientUrls[0]!), peer: portOf(peerUrls[0]!) };
+  const certificates = isSecure ? certificateFolder(file) : undefined;
+  const place = { name, address: ownAddress, dataDir: "", ports, certificates };
+  return addressSettings({ kind: "join", ...place, learner: false, add: false }, initialCluster);
+}
+
+/** Restarts a member that listened on localhost on a reachable address, and updates its peer URL in the cluster. */
+async function reachableStep(
+  invocation: CliInvocation,
+  access: ClusterAccess,
+  { grown, own: { member } }: OwnGrown,
+): Promise<Step> {
+  const { flags } = invocation;
+  const { isSecure, ownAddress } = grown;
+  const restarter = await restarterOf(invocation);
+  const [peerUrl, clientUrl] = [member.peerUrls[0]!, member.clientUrls[0]!].map((former) =>
+    urlAt(ownAddress!, portOf(former), isSecure),
+  ) as [string, string];
+  return {
+    text: `restart ${member.name}, which then listens at ${ownAddress}`,
+    async run() {
+      await restarter.restart(member);
+      await access.answersAt(clientUrl, member, flags.durationMs("wait"));
+      await recordPeerUrls(access, member, [peerUrl]);
+      return `the others reach it at ${peerUrl}`;
+    },
+    /** The previous settings are restored after this, and take effect at the member's next start. */
+    async undo() {
+      if (await hasGrown(access, grown)) return;
+      await recordPeerUrls(access, member, member.peerUrls);
+      return `${member.name} is a member at ${member.peerUrls.join(", ")} again`;
+    },
+  };
+}

@@ -1,0 +1,114 @@
+// The file that `etcdctl cluster grow` writes for a machine, and `etcdctl init --from` reads there: the cluster's addresses and the
+// certificates of the member.
+import { readFile } from "node:fs/promises";
+import { badArguments, CliError, exitCodes } from "../../platform/cli/index.ts";
+import { type MovedPeers, replaceFile } from "../../platform/host/index.ts";
+import { certificateFolder, filesIn } from "../certs/host-settings.ts";
+import { type JoinPlan, type Ports, parseHosts, url } from "../init/plan.ts";
+import { changed } from "../lasting-changes.ts";
+import type { MemberReport } from "./cluster-access.ts";
+import { portOf } from "./own-member.ts";
+
+export interface JoinFile {
+  readonly format: 1;
+  readonly name: string;
+  /** How the others reach the machine. */
+  readonly address: string;
+  readonly dataDir: string;
+  readonly ports: Ports;
+  readonly isSecure: boolean;
+  /** Peer URLs of existing members, used to check whether this one was added. */
+  readonly peerUrls: readonly string[];
+  /** PEM and DER texts in base64, by the name of the file beside the settings; empty if they must be there already. */
+  readonly certificates: Readonly<Record<string, string>>;
+  /** Whether the machine may hold data of the abandoned cluster, which is then moved aside. */
+  readonly replacesData: boolean;
+  /** All members with their addresses. Set only for a member that keeps its data and changes its address. */
+  readonly movedCluster?: string;
+  /** Set only for an offline move, during which all members were down. */
+  readonly moved?: MovedPeers;
+}
+
+/** The file may contain a private key. */
+const fileMode = 0o600;
+
+export async function writeJoinFile(path: string, file: JoinFile): Promise<void> {
+  try {
+    await replaceFile(path, `${JSON.stringify(file, undefined, 2)}\n`, { mode: fileMode });
+    changed(`${path} is written`);
+  } catch (error) {
+    throw new CliError(exitCodes.io, `cannot write ${path}: ${(error as Error).message}`);
+  }
+}
+
+/** @throws {CliError} */
+export async function readJoinFile(path: string): Promise<JoinFile> {
+  const text = await readFile(path, "utf8").catch((error: Error) => {
+    throw new CliError(exitCodes.io, `cannot read ${path}: ${error.message}`);
+  });
+  const wrong = (reason: string) =>
+    badArguments(`${path} is not a file that etcdctl cluster has written: ${reason}`);
+  let file: JoinFile;
+  try {
+    file = JSON.parse(text) as JoinFile;
+  } catch (error) {
+    throw wrong((error as Error).message);
+  }
+  if (file?.format !== 1) throw wrong("its format is unknown");
+  const { address, certificates, dataDir, name, peerUrls, ports } = file;
+  const areTexts = [name, address, dataDir, ...(peerUrls ?? [0])].every(
+    (x) => typeof x === "string",
+  );
+  if (!areTexts || !Number.isInteger(ports?.client) || !Number.isInteger(ports?.peer)) {
+    throw wrong("settings are missing");
+  }
+  if (typeof (file.movedCluster ?? "") !== "string") throw wrong("movedCluster is no text");
+  const moved = Object.values(file.moved ?? {});
+  if (!moved.every(({ from, to }) => Array.isArray(from) && Array.isArray(to))) {
+    throw wrong("moved has no URLs");
+  }
+  parseHosts(`${name}=${address}`, path);
+  const known = certificateNames(name);
+  const other = Object.keys(certificates ?? {}).find((key) => !known.includes(key));
+  if (other !== undefined) throw wrong(`it has a file ${JSON.stringify(other)}`);
+  return file;
+}
+
+function certificateNames(name: string): string[] {
+  return ["ca.crt", "revoked.crl", `${name}.crt`, `${name}.key`];
+}
+
+export function peerUrlOf({ address, isSecure, ports }: JoinFile): string {
+  return urlAt(address, ports.peer, isSecure);
+}
+
+export function urlAt(host: string, port: number, isSecure: boolean): string {
+  return url({ certificates: isSecure ? "tls" : undefined }, { host, port });
+}
+
+/** For a member that keeps its data and ports. */
+export function movedFile(
+  { clientUrls, name, peerUrls }: Pick<MemberReport, "clientUrls" | "name" | "peerUrls">,
+  address: string,
+): JoinFile {
+  return {
+    ...{ format: 1, name, address, dataDir: "" },
+    ports: { client: portOf(clientUrls[0]!), peer: portOf(peerUrls[0]!) },
+    isSecure: peerUrls[0]!.startsWith("https:"),
+    ...{ peerUrls, certificates: {}, replacesData: false },
+  };
+}
+
+/** For the settings file at this path. */
+export function joinPlanOf(file: JoinFile, settingsFile: string): JoinPlan {
+  const { address, dataDir, isSecure, name, ports } = file;
+  const certificates = isSecure ? certificateFolder(settingsFile) : undefined;
+  const place = { name, address, dataDir, ports, certificates };
+  return { kind: "join", ...place, learner: true, add: false };
+}
+
+export function tlsOfMember(plan: JoinPlan) {
+  if (plan.certificates === undefined) return undefined;
+  const { authorities, pairs } = filesIn(plan.certificates, plan.name);
+  return { caFile: authorities[0]!, certFile: pairs[0]!.cert, keyFile: pairs[0]!.key };
+}

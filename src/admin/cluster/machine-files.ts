@@ -1,0 +1,104 @@
+// The files for other machines, and what to do with them there.
+
+import { readFile } from "node:fs/promises";
+import { basename, join } from "node:path";
+import type { CliInvocation } from "../../platform/cli/index.ts";
+import { isThere } from "../../platform/host/index.ts";
+import { Authority } from "../certs/authority.ts";
+import { authorityFolder } from "../certs/certs.ts";
+import { Deliveries, provide } from "../certs/deliveries.ts";
+import { readHostSettings, withOwnHosts } from "../certs/host-settings.ts";
+import { changed } from "../lasting-changes.ts";
+import type { Newcomer } from "./bring-in.ts";
+import { type JoinFile, peerUrlOf, writeJoinFile } from "./join-file.ts";
+import type { Step } from "./steps.ts";
+
+/** @param hasOwn - Whether the settings of this machine are those of a member of the cluster. */
+export function filesStep(
+  invocation: CliInvocation,
+  files: readonly JoinFile[],
+  hasOwn: boolean,
+): Step {
+  const paths = files.map((file) => pathOf(invocation, file));
+  const isSecure = files.some((file) => file.isSecure);
+  return {
+    text: `write ${paths.join(", ")}${isSecure ? ", with the certificates" : ""}`,
+    async run() {
+      const issued = isSecure ? await issueForMachines(invocation, files, hasOwn) : undefined;
+      for (const [at, file] of files.entries()) {
+        const certificates = issued?.get(file.name) ?? {};
+        await writeJoinFile(paths[at]!, { ...file, certificates });
+      }
+      if (!isSecure || issued !== undefined) return undefined;
+      return "there is no certificate authority on this machine: the certificates are not in them";
+    },
+  };
+}
+
+function pathOf({ flags }: CliInvocation, { name }: Pick<JoinFile, "name">): string {
+  return join(flags.text("out"), `${name}.join`);
+}
+
+/** What to do on the machine. */
+export function adviceFor(invocation: CliInvocation, file: JoinFile): readonly string[] {
+  return [
+    `now run: scp ${pathOf(invocation, file)} root@${file.address}:`,
+    `and on ${file.name}: etcdctl init --from ${file.name}.join`,
+  ];
+}
+
+export function newcomerOf(invocation: CliInvocation, file: JoinFile): Newcomer {
+  const { address, name } = file;
+  return { name, address, peerUrl: peerUrlOf(file), advice: adviceFor(invocation, file) };
+}
+
+// Certificates for machines that get a file, if the authority is on this machine.
+
+const validDays = 365;
+
+type Machine = { readonly name: string; readonly address: string };
+/** In base64, by the name of the file. */
+type Files = Readonly<Record<string, string>>;
+
+/**
+ * @param hasOwn - Also issues a certificate for this machine's member if its addresses have changed.
+ * @returns the files by the name of the member; undefined without an authority
+ */
+export async function issueForMachines(
+  invocation: CliInvocation,
+  machines: readonly Machine[],
+  hasOwn: boolean,
+): Promise<ReadonlyMap<string, Files> | undefined> {
+  const folder = authorityFolder(invocation);
+  if (!(await isThere(join(folder, "authority.json")))) return undefined;
+  const now = invocation.world.date();
+  const file = invocation.flags.text("file");
+  const host = hasOwn ? await readHostSettings(file) : undefined;
+  const authority = await Authority.open(folder, { now });
+  try {
+    const deliveries = await Deliveries.begin(authority, file, host);
+    const options = { authority, deliveries, now };
+    if (host !== undefined) {
+      await provide(
+        { name: host.name, hosts: host.hosts, kind: "member", days: validDays },
+        options,
+      );
+    }
+    const issued = new Map<string, Files>();
+    for (const { name, address } of machines) {
+      const holder = { name, hosts: withOwnHosts([address]), kind: "member" } as const;
+      await provide({ ...holder, days: validDays }, options);
+      changed(`${name} has a certificate for ${address}`);
+      const { authorities, pairs, revoked } = deliveries.filesOf(holder);
+      const paths = [...authorities, ...revoked, ...pairs.flatMap(({ cert, key }) => [cert, key])];
+      const read = async (path: string) => [
+        basename(path),
+        (await readFile(path)).toString("base64"),
+      ];
+      issued.set(name, Object.fromEntries(await Promise.all(paths.map(read))));
+    }
+    return issued;
+  } finally {
+    authority.close();
+  }
+}

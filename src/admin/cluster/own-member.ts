@@ -1,0 +1,154 @@
+// The member of this machine while a cluster command sets it up: its settings, its data directory and its service.
+import { access, readFile, rename } from "node:fs/promises";
+import { join } from "node:path";
+import { CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
+import { actAs, asOwnerOfName, dataDirLockName, tryLock } from "../../platform/host/index.ts";
+import { type HostSettings, readHostSettings } from "../certs/host-settings.ts";
+import { checkStaged, existingConf, fillConf, quotedValue, StagedConf } from "../init/conf-file.ts";
+import { type ConfValues, type JoinPlan, joinSettings } from "../init/plan.ts";
+import { changed } from "../lasting-changes.ts";
+import { runChild } from "../run-child.ts";
+import { serviceOf } from "../service.ts";
+import type { MemberReport } from "./cluster-access.ts";
+
+/** Writes the settings of a joining member. A file for another member is only replaced with --force. @throws {CliError} */
+export async function writeJoinSettings(
+  invocation: CliInvocation,
+  plan: JoinPlan,
+  initialCluster: string,
+): Promise<string> {
+  const { flags, world } = invocation;
+  const file = flags.text("file");
+  const { kind } = await existingConf(file);
+  const day = world.date().toISOString().slice(0, 10);
+  const title = `Written by etcdctl init on ${day}: a joining member, ${plan.name}.`;
+  const staged = await StagedConf.write(file, fillConf(joinSettings(plan, initialCluster), title));
+  try {
+    if (!flags.bool("skip-check")) await checkStaged(invocation, { staged, file, told: new Set() });
+  } catch (error) {
+    await staged.discard();
+    throw error;
+  }
+  const kept = await staged.putInPlace(kind === "changed", world.date());
+  changed(`${file} is written`);
+  return kept === undefined ? `wrote ${file}` : `wrote ${file}; the old file is kept as ${kept}`;
+}
+
+/** @throws {CliError} if the settings are those of another member, and --force is not given */
+export async function refuseOtherMember({ flags }: CliInvocation, name: string): Promise<void> {
+  const file = flags.text("file");
+  if (flags.bool("force") || (await existingConf(file)).kind !== "changed") return;
+  const host = await readHostSettings(file);
+  if (host === undefined || host.name === name) return;
+  const text = `${file} has the settings of another member, ${host.name}: --force replaces it and keeps a copy`;
+  throw new CliError(exitCodes.error, text);
+}
+
+export async function hasData(dataDir: string): Promise<boolean> {
+  return access(join(dataDir, "member")).then(
+    () => true,
+    (error: NodeJS.ErrnoException) => error.code !== "ENOENT",
+  );
+}
+
+/** Stops the service, and moves its data aside. @throws {CliError} if another process uses them */
+export async function clearData(invocation: CliInvocation, dataDir: string): Promise<string> {
+  const { flags, world } = invocation;
+  const unit = serviceOf(flags.text("file"));
+  if (unit !== undefined) await systemctl(world, "stop", unit);
+  const { findDataOwner } = await import("../../store/datadir/index.ts");
+  const lock = await actAs(await findDataOwner(dataDir), async () =>
+    tryLock(join(dataDir, dataDirLockName)),
+  );
+  if (lock === undefined) {
+    throw new CliError(exitCodes.error, `a running member uses ${dataDir}: stop it first`);
+  }
+  lock.release();
+  const time = world
+    .date()
+    .toISOString()
+    .replace(/[-:]|\.\d+/g, "");
+  const aside = `${dataDir}.before-${time}`;
+  await asOwnerOfName(dataDir, () => rename(dataDir, aside));
+  changed(`${dataDir} is moved aside`);
+  return `; the old data are kept in ${aside}`;
+}
+
+/** The settings that depend on member addresses. */
+export function addressSettings(plan: JoinPlan, initialCluster: string): ConfValues {
+  const isAddress = /_URLS$|^ETCD_INITIAL_CLUSTER(_STATE)?$/;
+  return new Map([...joinSettings(plan, initialCluster)].filter(([name]) => isAddress.test(name)));
+}
+
+/** Changes these settings in the file, and leaves its other lines as they are. @returns the former text */
+export async function changeSettings(file: string, settings: ConfValues): Promise<string> {
+  const before = await readFile(file, "utf8");
+  let text = before;
+  for (const [variable, value] of settings) {
+    const line = `${variable}=${quotedValue(value)}`;
+    const active = new RegExp(`^${variable}=.*$`, "gm");
+    const commented = new RegExp(`^#${variable}=.*$`, "m");
+    if (active.test(text)) text = text.replace(active, () => line);
+    else if (commented.test(text)) text = text.replace(commented, () => line);
+    else text = `${text.replace(/\n*$/, "\n")}${line}\n`;
+  }
+  await putText(file, text);
+  return before;
+}
+
+export async function putText(file: string, text: string): Promise<void> {
+  await (await StagedConf.write(file, text)).putInPlace(false, new Date());
+  changed(`${file} is changed`);
+}
+
+/**
+ * Restarts the service, or says how to start a member with another file.
+ * @param how - systemd waits until a member serves, for which it may need others.
+ * @throws {CliError}
+ */
+export async function startOwn(
+  { flags, world }: CliInvocation,
+  how?: "without waiting",
+): Promise<string> {
+  const file = flags.text("file");
+  const unit = serviceOf(file);
+  if (unit === undefined) return `start it: etcd --config-file ${file}`;
+  await systemctl(world, "enable", unit);
+  await systemctl(world, "restart", ...(how === undefined ? [] : ["--no-block"]), unit);
+  return how === undefined ? `${unit} runs` : `${unit} starts`;
+}
+
+async function systemctl(world: CliInvocation["world"], ...args: string[]): Promise<void> {
+  const end = await runChild(["systemctl", ...args], { world, env: {} });
+  if (end.kind === "succeeded") return changed(`systemctl ${args.join(" ")}`);
+  throw new CliError(exitCodes.error, `systemctl ${args.join(" ")}: ${end.text}`);
+}
+
+// Which member the settings of this machine belong to.
+
+export interface Own {
+  readonly member: MemberReport;
+  readonly settings: HostSettings;
+}
+
+/** The member that the settings of this machine belong to. Another cluster may have a member with the same name. */
+export async function ownMember(
+  { flags }: CliInvocation,
+  members: readonly MemberReport[],
+): Promise<Own | undefined> {
+  const settings = await readHostSettings(flags.text("file"));
+  const member = members.find(({ name }) => name === settings?.name);
+  if (settings === undefined || member === undefined) return undefined;
+  const isListed = member.clientUrls.some((one) => settings.clientUrls.includes(one));
+  // After an interrupted move, its settings are ahead of the member.
+  const knowsOthers = members.some(
+    ({ host, name }) =>
+      name !== member.name &&
+      settings.members.some((other) => other.name === name && other.hosts.includes(host)),
+  );
+  return isListed || knowsOthers ? { member, settings } : undefined;
+}
+
+export function portOf(address: string): number {
+  return Number(new URL(address).port);
+}

@@ -1,0 +1,115 @@
+// Who is left, and what they have, as `etcdctl cluster recover` sees it. The recovery itself is tested in test/admin/cluster.
+import assert from "node:assert/strict";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { createServer } from "node:http";
+import { type AddressInfo, createServer as createListener } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { runEtcdctl } from "../../bin/etcdctl/commands.ts";
+import { fakeWorld } from "../../platform/cli/testing/fake-world.ts";
+
+/** Breaks every connection. */
+async function lostUrl(t: TestContext): Promise<string> {
+  const server = createListener((socket) => socket.destroy());
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  t.after(() => server.close());
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+interface Has {
+  readonly lastTerm: number;
+  readonly lastIndex: number;
+}
+
+interface Mock {
+  /** Absent: it runs upstream etcd. */
+  readonly has?: Has | undefined;
+  readonly candidates?: () => readonly unknown[];
+  readonly members?: () => string;
+}
+
+/** The peer address of a member. */
+async function peerUrlOf(t: TestContext, id: number, { candidates, has, members }: Mock) {
+  const server = createServer(({ url }, response) => {
+    const member = id.toString(16);
+    const state = { member, leader: "0", revision: 7, ...has, candidates: candidates?.() };
+    const answers = new Map([
+      ["/members", members?.() ?? "[]"],
+      ["/version", JSON.stringify({ etcdserver: "3.5.35" })],
+      ...(has === undefined ? [] : ([["/appliance/state", JSON.stringify(state)]] as const)),
+    ]);
+    const answer = answers.get(url!);
+    response.writeHead(answer === undefined ? 404 : 200).end(answer);
+  });
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  t.after(() => server.close());
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+interface Other {
+  /** Absent: it runs upstream etcd. */
+  readonly has?: Has;
+  /** What it said when it asked m1 for a vote. */
+  readonly asked?: Has & { readonly agoMs: number };
+}
+
+/** Four members, of which m1 is that of this machine, and m3 and m4 are lost. */
+async function recover(t: TestContext, { asked, has }: Other, ...flags: string[]) {
+  const nobody = await lostUrl(t);
+  const second = await peerUrlOf(t, 2, { has });
+  let own = "";
+  const members = () =>
+    JSON.stringify(
+      [own, second, nobody, nobody].map((peerUrl, at) => ({
+        ...{ id: at + 1, name: `m${at + 1}`, peerURLs: [peerUrl], clientURLs: [nobody] },
+      })),
+    );
+  const candidates = () => (asked === undefined ? [] : [{ member: "2", ...asked }]);
+  own = await peerUrlOf(t, 1, { has: { lastTerm: 3, lastIndex: 20 }, candidates, members });
+  const folder = await mkdtemp(join(tmpdir(), "etcd-recover-"));
+  t.after(() => rm(folder, { recursive: true }));
+  const file = join(folder, "etcd.conf");
+  await writeFile(file, `ETCD_NAME=m1\nETCD_LISTEN_PEER_URLS=${own}\n`);
+  const world = fakeWorld({ env: { ETCDCTL_ENDPOINTS: nobody } });
+  const exit = await runEtcdctl(
+    ["cluster", "recover", "--dry-run", "--file", file, ...flags],
+    world,
+  );
+  return { exit, text: world.stdoutText + world.stderrText };
+}
+
+const others = [
+  [{ lastTerm: 3, lastIndex: 21 }, true],
+  [{ lastTerm: 4, lastIndex: 5 }, true],
+  [{ lastTerm: 2, lastIndex: 90 }, false],
+  [{ lastTerm: 3, lastIndex: 20 }, false],
+] as const;
+
+test("the survivor with the longer log of the later term is ahead", async (t) => {
+  for (const [has, isAhead] of others) {
+    const { exit, text } = await recover(t, { has });
+    assert.equal(exit, isAhead ? 1 : 0, text);
+    if (isAhead) assert.match(text, /m2 \(127.0.0.1\) is ahead: it has log index .* run this/);
+    else assert.match(text, /add m2 .* as a learner.*\n.*data again: m3 \(127.0.0.1\), m4/);
+  }
+});
+
+test("a survivor of upstream etcd tells what it has by asking for votes", async (t) => {
+  for (const [has, isAhead] of others) {
+    const { exit, text } = await recover(t, { asked: { ...has, agoMs: 0 } });
+    assert.equal(exit, isAhead ? 1 : 0, text);
+    if (isAhead) assert.match(text, /m2 \(127.0.0.1\) is ahead: .*; import its data into an appl/);
+    else assert.match(text, /lower the version of the cluster to 3.5.*\n.*add m2 .* as a learner/);
+  }
+});
+
+test("a survivor of upstream etcd that does not tell is not given up unasked", async (t) => {
+  const before = { lastTerm: 3, lastIndex: 19, agoMs: 60_000 };
+  const refused = await recover(t, { asked: before }, "--wait", "1s");
+  assert.equal(refused.exit, 1);
+  assert.match(refused.text, /m2 .* runs upstream etcd, .* give it up with --without m2/);
+  const { exit, text } = await recover(t, {}, "--without", "m2");
+  assert.equal(exit, 0, text);
+  assert.match(text, /must never start with their data again: m2 \(127.0.0.1\), m3/);
+});

@@ -1,0 +1,178 @@
+import {
+  clusterEndpoints,
+  type Reaching,
+  type Setting,
+  settingOf,
+  withCaller,
+} from "../../bin/etcdctl/connection.ts";
+import {
+  ClientError,
+  officialText,
+  parseEndpoint,
+  type UnaryCaller,
+} from "../../client/light/index.ts";
+import { type Finding, findingText, worstFirst } from "../../platform/base/index.ts";
+import {
+  badArguments,
+  type CliInvocation,
+  type CliWorld,
+  exitCodes,
+  QuietExit,
+  unsupported,
+} from "../../platform/cli/index.ts";
+import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { askHttp, type HttpAnswer, parseMetrics } from "../ask-http.ts";
+import {
+  type ClusterFacts,
+  examineBackups,
+  examineCluster,
+  examineServer,
+  examineSettings,
+  type ServerFacts,
+} from "./examine.ts";
+
+const { MemberList } = services["etcdserverpb.Cluster"];
+const { Range } = services["etcdserverpb.KV"];
+const { Alarm, Status } = services["etcdserverpb.Maintenance"];
+
+export async function doctor(invocation: CliInvocation): Promise<void> {
+  const { args, flags, world } = invocation;
+  if (args.length > 0) {
+    throw badArguments("doctor command accepts no arguments");
+  }
+  const setting = await settingOf(invocation);
+  const { format, text } = setting.output;
+  if (format !== "simple" && format !== "json") throw unsupported(format);
+  const findings = await findingsAt(await clusterEndpoints(flags, setting), {
+    world,
+    flags,
+    setting,
+  });
+  if (format === "json") text.line(JSON.stringify(findings));
+  else for (const finding of findings) text.line(findingText(finding));
+  text.flush();
+  if (findings.some(({ severity }) => severity === "problem")) {
+    throw new QuietExit(exitCodes.error);
+  }
+}
+
+interface Examined extends Pick<CliInvocation, "world" | "flags"> {
+  readonly setting: Setting;
+  /** Skips the settings and backups of this machine. */
+  readonly isClusterOnly?: boolean;
+}
+
+/** The worst first. @param flags with `--backup` */
+export async function findingsAt(
+  endpoints: readonly string[],
+  { world, flags, setting, isClusterOnly = false }: Examined,
+): Promise<Finding[]> {
+  const facts = await gatherFacts(world, setting, endpoints);
+  return worstFirst([
+    ...examineCluster(facts),
+    ...facts.servers.flatMap((server) => examineServer(server, facts.now)),
+    ...(isClusterOnly
+      ? []
+      : [
+          ...(await examineSettings(flags, facts.now)),
+          await examineBackups(flags.text("backup"), facts.now),
+        ]),
+  ]);
+}
+
+/** Queries every endpoint, and the cluster through any of them. Read-only. */
+export async function gatherFacts(
+  world: Pick<CliWorld, "date">,
+  setting: Reaching,
+  endpoints: readonly string[],
+): Promise<ClusterFacts> {
+  const servers = await Promise.all(
+    endpoints.map((endpoint) => gatherServer(world, setting, endpoint)),
+  );
+  const cluster = await withCaller(quiet(setting), endpoints, (caller) =>
+    gatherCluster(caller, setting),
+  );
+  return { now: world.date(), servers, ...cluster };
+}
+
+/** Failed attempts are findings here, and need no log lines. */
+function quiet(setting: Reaching): Reaching {
+  return { ...setting, clientOptions: { ...setting.clientOptions, onFailedAttempt: () => {} } };
+}
+
+async function gatherCluster(caller: UnaryCaller, { options }: Reaching) {
+  const listRequest = etcdserverpb.MemberListRequest.create();
+  const alarmRequest = etcdserverpb.AlarmRequest.create();
+  // The key need not exist. A permission error also proves that there is a quorum.
+  const rangeRequest = etcdserverpb.RangeRequest.create({ key: Buffer.from("health") });
+  const list = await unlessRefused(caller.unary(MemberList, listRequest, options));
+  const alarm = await unlessRefused(caller.unary(Alarm, alarmRequest, options));
+  const quorum = await unlessRefused(caller.unary(Range, rangeRequest, options));
+  const isAnswered = quorum.failure === undefined || quorum.failure.includes("permission denied");
+  return {
+    members: list.answer?.members,
+    alarms: alarm.answer?.alarms,
+    quorumFailure: isAnswered ? undefined : quorum.failure,
+  };
+}
+
+type Outcome<T> =
+  | { readonly answer: T; readonly failure: undefined }
+  | { readonly answer: undefined; readonly failure: string };
+
+async function unlessRefused<T>(call: Promise<T>): Promise<Outcome<T>> {
+  try {
+    return { answer: await call, failure: undefined };
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error;
+    return { answer: undefined, failure: officialText(error) };
+  }
+}
+
+async function gatherServer(
+  world: Pick<CliWorld, "date">,
+  setting: Reaching,
+  endpoint: string,
+): Promise<ServerFacts> {
+  const { options } = setting;
+  const request = etcdserverpb.StatusRequest.create();
+  const status = await withCaller(quiet(setting), [endpoint], (caller) =>
+    unlessRefused(caller.unary(Status, request, options)),
+  );
+  const page = await metricsPage(world, setting, endpoint);
+  const { tls } = parseEndpoint(endpoint);
+  return {
+    endpoint,
+    isEncrypted:
+      tls === "always" || (tls === "optional" && setting.clientOptions.tls !== undefined),
+    status: status.answer,
+    failure: status.failure,
+    metrics: page?.status === 200 ? parseMetrics(page.text) : undefined,
+    clockAheadMs: page?.clockAheadMs,
+    certificateEnd: page?.certificate?.end,
+  };
+}
+
+/** Servers report their clocks in whole seconds. Half of this is added to offset the truncation. */
+const dateResolutionMs = 1_000;
+
+async function metricsPage(
+  world: Pick<CliWorld, "date">,
+  { clientOptions, options }: Reaching,
+  endpoint: string,
+): Promise<(HttpAnswer & { readonly clockAheadMs: number | undefined }) | undefined> {
+  const askedAt = world.date().getTime();
+  try {
+    const answer = await askHttp(
+      { ...clientOptions, endpoints: [endpoint] },
+      { path: "/metrics", timeoutMs: options.timeoutMs ?? 5_000 },
+    );
+    const middle = (askedAt + world.date().getTime()) / 2;
+    const told = answer.date === undefined ? undefined : answer.date.getTime();
+    const clockAheadMs = told === undefined ? undefined : told + dateResolutionMs / 2 - middle;
+    return { ...answer, clockAheadMs };
+  } catch {
+    // The status call reports why a server cannot be reached.
+    return undefined;
+  }
+}

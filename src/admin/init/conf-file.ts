@@ -1,0 +1,181 @@
+// The settings file on disk: replaced atomically, and never silently if it was edited.
+import { link, readFile, stat } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { assert, findingText, worstFirst } from "../../platform/base/index.ts";
+import { CliError, type CliInvocation, exitCodes, QuietExit } from "../../platform/cli/index.ts";
+import {
+  type FileOptions,
+  hostDisk,
+  makeDurableDirectory,
+  makeNamesDurable,
+  StagedFile,
+  writeNewFile,
+} from "../../platform/host/index.ts";
+import { type Checked, checkConf } from "../check-conf.ts";
+import type { ConfValues } from "./plan.ts";
+import { shippedConf } from "./shipped-conf.ts";
+
+/** Readable by the owner and the group: it may contain secrets. */
+const confMode = 0o640;
+
+type Existing =
+  | { readonly kind: "none" }
+  /** Unchanged since installation, so safe to overwrite. */
+  | { readonly kind: "untouched" }
+  | { readonly kind: "changed" };
+
+export async function existingConf(path: string): Promise<Existing> {
+  try {
+    const text = await readFile(path, "utf8");
+    return { kind: text === shippedConf() ? "untouched" : "changed" };
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return { kind: "none" };
+    throw failure("cannot read", path, error);
+  }
+}
+
+/** A temporary file next to the real one, to be checked and then put in its place. */
+export class StagedConf {
+  readonly #file: StagedFile;
+  readonly #target: string;
+
+  private constructor(target: string, file: StagedFile) {
+    this.#target = target;
+    this.#file = file;
+  }
+
+  /** @throws {CliError} */
+  static async write(target: string, text: string): Promise<StagedConf> {
+    try {
+      await makeDurableDirectory(dirname(target));
+      const owner = await ownerFor(target);
+      return new StagedConf(
+        target,
+        await StagedFile.write(target, text, { mode: confMode, owner }),
+      );
+    } catch (error) {
+      throw failure("cannot write", target, error);
+    }
+  }
+
+  get path(): string {
+    return this.#file.path;
+  }
+
+  discard(): Promise<void> {
+    return this.#file.discard();
+  }
+
+  /**
+   * Replaces the file durably.
+   * @param keep - Whether to keep a copy of the old file.
+   * @returns the path of the copy
+   * @throws {CliError}
+   */
+  async putInPlace(keep: boolean, now: Date): Promise<string | undefined> {
+    const time = now.toISOString().replace(/[-:]|\.\d+/g, "");
+    let kept: string | undefined;
+    try {
+      if (keep) {
+        kept = await linkAside(this.#target, `${this.#target}.${time}`);
+        await makeNamesDurable(hostDisk(), kept);
+      }
+      await this.#file.putInPlace();
+    } catch (error) {
+      await this.discard();
+      throw failure("cannot write", this.#target, error);
+    }
+    return kept;
+  }
+}
+
+/**
+ * Hard-links the file under a second name, so that the original path is never missing.
+ * @returns `name`, with a numeric suffix if it is taken: a file may be replaced twice within a second
+ */
+async function linkAside(path: string, name: string): Promise<string> {
+  for (let count = 1; ; count++) {
+    const free = count === 1 ? name : `${name}-${count}`;
+    try {
+      await link(path, free);
+      return free;
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
+    }
+  }
+}
+
+/** A file written by root gets the owner of the old one, or the directory's group. */
+async function ownerFor(target: string): Promise<FileOptions["owner"]> {
+  if (process.getuid!() !== 0) return undefined;
+  const old = await stat(target).catch(() => undefined);
+  return old ?? { uid: 0, gid: (await stat(dirname(target))).gid };
+}
+
+/** Writes the files of other machines. @throws {CliError} if one of them exists */
+export async function writeOther(folder: string, name: string, text: string): Promise<string> {
+  const path = join(folder, `${name}.conf`);
+  try {
+    await makeDurableDirectory(folder);
+    await writeNewFile(path, text, { mode: confMode });
+    return path;
+  } catch (error) {
+    throw failure("cannot write", path, error);
+  }
+}
+
+function failure(what: string, path: string, cause: unknown): CliError {
+  return new CliError(exitCodes.io, `${what} ${path}: ${(cause as Error).message}`, { cause });
+}
+
+/** The installed file with these settings enabled; all others stay in their comments. Pure function. */
+export function fillConf(settings: ConfValues, title: string): string {
+  let text = `# ${title}\n#\n${shippedConf()}`;
+  for (const [variable, value] of settings) {
+    const line = new RegExp(`^#${variable}=.*$`, "m");
+    assert(line.test(text), "the installed file has every setting that is written");
+    text = text.replace(line, () => `${variable}=${quotedValue(value)}`);
+  }
+  return text;
+}
+
+/** Quoted for systemd's EnvironmentFile=. */
+export function quotedValue(value: string): string {
+  if (/^[\w@%+=:,./[\]-]+$/.test(value)) return value;
+  return `"${value.replace(/["\\`$]/g, "\\$&")}"`;
+}
+
+// Checks settings before they are installed.
+
+/** The findings worth knowing, the worst first. */
+export function troubles({ findings }: Checked): string[] {
+  return worstFirst(findings)
+    .filter(({ severity }) => severity !== "fine")
+    .map(findingText);
+}
+
+interface Checking {
+  readonly staged: StagedConf;
+  /** The final path of the settings file. */
+  readonly file: string;
+  /** Collects the findings that were printed. */
+  readonly told: Set<string>;
+}
+
+/** Prints the findings. @throws {QuietExit} if no member could start */
+export async function checkStaged(
+  { flags, world }: CliInvocation,
+  { staged, file, told }: Checking,
+): Promise<void> {
+  const checked = await checkConf(["--config-file", staged.path], world);
+  for (const trouble of troubles(checked)) {
+    const line = trouble.replaceAll(staged.path, file);
+    told.add(line);
+    world.stderr.write(`${line}\n`);
+  }
+  if (checked.startable) return;
+  world.stderr.write(
+    `${flags.bool("tls") ? "Only certificates were" : "Nothing was"} written: no member could start so. --skip-check writes all the same, as for another machine.\n`,
+  );
+  throw new QuietExit(exitCodes.error);
+}

@@ -1,0 +1,102 @@
+// Certificates for members set up by init. For a new cluster it issues them for all machines and the operator; a joining member must
+// already have its own.
+import { basename, join } from "node:path";
+import { badArguments, CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
+import { isThere, makeDurableDirectory, replaceFile } from "../../platform/host/index.ts";
+import { Authority } from "../certs/authority.ts";
+import { authorityFolder } from "../certs/certs.ts";
+import { Deliveries, provide } from "../certs/deliveries.ts";
+import { filesIn, readHostSettings } from "../certs/host-settings.ts";
+import type { StagedConf } from "./conf-file.ts";
+import type { JoinPlan, Plan } from "./plan.ts";
+
+/** With authentication, the common name is the name of the user. */
+const operator = { name: "root", kind: "client", hosts: [] } as const;
+const validDays = 365;
+
+export interface Secured {
+  /** Variables for etcdctl, separated by spaces: `ETCDCTL_CACERT=...`. */
+  readonly credentials: string;
+  /** Commands that copy files to the other machines, by name. */
+  readonly copyCommands: ReadonlyMap<string, string>;
+  readonly authorityPath: string | undefined;
+}
+
+interface NewCluster {
+  readonly file: string;
+  readonly staged: StagedConf;
+  /** Settings files to copy along with the certificates, by name. */
+  readonly otherConfs: ReadonlyMap<string, string>;
+}
+
+/** @throws {CliError} */
+export async function secureNewCluster(
+  invocation: CliInvocation,
+  { file, staged, otherConfs }: NewCluster,
+): Promise<Secured> {
+  const now = invocation.world.date();
+  const host = (await readHostSettings(staged.path))!;
+  const authority = await Authority.open(authorityFolder(invocation), { now, mayMake: true });
+  try {
+    const deliveries = await Deliveries.begin(authority, file, host);
+    const copyCommands = new Map<string, string>();
+    for (const { name, hosts } of host.members) {
+      const holder = { name, hosts, kind: "member" } as const;
+      await provide({ ...holder, days: validDays }, { authority, deliveries, now });
+      if (deliveries.isHere(holder)) continue;
+      const conf = otherConfs.get(name);
+      if (conf !== undefined) {
+        await writeConf(join(deliveries.folderOf(holder), basename(file)), conf);
+      }
+      const names = conf === undefined ? ["pki"] : ["pki", basename(file)];
+      copyCommands.set(name, deliveries.copyCommand(holder, names));
+    }
+    await provide({ ...operator, days: validDays }, { authority, deliveries, now });
+    return {
+      credentials: credentialsOf(deliveries.filesOf(operator)),
+      copyCommands,
+      authorityPath: authority.path,
+    };
+  } finally {
+    authority.close();
+  }
+}
+
+async function writeConf(path: string, text: string): Promise<void> {
+  try {
+    await makeDurableDirectory(join(path, ".."), { mode: 0o700 });
+    await replaceFile(path, text, { mode: 0o640 });
+  } catch (error) {
+    throw new CliError(exitCodes.io, `cannot write ${path}: ${(error as Error).message}`);
+  }
+}
+
+/** By default, the member's own certificate is used to connect to the cluster. @throws {CliError} if there is none yet */
+export async function secureJoining(
+  { flags }: CliInvocation,
+  { name, address, certificates }: JoinPlan,
+): Promise<Secured | undefined> {
+  if (certificates === undefined) return undefined;
+  const files = filesIn(certificates, name);
+  const { cert, key } = files.pairs[0]!;
+  if (!(await isThere(cert))) {
+    const command = `etcdctl certs issue member ${name}=${address}`;
+    throw badArguments(
+      `there is no ${cert} yet: run "${command}" on the machine with the authority, then the command that it prints`,
+    );
+  }
+  const own = { cacert: files.authorities[0]!, cert, key };
+  if (!flags.isGiven("cert")) {
+    for (const [flag, path] of Object.entries(own)) if (!flags.isGiven(flag)) flags.set(flag, path);
+  }
+  return { credentials: credentialsOf(files), copyCommands: new Map(), authorityPath: undefined };
+}
+
+function credentialsOf({ authorities, pairs }: ReturnType<typeof filesIn>): string {
+  const { cert, key } = pairs[0]!;
+  return `ETCDCTL_CACERT=${authorities[0]!} ETCDCTL_CERT=${cert} ETCDCTL_KEY=${key}`;
+}
+
+export function isSecure({ certificates }: Pick<Plan, "certificates">): boolean {
+  return certificates !== undefined;
+}

@@ -1,0 +1,69 @@
+// The service of a member, as systemd knows it.
+import { spawn } from "node:child_process";
+import { basename, dirname } from "node:path";
+import { serviceFiles } from "../platform/config/index.ts";
+import { changed } from "./lasting-changes.ts";
+
+export interface Service {
+  /** `etcd` or `etcd@NAME` */
+  readonly name: string;
+  isFailed(): Promise<boolean>;
+  /** Resolves when the service has stopped. @throws {Error} */
+  stop(): Promise<void>;
+  /** Does not wait for readiness, which may depend on other members. @throws {Error} */
+  start(): Promise<void>;
+}
+
+/** The service that reads a settings file; undefined for a file that none of the installed units reads. */
+export function serviceOf(file: string): string | undefined {
+  if (serviceFiles.includes(file)) return "etcd";
+  const isInstance = dirname(file) === dirname(serviceFiles[0]!) && file.endsWith(".conf");
+  return isInstance ? `etcd@${basename(file, ".conf")}` : undefined;
+}
+
+/** Undefined if systemd does not run here, or has no such service. */
+export async function findService(name: string): Promise<Service | undefined> {
+  const state = await systemctl(["show", "--property=LoadState", "--value", name]);
+  if (state.exitCode !== 0 || state.stdout.trim() !== "loaded") return undefined;
+  return {
+    name,
+    async isFailed() {
+      return (await systemctl(["is-failed", "--quiet", name])).exitCode === 0;
+    },
+    async stop() {
+      await orComplain(["stop", name]);
+    },
+    async start() {
+      // The unit may have hit its start limit.
+      await systemctl(["reset-failed", name]);
+      await orComplain(["start", "--no-block", name]);
+    },
+  };
+}
+
+async function orComplain(args: readonly string[]): Promise<void> {
+  const { exitCode, stderr } = await systemctl(args);
+  if (exitCode === 0) return changed(`systemctl ${args.join(" ")}`);
+  throw new Error(`systemctl ${args.join(" ")}: ${stderr.trim() || `exit status ${exitCode}`}`);
+}
+
+interface Answer {
+  readonly exitCode: number;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+/** Exit code 127 if there is no such program. */
+function systemctl(args: readonly string[]): Promise<Answer> {
+  return new Promise((resolve) => {
+    const child = spawn("systemctl", args, { stdio: ["ignore", "pipe", "pipe"] });
+    const texts = { stdout: "", stderr: "" };
+    for (const name of ["stdout", "stderr"] as const) {
+      child[name].setEncoding("utf8").on("data", (text: string) => {
+        texts[name] += text;
+      });
+    }
+    child.once("error", ({ message }) => resolve({ exitCode: 127, stdout: "", stderr: message }));
+    child.once("close", (code) => resolve({ exitCode: code ?? 1, ...texts }));
+  });
+}

@@ -1,0 +1,70 @@
+// TLS of a proxy: its listeners, and its connections to members.
+import type { AgentOptions } from "node:http";
+import { SecureAgent, TlsAcceptor, type TunnelTo } from "../../platform/tls/index.ts";
+import {
+  isTls,
+  openSide,
+  type Resolved,
+  type Side,
+  type TlsModules,
+} from "../../server/service/index.ts";
+
+export interface ProxyTls {
+  /** undefined if no listener uses TLS. */
+  readonly clients: TlsAcceptor | undefined;
+  /** For the client URLs of members, over HTTP/2. */
+  readonly http2Agent: SecureAgent;
+  /** For the client URLs of members, over HTTP/1.1. */
+  makeMemberAgent(options: AgentOptions, tunnelTo: TunnelTo): SecureAgent;
+  /** For the peer URLs of members. */
+  makePeerAgent(options: AgentOptions, tunnelTo: TunnelTo): SecureAgent;
+  /** Reads all files now, changed or not. */
+  reload(): Promise<void>;
+  stop(): void;
+}
+
+/** @throws {Error} for a file that cannot be used, in one line that names it and its setting */
+export async function openProxyTls(resolved: Resolved, modules: TlsModules): Promise<ProxyTls> {
+  const { clock, logger } = modules;
+  const { settings } = resolved;
+  const client = await openSide("client", resolved, modules);
+  const peer = await openSide("peer", resolved, modules);
+  const { certFile, clientCertFile, trustedCaFile, autoTls } = settings;
+  // As in etcd's v2 proxy, the files for peers are used if there are none for clients.
+  const hasFiles = autoTls || [certFile, clientCertFile, trustedCaFile].some((file) => file !== "");
+  const toMembers = hasFiles ? client : peer;
+  const listeners = [
+    ...settings.listenClientUrls,
+    ...settings.listenClientHttpUrls,
+    ...settings.listenMetricsUrls,
+  ];
+  const agentOf = (
+    side: Side,
+    options: AgentOptions,
+    way: { readonly protocols?: readonly string[]; readonly tunnelTo?: TunnelTo },
+  ) =>
+    new SecureAgent(options, {
+      ...{ ...side, ...way, clock },
+      // The names allowed for clients of this proxy do not apply to members.
+      allowed: side.side === "client" ? { commonNames: [], hostnames: [] } : side.allowed,
+      isUnverified: side.isSelfSigned,
+    });
+  const sides = [client, peer];
+  return {
+    clients: listeners.some(isTls)
+      ? new TlsAcceptor({ ...client, protocols: ["h2", "http/1.1"], clock, logger })
+      : undefined,
+    http2Agent: agentOf(toMembers, {}, { protocols: ["h2"] }),
+    makeMemberAgent: (options, tunnelTo) => agentOf(toMembers, options, { tunnelTo }),
+    makePeerAgent: (options, tunnelTo) => agentOf(peer, options, { tunnelTo }),
+    async reload() {
+      await Promise.all(sides.map(({ keeper }) => keeper.reload()));
+    },
+    stop() {
+      for (const { keeper, timers } of sides) {
+        keeper.stop();
+        for (const timer of timers) timer.cancel();
+      }
+    },
+  };
+}

@@ -1,0 +1,47 @@
+// argv -> settings -> start -> exit code. Code for more than the settings is loaded only when a member starts.
+import { readFile, writeFile } from "node:fs/promises";
+import { keepSecrets } from "../../platform/cli/index.ts";
+import { ConfigError, resolveSettings } from "../../platform/config/index.ts";
+
+/** First arguments that select a subprogram instead of a member. */
+const subPrograms: readonly (string | undefined)[] = ["gateway", "grpc-proxy"];
+
+const untilExit = new Promise<never>(() => undefined);
+
+/** Resolves with the exit code, unless a server runs: that exits the process itself. */
+export async function runEtcd(): Promise<number> {
+  const argv = keepSecrets();
+  if (subPrograms.includes(argv[0])) {
+    const { runSubProgram } = await import("./sub-programs.ts");
+    // A start that fails may leave listeners and timers behind.
+    process.exit(await runSubProgram(argv));
+  }
+  const input = { argv, env: process.env, readFile };
+  let canHeal = false;
+  try {
+    const resolution = await resolveSettings(input);
+    canHeal = true;
+    if (resolution.kind === "check") {
+      const { checkConfig } = await import("../../server/check-config/check-config.ts");
+      return await checkConfig(resolution.form, input);
+    }
+    if (resolution.kind !== "run") {
+      process.stdout.write(resolution.text);
+      return 0;
+    }
+    // `ps` and `top` would show Node's name for the thread.
+    await writeFile("/proc/self/comm", "etcd").catch(() => undefined);
+    const { isProxy } = await import("./choose-role.ts");
+    if (!(await isProxy(resolution.settings))) {
+      const { runMember } = await import("../../server/startup/run-member.ts");
+      if ((await runMember(resolution, input)) !== "cluster is full") return untilExit;
+    }
+    const { runProxy } = await import("./run-proxy.ts");
+    await runProxy(resolution);
+    return untilExit;
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    const { reportMistake } = await import("./settings-mistake.ts");
+    return reportMistake(error, input, canHeal);
+  }
+}

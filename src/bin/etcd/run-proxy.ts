@@ -1,0 +1,254 @@
+import { randomBytes } from "node:crypto";
+import { Resolver } from "node:dns/promises";
+import { mkdir, readFile } from "node:fs/promises";
+import { METHODS } from "node:http";
+import type { Socket } from "node:net";
+import { join } from "node:path";
+import type { Clock, Logger } from "../../platform/base/index.ts";
+import type { RunResolution, Settings } from "../../platform/config/index.ts";
+import {
+  compileSooner,
+  dataDirLockName,
+  dieOf,
+  internalErrorReporter,
+  type Listener,
+  type Log,
+  lockDataDir,
+  Metrics,
+  onReloadSignal,
+  onStopSignals,
+  openListener,
+  prepareDataDir,
+  replaceFile,
+  SystemdNotify,
+  surviveUncaughtErrors,
+} from "../../platform/host/index.ts";
+import {
+  ClusterProxy,
+  decodeKnownCluster,
+  encodeKnownCluster,
+  type ProxyOptions,
+  type ProxyWorld,
+} from "../../proxy/reverse/index.ts";
+import { listUrls } from "../../server/bootstrap/index.ts";
+import { fetchMembers } from "../../server/peer/index.ts";
+import { describeStart, isTls, startServer, storeDir } from "../../server/service/index.ts";
+import { decodeMembers } from "../../store/membership/index.ts";
+import { memberConnections } from "./member-connections.ts";
+import { openProxyTls, type ProxyTls } from "./proxy-tls.ts";
+
+/** How long running requests may take to finish when the proxy stops. */
+const stopGraceMs = 1_000;
+/** Timeout for a request to a peer URL. */
+const peerAnswerMs = 5_000;
+
+/** Runs a reverse proxy to the cluster until it is told to stop. */
+export async function runProxy(resolution: RunResolution): Promise<void> {
+  const start = { settings: resolution.settings, env: process.env, caller: "bin/run-proxy.ts" };
+  await startServer(start, (world) => serve(resolution, world));
+}
+
+async function serve(
+  resolution: RunResolution,
+  { clock, log }: { readonly clock: Clock; readonly log: Log },
+): Promise<void> {
+  const { settings } = resolution;
+  const logger = log.logger("bin/run-proxy.ts");
+  describeStart(resolution, logger);
+  const ignored = ignoredByProxy(resolution);
+  if (ignored.length > 0) {
+    logger.warn("settings for members have no effect on a proxy", { settings: ignored });
+  }
+  const notify = new SystemdNotify({ clock, log: logger, env: process.env, pid: process.pid });
+  notify.status("looking for the cluster");
+  const metrics = new Metrics({ extensive: settings.metrics === "extensive" });
+  const tls = await openProxyTls(resolution, {
+    ...{ clock, metrics: metrics.etcd, logger: log.logger("tls") },
+  });
+  onReloadSignal(() => {
+    tls.reload().catch((error: unknown) => {
+      logger.error("cannot read the TLS files again", { error: String(error) });
+    });
+  });
+  await prepareDataDir(settings.dataDir, { lockName: dataDirLockName, ourStore: storeDir });
+  const lock = await lockDataDir(settings.dataDir, { clock, log: logger });
+  const folder = join(settings.dataDir, "proxy");
+  await mkdir(folder, { recursive: true, mode: 0o700 });
+  const file = join(folder, "cluster");
+  const world = worldOf(settings, { clock, logger, metrics, tls, file });
+  const options = await optionsOf(resolution, { clock, logger: log.logger("proxy"), file });
+  const proxy = new ClusterProxy(options, world);
+  const listeners = await listen(settings, proxy, tls);
+  for (const { url } of listeners) logger.info("serving client traffic", { address: url });
+  proxy.start();
+  surviveUncaughtErrors(world.onInternalError);
+  compileSooner();
+  let isReady = false;
+  proxy.onChange(() => {
+    const status = statusLine(settings, proxy);
+    if (isReady || proxy.members.length === 0) {
+      notify.status(status);
+      return;
+    }
+    isReady = true;
+    logger.info("ready to forward client requests", { members: proxy.members });
+    notify.ready(status);
+    notify.startWatchdog(() => true);
+  });
+  onStopSignals({
+    graceful: (signal) => {
+      logger.info("received signal; shutting down", { signal });
+      notify.stopping("stopping");
+      void (async () => {
+        await Promise.all(listeners.map((listener) => listener.close()));
+        await proxy.stop(stopGraceMs);
+        tls.stop();
+        lock.release();
+        logger.info("closed the proxy", { "data-dir": settings.dataDir });
+        notify.close();
+        await log.close();
+        dieOf(signal);
+      })();
+    },
+    forced: () => log.flushNow(),
+  });
+}
+
+function statusLine({ proxy: mode }: Settings, proxy: ClusterProxy): string {
+  const kind = mode === "readonly" ? "read-only proxy" : "proxy";
+  const { members } = proxy;
+  if (members.length === 0) return `${kind}, no member can be reached`;
+  return `${kind} to ${members.length} of ${proxy.memberCount} members: ${members.join(", ")}`;
+}
+
+async function optionsOf(
+  { settings, provenance }: RunResolution,
+  {
+    clock,
+    logger,
+    file,
+  }: { readonly clock: Clock; readonly logger: Logger; readonly file: string },
+): Promise<ProxyOptions> {
+  const text = await readFile(file, "utf8").catch(() => undefined);
+  let known: ProxyOptions["known"];
+  try {
+    known = text === undefined ? undefined : decodeKnownCluster(text);
+  } catch (error) {
+    logger.warn("cannot use the saved list of members", { path: file, error: String(error) });
+  }
+  return {
+    ...{ clock, logger, known },
+    id: `etcd-${randomBytes(8).toString("hex")}`,
+    isReadonly: settings.proxy === "readonly",
+    access: {
+      hosts: settings.hostWhitelist,
+      corsOrigins: provenance.cors.source.kind === "default" ? undefined : settings.cors,
+    },
+    failureWaitMs: settings.proxyFailureWaitMs,
+    refreshIntervalMs: settings.proxyRefreshIntervalMs,
+    dialTimeoutMs: settings.proxyDialTimeoutMs,
+    readTimeoutMs: settings.proxyReadTimeoutMs,
+    writeTimeoutMs: settings.proxyWriteTimeoutMs,
+    concurrentStreamsMax: settings.maxConcurrentStreams,
+    keepalive: {
+      minTimeMs: settings.grpcKeepaliveMinTimeMs,
+      intervalMs: settings.grpcKeepaliveIntervalMs,
+      timeoutMs: settings.grpcKeepaliveTimeoutMs,
+    },
+  };
+}
+
+interface Surroundings {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly metrics: Metrics;
+  readonly tls: ProxyTls;
+  readonly file: string;
+}
+
+function worldOf(
+  settings: Settings,
+  { clock, logger, metrics, tls, file }: Surroundings,
+): ProxyWorld {
+  const { dialPeer, ...connections } = memberConnections(tls, process.env);
+  const resolver = new Resolver();
+  // The lookup repeats every second while no member is reachable, so it logs at debug level. The proxy logs each failure once.
+  const quiet: Logger = {
+    debug: (message, fields) => logger.debug(message, fields),
+    info: (message, fields) => logger.debug(message, fields),
+    warn: (message, fields) => logger.debug(message, fields),
+    error: (message, fields) => logger.error(message, fields),
+  };
+  const { etcd } = metrics;
+  // Nearly all gRPC calls use these counters. Looking them up per call would cost more than incrementing them.
+  const asked = etcd.etcd_proxy_requests_total.labels("POST");
+  const handled = etcd.etcd_proxy_handled_total.labels("POST", "200");
+  return {
+    ...connections,
+    async findSeeds() {
+      const clientUrls = settings.proxyEndpoints.map(({ href }) => href);
+      if (clientUrls.length > 0) return { peerUrls: [], clientUrls };
+      return listUrls(settings, { logger: quiet, lookupSrv: (name) => resolver.resolveSrv(name) });
+    },
+    async askPeer(url) {
+      const asked = { clock, dial: dialPeer, timeoutMs: peerAnswerMs };
+      const { clusterId, membersJson } = await fetchMembers(url, asked);
+      return { clusterId, members: decodeMembers(membersJson) };
+    },
+    save: (known) => replaceFile(file, encodeKnownCluster(known), { mode: 0o600 }),
+    metrics: async () => (await metrics.scrape()).text,
+    onInternalError: internalErrorReporter({ clock, logger, metrics: etcd }),
+    answered(sentMethod, status, trouble) {
+      if (sentMethod === "POST" && status === 200 && trouble === undefined) {
+        asked.inc();
+        handled.inc();
+        return;
+      }
+      // HTTP/2 allows any text as a method, and each label value is kept for ever.
+      const method = METHODS.includes(sentMethod) ? sentMethod : "OTHER";
+      etcd.etcd_proxy_requests_total.labels(method).inc();
+      if (trouble === undefined) etcd.etcd_proxy_handled_total.labels(method, String(status)).inc();
+      else etcd.etcd_proxy_dropped_total.labels(method, String(trouble)).inc();
+    },
+  };
+}
+
+/** @throws {ListenError} naming the setting and the address */
+async function listen(settings: Settings, proxy: ClusterProxy, tls: ProxyTls): Promise<Listener[]> {
+  const wanted = [
+    ...settings.listenClientUrls.map((url) => ({ url, setting: "--listen-client-urls" })),
+    ...settings.listenClientHttpUrls.map((url) => {
+      return { url, setting: "--listen-client-http-urls" };
+    }),
+    ...settings.listenMetricsUrls.map((url) => ({ url, setting: "--listen-metrics-urls" })),
+  ];
+  const listeners: Listener[] = [];
+  for (const { url, setting } of wanted) {
+    const accept = (socket: Socket): void =>
+      setting === "--listen-metrics-urls" ? proxy.acceptForMetrics(socket) : proxy.accept(socket);
+    const onConnection = isTls(url)
+      ? (socket: Socket) => void tls.clients?.accept(socket, accept)
+      : accept;
+    const reusePort = settings.socketReusePort;
+    listeners.push(await openListener(url.href, { setting, onConnection, reusePort }));
+  }
+  return listeners;
+}
+
+/** Settings about data, consensus and users, which a proxy leaves to the members. */
+const memberOnly = [
+  ...["auditLog", "authToken", "authTokenTtlSeconds", "bcryptCost", "limitsFile"],
+  ...["autoCompactionMode", "autoCompactionRetention", "compactionBatchLimit"],
+  ...["backendBatchIntervalMs", "backendBatchLimit", "maxSnapshots", "maxWals"],
+  ...["corruptCheckTimeMs", "compactHashCheckEnabled", "initialCorruptCheck"],
+  ...["console", "enableGrpcGateway", "enablePprof", "enableV2", "forceNewCluster"],
+  ...["heartbeatIntervalMs", "electionTimeoutMs", "importOfficialData", "maxRequestBytes"],
+  ...["maxTxnOps", "quotaBackendBytes", "snapshotCount", "unsafeNoFsync", "walDir"],
+] as const satisfies readonly (keyof Settings)[];
+
+/** Flags that were given, and have no effect on a proxy. */
+function ignoredByProxy({ provenance }: RunResolution): string[] {
+  return memberOnly
+    .filter((name) => provenance[name].source.kind !== "default")
+    .map((name) => `--${provenance[name].flag}`);
+}

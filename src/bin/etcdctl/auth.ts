@@ -1,0 +1,108 @@
+import { type CallOptions, ClientError, type UnaryCaller } from "../../client/light/index.ts";
+import { etcdErrors } from "../../platform/base/index.ts";
+import { badArguments, type CliInvocation, type TextOutput } from "../../platform/cli/index.ts";
+import {
+  type AnyMessage,
+  type Codec,
+  etcdserverpb,
+  type MethodDescriptor,
+  services,
+} from "../../wire/protobuf/index.ts";
+import { withConnection } from "./connection.ts";
+import { headerFields, printAnswer } from "./print.ts";
+
+const { AuthEnable, RoleAdd, UserGrantRole, AuthDisable } = services["etcdserverpb.Auth"];
+const { AuthEnableRequest, AuthRoleAddRequest, AuthUserGrantRoleRequest } = etcdserverpb;
+
+/** A response with a header and sometimes more. */
+type AuthAnswer = AnyMessage & {
+  readonly header: etcdserverpb.ResponseHeader | undefined;
+};
+
+/** A call, and how its response is printed. */
+interface AuthCall<Request, Answer extends AuthAnswer> {
+  readonly method: MethodDescriptor<Request, Answer>;
+  readonly request: Request;
+  readonly codec: Codec<Answer>;
+  simple(text: TextOutput, answer: Answer): void;
+  /** Lines below the header in the format "fields"; undefined if it is not supported. */
+  readonly fields: ((text: TextOutput, answer: Answer) => void) | undefined;
+}
+
+/** @throws {CliError} */
+export async function callAuth<Request, Answer extends AuthAnswer>(
+  invocation: CliInvocation,
+  { method, request, codec, simple, fields }: AuthCall<Request, Answer>,
+): Promise<void> {
+  await withConnection(invocation, async ({ caller, output, options }) => {
+    const message = await caller.unary(method, request, options);
+    const withHeader = {
+      fields(text: TextOutput) {
+        headerFields(text, message.header);
+        fields?.(text, message);
+      },
+    };
+    printAnswer(output, {
+      codec,
+      message,
+      simple: (text) => simple(text, message),
+      ...(fields === undefined ? {} : withHeader),
+    });
+  });
+}
+
+/** For responses with only a header. */
+export function headerAlone(): void {}
+
+/** @param sentence error message for a wrong number of operands @throws {CliError} */
+export function operandsOf(
+  { args }: CliInvocation,
+  count: number,
+  sentence: string,
+): readonly string[] {
+  if (args.length !== count) throw badArguments(sentence);
+  return args;
+}
+
+export async function enableAuth(invocation: CliInvocation): Promise<void> {
+  operandsOf(invocation, 0, "auth enable command does not accept any arguments");
+  await withConnection(invocation, async ({ caller, options }) => {
+    const enable = () => caller.unary(AuthEnable, AuthEnableRequest.create(), options);
+    await enable().catch(async (error: unknown) => {
+      if (!(error instanceof ClientError) || error.message !== etcdErrors.RootRoleNotExist.message)
+        throw error;
+      await makeRoot(caller, options);
+      await enable();
+    });
+    invocation.world.stdout.write("Authentication Enabled\n");
+  });
+}
+
+/** The operator must have created the user root; this adds the role of that name, which has all permissions. @throws {ClientError} */
+async function makeRoot(caller: UnaryCaller, options: CallOptions): Promise<void> {
+  await caller.unary(RoleAdd, AuthRoleAddRequest.create({ name: "root" }), options);
+  const request = AuthUserGrantRoleRequest.create({ user: "root", role: "root" });
+  await caller.unary(UserGrantRole, request, options);
+}
+
+export async function disableAuth(invocation: CliInvocation): Promise<void> {
+  operandsOf(invocation, 0, "auth disable command does not accept any arguments");
+  await withConnection(invocation, async ({ caller, options }) => {
+    await caller.unary(AuthDisable, etcdserverpb.AuthDisableRequest.create(), options);
+    invocation.world.stdout.write("Authentication Disabled\n");
+  });
+}
+
+export async function authStatus(invocation: CliInvocation): Promise<void> {
+  operandsOf(invocation, 0, "auth status command does not accept any arguments");
+  await callAuth(invocation, {
+    method: services["etcdserverpb.Auth"].AuthStatus,
+    request: etcdserverpb.AuthStatusRequest.create(),
+    codec: etcdserverpb.AuthStatusResponse,
+    simple(text, { enabled, authRevision }) {
+      text.line(`Authentication Status: ${enabled}`);
+      text.line(`AuthRevision: ${authRevision}`);
+    },
+    fields: undefined,
+  });
+}

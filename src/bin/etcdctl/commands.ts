@@ -1,0 +1,117 @@
+// The command table of etcdctl. Each entry names the module that does the work; only the one that runs is loaded.
+
+import { apiVersion, etcdVersion } from "../../platform/base/index.ts";
+import {
+  type CliWorld,
+  type Command,
+  completionCommand,
+  exitCodes,
+  helpCommand,
+  runProgram,
+  versionCommand,
+} from "../../platform/cli/index.ts";
+import {
+  alarm,
+  backup,
+  check,
+  defrag,
+  doctor,
+  downgrade,
+  endpoint,
+  init,
+  member,
+  moveLeader,
+  snapshot,
+} from "./commands/cluster.ts";
+import {
+  compaction,
+  du,
+  elect,
+  history,
+  lease,
+  lock,
+  ls,
+  makeMirror,
+  tree,
+  txn,
+  watch,
+} from "./commands/keys.ts";
+import { certs, cluster, restore, undo, webConsole } from "./commands/operations.ts";
+import { del, get, put } from "./commands/typed-within.ts";
+import { auth, role, user } from "./commands/users.ts";
+import { globalFlags } from "./global-flags.ts";
+
+const migrate: Command = {
+  name: "migrate",
+  short: "Migrates keys in a v2 store to a mvcc store",
+  flags: [
+    {
+      name: "no-ttl",
+      kind: "bool",
+      help: "Do not convert TTL keys",
+    },
+    { name: "data-dir", kind: "string", help: "Path to the data directory" },
+    { name: "wal-dir", kind: "string", help: "Path to the WAL directory" },
+    { name: "transformer", kind: "string", help: "Path to the user-provided transformer program" },
+  ],
+  load: async () => (await import("./maintenance.ts")).migrate,
+};
+
+export const etcdctl: Command = {
+  name: "etcdctl",
+  short: "A simple command line client for etcd3.",
+  sharedFlags: globalFlags,
+  commands: [
+    get,
+    put,
+    del,
+    txn,
+    compaction,
+    lease,
+    member,
+    endpoint,
+    alarm,
+    defrag,
+    moveLeader,
+    downgrade,
+    watch,
+    lock,
+    elect,
+    auth,
+    user,
+    role,
+    snapshot,
+    backup,
+    restore,
+    undo,
+    makeMirror,
+    check,
+    ls,
+    tree,
+    du,
+    history,
+    doctor,
+    webConsole,
+    init,
+    cluster,
+    certs,
+    migrate,
+    versionCommand("etcdctl"),
+    completionCommand("etcdctl"),
+    helpCommand("etcdctl"),
+  ],
+};
+
+/** Runs `etcdctl <argv…>` and returns the exit code. */
+export async function runEtcdctl(argv: readonly string[], world: CliWorld): Promise<number> {
+  const api = world.env.ETCDCTL_API ?? "";
+  if (api !== "" && api !== "3") {
+    const text =
+      api === "2"
+        ? "API version 2 is not supported: use etcdctl of etcd 3.4, or curl"
+        : `unsupported API version: ${api}`;
+    world.stderr.write(`${text}\n`);
+    return exitCodes.error;
+  }
+  return runProgram({ root: etcdctl, version: etcdVersion, apiVersion }, argv, world);
+}

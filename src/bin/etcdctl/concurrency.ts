@@ -1,0 +1,159 @@
+import { runChild } from "../../admin/run-child.ts";
+import {
+  type Client,
+  defaultTtlSeconds,
+  Election,
+  Mutex,
+  openSession,
+  SessionExpired,
+} from "../../client/core/index.ts";
+import { ClientError } from "../../client/light/index.ts";
+import {
+  badArguments,
+  CliError,
+  type CliInvocation,
+  type CliWorld,
+  exitCodes,
+  interruption,
+} from "../../platform/cli/index.ts";
+import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { type StreamingConnection, withClient } from "./connection.ts";
+import { rangeFields, rangeLines } from "./kv.ts";
+import { logWarning } from "./log-line.ts";
+import { type Output, printAnswer } from "./print.ts";
+
+const { Range } = services["etcdserverpb.KV"];
+const { RangeRequest, RangeResponse } = etcdserverpb;
+
+export async function lock(invocation: CliInvocation): Promise<void> {
+  const { world, args, flags } = invocation;
+  const [name, program, ...programArgs] = args;
+  if (name === undefined) {
+    const text = "lock takes a lock name argument and an optional command to execute";
+    throw badArguments(text);
+  }
+  await withClient(invocation, async ({ client, output }) => {
+    const interrupted = interruption(world);
+    const ttlSeconds = flags.number("ttl");
+    if (ttlSeconds <= 0) warnOfTtl(world);
+    const session = await openSession(client, { ttlSeconds, signal: interrupted });
+    const mutex = new Mutex(session, name);
+    await mutex.lock({ signal: interrupted }).catch((error: unknown) => {
+      if (!(error instanceof SessionExpired)) throw error;
+      throw new CliError(exitCodes.error, error.message, { cause: error });
+    });
+    if (program !== undefined) {
+      const env = { ETCD_LOCK_KEY: mutex.key, ETCD_LOCK_REV: String(mutex.header?.revision ?? 0) };
+      const end = await runChild([program, ...programArgs], { world, env });
+      await mutex.unlock().catch((error: unknown) => {
+        if (end.kind === "succeeded") throw error;
+      });
+      if (end.kind === "failed") throw new CliError(end.exitCode, end.text);
+      if (end.kind === "not started") throw new CliError(exitCodes.error, end.text);
+      return;
+    }
+    const owner = await readOwner(client, mutex.key, interrupted);
+    if (owner.kvs.length === 0) throw new CliError(exitCodes.error, "lock lost on init");
+    printOwner(output, owner);
+    await untilInterrupted(interrupted, { lost: session.lost, sentence: "session expired" });
+    await mutex.unlock();
+  });
+}
+
+/** Warns that the client library's default TTL is used instead. The message is that of upstream etcdctl 3.5. */
+function warnOfTtl(world: CliWorld): void {
+  const text = "WithTTL(): TTL should be > 0, preserving current TTL";
+  const fields = { logger: "etcd-client", "current-session-ttl": defaultTtlSeconds };
+  logWarning(world, text, fields);
+}
+
+export async function elect(invocation: CliInvocation): Promise<void> {
+  const { world, args, flags } = invocation;
+  const [name, proposal, ...others] = args;
+  if (name === undefined || others.length > 0) {
+    throw badArguments("elect takes one election name argument and an optional proposal argument");
+  }
+  const isListener = flags.bool("listen");
+  if (proposal === undefined && !isListener) {
+    throw badArguments("no proposal argument but -l not set");
+  }
+  if (proposal !== undefined && isListener) {
+    throw badArguments("proposal given but -l is set");
+  }
+  await withClient(invocation, async (connection) => {
+    const interrupted = interruption(world);
+    if (proposal === undefined) await observe(connection, { name, interrupted });
+    else await campaign(connection, { name, proposal, interrupted });
+  });
+}
+
+interface Observation {
+  readonly name: string;
+  readonly interrupted: AbortSignal;
+}
+
+/** Prints the leader until it is interrupted. */
+async function observe(
+  { client, output }: StreamingConnection,
+  { name, interrupted }: Observation,
+): Promise<void> {
+  const election = new Election(await openSession(client, { signal: interrupted }), name);
+  try {
+    for await (const answer of election.observe({ signal: interrupted })) {
+      printOwner(output, answer);
+    }
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error;
+  }
+  if (!interrupted.aborted) throw new CliError(exitCodes.error, "elect: observer lost");
+}
+
+interface Candidacy extends Observation {
+  readonly proposal: string;
+}
+
+/** Leads until it is interrupted. */
+async function campaign(
+  { client, output }: StreamingConnection,
+  { name, proposal, interrupted }: Candidacy,
+): Promise<void> {
+  const session = await openSession(client, { signal: interrupted });
+  const election = new Election(session, name);
+  await election.campaign(Buffer.from(proposal), { signal: interrupted });
+  printOwner(output, await readOwner(client, election.key, interrupted));
+  await untilInterrupted(interrupted, { lost: session.lost, sentence: "elect: session expired" });
+  await election.resign();
+}
+
+/** Prints an owner's key like `get`. */
+function printOwner(output: Output, message: etcdserverpb.RangeResponse): void {
+  printAnswer(output, {
+    codec: RangeResponse,
+    message,
+    simple: (text) => rangeLines(text, message, output),
+    fields: (text) => rangeFields(text, message),
+  });
+}
+
+/** @throws {ClientError} */
+function readOwner(
+  client: Client,
+  key: string,
+  signal: AbortSignal,
+): Promise<etcdserverpb.RangeResponse> {
+  return client.unary(Range, RangeRequest.create({ key: Buffer.from(key) }), { signal });
+}
+
+/** Resolves when the program is asked to end. @throws {CliError} when the session ends before that */
+function untilInterrupted(
+  interrupted: AbortSignal,
+  { lost, sentence }: { lost: AbortSignal; sentence: string },
+): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const fail = () => reject(new CliError(exitCodes.error, sentence));
+    if (interrupted.aborted) resolve();
+    if (lost.aborted) fail();
+    interrupted.addEventListener("abort", () => resolve(), { once: true });
+    lost.addEventListener("abort", fail, { once: true });
+  });
+}

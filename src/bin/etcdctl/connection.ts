@@ -1,0 +1,343 @@
+import type { Client } from "../../client/core/index.ts";
+import {
+  type CallOptions,
+  ClientError,
+  type ClientOptions,
+  type FailedAttempt,
+  LightClient,
+  officialText,
+  Status,
+  statusText,
+  type TlsOptions,
+  tlsOfFlags,
+  type UnaryCaller,
+} from "../../client/light/index.ts";
+import { formatGoDuration, shownValue } from "../../platform/base/index.ts";
+import {
+  badArguments,
+  CliError,
+  type CliInvocation,
+  type CliWorld,
+  exitCodes,
+  type Flag,
+  type FlagValues,
+  formatOf,
+  readCredentials,
+  readEnvironment,
+  TextOutput,
+} from "../../platform/cli/index.ts";
+import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import type { Output } from "./print.ts";
+
+const { MemberList } = services["etcdserverpb.Cluster"];
+
+/** The command line's settings for servers and output. */
+export interface Setting {
+  readonly output: Output;
+  /** For a client of all endpoints. */
+  readonly clientOptions: ClientOptions;
+  /** The limit of `--command-timeout`, for each call. */
+  readonly options: CallOptions;
+}
+
+/** @throws {CliError} */
+export async function settingOf(invocation: CliInvocation): Promise<Setting> {
+  const output = prepare(invocation);
+  const endpoints = await endpointsOf(invocation);
+  if (endpoints.length === 0) {
+    throw new CliError(exitCodes.badConnection, "etcdclient: no available endpoints");
+  }
+  return {
+    output,
+    clientOptions: await clientOptions(invocation, endpoints),
+    options: { timeoutMs: invocation.flags.durationMs("command-timeout") },
+  };
+}
+
+/** How servers are reached. */
+export type Reaching = Pick<Setting, "clientOptions" | "options">;
+
+/** What most commands need. */
+export interface Connection extends Setting {
+  readonly caller: UnaryCaller;
+}
+
+/** Runs the work with a client for the endpoints of the command line, and closes it afterwards. @throws {CliError} */
+export async function withConnection(
+  invocation: CliInvocation,
+  work: (connection: Connection) => Promise<void>,
+): Promise<void> {
+  const setting = await settingOf(invocation);
+  await withCaller(setting, setting.clientOptions.endpoints, (caller) =>
+    work({ ...setting, caller }),
+  );
+}
+
+/** Runs the work with a client for other endpoints than those of the command line. @throws {CliError} */
+export function withCaller<T>(
+  setting: Reaching,
+  endpoints: readonly string[],
+  work: (caller: UnaryCaller) => Promise<T>,
+): Promise<T> {
+  return withClosed(setting, () => new LightClient({ ...setting.clientOptions, endpoints }), work);
+}
+
+/** Fails if credentials are given and no server accepts them. @throws {CliError} */
+export async function checkCredentials(setting: Setting): Promise<void> {
+  const { credentials, endpoints } = setting.clientOptions;
+  if (credentials !== undefined) await withCaller(setting, endpoints, async () => {});
+}
+
+/** Runs the work with a client for one endpoint. If that refuses the user, the calls fail. @throws {CliError} */
+export async function withEndpoint<T>(
+  { clientOptions }: Setting,
+  endpoint: string,
+  work: (caller: UnaryCaller) => Promise<T>,
+): Promise<T> {
+  const caller = openOr(() => new LightClient({ ...clientOptions, endpoints: [endpoint] }));
+  try {
+    return await work(caller);
+  } finally {
+    caller.close();
+  }
+}
+
+/** Opens a client, authenticates if a user is given, runs the work and closes it. @throws {CliError} */
+export async function withClosed<C extends UnaryCaller, T>(
+  { clientOptions: { credentials }, options }: Reaching,
+  open: () => C,
+  work: (client: C) => Promise<T>,
+): Promise<T> {
+  const client = openOr(open);
+  try {
+    if (credentials !== undefined) await authenticate(client, options);
+    return await work(client);
+  } catch (error) {
+    throw asCliError(error);
+  } finally {
+    client.close();
+  }
+}
+
+function openOr<C>(open: () => C): C {
+  try {
+    return open();
+  } catch (error) {
+    throw badArguments((error as Error).message, { cause: error });
+  }
+}
+
+/** Upstream etcdctl gets its token while connecting, and reports a failure as a connection error. */
+async function authenticate(client: UnaryCaller, options: CallOptions): Promise<void> {
+  try {
+    await client.authenticate(options);
+  } catch (error) {
+    throw asCliError(error, { exitCode: exitCodes.badConnection });
+  }
+}
+
+interface CliErrorOptions {
+  /** @default 1 */
+  readonly exitCode?: number;
+  /** Wraps the server's message in the command's own. */
+  readonly sentence?: (text: string) => string;
+}
+
+/** Converts a failed call to the error that ends the program; other errors stay as they are. */
+export function asCliError(
+  error: unknown,
+  { exitCode = exitCodes.error, sentence = (text) => text }: CliErrorOptions = {},
+): unknown {
+  if (!(error instanceof ClientError)) return error;
+  return new CliError(exitCode, sentence(officialText(error)), { cause: error });
+}
+
+/** The servers' endpoints: from `--endpoints`, or from DNS with `--discovery-srv`. @throws {CliError} */
+export async function endpointsOf({ world, flags }: CliInvocation): Promise<readonly string[]> {
+  const domain = flags.text("discovery-srv");
+  // Empty entries, for example from an unset variable in a script or an extra comma, are ignored.
+  const given = flags
+    .list("endpoints")
+    .map((endpoint) => endpoint.trim())
+    .filter((endpoint) => endpoint !== "");
+  if (domain === "") return given;
+  const found = await discovered(domain, flags.text("discovery-srv-name"));
+  if (flags.bool("insecure-discovery")) return found.length > 0 ? found : given;
+  const secure = found.filter((endpoint) => {
+    const isPlain = endpoint.startsWith("http://");
+    if (isPlain) world.stderr.write(`ignoring discovered insecure endpoint "${endpoint}"\n`);
+    return !isPlain;
+  });
+  return secure.length > 0 ? secure : given;
+}
+
+/** @throws {CliError} */
+async function discovered(domain: string, serviceName: string): Promise<string[]> {
+  const { findClientRecords, urlOf } = await import("../../client/srv/index.ts");
+  try {
+    return (await findClientRecords(domain, serviceName)).map(urlOf);
+  } catch (error) {
+    throw new CliError(exitCodes.error, (error as Error).message, { cause: error });
+  }
+}
+
+/** The endpoints of the command line or, with `--cluster`, those that all members advertise. @throws {CliError} */
+export async function clusterEndpoints(
+  flags: FlagValues,
+  setting: Setting,
+): Promise<readonly string[]> {
+  const { endpoints } = setting.clientOptions;
+  if (!flags.bool("cluster")) return endpoints;
+  return withCaller(setting, endpoints, async (caller) => {
+    try {
+      const request = etcdserverpb.MemberListRequest.create({ linearizable: true });
+      const { members } = await caller.unary(MemberList, request, setting.options);
+      return members.flatMap(({ clientUrls }) => clientUrls);
+    } catch (error) {
+      if (!(error instanceof ClientError)) throw error;
+      const text = `failed to fetch endpoints from etcd cluster member list: ${officialText(error)}`;
+      throw new CliError(exitCodes.error, text, { cause: error });
+    }
+  });
+}
+
+/** What commands with streams need. */
+export interface StreamingConnection extends Setting {
+  readonly client: Client;
+}
+
+/** Like `withConnection`, with a client that supports streams. It loads the gRPC library, which no other command needs. @throws {CliError} */
+export async function withClient(
+  invocation: CliInvocation,
+  work: (connection: StreamingConnection) => Promise<void>,
+): Promise<void> {
+  await withClientFor(await settingOf(invocation), work);
+}
+
+/** @throws {CliError} */
+export async function withClientFor(
+  setting: Setting,
+  work: (connection: StreamingConnection) => Promise<void>,
+): Promise<void> {
+  const { Client } = await import("../../client/core/index.ts");
+  await withClosed(
+    setting,
+    () => new Client(setting.clientOptions),
+    (client) => work({ ...setting, client }),
+  );
+}
+
+// The client and the output format, from the global flags and `ETCDCTL_*`.
+
+/** Other variables, which `watch` reads. */
+const watchVariables = ["ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END"];
+
+/**
+ * Sets global flags from `ETCDCTL_*`, and applies those for output. Call it once, before the flags are finally read.
+ * @throws {CliError}
+ */
+export function prepare(invocation: CliInvocation): Output {
+  const { world, flags, path } = invocation;
+  const shared = path.slice(0, -1).flatMap(({ sharedFlags = [] }) => sharedFlags);
+  const known = path.at(-1)!.name === "watch" ? watchVariables : [];
+  readEnvironment(world, flags, {
+    prefix: "ETCDCTL",
+    flags: shared,
+    known: [...known, apiVariable],
+  });
+  if (flags.bool("debug")) printSettings(invocation, shared);
+  return {
+    format: formatOf(flags),
+    isHex: flags.bool("hex"),
+    text: new TextOutput(world.stdout),
+  };
+}
+
+/** The version of etcd's API to use; only one is left. */
+const apiVariable = "ETCDCTL_API";
+
+function printSettings({ world, flags }: CliInvocation, shared: readonly Flag[]): void {
+  for (const { name } of shared.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
+    const value = flags.shown(name);
+    const shown = typeof value === "number" ? formatGoDuration(value) : goValue(value);
+    world.stderr.write(
+      `ETCDCTL_${name.toUpperCase().replaceAll("-", "_")}=${shownValue(name, shown)}\n`,
+    );
+  }
+}
+
+function goValue(value: unknown): string {
+  return Array.isArray(value) ? `[${value.join(",")}]` : String(value);
+}
+
+/** Practically forever, and within the limits of a timer: 12 days. */
+const dialMsMax = 2 ** 30;
+
+/** The client's options, for these endpoints. @throws {CliError} */
+export async function clientOptions(
+  { world, flags }: CliInvocation,
+  endpoints: readonly string[],
+): Promise<ClientOptions> {
+  const tls = tlsOptions(flags, endpoints);
+  const credentials = await readCredentials(world, {
+    user: flags.text("user"),
+    password: flags.text("password"),
+    prompt: "Password: ",
+  });
+  return {
+    endpoints,
+    // 0 means no limit; but a wait without any timer would not keep the process alive.
+    dialTimeoutMs: flags.durationMs("dial-timeout") || dialMsMax,
+    keepaliveTimeMs: flags.durationMs("keepalive-time"),
+    keepaliveTimeoutMs: flags.durationMs("keepalive-timeout"),
+    ...messageLimits(flags),
+    ...(tls === undefined ? {} : { tls }),
+    ...(credentials === undefined ? {} : { credentials }),
+    onFailedAttempt: (attempt) => warnOfAttempt(world, attempt),
+  };
+}
+
+/** Values below 1 keep the default. @throws {CliError} with the message of upstream etcd's client */
+function messageLimits(flags: FlagValues): Pick<ClientOptions, "sendBytesMax" | "receiveBytesMax"> {
+  const sendBytesMax = flags.number("max-request-bytes");
+  const receiveBytesMax = flags.number("max-recv-bytes");
+  if (receiveBytesMax > 0 && sendBytesMax > receiveBytesMax) {
+    throw new CliError(
+      exitCodes.badConnection,
+      `gRPC message recv limit (${receiveBytesMax} bytes) must be greater than send limit (${sendBytesMax} bytes)`,
+    );
+  }
+  return {
+    ...(sendBytesMax > 0 ? { sendBytesMax } : {}),
+    ...(receiveBytesMax > 0 ? { receiveBytesMax } : {}),
+  };
+}
+
+/** Logs failed attempts like upstream etcdctl. A cancelled one does not count as failed. */
+function warnOfAttempt(world: CliWorld, { attempt, endpoint, error }: FailedAttempt): void {
+  if (error.code === Status.cancelled) return;
+  const line = {
+    level: "warn",
+    ts: world.date().toISOString(),
+    logger: "etcd-client",
+    msg: "retrying of unary invoker failed",
+    target: `etcd-endpoints://${endpoint}`,
+    attempt,
+    error: statusText(error),
+  };
+  world.stderr.write(`${JSON.stringify(line)}\n`);
+}
+
+/** Undefined: plain connections, unless an endpoint says otherwise. */
+function tlsOptions(flags: FlagValues, endpoints: readonly string[]): TlsOptions | undefined {
+  const [certFile, keyFile, caFile] = ["cert", "key", "cacert"].map((name) => {
+    const file = flags.text(name);
+    if (file !== "" || !flags.isGiven(name)) return file;
+    throw badArguments(`empty string is passed to --${name} option`);
+  }) as [string, string, string];
+  const serverName = flags.bool("insecure-discovery") ? "" : flags.text("discovery-srv");
+  const insecureSkipVerify = flags.bool("insecure-skip-tls-verify");
+  const insecureTransport = flags.bool("insecure-transport");
+  const files = { caFile, certFile, keyFile };
+  return tlsOfFlags({ ...files, serverName, insecureSkipVerify, insecureTransport }, endpoints);
+}

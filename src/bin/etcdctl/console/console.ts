@@ -1,0 +1,169 @@
+import { randomBytes } from "node:crypto";
+import { readFile } from "node:fs/promises";
+import type { Server } from "node:http";
+import type { Socket } from "node:net";
+import { createServer as createSecureServer } from "node:tls";
+import { ClusterGateway, serveCluster } from "../../../console/backend/cluster/index.ts";
+import {
+  badArguments,
+  CliError,
+  type CliInvocation,
+  exitCodes,
+  type FlagValues,
+} from "../../../platform/cli/index.ts";
+import {
+  listenUrlOf,
+  openListener,
+  parseListenUrl,
+  RealClock,
+} from "../../../platform/host/index.ts";
+import { checkCredentials, type Setting, settingOf } from "../connection.ts";
+import { logWarning } from "../log-line.ts";
+import { ClusterAnswers } from "./cluster-answers.ts";
+import { openBrowser } from "./open-browser.ts";
+
+/** Shorter passwords can be guessed. */
+const passwordCharsMin = 12;
+
+/** Serves the page until a signal ends the program. @throws {CliError} if it cannot start */
+export async function serveConsole(invocation: CliInvocation): Promise<void> {
+  const { args, flags, world } = invocation;
+  if (args.length > 0) throw badArguments("console command accepts no arguments");
+  const setting = await settingOf(invocation);
+  const door = await doorOf(flags, setting);
+  await checkCredentials(setting);
+  const clock = new RealClock();
+  const log = (message: string, fields = {}) => logWarning(world, message, fields);
+  const logger = { debug() {}, info() {}, warn: log, error: log };
+  const gateway = new ClusterGateway(setting.clientOptions, { clock, logger });
+  // Connections wait for the server, which has to know the port.
+  const { promise: served, resolve: serve } = Promise.withResolvers<Server>();
+  const accept = (socket: Socket) =>
+    void served.then((server) => server.emit("connection", socket));
+  const onConnection = acceptWith(door, accept);
+  const listener = await orCliError(() =>
+    openListener(door.url, { setting: "--listen, --port", onConnection }),
+  );
+  const { port } = listener;
+  const { password } = door;
+  const hasPassword = password !== undefined;
+  const answers = new ClusterAnswers({ invocation, setting, gateway, hasPassword });
+  const hostNames = flags.list("host-names").map((name) => name.toLowerCase());
+  const server = await orCliError(() =>
+    serveCluster({ answers, gateway, hostNames, password, port, clock, logger }),
+  );
+  serve(server);
+  // Only a generated password is printed.
+  const shown = flags.text("password-file") === "" ? password : undefined;
+  const link = linkOf(listener.url, { password: shown, name: hostNames[0] });
+  const interrupted = world.interrupted();
+  world.stdout.write(`The console is at ${link}\nPress Ctrl-C to end it.\n`);
+  const cleanUp = flags.bool("open") ? await openBrowser(link, world) : undefined;
+  await interrupted;
+  await cleanUp?.();
+  await listener.close();
+  server.closeAllConnections();
+  gateway.close();
+}
+
+/** Where the page is served, and to whom. */
+interface Door {
+  readonly url: string;
+  /** The console's server certificate, for https. */
+  readonly certificate: { readonly cert: Buffer; readonly key: Buffer } | undefined;
+  readonly password: string | undefined;
+}
+
+/** @throws {CliError} */
+async function doorOf(flags: FlagValues, { clientOptions }: Setting): Promise<Door> {
+  const [listen, certFile, keyFile, passwordFile] = [
+    ...["listen", "cert-file", "key-file", "password-file"].map((name) => flags.text(name)),
+  ] as [string, string, string, string];
+  if ((certFile === "") !== (keyFile === "")) {
+    throw badArguments("want --cert-file and --key-file together");
+  }
+  const isSecure = certFile !== "";
+  const host = listen.includes(":") && !listen.startsWith("[") ? `[${listen}]` : listen;
+  const url = await orCliError(() =>
+    listenUrlOf(`${host}:${flags.number("port")}`, {
+      setting: "--listen, --port",
+      scheme: isSecure ? "https" : "http",
+    }),
+  );
+  const isLocal = isLoopback(url);
+  if (!isLocal && !isSecure && passwordFile === "") {
+    throw badArguments(
+      `other machines reach ${listen} (--listen): want TLS (--cert-file, --key-file) or a password (--password-file)`,
+    );
+  }
+  const { credentials, tls } = clientOptions;
+  // Other users of this machine may lack these permissions, so a password is required even on loopback.
+  const hasRights =
+    credentials !== undefined || (tls?.certFile ?? "") !== "" || flags.list("audit-log").length > 0;
+  const needsPassword = !isLocal || hasRights || passwordFile !== "";
+  return {
+    url,
+    certificate: isSecure
+      ? { cert: await read(certFile, "--cert-file"), key: await read(keyFile, "--key-file") }
+      : undefined,
+    password: needsPassword ? await passwordIn(passwordFile) : undefined,
+  };
+}
+
+function isLoopback(url: string): boolean {
+  const target = parseListenUrl(url);
+  return target.kind === "tcp" && /^(127\.|::1$)/.test(target.host);
+}
+
+async function passwordIn(file: string): Promise<string> {
+  if (file === "") return randomBytes(16).toString("base64url");
+  const password = (await read(file, "--password-file")).toString().trim();
+  if (password.length >= passwordCharsMin) return password;
+  throw badArguments(
+    `the password in ${file} (--password-file) has ${password.length} characters: want ${passwordCharsMin} or more`,
+  );
+}
+
+/** @throws {CliError} */
+async function read(file: string, setting: string): Promise<Buffer> {
+  return readFile(file).catch((cause: Error) => {
+    throw badArguments(`cannot read ${file} (${setting}): ${cause.message}`, { cause });
+  });
+}
+
+/** @throws {CliError} */
+function acceptWith(
+  { certificate }: Door,
+  accept: (socket: Socket) => void,
+): (socket: Socket) => void {
+  if (certificate === undefined) return accept;
+  try {
+    const secure = createSecureServer({ ...certificate, ALPNProtocols: ["http/1.1"] }, accept);
+    return (socket) => void secure.emit("connection", socket);
+  } catch (cause) {
+    const { message } = cause as Error;
+    throw badArguments(`cannot use --cert-file and --key-file: ${message}`, { cause });
+  }
+}
+
+/** A console that listens on all addresses has no address of its own. */
+function linkOf(
+  url: string,
+  {
+    password,
+    name = "localhost",
+  }: { readonly password?: string | undefined; name?: string | undefined },
+): string {
+  const reachable = url.replace(/\/\/(0\.0\.0\.0|\[::\]):/, `//${name}:`);
+  const query = password === undefined ? "" : `?password=${encodeURIComponent(password)}`;
+  return `${reachable}/console/${query}`;
+}
+
+async function orCliError<T>(work: () => Promise<T>): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    if (error instanceof CliError) throw error;
+    throw new CliError(exitCodes.error, (error as Error).message, { cause: error });
+  }
+}

@@ -1,0 +1,302 @@
+import {
+  ClientError,
+  officialText,
+  Status as StatusCode,
+  type UnaryCaller,
+} from "../../client/light/index.ts";
+import { formatGoDuration, goJsonString, humanBytes } from "../../platform/base/index.ts";
+import {
+  asciiTable,
+  CliError,
+  type CliInvocation,
+  type CliWorld,
+  exitCodes,
+  goQuoteText,
+  QuietExit,
+  type TextOutput,
+} from "../../platform/cli/index.ts";
+import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import {
+  asCliError,
+  checkCredentials,
+  clusterEndpoints,
+  type Setting,
+  settingOf,
+  withEndpoint,
+} from "./connection.ts";
+import { headerFields, messageJson, type Output, printReport } from "./print.ts";
+
+const {
+  AlarmAction,
+  AlarmRequest,
+  AlarmType,
+  RangeRequest,
+  StatusRequest,
+  StatusResponse,
+  HashKVRequest,
+  HashKVResponse,
+} = etcdserverpb;
+const { Range } = services["etcdserverpb.KV"];
+const { Alarm, Status, HashKV } = services["etcdserverpb.Maintenance"];
+
+const healthColumns = ["endpoint", "health", "took", "error"];
+/** Any key works: it need not exist, only the read must succeed. */
+const probedKey = Buffer.from("health");
+const alarmNames: Readonly<Record<number, string>> = {
+  [AlarmType.NOSPACE]: "NOSPACE",
+  [AlarmType.CORRUPT]: "CORRUPT",
+};
+
+interface Health {
+  readonly endpoint: string;
+  readonly took: string;
+  /** Empty: healthy. */
+  readonly error: string;
+}
+
+export async function health(invocation: CliInvocation): Promise<void> {
+  const { world, flags } = invocation;
+  const setting = await settingOf(invocation);
+  const endpoints = await clusterEndpoints(flags, setting);
+  const found = await Promise.all(
+    endpoints.map((endpoint) =>
+      withEndpoint(setting, endpoint, (caller) => probe(caller, { endpoint, setting, world })),
+    ),
+  );
+  print(found, setting.output, world);
+  if (found.some(({ error }) => error !== "")) {
+    throw new CliError(exitCodes.error, "unhealthy cluster");
+  }
+}
+
+interface Probe {
+  readonly endpoint: string;
+  readonly setting: Setting;
+  readonly world: CliWorld;
+}
+
+async function probe(caller: UnaryCaller, { endpoint, setting, world }: Probe): Promise<Health> {
+  const refusal = await faultOf(caller.authenticate(setting.options));
+  if (refusal !== undefined) return { endpoint, took: "", error: officialText(refusal) };
+  const startMs = world.nowMs();
+  const readError = await readFault(caller, setting);
+  const took = formatGoDuration(world.nowMs() - startMs);
+  const error = readError !== "" ? readError : await alarmFault(caller, setting);
+  return { endpoint, took, error };
+}
+
+/** Why a linearizable read failed; empty if it did not. A permission error also proves that there is a quorum. */
+async function readFault(caller: UnaryCaller, { options }: Setting): Promise<string> {
+  const request = RangeRequest.create({ key: probedKey });
+  const fault = await faultOf(caller.unary(Range, request, options));
+  if (fault === undefined || fault.code === StatusCode.permissionDenied) return "";
+  return officialText(fault);
+}
+
+async function faultOf(call: Promise<unknown>): Promise<ClientError | undefined> {
+  try {
+    await call;
+    return undefined;
+  } catch (error) {
+    if (error instanceof ClientError) return error;
+    throw error;
+  }
+}
+
+async function alarmFault(caller: UnaryCaller, { options }: Setting): Promise<string> {
+  try {
+    const request = AlarmRequest.create({ action: AlarmAction.GET });
+    const { alarms } = await caller.unary(Alarm, request, options);
+    if (alarms.length === 0) return "";
+    const names = alarms.map(({ alarm }) => `${alarmNames[alarm] ?? "UNKNOWN"} `);
+    return `Active Alarm(s): ${names.join("")}`;
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error;
+    return "Unable to fetch the alarm list";
+  }
+}
+
+function print(found: readonly Health[], output: Output, { stderr }: CliWorld): void {
+  printReport(output, {
+    simple(text) {
+      for (const { endpoint, took, error } of found) {
+        if (error === "") {
+          text.line(`${endpoint} is healthy: successfully committed proposal: took = ${took}`);
+        } else {
+          stderr.write(`${endpoint} is unhealthy: failed to commit proposal: ${error}\n`);
+        }
+      }
+    },
+    fields(text) {
+      for (const { endpoint, took, error } of found) {
+        text.line(`"Endpoint" : ${goQuoteText(endpoint)}`);
+        text.line(`"Health" : ${error === ""}`);
+        text.line(`"Took" : ${took}`);
+        text.line(`"Error" : ${error}`);
+        text.line();
+      }
+    },
+    table: () =>
+      asciiTable(
+        healthColumns,
+        found.map(({ endpoint, took, error }) => [endpoint, String(error === ""), took, error]),
+      ),
+    json: () => `[${found.map(healthJson).join(",")}]`,
+  });
+}
+
+function healthJson({ endpoint, took, error }: Health): string {
+  const members = [
+    `"endpoint":${goJsonString(endpoint)}`,
+    `"health":${error === ""}`,
+    `"took":${goJsonString(took)}`,
+    ...(error === "" ? [] : [`"error":${goJsonString(error)}`]),
+  ];
+  return `{${members.join(",")}}`;
+}
+
+type StatusAnswer = EndpointAnswer<etcdserverpb.StatusResponse>;
+
+const statusColumns = [
+  "endpoint",
+  "ID",
+  "version",
+  "db size",
+  "is leader",
+  "is learner",
+  "raft term",
+  "raft index",
+  "raft applied index",
+  "errors",
+];
+
+export async function status(invocation: CliInvocation): Promise<void> {
+  const { world, flags } = invocation;
+  const setting = await settingOf(invocation);
+  const { answers, lastError } = await askEach({
+    endpoints: await clusterEndpoints(flags, setting),
+    setting,
+    world,
+    what: "status",
+    ask: (caller) => caller.unary(Status, StatusRequest.create(), setting.options),
+  });
+  printReport(setting.output, {
+    simple(text) {
+      for (const answer of answers) text.line(statusRow(answer).join(", "));
+    },
+    fields(text) {
+      for (const answer of answers) statusLines(text, answer);
+    },
+    table: () => asciiTable(statusColumns, answers.map(statusRow)),
+    json: () => `[${answers.map(statusJson).join(",")}]`,
+  });
+  if (lastError !== undefined) throw new QuietExit(exitCodes.error);
+}
+
+function statusRow({ endpoint, answer }: StatusAnswer): string[] {
+  const memberId = answer.header?.memberId ?? 0n;
+  return [
+    endpoint,
+    memberId.toString(16),
+    answer.version,
+    humanBytes(answer.dbSize),
+    String(answer.leader === memberId),
+    String(answer.isLearner),
+    String(answer.raftTerm),
+    String(answer.raftIndex),
+    String(answer.raftAppliedIndex),
+    answer.errors.join(", "),
+  ];
+}
+
+function statusLines(text: TextOutput, { endpoint, answer }: StatusAnswer): void {
+  headerFields(text, answer.header);
+  text.line(`"Version" : ${goQuoteText(answer.version)}`);
+  text.line(`"DBSize" : ${answer.dbSize}`);
+  text.line(`"Leader" : ${answer.leader}`);
+  text.line(`"IsLearner" : ${answer.isLearner}`);
+  text.line(`"RaftIndex" : ${answer.raftIndex}`);
+  text.line(`"RaftAppliedIndex" : ${answer.raftAppliedIndex}`);
+  text.line(`"Errors" : [${answer.errors.join(" ")}]`);
+  text.line(`"Endpoint" : ${goQuoteText(endpoint)}`);
+  text.line();
+}
+
+function statusJson({ endpoint, answer }: StatusAnswer): string {
+  return `{"Endpoint":${goJsonString(endpoint)},"Status":${messageJson(StatusResponse, answer)}}`;
+}
+
+type HashAnswer = EndpointAnswer<etcdserverpb.HashKVResponse>;
+
+export async function hashKv(invocation: CliInvocation): Promise<void> {
+  const { world, flags } = invocation;
+  const revision = flags.integer("rev");
+  const setting = await settingOf(invocation);
+  const { answers, lastError } = await askEach({
+    endpoints: await clusterEndpoints(flags, setting),
+    setting,
+    world,
+    what: "hash",
+    ask: (caller) => caller.unary(HashKV, HashKVRequest.create({ revision }), setting.options),
+  });
+  printReport(setting.output, {
+    simple(text) {
+      for (const answer of answers) text.line(hashRow(answer).join(", "));
+    },
+    fields(text) {
+      for (const answer of answers) hashLines(text, answer);
+    },
+    table: () => asciiTable(["endpoint", "hash"], answers.map(hashRow)),
+    json: () => `[${answers.map(hashJson).join(",")}]`,
+  });
+  if (lastError !== undefined) throw asCliError(lastError);
+}
+
+function hashRow({ endpoint, answer }: HashAnswer): string[] {
+  return [endpoint, String(answer.hash)];
+}
+
+function hashLines(text: TextOutput, { endpoint, answer }: HashAnswer): void {
+  headerFields(text, answer.header);
+  text.line(`"Endpoint" : ${goQuoteText(endpoint)}`);
+  text.line(`"Hash" : ${answer.hash}`);
+  text.line();
+}
+
+function hashJson({ endpoint, answer }: HashAnswer): string {
+  return `{"Endpoint":${goJsonString(endpoint)},"HashKV":${messageJson(HashKVResponse, answer)}}`;
+}
+
+interface EndpointAnswer<T> {
+  readonly endpoint: string;
+  readonly answer: T;
+}
+
+interface Question<T> {
+  readonly endpoints: readonly string[];
+  readonly setting: Setting;
+  readonly world: CliWorld;
+  /** What is requested, such as `status`, for the error message. */
+  readonly what: string;
+  ask(caller: UnaryCaller): Promise<T>;
+}
+
+/** Queries one endpoint after the other. Failures are printed to standard error. */
+async function askEach<T>({ endpoints, setting, world, what, ask }: Question<T>) {
+  const answers: EndpointAnswer<T>[] = [];
+  let lastError: ClientError | undefined;
+  await checkCredentials(setting);
+  for (const endpoint of endpoints) {
+    await withEndpoint(setting, endpoint, async (caller) => {
+      try {
+        answers.push({ endpoint, answer: await ask(caller) });
+      } catch (error) {
+        if (!(error instanceof ClientError)) throw error;
+        lastError = error;
+        const text = officialText(error);
+        world.stderr.write(`Failed to get the ${what} of endpoint ${endpoint} (${text})\n`);
+      }
+    });
+  }
+  return { answers, lastError };
+}

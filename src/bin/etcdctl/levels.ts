@@ -1,0 +1,255 @@
+import {
+  type CallOptions,
+  prefixEnd,
+  prefixRange,
+  readInParts,
+  type UnaryCaller,
+} from "../../client/light/index.ts";
+import { goJsonString, humanBytes } from "../../platform/base/index.ts";
+import {
+  badArguments,
+  type CliInvocation,
+  ProgressLine,
+  unsupported,
+} from "../../platform/cli/index.ts";
+import type { mvccpb } from "../../wire/protobuf/index.ts";
+import { withConnection } from "./connection.ts";
+import { hexEscapes, type Output } from "./print.ts";
+
+export async function ls(invocation: CliInvocation): Promise<void> {
+  const { levels, revision } = levelOperandsOf(invocation);
+  await withConnection(invocation, async ({ caller, output, options }) => {
+    const { format, isHex, text } = output;
+    if (format !== "simple" && format !== "json") throw unsupported(format);
+    const { prefix } = levels;
+    const scan = scanKeys({ caller, options, prefix, revision, isWithValues: false });
+    let count = 0;
+    if (format === "json") text.raw("[");
+    for (let found = await scan.next(); found.done !== true; ) {
+      const shown = shownAt(found.value.key, levels, 1);
+      if (format === "json") text.raw(count === 0 ? "" : ",", entryJson(shown));
+      else text.line(isHex ? hexEscapes(shown.name) : shown.name);
+      count += 1;
+      found = await scan.next(shown.isPrefix ? shown.name : undefined);
+    }
+    if (format === "json") text.line("]");
+    text.flush();
+  });
+}
+
+function entryJson({ name, isPrefix }: Shown): string {
+  return `{"name":${goJsonString(name.toString())},"prefix":${isPrefix}}`;
+}
+
+const indent = "  ";
+
+/** Prints while it reads: keeps no more than the path of one key. */
+export async function tree(invocation: CliInvocation): Promise<void> {
+  const { levels, revision } = levelOperandsOf(invocation);
+  const depth = invocation.flags.number("depth") || Number.POSITIVE_INFINITY;
+  await withConnection(invocation, async ({ caller, output, options }) => {
+    const { format, isHex, text } = output;
+    if (format !== "simple") throw unsupported(format);
+    const { prefix } = levels;
+    const scan = scanKeys({ caller, options, prefix, revision, isWithValues: false });
+    /** The levels of the last key, which are already printed. */
+    let above: readonly Buffer[] = [];
+    for (let found = await scan.next(); found.done !== true; ) {
+      const { name, isPrefix } = shownAt(found.value.key, levels, depth);
+      const parts = partsOf(name, levelEnds(name, levels));
+      const paths = parts.map(({ path }) => path);
+      const common = paths.findIndex((path, level) => above[level]?.equals(path) !== true);
+      for (const [level, { path, text: part }] of parts.entries()) {
+        if (level < common) continue;
+        // The first level shows the whole path; the others are below it.
+        const shown = level === 0 ? path : part;
+        text.line(indent.repeat(level), isHex ? hexEscapes(shown) : shown);
+      }
+      above = paths;
+      found = await scan.next(isPrefix ? name : undefined);
+    }
+    text.flush();
+  });
+}
+
+interface Part {
+  /** End of the level, from the beginning of the key. */
+  readonly path: Buffer;
+  /** The text of this level only. */
+  readonly text: Buffer;
+}
+
+function partsOf(name: Buffer, ends: readonly number[]): Part[] {
+  return ends.map((end, level) => ({
+    path: name.subarray(0, end),
+    text: name.subarray(level === 0 ? 0 : ends[level - 1]!, end),
+  }));
+}
+
+interface Usage {
+  readonly name: Buffer;
+  keys: number;
+  /** Size of keys and values. */
+  bytes: number;
+}
+
+export async function du(invocation: CliInvocation): Promise<void> {
+  const { levels, revision } = levelOperandsOf(invocation);
+  const depth = invocation.flags.number("depth");
+  if (depth === 0) throw badArguments("--depth must be at least 1");
+  await withConnection(invocation, async ({ caller, output, options }) => {
+    const { format, text } = output;
+    if (format !== "simple" && format !== "json") throw unsupported(format);
+    const progress = new ProgressLine(invocation.world);
+    const total: Usage = { name: levels.prefix, keys: 0, bytes: 0 };
+    const print = makePrinter(output);
+    let usage: Usage | undefined;
+    const scan = { caller, options, prefix: levels.prefix, revision, isWithValues: true };
+    try {
+      for await (const { key, value } of scanKeys(scan)) {
+        const { name } = shownAt(key, levels, depth);
+        if (usage?.name.equals(name) !== true) {
+          if (usage !== undefined) print(usage);
+          usage = { name, keys: 0, bytes: 0 };
+        }
+        add(usage, key.length + value.length);
+        add(total, key.length + value.length);
+        progress.show(() => `${total.keys} keys, ${humanBytes(total.bytes)}`);
+      }
+    } finally {
+      progress.clear();
+    }
+    if (usage !== undefined) print(usage);
+    if (format === "json") text.line(`],"total":${usageJson(total)}}`);
+    else text.line(usageLine(total, "total"));
+    text.flush();
+  });
+}
+
+function add(usage: Usage, bytes: number): void {
+  usage.keys += 1;
+  usage.bytes += bytes;
+}
+
+function makePrinter({ format, isHex, text }: Output): (usage: Usage) => void {
+  let isFirst = true;
+  if (format === "json") text.raw('{"prefixes":[');
+  return (usage) => {
+    if (format === "json") text.raw(isFirst ? "" : ",", usageJson(usage));
+    else text.line(usageLine(usage, isHex ? hexEscapes(usage.name) : usage.name.toString()));
+    isFirst = false;
+  };
+}
+
+function usageLine({ bytes, keys }: Usage, name: string): string {
+  return `${humanBytes(bytes)}\t${keys}\t${name}`;
+}
+
+function usageJson({ name, keys, bytes }: Usage): string {
+  return `{"name":${goJsonString(name.toString())},"keys":${keys},"bytes":${bytes}}`;
+}
+
+interface LevelOperands {
+  readonly levels: Levels;
+  /** 0: the current one. */
+  readonly revision: number;
+}
+
+/** Parses `[prefix]` with `--separator` and `--rev`. @throws {CliError} */
+function levelOperandsOf({ args, flags, path }: CliInvocation): LevelOperands {
+  const [prefix = "", ...others] = args;
+  const { name } = path.at(-1)!;
+  if (others.length > 0) throw badArguments(`${name} takes one prefix, received ${args.length}`);
+  const separator = Buffer.from(flags.text("separator"));
+  if (separator.length === 0) throw badArguments("--separator must not be empty");
+  const revision = Math.max(0, flags.number("rev"));
+  return { levels: { prefix: Buffer.from(prefix), separator }, revision };
+}
+
+interface Scan {
+  readonly caller: UnaryCaller;
+  readonly options: CallOptions;
+  readonly prefix: Buffer;
+  /** 0: the current one, which stays the same for the whole scan. */
+  readonly revision: number;
+  readonly isWithValues: boolean;
+}
+
+/**
+ * The pairs below the prefix in the order of keys, all at one revision. The consumer may return a prefix of the pair's key to skip all
+ * other keys below it. @throws {ClientError}
+ */
+async function* scanKeys({
+  caller,
+  options,
+  prefix,
+  revision,
+  isWithValues,
+}: Scan): AsyncGenerator<mvccpb.KeyValue, void, Buffer | undefined> {
+  const range = prefixRange(prefix);
+  const parts = readInParts(caller, { range, revision, isKeysOnly: !isWithValues }, options);
+  /** Skip the pairs below it. */
+  let done: Buffer | undefined;
+  for (let part = await parts.next(); part.done !== true; ) {
+    for (const pair of part.value.kvs) {
+      if (done !== undefined && startsWith(pair.key, done)) continue;
+      done = yield pair;
+    }
+    const last = part.value.kvs.at(-1);
+    const isLastDone = done !== undefined && last !== undefined && startsWith(last.key, done);
+    part = await parts.next(isLastDone ? prefixEnd(done!) : undefined);
+  }
+}
+
+function startsWith(key: Buffer, prefix: Buffer): boolean {
+  return key.subarray(0, prefix.length).equals(prefix);
+}
+
+// Keys as paths. Pure functions.
+
+export interface Levels {
+  /** The common prefix of all keys; its own separators do not count. */
+  readonly prefix: Buffer;
+  /** Not empty. */
+  readonly separator: Buffer;
+}
+
+/**
+ * Where each level of the key ends, including its separator; the last one ends with the key. A separator directly after the prefix
+ * belongs to the first level, so that "/a" and "/a/" show the same keys below them.
+ */
+export function levelEnds(key: Buffer, levels: Levels): number[] {
+  const { separator } = levels;
+  const ends: number[] = [];
+  for (let from = firstLevelStart(key, levels); ; ) {
+    const at = key.indexOf(separator, from);
+    if (at === -1) break;
+    from = at + separator.length;
+    ends.push(from);
+  }
+  if (ends.at(-1) !== key.length) ends.push(key.length);
+  return ends;
+}
+
+function firstLevelStart(key: Buffer, { prefix, separator }: Levels): number {
+  const end = prefix.length + separator.length;
+  return key.subarray(prefix.length, end).equals(separator) ? end : prefix.length;
+}
+
+/** The part shown of a key: the key itself, or the prefix that it is below. */
+export interface Shown {
+  readonly name: Buffer;
+  /** It ends in a separator: there may be other keys below it. */
+  readonly isPrefix: boolean;
+}
+
+/** The first `depth` levels of the key. */
+export function shownAt(key: Buffer, levels: Levels, depth: number): Shown {
+  const end = levelEnds(key, levels)[depth - 1];
+  if (end === undefined) return { name: key, isPrefix: false };
+  const separatorStart = end - levels.separator.length;
+  const isPrefix =
+    separatorStart >= firstLevelStart(key, levels) &&
+    key.subarray(separatorStart, end).equals(levels.separator);
+  return { name: key.subarray(0, end), isPrefix };
+}

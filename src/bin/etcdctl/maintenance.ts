@@ -1,0 +1,162 @@
+import { ClientError, officialText } from "../../client/light/index.ts";
+import {
+  badArguments,
+  CliError,
+  type CliInvocation,
+  exitCodes,
+  parseGoUint,
+  QuietExit,
+} from "../../platform/cli/index.ts";
+import { actAs } from "../../platform/host/index.ts";
+import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { loadV2Migration } from "../etcdutl/index.ts";
+import {
+  checkCredentials,
+  clusterEndpoints,
+  type Setting,
+  settingOf,
+  withCaller,
+  withConnection,
+  withEndpoint,
+} from "./connection.ts";
+import { printAnswer } from "./print.ts";
+
+const { Defragment, MoveLeader, Status, Downgrade } = services["etcdserverpb.Maintenance"];
+const { DowngradeAction } = etcdserverpb;
+
+/** Defragments one member at a time, since defragmentation blocks the member. */
+export async function defragment(invocation: CliInvocation): Promise<void> {
+  const { world, flags } = invocation;
+  const dataDir = flags.text("data-dir");
+  if (dataDir !== "") {
+    const text = `Cannot defragment ${dataDir} here: run etcdutl defrag --data-dir ${dataDir}`;
+    throw new CliError(exitCodes.error, text);
+  }
+  const setting = await settingOf(invocation);
+  await checkCredentials(setting);
+  let failures = 0;
+  for (const endpoint of await clusterEndpoints(flags, setting)) {
+    await withEndpoint(setting, endpoint, async (caller) => {
+      try {
+        await caller.unary(Defragment, etcdserverpb.DefragmentRequest.create(), setting.options);
+        world.stdout.write(`Finished defragmenting etcd member[${endpoint}]\n`);
+      } catch (error) {
+        if (!(error instanceof ClientError)) throw error;
+        const reason = officialText(error);
+        world.stderr.write(`Failed to defragment etcd member[${endpoint}] (${reason})\n`);
+        failures += 1;
+      }
+    });
+  }
+  if (failures > 0) throw new QuietExit(exitCodes.error);
+}
+
+export async function moveLeader(invocation: CliInvocation): Promise<void> {
+  const targetId = targetOperand(invocation.args);
+  const setting = await settingOf(invocation);
+  const { endpoints } = setting.clientOptions;
+  for (const endpoint of endpoints) if (await moveFrom(endpoint, targetId, setting)) return;
+  const text = `no leader endpoint given at [${endpoints.join(" ")}]`;
+  throw badArguments(text);
+}
+
+/** Whether this member is the leader; if so, it has transferred leadership. */
+function moveFrom(endpoint: string, targetId: bigint, setting: Setting): Promise<boolean> {
+  const { output, options } = setting;
+  return withCaller(setting, [endpoint], async (caller) => {
+    const request = etcdserverpb.StatusRequest.create();
+    const { header, leader } = await caller.unary(Status, request, options);
+    if (header?.memberId !== leader) return false;
+    const move = etcdserverpb.MoveLeaderRequest.create({ targetId });
+    const message = await caller.unary(MoveLeader, move, options);
+    const [from, to] = [leader, targetId].map((id) => id.toString(16));
+    printAnswer(output, {
+      codec: etcdserverpb.MoveLeaderResponse,
+      message,
+      simple: (text) => text.line(`Leadership transferred from ${from} to ${to}`),
+    });
+    return true;
+  });
+}
+
+function targetOperand(args: readonly string[]): bigint {
+  if (args.length !== 1) {
+    throw badArguments("move-leader command needs 1 argument");
+  }
+  try {
+    return parseGoUint(args[0]!, 16);
+  } catch (error) {
+    throw badArguments((error as Error).message, { cause: error });
+  }
+}
+
+export function validateDowngrade(invocation: CliInvocation): Promise<void> {
+  return askForDowngrade(invocation, "validate");
+}
+
+export function enableDowngrade(invocation: CliInvocation): Promise<void> {
+  return askForDowngrade(invocation, "enable");
+}
+
+export function cancelDowngrade(invocation: CliInvocation): Promise<void> {
+  return askForDowngrade(invocation, "cancel");
+}
+
+type DowngradeName = "validate" | "enable" | "cancel";
+
+const actions = {
+  validate: DowngradeAction.VALIDATE,
+  enable: DowngradeAction.ENABLE,
+  cancel: DowngradeAction.CANCEL,
+} as const satisfies Record<DowngradeName, number>;
+
+/** @throws {CliError} */
+async function askForDowngrade(invocation: CliInvocation, name: DowngradeName): Promise<void> {
+  const version = name === "cancel" ? "" : versionOperand(invocation.args);
+  await withConnection(invocation, async ({ caller, output, options }) => {
+    const request = etcdserverpb.DowngradeRequest.create({ action: actions[name], version });
+    const message = await caller.unary(Downgrade, request, options);
+    const sentence = `Downgrade ${name} success, cluster version ${message.version}`;
+    printAnswer(output, {
+      codec: etcdserverpb.DowngradeResponse,
+      message,
+      simple: (text) => text.line(sentence),
+    });
+  });
+}
+
+function versionOperand(args: readonly string[]): string {
+  const [version, ...others] = args;
+  if (version === undefined) throw badArguments("TARGET_VERSION not provided");
+  if (others.length > 0) throw badArguments("too many arguments");
+  if (version === "") throw badArguments("target version not provided");
+  return version;
+}
+
+/** Turns the keys of the v2 API of a stopped member into v3 keys. The v2 keys stay. */
+export async function migrate({ flags, world }: CliInvocation): Promise<void> {
+  const dataDir = flags.text("data-dir");
+  if (dataDir === "") {
+    throw new CliError(
+      exitCodes.badArguments,
+      "migrate needs --data-dir: that of a stopped member",
+    );
+  }
+  if (flags.text("transformer") !== "") {
+    throw new CliError(
+      exitCodes.badArguments,
+      "--transformer is not supported: keys keep their values",
+    );
+  }
+  const { findDataOwner, memberTools } = await import("../../store/datadir/index.ts");
+  const { migrateV2Keys } = await loadV2Migration();
+  world.stdout.write("using default transformer\n");
+  try {
+    const leavesOutTtls = flags.bool("no-ttl");
+    const migrate = () => migrateV2Keys({ dataDir, leavesOutTtls }, memberTools(world));
+    await actAs(await findDataOwner(dataDir), migrate);
+  } catch (error) {
+    throw new CliError(exitCodes.error, error instanceof Error ? error.message : String(error));
+  }
+  world.stdout.write("finished transforming keys\n");
+}

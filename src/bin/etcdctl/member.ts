@@ -1,0 +1,245 @@
+import { goJsonString, goJsonStrings } from "../../platform/base/index.ts";
+import {
+  asciiTable,
+  badArguments,
+  CliError,
+  type CliInvocation,
+  exitCodes,
+  type FlagValues,
+  goQuoteText,
+  parseGoUint,
+  type TextOutput,
+} from "../../platform/cli/index.ts";
+import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { withConnection } from "./connection.ts";
+import { isSerializable } from "./global-flags.ts";
+import { headerFields, messageJson, printAnswer } from "./print.ts";
+
+const { MemberAdd, MemberList, MemberRemove, MemberUpdate, MemberPromote } =
+  services["etcdserverpb.Cluster"];
+const { MemberListResponse } = etcdserverpb;
+
+export async function addMember(invocation: CliInvocation): Promise<void> {
+  const { args, flags } = invocation;
+  const name = nameOperand(args);
+  const peerUrls = peerUrlsOf(flags);
+  const isLearner = flags.bool("learner");
+  await withConnection(invocation, async ({ caller, output, options }) => {
+    checkPeerUrls(peerUrls);
+    const { members } = await caller.unary(
+      MemberList,
+      etcdserverpb.MemberListRequest.create({ linearizable: true }),
+      options,
+    );
+    refuseTaken(name, members);
+    const request = etcdserverpb.MemberAddRequest.create({ peerUrls, isLearner });
+    const message = await caller.unary(MemberAdd, request, options);
+    printAnswer(output, {
+      codec: etcdserverpb.MemberAddResponse,
+      message,
+      simple(text) {
+        const { header, member } = message;
+        const to = `added to cluster ${paddedId(header?.clusterId)}`;
+        text.line(`Member ${paddedId(member?.id)} ${to}`);
+        settingLines(text, name, { peerUrls, answer: message });
+      },
+    });
+  });
+}
+
+function nameOperand(args: readonly string[]): string {
+  const [name, ...others] = args;
+  if (name === undefined) throw badArguments("member name not provided");
+  if (others.length === 0) return name;
+  const urls = args.filter((arg) => arg.toLowerCase().startsWith("http"));
+  const hints = urls.map((url) => `, did you mean --peer-urls=${url}`);
+  throw badArguments(`too many arguments${hints.join("")}`);
+}
+
+/**
+ * Servers do not know the name of a member that has never run. A member with a duplicate name could not start, and a cluster that
+ * already counts it as a voter may have lost its majority.
+ */
+function refuseTaken(name: string, members: readonly etcdserverpb.Member[]): void {
+  const taken = members.find((member) => member.name === name);
+  if (taken === undefined || name === "") return;
+  throw new CliError(
+    exitCodes.error,
+    `member ${paddedId(taken.id)} (${taken.peerUrls.join(", ")}) is called ${name} already: remove it first if the new one is to take its place, or choose another name`,
+  );
+}
+
+interface Added {
+  readonly peerUrls: readonly string[];
+  readonly answer: etcdserverpb.MemberAddResponse;
+}
+
+/** The settings to start the new member with. */
+function settingLines(text: TextOutput, name: string, { peerUrls, answer }: Added): void {
+  const cluster = answer.members.flatMap((member) =>
+    member.peerUrls.map((url) => {
+      const called = member.id === answer.member?.id ? name : member.name;
+      return `${called}=${url}`;
+    }),
+  );
+  text.line();
+  text.line(`ETCD_NAME=${goQuoteText(name)}`);
+  text.line(`ETCD_INITIAL_CLUSTER=${goQuoteText(cluster.join(","))}`);
+  text.line(`ETCD_INITIAL_ADVERTISE_PEER_URLS=${goQuoteText(peerUrls.join(","))}`);
+  text.line('ETCD_INITIAL_CLUSTER_STATE="existing"');
+}
+
+export async function removeMember(invocation: CliInvocation): Promise<void> {
+  const id = memberOperand(invocation.args);
+
+  await withConnection(invocation, async ({ caller, output, options }) => {
+    const request = etcdserverpb.MemberRemoveRequest.create({ id });
+    const message = await caller.unary(MemberRemove, request, options);
+    const cluster = paddedId(message.header?.clusterId);
+    printAnswer(output, {
+      codec: etcdserverpb.MemberRemoveResponse,
+      message,
+      simple: (text) => text.line(`Member ${paddedId(id)} removed from cluster ${cluster}`),
+    });
+  });
+}
+
+export async function updateMember(invocation: CliInvocation): Promise<void> {
+  const id = memberOperand(invocation.args);
+  const peerUrls = peerUrlsOf(invocation.flags);
+  await withConnection(invocation, async ({ caller, output, options }) => {
+    const request = etcdserverpb.MemberUpdateRequest.create({ id, peerUrls });
+    const message = await caller.unary(MemberUpdate, request, options);
+    const cluster = paddedId(message.header?.clusterId);
+    printAnswer(output, {
+      codec: etcdserverpb.MemberUpdateResponse,
+      message,
+      simple: (text) => text.line(`Member ${paddedId(id)} updated in cluster ${cluster}`),
+    });
+  });
+}
+
+export async function promoteMember(invocation: CliInvocation): Promise<void> {
+  const id = memberOperand(invocation.args);
+
+  await withConnection(invocation, async ({ caller, output, options }) => {
+    const request = etcdserverpb.MemberPromoteRequest.create({ id });
+    const message = await caller.unary(MemberPromote, request, options);
+    const cluster = paddedId(message.header?.clusterId);
+    printAnswer(output, {
+      codec: etcdserverpb.MemberPromoteResponse,
+      message,
+      simple: (text) => text.line(`Member ${paddedId(id)} promoted in cluster ${cluster}`),
+    });
+  });
+}
+
+type Answer = etcdserverpb.MemberListResponse;
+
+const columns = ["ID", "Status", "Name", "Peer Addrs", "Client Addrs", "Is Learner"];
+
+export async function listMembers(invocation: CliInvocation): Promise<void> {
+  const linearizable = !isSerializable(invocation.flags);
+  await withConnection(invocation, async ({ caller, output, options }) => {
+    const request = etcdserverpb.MemberListRequest.create({ linearizable });
+    const message = await caller.unary(MemberList, request, options);
+    printAnswer(output, {
+      codec: MemberListResponse,
+      message,
+      simple(text) {
+        for (const row of rowsOf(message)) text.line(row.join(", "));
+      },
+      fields: (text) => fieldLines(text, message),
+      table: () => asciiTable(columns, rowsOf(message)),
+      json: () =>
+        output.isHex ? jsonWithHexIds(message) : messageJson(MemberListResponse, message),
+    });
+  });
+}
+
+function rowsOf({ members }: Answer): string[][] {
+  return members.map(({ id, name, peerUrls, clientUrls, isLearner }) => [
+    id.toString(16),
+    name === "" ? "unstarted" : "started",
+    name,
+    peerUrls.join(","),
+    clientUrls.join(","),
+    String(isLearner),
+  ]);
+}
+
+function fieldLines(text: TextOutput, { header, members }: Answer): void {
+  headerFields(text, header);
+  for (const { id, name, peerUrls, clientUrls, isLearner } of members) {
+    text.line(`"ID" : ${id}`);
+    text.line(`"Name" : ${goQuoteText(name)}`);
+    for (const url of peerUrls) text.line(`"PeerURL" : ${goQuoteText(url)}`);
+    for (const url of clientUrls) text.line(`"ClientURL" : ${goQuoteText(url)}`);
+    text.line(`"IsLearner" : ${isLearner}`);
+    text.line();
+  }
+}
+
+/** The only JSON that `--hex` changes: identifiers are text, and the client URLs have another name. */
+function jsonWithHexIds({ header, members }: Answer): string {
+  const head = [
+    `"cluster_id":"${(header?.clusterId ?? 0n).toString(16)}"`,
+    `"member_id":"${(header?.memberId ?? 0n).toString(16)}"`,
+    `"raft_term":${header?.raftTerm ?? 0}`,
+  ];
+  const list = members.map(({ id, name, peerUrls, clientUrls }) => {
+    const urls = `"peerURLs":${listJson(peerUrls)},"clientURLS":${listJson(clientUrls)}`;
+    return `{"ID":"${id.toString(16)}","name":${goJsonString(name)},${urls}}`;
+  });
+  const body = list.length === 0 ? "" : `,"members":[${list.join(",")}]`;
+  return `{"header":{${head.join(",")}}${body}}`;
+}
+
+/** Go prints null for an empty list. */
+function listJson(texts: readonly string[]): string {
+  return texts.length === 0 ? "null" : goJsonStrings(texts);
+}
+
+/** The single member operand of a command. @throws {CliError} */
+function memberOperand(args: readonly string[]): bigint {
+  if (args.length !== 1) throw badArguments("member ID is not provided");
+  try {
+    return parseGoUint(args[0]!, 16);
+  } catch (error) {
+    const text = `bad member ID arg (${(error as Error).message}), expecting ID in Hex`;
+    throw badArguments(text, { cause: error });
+  }
+}
+
+/** @throws {CliError} if there are none */
+function peerUrlsOf(flags: FlagValues): string[] {
+  const urls = flags.text("peer-urls");
+  if (urls === "") {
+    throw badArguments("member peer urls not provided");
+  }
+  return urls.split(",");
+}
+
+/** The checks of upstream etcd's client for peer URLs. @throws {CliError} (etcd: types.NewURLs) */
+function checkPeerUrls(urls: readonly string[]): void {
+  for (const url of urls.map((text) => text.trim())) {
+    const [, scheme, host = "", path] = /^([a-z]+):\/\/([^/?#]*)(.*)$/i.exec(url) ?? [];
+    if (scheme === "unix" || scheme === "unixs") continue;
+    if (scheme !== "http" && scheme !== "https") {
+      throw badUrl("URL scheme must be http, https, unix, or unixs", url);
+    }
+    if (!/^(\[[^\]]*\]|[^:[\]]*):[^:]*$/.test(host)) {
+      throw badUrl('URL address does not have the form "host:port"', url);
+    }
+    if (path !== "") throw badUrl("URL must not contain a path", url);
+  }
+}
+
+function badUrl(text: string, url: string): CliError {
+  return new CliError(exitCodes.error, `${text}: ${url}`);
+}
+
+/** Padded to 16 columns with leading spaces. */
+function paddedId(id: bigint | undefined): string {
+  return (id ?? 0n).toString(16).padStart(16);
+}

@@ -1,0 +1,317 @@
+import { setTimeout as pause } from "node:timers/promises";
+import type { Client } from "../../client/core/index.ts";
+import {
+  type CallOptions,
+  ClientError,
+  type ClientOptions,
+  LightClient,
+  officialText,
+  prefixRange,
+  tlsOfFlags,
+  type UnaryCaller,
+} from "../../client/light/index.ts";
+import {
+  badArguments,
+  type CliInvocation,
+  type CliWorld,
+  exitCodes,
+  interruption,
+  ProgressLine,
+  QuietExit,
+  readCredentials,
+} from "../../platform/cli/index.ts";
+import { etcdserverpb, mvccpb, services } from "../../wire/protobuf/index.ts";
+import { withClient, withClosed } from "./connection.ts";
+
+const { Range, Txn } = services["etcdserverpb.KV"];
+const { RangeRequest, DeleteRangeRequest, PutRequest, RequestOp } = etcdserverpb;
+
+const zeroByte = Buffer.of(0);
+
+export async function makeMirror(invocation: CliInvocation): Promise<void> {
+  const { world, args, flags } = invocation;
+  const [endpoint, ...others] = args;
+  if (endpoint === undefined || others.length > 0) {
+    throw badArguments("make-mirror takes one destination argument");
+  }
+  const mapping = mappingOf(invocation);
+  const operationsMax = flags.number("max-txn-ops");
+  if (operationsMax === 0) throw badArguments("--max-txn-ops must be at least 1");
+  const firstRevision = Math.max(0, flags.number("rev"));
+  await withClient(invocation, async ({ client, options, clientOptions }) => {
+    const toDestination = await destinationOptions(invocation, endpoint, clientOptions);
+    const setting = { clientOptions: toDestination, options };
+    await withClosed(
+      setting,
+      () => new LightClient(toDestination),
+      async (caller) => {
+        const destination = { caller, options, world, signal: interruption(world) };
+        const limits = { operationsMax, bytesMax: batchBytesMax };
+        const mirror = { client, options, destination, mapping, limits, firstRevision };
+        await mirrorUntilStopped(mirror, world);
+      },
+    );
+  });
+}
+
+interface Mirror {
+  readonly client: Client;
+  readonly options: CallOptions;
+  readonly destination: Destination;
+  readonly mapping: KeyMapping;
+  readonly limits: BatchLimits;
+  /** 0 or 1: first copy the current state, then follow the changes. */
+  readonly firstRevision: number;
+}
+
+/** Runs until it is interrupted; always ends with an exit code and, if possible, with the revision to continue from. */
+async function mirrorUntilStopped(mirror: Mirror, world: CliWorld): Promise<void> {
+  const progress = new ProgressLine(world);
+  let keys = 0;
+  /** The destination has everything up to this revision. */
+  let doneRevision = mirror.firstRevision > 1 ? mirror.firstRevision - 1 : 0;
+  const count = (more: number): void => {
+    keys += more;
+    progress.show(() => `${keys} keys, up to revision ${doneRevision}`);
+  };
+  const report = setInterval(() => world.stdout.write(`${keys}\n`), reportMs);
+  try {
+    if (doneRevision === 0) doneRevision = await copyPresent(mirror, count);
+    for await (const { events } of changes(mirror, doneRevision + 1)) {
+      for (const group of byRevision(events)) {
+        const writes = group.map((event) => writeOf(event, mirror.mapping));
+        await writeBatches(mirror, writes);
+        doneRevision = group[0]?.kv?.modRevision ?? doneRevision;
+        count(group.length);
+      }
+    }
+  } catch (error) {
+    if (!mirror.destination.signal.aborted) throw error;
+  } finally {
+    clearInterval(report);
+    progress.clear();
+    if (doneRevision > 0) {
+      world.stderr.write(
+        `mirrored up to revision ${doneRevision}: go on with --rev ${doneRevision + 1}\n`,
+      );
+    }
+  }
+  throw new QuietExit(exitCodes.interrupted);
+}
+
+/** Copies the existing keys at one revision, which is returned. @throws {ClientError} */
+async function copyPresent(mirror: Mirror, count: (keys: number) => void): Promise<number> {
+  const { client, mapping, options } = mirror;
+  const { key: first, rangeEnd } = prefixRange(mapping.prefix);
+  let revision = 0;
+  for (let key: Buffer | undefined = first; key !== undefined; ) {
+    const request = RangeRequest.create({
+      key,
+      rangeEnd,
+      limit: BigInt(pageKeysMax),
+      revision: BigInt(revision),
+    });
+    const answer: etcdserverpb.RangeResponse = await client.unary(Range, request, {
+      ...options,
+      signal: mirror.destination.signal,
+    });
+    if (revision === 0) revision = answer.header?.revision ?? 0;
+    await writeBatches(
+      mirror,
+      answer.kvs.map((pair) => putOf(pair, mapping)),
+    );
+    count(answer.kvs.length);
+    const last = answer.kvs.at(-1);
+    key = answer.more && last !== undefined ? Buffer.concat([last.key, zeroByte]) : undefined;
+  }
+  return revision;
+}
+
+function changes({ client, mapping, destination }: Mirror, startRevision: number) {
+  const { signal } = destination;
+  return client.watch({ ...prefixRange(mapping.prefix), startRevision, fragment: true, signal });
+}
+
+async function writeBatches(
+  { destination, limits }: Mirror,
+  operations: readonly etcdserverpb.RequestOp[],
+): Promise<void> {
+  for (const batch of batchesOf(operations, limits)) await writeAtDestination(destination, batch);
+}
+
+function mappingOf({ flags }: CliInvocation): KeyMapping {
+  const prefix = Buffer.from(flags.text("prefix"));
+  const isStripped = flags.bool("no-dest-prefix");
+  const other = Buffer.from(flags.text("dest-prefix"));
+  if (isStripped && other.length > 0) {
+    throw badArguments(
+      "`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one",
+    );
+  }
+  return { prefix, destinationPrefix: isStripped || other.length > 0 ? other : prefix };
+}
+
+/** A client for the destination, with the `--dest-…` flags; all other settings are those of the source. */
+async function destinationOptions(
+  { world, flags }: CliInvocation,
+  endpoint: string,
+  source: ClientOptions,
+): Promise<ClientOptions> {
+  const { tls: _tls, credentials: _credentials, ...others } = source;
+  const tlsFlags = {
+    caFile: flags.text("dest-cacert"),
+    certFile: flags.text("dest-cert"),
+    keyFile: flags.text("dest-key"),
+    insecureTransport: flags.bool("dest-insecure-transport"),
+  };
+  const tls = tlsOfFlags(tlsFlags, [endpoint]);
+  const credentials = await readCredentials(world, {
+    user: flags.text("dest-user"),
+    password: flags.text("dest-password"),
+    prompt: "Destination Password: ",
+  });
+  return {
+    ...others,
+    endpoints: [endpoint],
+    ...(tls === undefined ? {} : { tls }),
+    ...(credentials === undefined ? {} : { credentials }),
+  };
+}
+
+export interface Destination {
+  readonly caller: UnaryCaller;
+  readonly options: CallOptions;
+  readonly world: CliWorld;
+  readonly signal: AbortSignal;
+  /** How long to wait after a write with an unknown outcome. @default `unknownOutcomePauseMs` */
+  readonly pauseMs?: number;
+}
+
+/**
+ * Writes atomically, and retries until it succeeds: the write is idempotent. After an interruption, the write in flight may finish, so
+ * that the destination's progress is known.
+ * @throws {ClientError} if it is refused
+ */
+export async function writeAtDestination(
+  { caller, options, world, signal, pauseMs = unknownOutcomePauseMs }: Destination,
+  operations: readonly etcdserverpb.RequestOp[],
+): Promise<void> {
+  signal.throwIfAborted();
+  const request = etcdserverpb.TxnRequest.create({ success: [...operations] });
+  for (;;) {
+    const late = lateAbort(signal);
+    try {
+      await caller.unary(Txn, request, { ...options, signal: late.signal });
+      return;
+    } catch (error) {
+      if (!(error instanceof ClientError) || !error.isPassing) throw error;
+      const reason = officialText(error);
+      world.stderr.write(`destination: ${reason}; trying again\n`);
+      await pause(pauseMs, undefined, { signal });
+    } finally {
+      late.end();
+    }
+  }
+}
+
+/** Aborts `lastWriteMs` after the other signal. */
+function lateAbort(signal: AbortSignal): { readonly signal: AbortSignal; end(): void } {
+  const late = new AbortController();
+  let timer: NodeJS.Timeout | undefined;
+  const onAbort = (): void => {
+    timer = setTimeout(() => late.abort(signal.reason), lastWriteMs);
+  };
+  signal.addEventListener("abort", onAbort);
+  const end = (): void => {
+    signal.removeEventListener("abort", onAbort);
+    clearTimeout(timer);
+  };
+  return { signal: late.signal, end };
+}
+
+// Converts pairs and events of the source to writes at the destination. Pure functions.
+
+interface KeyMapping {
+  /** Prefix of the mirrored keys. */
+  readonly prefix: Buffer;
+  /** Its replacement at the destination. */
+  readonly destinationPrefix: Buffer;
+}
+
+interface BatchLimits {
+  readonly operationsMax: number;
+  readonly bytesMax: number;
+}
+
+type Operation = etcdserverpb.RequestOp;
+
+export function putOf({ key, value }: mvccpb.KeyValue, mapping: KeyMapping): Operation {
+  const requestPut = PutRequest.create({ key: mapped(key, mapping), value });
+  return RequestOp.create({ requestPut });
+}
+
+export function writeOf({ type, kv }: mvccpb.Event, mapping: KeyMapping): Operation {
+  const pair = kv ?? mvccpb.KeyValue.create();
+  if (type === mvccpb.EventType.PUT) return putOf(pair, mapping);
+  const requestDeleteRange = DeleteRangeRequest.create({ key: mapped(pair.key, mapping) });
+  return RequestOp.create({ requestDeleteRange });
+}
+
+function mapped(key: Buffer, { prefix, destinationPrefix }: KeyMapping): Buffer {
+  return Buffer.concat([destinationPrefix, key.subarray(prefix.length)]);
+}
+
+/** The operations in order, in transactions within the limits; a single operation over the limit is alone. */
+export function* batchesOf(
+  operations: Iterable<Operation>,
+  { operationsMax, bytesMax }: BatchLimits,
+): Generator<readonly Operation[]> {
+  let batch: Operation[] = [];
+  let bytes = 0;
+  for (const operation of operations) {
+    const size = sizeOf(operation);
+    if (batch.length > 0 && (batch.length >= operationsMax || bytes + size > bytesMax)) {
+      yield batch;
+      batch = [];
+      bytes = 0;
+    }
+    batch.push(operation);
+    bytes += size;
+  }
+  if (batch.length > 0) yield batch;
+}
+
+function sizeOf({ requestPut, requestDeleteRange }: Operation): number {
+  const key = requestPut?.key ?? requestDeleteRange?.key;
+  return (key?.length ?? 0) + (requestPut?.value.length ?? 0);
+}
+
+/** Events of one revision stay together: a transaction cannot write a key twice, and readers must not see half a revision. */
+export function byRevision(events: readonly mvccpb.Event[]): (readonly mvccpb.Event[])[] {
+  const groups = new Map<number, mvccpb.Event[]>();
+  for (const event of events) {
+    const revision = event.kv?.modRevision ?? 0;
+    const group = groups.get(revision);
+    if (group === undefined) groups.set(revision, [event]);
+    else group.push(event);
+  }
+  return [...groups.values()];
+}
+
+/** Pairs per response while reading the current state: at most this many values of 1.5 MB are in memory. */
+const pageKeysMax = 100;
+
+/** Size of one transaction at the destination: servers accept requests of 1.5 MiB by default. */
+const batchBytesMax = 1024 * 1024;
+
+/** How often the number of mirrored keys is printed (etcd: make_mirror_command.go). */
+const reportMs = 30_000;
+
+/** How long an interrupted mirror waits for the answer to its last write. */
+const lastWriteMs = 2_000;
+
+/**
+ * Pause after a write with an unknown outcome. A server gives up requests after 7 s (etcd: ReqTimeout with default settings), so after
+ * this time none can be executed after the following writes.
+ */
+const unknownOutcomePauseMs = 10_000;

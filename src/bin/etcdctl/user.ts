@@ -1,0 +1,173 @@
+import { badArguments, type CliInvocation, type CliWorld } from "../../platform/cli/index.ts";
+import { authpb, etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { callAuth, headerAlone, operandsOf } from "./auth.ts";
+import { withConnection } from "./connection.ts";
+import { headerFields, printAnswer } from "./print.ts";
+import { permissionFields, permissionLines } from "./role.ts";
+
+const { RoleGet, UserGet } = services["etcdserverpb.Auth"];
+
+export async function addUser(invocation: CliInvocation): Promise<void> {
+  const sentence = "user add command requires user name as its argument";
+  const [operand] = operandsOf(invocation, 1, sentence);
+  const noPassword = invocation.flags.bool("no-password");
+  const { name, password } = await newUser(invocation, operand!);
+  await callAuth(invocation, {
+    method: services["etcdserverpb.Auth"].UserAdd,
+    request: etcdserverpb.AuthUserAddRequest.create({
+      name,
+      password,
+      options: authpb.UserAddOptions.create({ noPassword }),
+    }),
+    codec: etcdserverpb.AuthUserAddResponse,
+    simple: (text) => text.line(`User ${name} created`),
+    fields: headerAlone,
+  });
+}
+
+/** `name` or `name:password`; the operand can only have a password if no flag concerns it. */
+async function newUser(
+  { world, flags }: CliInvocation,
+  operand: string,
+): Promise<{ readonly name: string; readonly password: string }> {
+  if (flags.bool("no-password")) return { name: operand, password: "" };
+  const fromFlag = flags.text("new-user-password");
+  if (fromFlag !== "") return { name: operand, password: fromFlag };
+  const colon = operand.indexOf(":");
+  if (colon === 0) throw badArguments("empty user name is not allowed");
+  if (colon > 0) return { name: operand.slice(0, colon), password: operand.slice(colon + 1) };
+  const isInteractive = flags.bool("interactive");
+  return { name: operand, password: await newPassword(world, { user: operand, isInteractive }) };
+}
+
+/** Asks for a password twice or, without a terminal, reads the first word of standard input. @throws {CliError} */
+async function newPassword(
+  world: CliWorld,
+  { user, isInteractive }: { user: string; isInteractive: boolean },
+): Promise<string> {
+  if (!isInteractive) return firstWord(world);
+  const password = await world.stdin.readSecret(`Password of ${user}: `);
+  if (password === "") throw badArguments("empty password");
+  const again = await world.stdin.readSecret(`Type password of ${user} again for confirmation: `);
+  if (again !== password) throw badArguments("given passwords are different");
+  return password;
+}
+
+async function firstWord({ stdin }: CliWorld): Promise<string> {
+  // A terminal user sends a newline but no EOF. A program may send EOF without a newline.
+  const text = stdin.isTerminal ? await stdin.readLine() : (await stdin.readAll()).toString();
+  return /^[^\S\n]*(\S*)/.exec(text ?? "")![1]!;
+}
+
+export async function deleteUser(invocation: CliInvocation): Promise<void> {
+  const [name] = operandsOf(
+    invocation,
+    1,
+    "user delete command requires user name as its argument",
+  );
+  await callAuth(invocation, {
+    method: services["etcdserverpb.Auth"].UserDelete,
+    request: etcdserverpb.AuthUserDeleteRequest.create({ name: name! }),
+    codec: etcdserverpb.AuthUserDeleteResponse,
+    simple: (text) => text.line(`User ${name} deleted`),
+    fields: headerAlone,
+  });
+}
+
+export async function getUser(invocation: CliInvocation): Promise<void> {
+  const sentence = "user get command requires user name as its argument";
+  const [name] = operandsOf(invocation, 1, sentence);
+  const isDetailed = invocation.flags.bool("detail");
+  await withConnection(invocation, async ({ caller, output, options }) => {
+    const request = etcdserverpb.AuthUserGetRequest.create({ name: name! });
+    const message = await caller.unary(UserGet, request, options);
+    if (!isDetailed) {
+      printAnswer(output, {
+        codec: etcdserverpb.AuthUserGetResponse,
+        message,
+        simple(text) {
+          text.line(`User: ${name}`);
+          text.line(`Roles:${message.roles.map((role) => ` ${role}`).join("")}`);
+        },
+      });
+      return;
+    }
+    output.text.line(`User: ${name}`);
+    for (const role of message.roles) {
+      output.text.line();
+      const answer = await caller.unary(
+        RoleGet,
+        etcdserverpb.AuthRoleGetRequest.create({ role }),
+        options,
+      );
+      printAnswer(output, {
+        codec: etcdserverpb.AuthRoleGetResponse,
+        message: answer,
+        simple: (text) => permissionLines(text, role, answer),
+        fields(text) {
+          headerFields(text, answer.header);
+          permissionFields(text, answer);
+        },
+      });
+    }
+    output.text.flush();
+  });
+}
+
+export async function listUsers(invocation: CliInvocation): Promise<void> {
+  operandsOf(invocation, 0, "user list command requires no arguments");
+  await callAuth(invocation, {
+    method: services["etcdserverpb.Auth"].UserList,
+    request: etcdserverpb.AuthUserListRequest.create(),
+    codec: etcdserverpb.AuthUserListResponse,
+    simple(text, { users }) {
+      for (const user of users) text.line(user);
+    },
+    fields: undefined,
+  });
+}
+
+export async function changePassword(invocation: CliInvocation): Promise<void> {
+  const { world, flags } = invocation;
+  const sentence = "user passwd command requires user name as its argument";
+  const [name] = operandsOf(invocation, 1, sentence);
+  const isInteractive = flags.bool("interactive");
+  const password = await newPassword(world, { user: name!, isInteractive });
+  await callAuth(invocation, {
+    method: services["etcdserverpb.Auth"].UserChangePassword,
+    request: etcdserverpb.AuthUserChangePasswordRequest.create({ name: name!, password }),
+    codec: etcdserverpb.AuthUserChangePasswordResponse,
+    simple: (text) => text.line("Password updated"),
+    fields: headerAlone,
+  });
+}
+
+export async function grantRole(invocation: CliInvocation): Promise<void> {
+  const [user, role] = operandsOf(
+    invocation,
+    2,
+    "user grant command requires user name and role name as its argument",
+  );
+  await callAuth(invocation, {
+    method: services["etcdserverpb.Auth"].UserGrantRole,
+    request: etcdserverpb.AuthUserGrantRoleRequest.create({ user: user!, role: role! }),
+    codec: etcdserverpb.AuthUserGrantRoleResponse,
+    simple: (text) => text.line(`Role ${role} is granted to user ${user}`),
+    fields: headerAlone,
+  });
+}
+
+export async function revokeRole(invocation: CliInvocation): Promise<void> {
+  const [name, role] = operandsOf(
+    invocation,
+    2,
+    "user revoke-role requires user name and role name as its argument",
+  );
+  await callAuth(invocation, {
+    method: services["etcdserverpb.Auth"].UserRevokeRole,
+    request: etcdserverpb.AuthUserRevokeRoleRequest.create({ name: name!, role: role! }),
+    codec: etcdserverpb.AuthUserRevokeRoleResponse,
+    simple: (text) => text.line(`Role ${role} is revoked from user ${name}`),
+    fields: headerAlone,
+  });
+}

@@ -1,0 +1,305 @@
+import { runChild } from "../../admin/run-child.ts";
+import { type Client, WatchCanceled, type WatchOptions } from "../../client/core/index.ts";
+import { ClientError, officialText, prefixRange } from "../../client/light/index.ts";
+import {
+  badArguments,
+  badInput,
+  CliError,
+  type CliInvocation,
+  type CliWorld,
+  type Command,
+  exitCodes,
+  type FlagValues,
+  goQuote,
+  goQuoteText,
+  parseCommandLine,
+  QuietExit,
+  type TextOutput,
+} from "../../platform/cli/index.ts";
+import { etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
+import { watchFlags } from "./commands/typed-within.ts";
+import { withClient } from "./connection.ts";
+import {
+  headerFields,
+  keyValueFields,
+  keyValueLines,
+  messageJson,
+  type Output,
+  printAnswer,
+} from "./print.ts";
+import { wordsOf } from "./txn.ts";
+
+const { ResponseHeader, WatchResponse } = etcdserverpb;
+const { Event, EventType, KeyValue } = mvccpb;
+
+export async function watch(invocation: CliInvocation): Promise<void> {
+  const { world, flags } = invocation;
+  const environment = watchedByEnvironment(world);
+  if (flags.bool("interactive")) {
+    await withClient(invocation, ({ client, output }) =>
+      watchByLines({ client, output, world }, environment),
+    );
+    return;
+  }
+  const order = watchOrderOf(invocation, environment);
+  await withClient(invocation, ({ client, output }) =>
+    followWatch({ client, output, world }, order),
+  );
+  throw new CliError(exitCodes.interrupted, "watch is canceled by the server");
+}
+
+// Interactive mode: lines of standard input are "watch …" or "progress", and all watches run concurrently.
+
+/** @param environment from `watchedByEnvironment` @throws {CliError} @throws {QuietExit} */
+async function watchByLines(place: WatchPlace, environment: readonly string[]): Promise<void> {
+  const { promise: failed, reject: fail } = Promise.withResolvers<never>();
+  const over = new AbortController();
+  try {
+    for (;;) {
+      const line = await Promise.race([failed, place.world.stdin.readLine()]);
+      if (line === undefined) {
+        throw badInput("error reading watch request line: EOF");
+      }
+      const order = obey(place, line, environment);
+      if (order !== undefined)
+        void followWatch({ ...place, signal: over.signal }, order).catch(fail);
+    }
+  } finally {
+    over.abort();
+  }
+}
+
+/** Runs commands that need no watch, and returns a watch to start. @throws {CliError} */
+function obey(
+  { client, world }: WatchPlace,
+  line: string,
+  environment: readonly string[],
+): WatchOrder | undefined {
+  const words = wordsOf(line);
+  const complain = (text: string) => world.stderr.write(`${text}\n`);
+  switch (words[0]) {
+    case undefined:
+      complain(`Invalid command: ${line} (watch and progress supported)`);
+      return undefined;
+    case "progress":
+      client.requestProgress({ requiresLeader: true });
+      return undefined;
+    case "watch":
+      if (words.length > 1 || environment.length > 0) return orderOf(words, environment);
+      complain(`Invalid command ${line} (command type or key is not provided)`);
+      return undefined;
+    default:
+      complain(`Invalid command ${line} (only support watch)`);
+      return undefined;
+  }
+}
+
+const commands: Command = {
+  name: "",
+  short: "",
+  commands: [{ name: "watch", short: "", flags: watchFlags }],
+};
+
+function orderOf(words: readonly string[], environment: readonly string[]): WatchOrder {
+  try {
+    return watchOrderOf(parseCommandLine(commands, words), environment);
+  } catch (error) {
+    if (error instanceof CliError || error instanceof QuietExit) throw error;
+    throw badArguments((error as Error).message, { cause: error });
+  }
+}
+
+interface WatchPlace {
+  readonly client: Client;
+  readonly output: Output;
+  readonly world: CliWorld;
+  /** Ends the watch silently. */
+  readonly signal?: AbortSignal;
+}
+
+/**
+ * Prints the events, and runs the given program for each, until the server ends the watch, which is reported on standard error.
+ * @throws {QuietExit} if the program fails
+ */
+async function followWatch(place: WatchPlace, order: WatchOrder): Promise<void> {
+  const { client, output, world, signal } = place;
+  try {
+    for await (const answer of client.watch({ ...order.options, signal })) {
+      if (answer.events.length === 0) {
+        world.stdout.write(`progress notify: ${answer.header?.revision ?? 0}\n`);
+      }
+      printWatchAnswer(output, answer);
+      for (const event of answer.events) {
+        await runForEvent(world, order.program, { event, revision: answer.header?.revision ?? 0 });
+      }
+    }
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error;
+    world.stderr.write(`watch was canceled (${officialText(error)})\n`);
+    printWatchAnswer(output, lastAnswer(error));
+  }
+}
+
+/** The error that upstream etcdctl's client reports for the end of a watch. */
+function lastAnswer(error: ClientError): etcdserverpb.WatchResponse {
+  if (error instanceof WatchCanceled) return error.answer;
+  return etcdserverpb.WatchResponse.create({ canceled: true });
+}
+
+interface RevisionEvent {
+  readonly event: mvccpb.Event;
+  /** The revision in the header of the response that carried the event. */
+  readonly revision: number;
+}
+
+async function runForEvent(
+  world: CliWorld,
+  [program, ...args]: readonly string[],
+  { event, revision }: RevisionEvent,
+): Promise<void> {
+  if (program === undefined) return;
+  const { key, value } = event.kv ?? mvccpb.KeyValue.create();
+  const env = {
+    ETCD_WATCH_REVISION: String(revision),
+    ETCD_WATCH_EVENT_TYPE: goQuoteText(eventTypeName(event.type)),
+    ETCD_WATCH_KEY: goQuote(key),
+    ETCD_WATCH_VALUE: goQuote(value),
+  };
+  const end = await runChild([program, ...args], { world, env });
+  if (end.kind === "succeeded") return;
+  const words = [program, ...args].map(goQuoteText).join(" ");
+  world.stderr.write(`command [${words}] error (${end.text})\n`);
+  throw new QuietExit(exitCodes.error);
+}
+
+/** The watch defined by a command line, and the program to run for each event. */
+interface WatchOrder {
+  readonly options: WatchOptions;
+  /** Empty: none. */
+  readonly program: readonly string[];
+}
+
+interface WatchWords {
+  readonly args: readonly string[];
+  readonly argsBeforeDash: number | undefined;
+  readonly flags: FlagValues;
+}
+
+/** Key and end of range from `ETCDCTL_WATCH_*`. @throws {CliError} for an end without a key */
+export function watchedByEnvironment({ env }: CliWorld): readonly string[] {
+  const { ETCDCTL_WATCH_KEY: key = "", ETCDCTL_WATCH_RANGE_END: end = "" } = env;
+  if (key !== "") return end === "" ? [key] : [key, end];
+  if (end === "") return [];
+  const text = `ETCDCTL_WATCH_KEY is empty but got ETCDCTL_WATCH_RANGE_END=${goQuoteText(end)}`;
+  throw badArguments(text);
+}
+
+/**
+ * Keys come either from the environment or from the operands, not from both; the program follows "--".
+ * @param environment from `watchedByEnvironment` @throws {CliError}
+ */
+export function watchOrderOf(
+  { args, argsBeforeDash, flags }: WatchWords,
+  environment: readonly string[],
+): WatchOrder {
+  const program = argsBeforeDash === undefined ? [] : args.slice(argsBeforeDash);
+  if (argsBeforeDash !== undefined && program.length === 0) {
+    throw badNumber(" (found separator --, but no commands)");
+  }
+  const operands = args.slice(0, argsBeforeDash);
+  if (operands.length > 0 && environment.length > 0) {
+    throw badNumber(" (found conflicting environment key)");
+  }
+  const [key, end, ...others] = operands.length > 0 ? operands : environment;
+  if (key === undefined || others.length > 0) throw badNumber();
+  const isPrefix = flags.bool("prefix");
+  if (end !== undefined && isPrefix) {
+    throw badArguments("`range_end` and `--prefix` are mutually exclusive");
+  }
+  return {
+    program,
+    options: {
+      ...keysOf({ key, end, isPrefix }),
+      startRevision: Math.max(0, flags.number("rev")),
+      prevKv: flags.bool("prev-kv"),
+      progressNotify: flags.bool("progress-notify"),
+      requiresLeader: true,
+    },
+  };
+}
+
+interface KeyWords {
+  readonly key: string;
+  readonly end: string | undefined;
+  readonly isPrefix: boolean;
+}
+
+function keysOf({ key, end, isPrefix }: KeyWords): Pick<WatchOptions, "key" | "rangeEnd"> {
+  const bytes = Buffer.from(key);
+  if (isPrefix) return prefixRange(bytes);
+  return end === undefined ? { key: bytes } : { key: bytes, rangeEnd: Buffer.from(end) };
+}
+
+function badNumber(more = ""): CliError {
+  return badArguments(`bad number of arguments${more}`);
+}
+
+type Answer = etcdserverpb.WatchResponse;
+
+/** Prints one response of a watch. @throws {CliError} for the format "table" */
+function printWatchAnswer(output: Output, message: Answer): void {
+  printAnswer(output, {
+    codec: WatchResponse,
+    message,
+    simple: (text) => simpleLines(text, message, output),
+    fields: (text) => fieldLines(text, message),
+    json: () => json(message),
+    protobuf: () => protobuf(message),
+  });
+}
+
+function eventTypeName(type: mvccpb.EventType): "PUT" | "DELETE" {
+  return type === EventType.DELETE ? "DELETE" : "PUT";
+}
+
+function simpleLines(text: TextOutput, { events }: Answer, style: Output): void {
+  for (const { type, kv, prevKv } of events) {
+    text.line(eventTypeName(type));
+    if (prevKv !== undefined) keyValueLines(text, prevKv, style);
+    keyValueLines(text, kv ?? KeyValue.create(), style);
+  }
+}
+
+function fieldLines(text: TextOutput, { header, events }: Answer): void {
+  headerFields(text, header);
+  for (const { type, kv, prevKv } of events) {
+    text.line(`"Type" : ${eventTypeName(type)}`);
+    if (prevKv !== undefined) keyValueFields(text, prevKv, "Prev");
+    keyValueFields(text, kv ?? KeyValue.create());
+  }
+}
+
+/** Upstream etcdctl prints a structure of its client library, with Go's field names, including empty fields. */
+function json({ header, events, compactRevision, canceled, created }: Answer): string {
+  const members = [
+    `"Header":${messageJson(ResponseHeader, header ?? ResponseHeader.create())}`,
+    `"Events":[${events.map((event) => messageJson(Event, event)).join(",")}]`,
+    `"CompactRevision":${compactRevision}`,
+    `"Canceled":${canceled}`,
+    `"Created":${created}`,
+  ];
+  return `{${members.join(",")}}`;
+}
+
+/** The client library's structure has no watch ID. */
+function protobuf({ header, events, compactRevision, canceled, created }: Answer): Buffer {
+  return WatchResponse.encode(
+    WatchResponse.create({
+      header: header ?? ResponseHeader.create(),
+      events,
+      compactRevision,
+      canceled,
+      created,
+    }),
+  );
+}

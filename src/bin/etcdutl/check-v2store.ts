@@ -1,0 +1,81 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
+import { type MemberPaths, memberPaths } from "../../platform/host/index.ts";
+import { openLevelBackend } from "../../store/backend/index.ts";
+import {
+  type CopiedLog,
+  copyDatabases,
+  copyLog,
+  exists,
+  isUsersV2Request,
+  memberTools,
+  rejectLinksIn,
+} from "../../store/datadir/index.ts";
+import { decodeV2State } from "../../store/membership/index.ts";
+import { hasV2Keys } from "../../store/v2store/index.ts";
+import { asCliError } from "./output.ts";
+
+export async function run({ flags, world }: CliInvocation): Promise<void> {
+  const paths = memberPaths(flags.text("data-dir"), flags.text("wal-dir"));
+  await rejectLinksIn(flags.text("data-dir"), flags.text("wal-dir")).catch(asCliError);
+  const content = await contentIn(paths, memberTools(world)).catch(asCliError);
+  const finding = findingOf(content);
+  if (finding !== undefined) throw new CliError(exitCodes.error, finding);
+  world.stdout.write("No custom content found in both v2store and WAL records.\n");
+}
+
+/** Reads a copy: opening a log removes what a crash has left at its end. */
+async function contentIn(
+  { wal, snap, store }: Pick<MemberPaths, "wal" | "snap" | "store">,
+  tools: ReturnType<typeof memberTools>,
+): Promise<V2Content> {
+  const folder = await mkdtemp(join(tmpdir(), "etcdutl-check-"));
+  try {
+    const to = { wal: join(folder, "wal"), snap: join(folder, "snap") };
+    // Suppress warnings: they concern the v2 content that this command reports itself.
+    const logger = { ...tools.logger, warn: () => undefined };
+    const content = v2ContentOf(await copyLog({ wal, snap }, to, { ...tools, logger }));
+    if (!(await exists(store))) return content;
+    const copy = join(folder, "store");
+    await copyDatabases(store, copy);
+    return { ...content, isInTree: content.isInTree || (await holdsKeys(copy, tools)) };
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}
+
+/** Appliances keep the v2 store beside the key space. */
+async function holdsKeys(path: string, { disk }: ReturnType<typeof memberTools>): Promise<boolean> {
+  const backend = await openLevelBackend({ path, disk });
+  try {
+    return await hasV2Keys(backend);
+  } finally {
+    await backend.close();
+  }
+}
+
+/** The result in etcdutl's words; undefined: nothing was found. */
+function findingOf({ isInTree, isInLog }: V2Content): string | undefined {
+  if (isInTree && isInLog) return "detected custom v2 content in both v2store and WAL records";
+  if (isInTree) return "detected custom content in v2store";
+  return isInLog ? "detected custom v2 content in WAL records" : undefined;
+}
+
+/** Data that users have left in the v2 store; upstream etcd 3.6 refuses to start with it. */
+interface V2Content {
+  /** In the tree of the newest raft snapshot. */
+  readonly isInTree: boolean;
+  /** In the log entries after it. */
+  readonly isInLog: boolean;
+}
+
+/** @throws {MembershipFormatError} if the tree cannot be read */
+function v2ContentOf({ snapshot, entriesBehind }: CopiedLog): V2Content {
+  const tree = snapshot?.data ?? Buffer.alloc(0);
+  return {
+    isInTree: tree.length > 0 && decodeV2State(tree).hasCustomContent,
+    isInLog: entriesBehind(snapshot?.metadata.index ?? 0).some(isUsersV2Request),
+  };
+}

@@ -1,0 +1,84 @@
+import { idText } from "../../platform/base/index.ts";
+import {
+  badArguments,
+  CliError,
+  type CliInvocation,
+  type CliWorld,
+  exitCodes,
+} from "../../platform/cli/index.ts";
+import { fillAsOwner, findOwner } from "../../platform/host/index.ts";
+import {
+  exportMember,
+  findDataOwner,
+  importMember,
+  isVacant,
+  type MemberImport,
+  type MemberTools,
+  type MovedMember,
+  memberTools,
+  rejectLinksIn,
+} from "../../store/datadir/index.ts";
+import { asCliError } from "./output.ts";
+
+export async function runImport(invocation: CliInvocation): Promise<void> {
+  await runMove(invocation, "import", importMember);
+}
+
+export async function runExport(invocation: CliInvocation): Promise<void> {
+  const text = invocation.flags.text("target-version");
+  const targetVersion = text === "" ? undefined : versionOf(text);
+  await runMove(invocation, "export", (from, tools) =>
+    exportMember({ ...from, targetVersion }, tools),
+  );
+}
+
+/** @throws {CliError} */
+function versionOf(text: string): string {
+  if (/^3\.[4-9]$/.test(text)) return `${text}.0`;
+  const reason = `wrong target version format, expected "X.Y" from "3.4" on, got ${JSON.stringify(text)}`;
+  throw badArguments(reason);
+}
+
+// The commands that move a member between upstream etcd and the appliance.
+
+type Move = (from: MemberImport, tools: MemberTools) => Promise<MovedMember>;
+
+/** Moves the member in the operand to `--data-dir`, and reports the result. @throws {CliError} */
+async function runMove(invocation: CliInvocation, word: string, move: Move): Promise<void> {
+  const { args, flags, world } = invocation;
+  const [from] = args;
+  if (from === undefined || args.length > 1) {
+    throw badArguments(`${word} requires exactly one argument`);
+  }
+  const to = flags.text("data-dir");
+  if (!(await isVacant(to))) {
+    throw new CliError(
+      exitCodes.error,
+      `data-dir ${JSON.stringify(to)} not empty or could not be read`,
+    );
+  }
+  const tools = memberTools(world);
+  const paths = { from, walDir: flags.text("wal-dir"), to };
+  const moved = await asCommonOwner(paths, () => move(paths, tools)).catch(asCliError);
+  describe(world, `${word}ed ${from} to ${to}`, moved);
+}
+
+/** Root switches to the owner of the data if the target is that account's too. Otherwise only root can use both. */
+async function asCommonOwner<T>(
+  { from, walDir, to }: MemberImport,
+  work: () => Promise<T>,
+): Promise<T> {
+  const [source, target] = [await findDataOwner(from), await findOwner(to)];
+  if (source !== undefined && source.uid === target?.uid) return fillAsOwner([to], work);
+  await rejectLinksIn(from, walDir, to);
+  return work();
+}
+
+function describe(world: CliWorld, what: string, moved: MovedMember): void {
+  const lines = [
+    `${what}: member ${idText(moved.memberId)} of cluster ${idText(moved.clusterId)} (${moved.memberNames.join(", ")})`,
+    `store: revision ${moved.revision}, compacted at ${moved.compactRevision}, hash ${moved.hash}, the same on both sides; up to index ${moved.storeIndex}`,
+    `log: up to index ${moved.lastIndex}`,
+  ];
+  for (const line of lines) world.stdout.write(`${line}\n`);
+}

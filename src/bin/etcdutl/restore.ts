@@ -1,0 +1,254 @@
+import { access } from "node:fs/promises";
+import { basename, join, resolve } from "node:path";
+import { type ClientOptions, LightClient, tlsOfFlags } from "../../client/light/index.ts";
+import { humanBytes, idText } from "../../platform/base/index.ts";
+import {
+  badArguments,
+  CliError,
+  type CliInvocation,
+  exitCodes,
+  readCredentials,
+} from "../../platform/cli/index.ts";
+import { makeDurableDirectory, writeNewFile } from "../../platform/host/index.ts";
+import {
+  checkHash,
+  exists,
+  firstMembers,
+  isVacant,
+  memberTools,
+  openSnapshot,
+  parseFirstMembers,
+  restoreAsOwner,
+  type StoreStatus,
+  statusOf,
+  unfinishedPath,
+} from "../../store/datadir/index.ts";
+import type { ClusterMember } from "../../store/membership/index.ts";
+import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { asCliError } from "./output.ts";
+
+export async function restoreSnapshot(invocation: CliInvocation): Promise<void> {
+  const { args, flags } = invocation;
+  const [path] = args;
+  if (path === undefined || args.length > 1) {
+    throw badArguments("snapshot restore requires exactly one argument");
+  }
+  const isBumped = flags.integer("bump-revision") > 0n;
+  if (isBumped !== flags.bool("mark-compacted")) {
+    const text = "--mark-compacted required if --revision-bump > 0";
+    throw badArguments(text);
+  }
+  await restore(path, invocation).catch(asCliError);
+}
+
+async function restore(path: string, invocation: CliInvocation): Promise<void> {
+  const { flags, world } = invocation;
+  const say = (line: string): void => world.stderr.write(`${line}\n`);
+  const name = flags.text("name");
+  const first = firstMembers({
+    name,
+    initialCluster: initialClusterOf(flags),
+    token: flags.text("initial-cluster-token"),
+    advertisePeerUrls: flags.text("initial-advertise-peer-urls"),
+  });
+  const dataDir = flags.text("data-dir") || `${name}.etcd`;
+  const walDir = flags.text("wal-dir");
+  if (!(await isVacant(dataDir))) {
+    throw new Error(`data-dir ${JSON.stringify(dataDir)} not empty or could not be read`);
+  }
+  if (walDir !== "" && (await exists(walDir))) {
+    // A killed restore may leave its log, which cannot be distinguished from the log of a member.
+    const isUnfinished = await exists(await unfinishedPath(dataDir));
+    const hint = isUnfinished ? "; if a restore that was killed has left it, remove it" : "";
+    throw new Error(`wal-dir ${JSON.stringify(walDir)} exists${hint}`);
+  }
+  if (walDir !== "" && resolve(walDir) === resolve(dataDir)) {
+    throw new Error(
+      `wal-dir ${JSON.stringify(walDir)} is the data-dir: want another, which may be in it`,
+    );
+  }
+  const file = await openSnapshot(path);
+  try {
+    if (world.stderr.isTerminal) say("checking the file");
+    await checkHash(file, flags.bool("skip-hash-check"));
+    const { revision, totalKeys, totalBytes } = await statusOf(file.bolt);
+    const bump = flags.integer("bump-revision");
+    say(
+      `restoring ${basename(path)}: revision ${revision}, ${totalKeys} keys, ${humanBytes(totalBytes)}, written at ${file.writtenAt.toISOString()}; what was written to the cluster later is not in it`,
+    );
+    await sayWhatIsLost(revision, invocation, say);
+    const bumpedRevision = bump === 0n ? undefined : checkedRevision(revision + bump);
+    const restoring = { file: file.bolt, first, dataDir, walDir, bumpedRevision };
+    await restoreAsOwner(restoring, memberTools(world));
+    for (const { id, name, peerUrls } of first.members) {
+      say(`added member ${idText(id)} (${name}) at ${peerUrls.join(", ")}`);
+    }
+    say(`restored snapshot ${basename(path)}`);
+    const members = first.members.map((member) => member.name).join(", ");
+    say(`restored ${dataDir}: member ${name} of a new cluster of ${members}`);
+  } finally {
+    await file.close();
+  }
+}
+
+/** For a single member the list is its name and its own URLs. */
+function initialClusterOf(flags: CliInvocation["flags"]): string {
+  if (flags.isGiven("initial-cluster")) return flags.text("initial-cluster");
+  const urls = flags.text("initial-advertise-peer-urls").split(",");
+  return urls.map((url) => `${flags.text("name")}=${url}`).join(",");
+}
+
+function checkedRevision(revision: bigint): number {
+  if (revision <= BigInt(Number.MAX_SAFE_INTEGER)) return Number(revision);
+  throw new Error(
+    `--bump-revision leads to revision ${revision}: the highest one is ${Number.MAX_SAFE_INTEGER}`,
+  );
+}
+
+export async function planClusterRestore(invocation: CliInvocation): Promise<void> {
+  const { args, flags } = invocation;
+  const [path] = args;
+  if (path === undefined || args.length > 1) {
+    throw badArguments("cluster restore requires exactly one argument");
+  }
+  if (flags.text("initial-cluster") === "") {
+    throw new CliError(exitCodes.error, 'required flag(s) "initial-cluster" not set');
+  }
+  await planCommands(resolve(path), invocation).catch(asCliError);
+}
+
+async function planCommands(path: string, invocation: CliInvocation): Promise<void> {
+  const { flags, world } = invocation;
+  const say = (line: string): void => world.stderr.write(`${line}\n`);
+  const isUnchecked = flags.bool("skip-hash-check");
+  const status = await statusOfChecked(path, isUnchecked);
+  const { revision, totalKeys, totalBytes } = status;
+  say(`${path}: revision ${revision}, ${totalKeys} keys, ${humanBytes(totalBytes)}`);
+  await sayWhatIsLost(revision, invocation, say);
+  const token = flags.text("initial-cluster-token") || `restored-${status.hash.toString(16)}`;
+  const initialCluster = flags.text("initial-cluster");
+  const members = parseFirstMembers(initialCluster, token);
+  const plan = { path, token, initialCluster, isUnchecked, dataDir: flags.text("data-dir") };
+  const scripts = members.map((member) => ({ member, lines: commandsOf(member, plan) }));
+  for (const { member, lines } of scripts) {
+    world.stdout.write(`# on the machine of ${member.name} (${member.peerUrls.join(", ")})\n`);
+    world.stdout.write(`${lines.join("\n")}\n\n`);
+  }
+  const dir = flags.text("script-dir");
+  if (dir === "") return;
+  await makeDurableDirectory(dir);
+  for (const { member, lines } of scripts) {
+    const file = join(dir, `restore-${member.name}.sh`);
+    await refuseExisting(file);
+    await writeNewFile(file, `#!/bin/sh\nset -eu\n${lines.join("\n")}\n`, { mode: 0o755 });
+    say(`wrote ${file}`);
+  }
+}
+
+async function statusOfChecked(path: string, isUnchecked: boolean): Promise<StoreStatus> {
+  const file = await openSnapshot(path);
+  try {
+    await checkHash(file, isUnchecked);
+    return await statusOf(file.bolt);
+  } finally {
+    await file.close();
+  }
+}
+
+interface Plan {
+  readonly path: string;
+  readonly token: string;
+  readonly initialCluster: string;
+  readonly isUnchecked: boolean;
+  readonly dataDir: string;
+}
+
+function commandsOf(member: ClusterMember, plan: Plan): string[] {
+  const shared = [
+    ...["--name", member.name, "--initial-cluster", plan.initialCluster],
+    ...["--initial-cluster-token", plan.token],
+    ...["--initial-advertise-peer-urls", member.peerUrls.join(",")],
+    ...["--data-dir", plan.dataDir],
+  ];
+  const unchecked = plan.isUnchecked ? ["--skip-hash-check"] : [];
+  return [
+    "# etcd must not run here, and the data directory must be empty: move the old one away",
+    shellLine(["etcdutl", "snapshot", "restore", plan.path, ...shared, ...unchecked]),
+    "# then start etcd, with its usual listening and client URLs, on all machines",
+    `# ${shellLine(["etcd", ...shared])}`,
+  ];
+}
+
+function shellLine(words: readonly string[]): string {
+  return words
+    .map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`))
+    .join(" ");
+}
+
+async function refuseExisting(path: string): Promise<void> {
+  const isThere = await access(path).then(
+    () => true,
+    () => false,
+  );
+  if (isThere) throw new Error(`${path} exists: it is not overwritten`);
+}
+
+// Queries the running cluster that is being replaced, to report the writes that the snapshot lacks.
+
+/** Timeout per request: the cluster may be gone. */
+const askTimeoutMs = 3_000;
+
+/** Reports the revision of the cluster to be replaced, if any of its members can be reached. */
+async function sayWhatIsLost(
+  revision: bigint,
+  invocation: CliInvocation,
+  say: (line: string) => void,
+): Promise<void> {
+  if (invocation.flags.list("running-endpoints").length === 0) return;
+  try {
+    const now = await revisionOf(await clientOptions(invocation));
+    const lost = now - revision;
+    say(
+      lost > 0n
+        ? `the running cluster is at revision ${now}: what it has written in ${lost} revisions since will be lost`
+        : `the running cluster is at revision ${now}: it has written nothing since`,
+    );
+  } catch (error) {
+    say(`the running cluster could not be asked: ${(error as Error).message}`);
+  }
+}
+
+async function revisionOf(options: ClientOptions): Promise<bigint> {
+  const client = new LightClient(options);
+  try {
+    const limit = { timeoutMs: askTimeoutMs };
+    if (options.credentials !== undefined) await client.authenticate(limit);
+    const { Status } = services["etcdserverpb.Maintenance"];
+    const { header } = await client.unary(Status, etcdserverpb.StatusRequest.create({}), limit);
+    return BigInt(header?.revision ?? 0);
+  } finally {
+    client.close();
+  }
+}
+
+async function clientOptions({ world, flags }: CliInvocation): Promise<ClientOptions> {
+  const tlsFlags = {
+    caFile: flags.text("cacert"),
+    certFile: flags.text("cert"),
+    keyFile: flags.text("key"),
+    insecureSkipVerify: flags.bool("insecure-skip-tls-verify"),
+  };
+  const endpoints = flags.list("running-endpoints");
+  const tls = tlsOfFlags(tlsFlags, endpoints);
+  const credentials = await readCredentials(world, {
+    user: flags.text("user"),
+    password: flags.text("password"),
+    prompt: "Password: ",
+  });
+  return {
+    endpoints,
+    whenUnreachable: "fail",
+    ...(tls === undefined ? {} : { tls }),
+    ...(credentials === undefined ? {} : { credentials }),
+  };
+}

@@ -1,0 +1,209 @@
+// Calls to an etcd cluster over the gRPC library, including streams.
+import { etcdErrors, type MonotonicMs } from "../../platform/base/index.ts";
+import { etcdserverpb, type MethodDescriptor, services } from "../../wire/protobuf/index.ts";
+import {
+  Caller,
+  type CallOptions,
+  ClientError,
+  type ClientOptions,
+  type ClientWorld,
+  closedError,
+  settingsOf,
+  type UnaryCaller,
+} from "../light/index.ts";
+import type { ClientStream } from "./client-stream.ts";
+import { GrpcConnection } from "./grpc-connection.ts";
+import { LeaseKeeper } from "./lease/lease-keeper.ts";
+import { type StreamMethod, StreamOpener } from "./stream-opener.ts";
+import type { WatchOptions } from "./watch/watch-options.ts";
+import { Watcher } from "./watch/watcher.ts";
+
+const { LeaseKeepAlive } = services["etcdserverpb.Lease"];
+const { Snapshot } = services["etcdserverpb.Maintenance"];
+const { Watch } = services["etcdserverpb.Watch"];
+const { LeaseKeepAliveRequest, SnapshotRequest } = etcdserverpb;
+
+interface KeepAliveOptions {
+  readonly signal?: AbortSignal | undefined;
+  /** When the lease ends unless it is renewed, on the client's clock. @default unknown */
+  readonly endsMs?: MonotonicMs | undefined;
+}
+
+export class Client implements UnaryCaller {
+  readonly endpoints: readonly string[];
+  readonly #world: ClientWorld;
+  readonly #caller: Caller<GrpcConnection>;
+  readonly #streams: StreamOpener;
+  readonly #leases: LeaseKeeper;
+  readonly #watcher: Watcher;
+  /** Watches that end if there is no leader. They need a separate stream. */
+  readonly #leaderWatcher: Watcher;
+  /** Watches that look for a server with a leader, likewise. */
+  readonly #movingWatcher: Watcher;
+
+  /** Does not connect yet. @throws {TypeError} for an invalid endpoint @throws {TlsFileError} */
+  constructor(options: ClientOptions) {
+    const settings = settingsOf(options);
+    this.#world = settings.world;
+    this.#caller = new Caller(
+      settings,
+      settings.endpoints.map((endpoint) => new GrpcConnection(endpoint, settings)),
+    );
+    this.endpoints = this.#caller.endpoints;
+    this.#streams = new StreamOpener(this.#caller, this.#world);
+    this.#watcher = this.#makeWatcher({ requiresLeader: false, leavesLeaderless: false });
+    this.#leaderWatcher = this.#makeWatcher({ requiresLeader: true, leavesLeaderless: false });
+    this.#movingWatcher = this.#makeWatcher({ requiresLeader: true, leavesLeaderless: true });
+    this.#leases = new LeaseKeeper({
+      world: this.#world,
+      openStream: (signal) => this.stream(LeaseKeepAlive, { signal }),
+      abandonStream: (stream, reason) => {
+        this.#streams.abandon(stream, reason);
+        // Watches may share the dead connection, and would notice much later.
+        for (const watcher of this.#watchers) watcher.reopen(reason);
+      },
+      renewToken: () => this.#caller.renewToken(),
+    });
+  }
+
+  /** The client's clock, which never goes back. */
+  monotonicMs(): MonotonicMs {
+    return this.#world.monotonicMs();
+  }
+
+  /** @throws {ClientError} */
+  unary<Request, Response>(
+    method: MethodDescriptor<Request, Response>,
+    request: Request,
+    options?: CallOptions,
+  ): Promise<Response> {
+    return this.#caller.unary(method, request, options);
+  }
+
+  authenticate(options?: CallOptions): Promise<void> {
+    return this.#caller.authenticate(options);
+  }
+
+  /**
+   * A bidirectional stream, which lives until it is cancelled or the server ends it. `options` apply to connecting to a server.
+   * @throws {ClientError}
+   */
+  stream<Request, Response>(
+    method: StreamMethod<Request, Response>,
+    options: CallOptions = {},
+  ): Promise<ClientStream<Request, Response>> {
+    return this.#streams.both(method, options);
+  }
+
+  /** One request and many responses. Other servers are tried until the first response. @throws {ClientError} */
+  serverStream<Request, Response>(
+    method: StreamMethod<Request, Response>,
+    request: Request,
+    options: CallOptions = {},
+  ): AsyncGenerator<Response> {
+    return this.#streams.answers(method, request, options);
+  }
+
+  /** The store of one member as a file: blobs in order, the last 32 bytes are SHA-256 of the rest. */
+  snapshot({
+    withV2Store = false,
+    ...options
+  }: CallOptions &
+    Partial<etcdserverpb.SnapshotRequest> = {}): AsyncGenerator<etcdserverpb.SnapshotResponse> {
+    return this.serverStream(Snapshot, SnapshotRequest.create({ withV2Store }), options);
+  }
+
+  /**
+   * Changes of keys, from now or any revision on. Starts at once, shares a stream with the client's other watches, and resumes after a
+   * broken connection. Ends when the signal aborts or the reader stops.
+   * @throws {ClientError} when the server ends it
+   */
+  watch(options: WatchOptions): AsyncGenerator<etcdserverpb.WatchResponse> {
+    const watcher = this.#watcherFor(options);
+    const subscription = watcher.add(options);
+    return answersOf(subscription, () => watcher.remove(subscription), options.signal);
+  }
+
+  /** Requests a response without events for all watches on the stream of this kind, with the server's current revision. */
+  requestProgress({ requiresLeader = false }: { requiresLeader?: boolean } = {}): void {
+    (requiresLeader ? this.#leaderWatcher : this.#watcher).requestProgress();
+  }
+
+  /** @throws {ClientError} NOT_FOUND if the lease does not exist */
+  async keepAliveOnce(
+    leaseId: bigint,
+    options: CallOptions = {},
+  ): Promise<etcdserverpb.LeaseKeepAliveResponse> {
+    const request = LeaseKeepAliveRequest.create({ id: leaseId });
+    const answer = await this.#streams.once(LeaseKeepAlive, request, options);
+    if (answer.ttl > 0n) return answer;
+    throw new ClientError(etcdErrors.LeaseNotFound);
+  }
+
+  /**
+   * Renews a lease whenever a third of its time has passed. Ends when the lease is gone, the signal aborts or the reader stops.
+   * @throws {ClientError} if no server would renew it
+   */
+  keepAlive(
+    leaseId: bigint,
+    { endsMs, signal }: KeepAliveOptions = {},
+  ): AsyncGenerator<etcdserverpb.LeaseKeepAliveResponse> {
+    const reader = this.#leases.add(leaseId, endsMs);
+    return answersOf(reader, () => this.#leases.remove(leaseId, reader), signal);
+  }
+
+  /** Closes all connections, which ends all calls. */
+  close(): void {
+    const error = closedError();
+    for (const watcher of this.#watchers) watcher.close(error);
+    this.#leases.close(error);
+    this.#streams.close(error);
+    this.#caller.close();
+  }
+
+  get #watchers(): readonly Watcher[] {
+    return [this.#watcher, this.#leaderWatcher, this.#movingWatcher];
+  }
+
+  #watcherFor({ leavesLeaderless, requiresLeader }: WatchOptions): Watcher {
+    if (leavesLeaderless === true) return this.#movingWatcher;
+    return requiresLeader === true ? this.#leaderWatcher : this.#watcher;
+  }
+
+  #makeWatcher({
+    leavesLeaderless,
+    requiresLeader,
+  }: {
+    leavesLeaderless: boolean;
+    requiresLeader: boolean;
+  }): Watcher {
+    return new Watcher({
+      world: this.#world,
+      leavesLeaderless,
+      openStream: (signal) => this.stream(Watch, { signal, requiresLeader }),
+      renewToken: () => this.#caller.renewToken(),
+    });
+  }
+}
+
+/** Yields items until the source ends. `leave` is called when the signal aborts, and when the reader stops. */
+function answersOf<Answer>(
+  source: { next(): Promise<Answer | undefined> },
+  leave: () => void,
+  signal: AbortSignal | undefined,
+): AsyncGenerator<Answer> {
+  if (signal?.aborted === true) leave();
+  signal?.addEventListener("abort", leave);
+  return read();
+
+  async function* read(): AsyncGenerator<Answer> {
+    try {
+      for (let answer = await source.next(); answer !== undefined; answer = await source.next()) {
+        yield answer;
+      }
+    } finally {
+      signal?.removeEventListener("abort", leave);
+      leave();
+    }
+  }
+}

@@ -1,0 +1,82 @@
+import { etcdErrors } from "../../platform/base/index.ts";
+import { CallLimit, ClientError, type ClientWorld, Status } from "../light/index.ts";
+
+/** What to do with a series of streams. */
+interface StreamUse<Stream extends { cancel(): void }> {
+  readonly world: ClientWorld;
+  /** Waits until a server is reached. @throws {ClientError} if `signal` aborts, or none may be used */
+  openStream(signal: AbortSignal): Promise<Stream>;
+  /** Resolves when the stream ends. @throws {ClientError} if it breaks */
+  serve(stream: Stream): Promise<void>;
+  /**
+   * Pause before the next stream, after the last one broke or could not be opened for this reason, or (undefined) was ended normally by
+   * the server. @throws {ClientError} if another one would not help
+   */
+  pauseMsAfter(error: ClientError | undefined): Promise<number>;
+  /** Another stream would not help. Not called after `stop`. */
+  onFailure(error: Error): void;
+}
+
+/** Reopens a stream whenever it ends, as long as it is needed. */
+export class StreamLoop<Stream extends { cancel(): void }> {
+  readonly #use: StreamUse<Stream>;
+  #running: AbortController | undefined;
+
+  constructor(use: StreamUse<Stream>) {
+    this.#use = use;
+  }
+
+  get isRunning(): boolean {
+    return this.#running !== undefined;
+  }
+
+  begin(): void {
+    const running = new AbortController();
+    this.#running = running;
+    this.#run(running.signal).catch((error: unknown) => {
+      if (this.#running !== running) return;
+      this.#use.onFailure(error instanceof Error ? error : new Error(String(error)));
+    });
+  }
+
+  /** Opens no more streams; the caller must cancel the open one. */
+  stop(): void {
+    this.#running?.abort();
+    this.#running = undefined;
+  }
+
+  async #run(signal: AbortSignal): Promise<void> {
+    const limit = new CallLimit(this.#use.world, { signal });
+    try {
+      while (!signal.aborted) {
+        const broken = await this.#serveNext(signal);
+        await limit.pause(await this.#use.pauseMsAfter(broken));
+      }
+    } finally {
+      limit.release();
+    }
+  }
+
+  /** @returns why the stream ended; undefined if the server ended it normally */
+  async #serveNext(signal: AbortSignal): Promise<ClientError | undefined> {
+    try {
+      const stream = await this.#use.openStream(signal);
+      if (signal.aborted) stream.cancel();
+      else await this.#use.serve(stream);
+      return undefined;
+    } catch (error) {
+      if (error instanceof ClientError) return error;
+      throw error;
+    }
+  }
+}
+
+export function isLeaderless(error: ClientError): boolean {
+  return error.message === etcdErrors.NoLeader.message;
+}
+
+/** No new stream would help: the server has not gone away, and nothing is broken. */
+export function isHalting(error: ClientError): boolean {
+  if (isLeaderless(error)) return true;
+  return error.code !== Status.unavailable && error.code !== Status.internal;
+}

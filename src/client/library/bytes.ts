@@ -1,0 +1,54 @@
+import { isUtf8 } from "node:buffer";
+import { type KeyRange as InnerRange, prefixRange } from "../light/index.ts";
+import type { Bytes, KeyRange, LeaseId } from "./types.ts";
+
+const toLastKey = Buffer.of(0);
+const nothing = Buffer.alloc(0);
+
+/** @throws {TypeError} if it is neither text nor bytes: `what` names it */
+export function bytesOf(value: Bytes, what: string): Buffer {
+  if (typeof value === "string") return Buffer.from(value);
+  if (value instanceof Uint8Array) {
+    return Buffer.from(value.buffer, value.byteOffset, value.byteLength);
+  }
+  throw new TypeError(`Cannot use ${typeof value} as ${what}: want a string or a Uint8Array`);
+}
+
+/** @throws {TypeError} if it is not UTF-8: `what` names it, `instead` the field that has the bytes */
+export function textOf(bytes: Uint8Array, what: string, instead: string): string {
+  if (!isUtf8(bytes)) throw new TypeError(`The ${what} is not UTF-8 text: read ${instead}`);
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString();
+}
+
+/** The range of one key or of many. @throws {TypeError} */
+export function rangeOf(target: Bytes | KeyRange): InnerRange {
+  if (typeof target === "string" || target instanceof Uint8Array) {
+    return { key: bytesOf(target, "key"), rangeEnd: nothing };
+  }
+  if (typeof target === "object" && target !== null) {
+    if ("prefix" in target) return prefixRange(bytesOf(target.prefix, "prefix"));
+    if ("from" in target) {
+      const from = bytesOf(target.from, "from");
+      const rangeEnd = target.to === undefined ? toLastKey : bytesOf(target.to, "to");
+      // An empty end would mean the first key alone.
+      if (rangeEnd.length === 0) throw new TypeError("The end of a key range must not be empty");
+      return { key: from.length === 0 ? toLastKey : from, rangeEnd };
+    }
+  }
+  throw new TypeError("Cannot tell which keys are meant: want a key, { prefix } or { from, to }");
+}
+
+/** 0 stands for no lease. */
+export function leaseIdOf(id: bigint): LeaseId | undefined {
+  return id === 0n ? undefined : BigInt.asUintN(64, id).toString(16);
+}
+
+/** @throws {TypeError} */
+export function leaseNumberOf(lease: { readonly id: LeaseId } | LeaseId | undefined): bigint {
+  if (lease === undefined) return 0n;
+  const id = typeof lease === "string" ? lease : lease?.id;
+  if (typeof id !== "string" || !/^[0-9a-f]{1,16}$/i.test(id)) {
+    throw new TypeError(`Cannot use ${JSON.stringify(id)} as a lease: want its ID in hexadecimal`);
+  }
+  return BigInt.asIntN(64, BigInt(`0x${id}`));
+}

@@ -1,0 +1,46 @@
+import type { MethodDescriptor } from "../../wire/protobuf/index.ts";
+import type { Client as ClusterClient } from "../core/index.ts";
+import { isRepeatable } from "../light/index.ts";
+import { publicError } from "./translate-error.ts";
+import type { CallOptions } from "./types.ts";
+
+/** The limit of one call, with the client's default. */
+interface Limit {
+  readonly signal: AbortSignal | undefined;
+  readonly timeoutMs: number;
+}
+
+/** Calls to the cluster with the library's time limit and errors. All parts of the library share it. */
+export class Calls {
+  readonly cluster: ClusterClient;
+  readonly #timeoutMs: number;
+
+  constructor(cluster: ClusterClient, timeoutMs: number) {
+    this.cluster = cluster;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  /** @throws {EtcdError} */
+  unary<Request, Response>(
+    method: MethodDescriptor<Request, Response>,
+    request: Request,
+    options: CallOptions = {},
+  ): Promise<Response> {
+    const call = (limit: Limit) => this.cluster.unary(method, request, limit);
+    return this.run(call, { ...options, isRepeatable: isRepeatable(method.path) });
+  }
+
+  /** Runs a call of the cluster's client. @throws {EtcdError} */
+  async run<T>(
+    call: (limit: Limit) => Promise<T>,
+    options: CallOptions & { readonly isRepeatable: boolean },
+  ): Promise<T> {
+    const { isRepeatable, signal, timeoutMs = this.#timeoutMs } = options;
+    signal?.throwIfAborted();
+    try {
+      return await call({ signal, timeoutMs });
+    } catch (error) {
+      throw publicError(error, { isRepeatable, signal });
+    }
+  }
+}

@@ -1,0 +1,203 @@
+import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { Client as ClusterClient } from "../core/index.ts";
+import type { ClientOptions as ClusterOptions } from "../light/index.ts";
+import type { Auth, ClusterLeases, Maintenance, Members, Roles, Users } from "./admin-types.ts";
+import { bytesOf, leaseIdOf, leaseNumberOf, rangeOf } from "./bytes.ts";
+import { Calls } from "./calls.ts";
+import type { ClientOptions } from "./client-options.ts";
+import { NamedElection } from "./election.ts";
+import { Leases } from "./lease.ts";
+import type { Election, Lease, LeaseOptions, Lock, LockOptions } from "./lease-types.ts";
+import { libraryLimits } from "./limits.ts";
+import { acquire, tryAcquire } from "./lock.ts";
+import { ClusterMaintenance } from "./maintenance.ts";
+import { membersOf } from "./members.ts";
+import { pairOf } from "./pair.ts";
+import { Pairs } from "./pairs.ts";
+import { runAsOwner } from "./run-as-owner.ts";
+import { transact } from "./transact.ts";
+import type { Operation, Transaction, TransactionResult } from "./transaction-types.ts";
+import type {
+  Bytes,
+  CallOptions,
+  DeleteOptions,
+  DeleteResult,
+  KeyRange,
+  KeyValue,
+  KeyValues,
+  PutOptions,
+  PutResult,
+  ReadAllOptions,
+  ReadOptions,
+} from "./types.ts";
+import { authOf, rolesOf, usersOf } from "./users.ts";
+import { KeyWatch } from "./watch.ts";
+import type { Watch, WatchOptions } from "./watch-types.ts";
+import { deleteRequest, deleteResult, putRequest, putResult } from "./write-requests.ts";
+
+const { DeleteRange, Put, Range } = services["etcdserverpb.KV"];
+const { RangeRequest } = etcdserverpb;
+
+/** A client for an etcd cluster. It connects on the first call, and reconnects whenever a connection breaks. */
+export class Client implements AsyncDisposable {
+  /** Members of the cluster. */
+  readonly members: Members;
+  readonly maintenance: Maintenance;
+  /** All leases, whoever holds them. `lease` grants a new one. */
+  readonly leases: ClusterLeases;
+  readonly auth: Auth;
+  readonly users: Users;
+  readonly roles: Roles;
+  readonly #calls: Calls;
+  readonly #leases: Leases;
+
+  /** @throws {TypeError} for an invalid option @throws {Error} if a file for TLS cannot be used */
+  constructor(options: ClientOptions) {
+    const { timeoutMs = libraryLimits.callMs } = options;
+    const clusterOptions = clusterOptionsOf(options);
+    const connect = (endpoints: readonly string[]) =>
+      new Calls(new ClusterClient({ ...clusterOptions, endpoints }), timeoutMs);
+    const { endpoints } = clusterOptions;
+    const calls = connect(endpoints);
+    this.#calls = calls;
+    this.#leases = new Leases(calls);
+    this.members = membersOf(calls);
+    this.maintenance = new ClusterMaintenance({
+      calls,
+      endpoints,
+      connect: (endpoint) => connect([endpoint]),
+    });
+    this.leases = clusterLeasesOf(calls);
+    this.auth = authOf(calls);
+    this.users = usersOf(calls);
+    this.roles = rolesOf(calls);
+  }
+
+  /** The pair of a key; undefined if there is none. @throws {EtcdError} */
+  async get(key: Bytes, options: ReadOptions = {}): Promise<KeyValue | undefined> {
+    const { revision = 0, serializable = false } = options;
+    const wanted = { key: bytesOf(key, "key"), revision: BigInt(revision), serializable };
+    return pairOf((await this.#calls.unary(Range, RangeRequest.create(wanted), options)).kvs[0]);
+  }
+
+  /** The pairs of a range, for a loop or as an array. @throws {EtcdError} while they are read */
+  getAll(range: KeyRange, options: ReadAllOptions = {}): KeyValues {
+    if (typeof range !== "object" || range instanceof Uint8Array) {
+      throw new TypeError("Cannot tell which keys are meant: want { prefix } or { from, to }");
+    }
+    return new Pairs(this.#calls, rangeOf(range), options);
+  }
+
+  /** The number of keys in a range. @throws {EtcdError} */
+  async count(range: KeyRange, options: ReadOptions = {}): Promise<number> {
+    const { revision = 0, serializable = false } = options;
+    const wanted = { revision: BigInt(revision), serializable, countOnly: true };
+    const request = RangeRequest.create({ ...rangeOf(range), ...wanted });
+    return (await this.#calls.unary(Range, request, options)).count;
+  }
+
+  /** Writes a pair. @throws {EtcdError} */
+  async put(key: Bytes, value: Bytes, options: PutOptions = {}): Promise<PutResult> {
+    const answer = await this.#calls.unary(Put, putRequest(key, value, options), options);
+    return putResult(answer, answer.header?.revision ?? 0);
+  }
+
+  /** Deletes a key, or all keys of a range. @throws {EtcdError} */
+  async delete(target: Bytes | KeyRange, options: DeleteOptions = {}): Promise<DeleteResult> {
+    const answer = await this.#calls.unary(DeleteRange, deleteRequest(target, options), options);
+    return deleteResult(answer, answer.header?.revision ?? 0);
+  }
+
+  /** Runs several reads and writes atomically, if the conditions are true. @throws {EtcdError} */
+  transaction<
+    const Do extends readonly Operation<unknown>[] = [],
+    const Else extends readonly Operation<unknown>[] = [],
+  >(
+    transaction: Transaction<Do, Else>,
+    options: CallOptions = {},
+  ): Promise<TransactionResult<Do, Else>> {
+    return transact(this.#calls, transaction, options);
+  }
+
+  /** Changes of a key or a range, as they happen. It begins at once, and ends when the loop over it does. */
+  watch(target: Bytes | KeyRange, options: WatchOptions = {}): Watch {
+    return new KeyWatch(this.#calls, target, options);
+  }
+
+  /** A lease that is kept alive until it is closed. @throws {EtcdError} */
+  lease(options: LeaseOptions = {}): Promise<Lease> {
+    return this.#leases.open(options);
+  }
+
+  /**
+   * Waits for the lock, runs the function and releases the lock. The function's signal aborts when the lock is lost.
+   * @throws {EtcdError} OWNERSHIP_LOST if that was before the function ended
+   */
+  lock<T>(
+    name: string,
+    run: (signal: AbortSignal, lock: Lock) => T | Promise<T>,
+    options?: LockOptions,
+  ): Promise<T>;
+  /** Waits for the lock, which the caller releases. @throws {EtcdError} */
+  lock(name: string, options?: LockOptions): Promise<Lock>;
+  async lock<T>(
+    name: string,
+    runOrOptions?: ((signal: AbortSignal, lock: Lock) => T | Promise<T>) | LockOptions,
+    options: LockOptions = {},
+  ): Promise<T | Lock> {
+    const parts = { calls: this.#calls, leases: this.#leases };
+    if (typeof runOrOptions !== "function") return acquire(parts, name, runOrOptions ?? {});
+    return runAsOwner(await acquire(parts, name, options), runOrOptions, options.signal);
+  }
+
+  /** The lock if it is free, else undefined. @throws {EtcdError} */
+  tryLock(name: string, options: LockOptions = {}): Promise<Lock | undefined> {
+    return tryAcquire({ calls: this.#calls, leases: this.#leases }, name, options);
+  }
+
+  /** An election, for candidates and observers. */
+  election(name: string): Election {
+    return new NamedElection({ calls: this.#calls, leases: this.#leases }, name);
+  }
+
+  /** Closes what was opened with this client: leases and locks are released, other calls and watches end. */
+  async close(): Promise<void> {
+    await this.#leases.close();
+    this.#calls.cluster.close();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
+  }
+}
+
+/** @throws {TypeError} */
+function clusterOptionsOf(options: ClientOptions): ClusterOptions {
+  const { credentials, endpoints, tls } = options;
+  return {
+    endpoints: typeof endpoints === "string" ? [endpoints] : endpoints,
+    credentials,
+    tls,
+  };
+}
+
+const { LeaseLeases, LeaseRevoke, LeaseTimeToLive } = services["etcdserverpb.Lease"];
+const { LeaseLeasesRequest, LeaseRevokeRequest, LeaseTimeToLiveRequest } = etcdserverpb;
+
+function clusterLeasesOf(calls: Calls): ClusterLeases {
+  return {
+    async list(options) {
+      const { leases } = await calls.unary(LeaseLeases, LeaseLeasesRequest.create(), options);
+      return leases.map(({ id }) => leaseIdOf(id)!);
+    },
+    async get(id, options) {
+      const request = LeaseTimeToLiveRequest.create({ id: leaseNumberOf(id), keys: true });
+      const { grantedTtl, keys, ttl } = await calls.unary(LeaseTimeToLive, request, options);
+      if (ttl < 0n) return undefined;
+      return { id, leftSeconds: Number(ttl), ttlSeconds: Number(grantedTtl), keys };
+    },
+    async revoke(id, options) {
+      await calls.unary(LeaseRevoke, LeaseRevokeRequest.create({ id: leaseNumberOf(id) }), options);
+    },
+  };
+}

@@ -1,0 +1,94 @@
+import { setTimeout as pause } from "node:timers/promises";
+import { Election as ClusterElection, ElectionError, SessionExpired } from "../core/index.ts";
+import { ClientError } from "../light/index.ts";
+import { bytesOf } from "./bytes.ts";
+import type { Calls } from "./calls.ts";
+import { EtcdError } from "./error.ts";
+import type { HeldLease, Leases } from "./lease.ts";
+import type { Election, Leadership, LockOptions } from "./lease-types.ts";
+import { libraryLimits } from "./limits.ts";
+import type { Owner } from "./owner.ts";
+import { Pair, pairOf } from "./pair.ts";
+import { queueUp } from "./queue-up.ts";
+import { runAsOwner } from "./run-as-owner.ts";
+import { transact } from "./transact.ts";
+import { compare } from "./transaction.ts";
+import { publicError } from "./translate-error.ts";
+import type { Bytes, CallOptions, KeyValue } from "./types.ts";
+
+/** See `Election` in lease-types.ts. */
+export class NamedElection implements Election {
+  readonly name: string;
+  readonly #parts: { readonly calls: Calls; readonly leases: Leases };
+
+  /** @throws {TypeError} */
+  constructor(parts: { readonly calls: Calls; readonly leases: Leases }, name: string) {
+    if (typeof name !== "string" || name === "") {
+      throw new TypeError(`Cannot hold an election ${JSON.stringify(name)}: want a name`);
+    }
+    this.name = name;
+    this.#parts = parts;
+  }
+
+  async campaign(value: Bytes, options: LockOptions = {}): Promise<Owner> {
+    const proclaimed = bytesOf(value, "value");
+    const join = async ({ session }: HeldLease, signal: AbortSignal) => {
+      const election = new ClusterElection(session, this.name);
+      await election.campaign(proclaimed, { signal });
+      const { key, revision } = election;
+      // The key may have been deleted during the wait.
+      const own = { if: [compare(key).createRevision("=", revision)] };
+      const { succeeded } = await transact(this.#parts.calls, own, { signal });
+      if (!succeeded) throw new SessionExpired();
+      return { key, revision };
+    };
+    const what = `leadership of ${JSON.stringify(this.name)}`;
+    return (await queueUp({ ...this.#parts, join, what }, options))!;
+  }
+
+  async lead<T>(
+    value: Bytes,
+    run: (signal: AbortSignal, leadership: Leadership) => T | Promise<T>,
+    options: LockOptions = {},
+  ): Promise<T> {
+    return runAsOwner(await this.campaign(value, options), run, options.signal);
+  }
+
+  async leader(options: CallOptions = {}): Promise<KeyValue | undefined> {
+    const { calls } = this.#parts;
+    const answer = await calls.run(
+      (limit) => this.#asFollower().leader(limit).catch(undefinedWithoutLeader),
+      { ...options, isRepeatable: true },
+    );
+    return pairOf(answer?.kvs[0]);
+  }
+
+  async *observe({
+    signal,
+  }: {
+    readonly signal?: AbortSignal | undefined;
+  } = {}): AsyncGenerator<KeyValue, undefined, void> {
+    for (;;) {
+      try {
+        for await (const { kvs } of this.#asFollower().observe({ signal })) {
+          yield new Pair(kvs[0]!);
+        }
+        return undefined;
+      } catch (error) {
+        // After a disconnect long enough for a compaction, restart from the current leader.
+        if (error instanceof ClientError && error.compactRevision !== undefined) continue;
+        const told = publicError(error, { isRepeatable: true, signal });
+        if (!(told instanceof EtcdError && told.retry === "safe")) throw told;
+        await pause(libraryLimits.queueAgainMs);
+      }
+    }
+  }
+
+  #asFollower(): ClusterElection {
+    return new ClusterElection({ client: this.#parts.calls.cluster, leaseId: 0n }, this.name);
+  }
+}
+
+function undefinedWithoutLeader(error: unknown): undefined {
+  if (!(error instanceof ElectionError)) throw error;
+}

@@ -1,0 +1,84 @@
+import { openSession, type Session } from "../core/index.ts";
+import { leaseIdOf } from "./bytes.ts";
+import type { Calls } from "./calls.ts";
+import { EtcdError } from "./error.ts";
+import type { Lease, LeaseOptions } from "./lease-types.ts";
+import { libraryLimits } from "./limits.ts";
+import type { LeaseId } from "./types.ts";
+
+/** A lease that this client keeps alive. */
+export class HeldLease implements Lease {
+  readonly id: LeaseId;
+  readonly ttlSeconds: number;
+  readonly session: Session;
+  readonly #lost = new AbortController();
+  readonly #onClose: () => void;
+  #closing: Promise<void> | undefined;
+
+  constructor(session: Session, onClose: () => void) {
+    this.id = leaseIdOf(session.leaseId)!;
+    this.ttlSeconds = session.ttlSeconds;
+    this.session = session;
+    this.#onClose = onClose;
+    const lose = () => {
+      if (this.#closing !== undefined) return;
+      const message = `lease ${this.id} is lost: it was revoked, or not renewed within ${this.ttlSeconds} s`;
+      this.#lost.abort(new EtcdError(message, { code: "LEASE_LOST", retry: "useless" }));
+      onClose();
+    };
+    if (session.lost.aborted) lose();
+    else session.lost.addEventListener("abort", lose, { once: true });
+  }
+
+  get lost(): AbortSignal {
+    return this.#lost.signal;
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#revoke();
+    return this.#closing;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
+  }
+
+  async #revoke(): Promise<void> {
+    if (this.lost.aborted) return;
+    try {
+      // The lease is no longer renewed, so it expires even if no server is reached.
+      await this.session.close({ timeoutMs: libraryLimits.closeMs }).catch(() => {});
+    } finally {
+      this.#onClose();
+    }
+  }
+}
+
+/** Grants leases, and closes the remaining ones when the client closes. */
+export class Leases {
+  readonly #calls: Calls;
+  readonly #held = new Set<HeldLease>();
+
+  constructor(calls: Calls) {
+    this.#calls = calls;
+  }
+
+  /** @throws {EtcdError} */
+  async open(options: LeaseOptions): Promise<HeldLease> {
+    const { ttlSeconds = libraryLimits.ttlSeconds, ...callOptions } = options;
+    if (!Number.isInteger(ttlSeconds) || ttlSeconds < 1) {
+      throw new TypeError(`Cannot grant a lease of ${ttlSeconds} s: want whole seconds, 1 or more`);
+    }
+    const session = await this.#calls.run(
+      (limit) => openSession(this.#calls.cluster, { ttlSeconds, ...limit }),
+      { ...callOptions, isRepeatable: true },
+    );
+    const lease: HeldLease = new HeldLease(session, () => this.#held.delete(lease));
+    if (!lease.lost.aborted) this.#held.add(lease);
+    return lease;
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#held].map((lease) => lease.close()));
+  }
+}

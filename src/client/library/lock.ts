@@ -1,0 +1,40 @@
+import { Mutex } from "../core/index.ts";
+import type { Calls } from "./calls.ts";
+import type { HeldLease, Leases } from "./lease.ts";
+import type { LockOptions } from "./lease-types.ts";
+import type { Owner } from "./owner.ts";
+import { queueUp } from "./queue-up.ts";
+
+/** Waits for a lock. @throws {EtcdError} */
+export async function acquire(
+  parts: { readonly calls: Calls; readonly leases: Leases },
+  name: string,
+  options: LockOptions,
+): Promise<Owner> {
+  const join = async (lease: HeldLease, signal: AbortSignal) => {
+    const mutex = new Mutex(lease.session, name);
+    await mutex.lock({ signal });
+    return { key: mutex.key, revision: mutex.revision };
+  };
+  return (await queueUp({ ...parts, join, what: whatOf(name) }, options))!;
+}
+
+/** Takes a lock if it is free. @throws {EtcdError} */
+export function tryAcquire(
+  parts: { readonly calls: Calls; readonly leases: Leases },
+  name: string,
+  options: LockOptions,
+): Promise<Owner | undefined> {
+  const join = async (lease: HeldLease, signal: AbortSignal) => {
+    const mutex = new Mutex(lease.session, name);
+    const isFree = await mutex.tryLock({ signal });
+    return isFree ? { key: mutex.key, revision: mutex.revision } : undefined;
+  };
+  return queueUp({ ...parts, join, what: whatOf(name) }, options);
+}
+
+/** @throws {TypeError} */
+function whatOf(name: string): string {
+  if (typeof name === "string" && name !== "") return `lock ${JSON.stringify(name)}`;
+  throw new TypeError(`Cannot lock ${JSON.stringify(name)}: want a name`);
+}

@@ -1,0 +1,54 @@
+import type { etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
+import { type KeyRange, readInParts } from "../light/index.ts";
+import type { Calls } from "./calls.ts";
+import { Pair } from "./pair.ts";
+import type { KeyValue, KeyValues, ReadAllOptions } from "./types.ts";
+
+type Part = IteratorResult<etcdserverpb.RangeResponse, void>;
+
+/** The pairs of a range. The next page is fetched when the previous one is consumed. */
+export class Pairs implements KeyValues {
+  readonly #parts: AsyncGenerator<etcdserverpb.RangeResponse, void, Buffer | undefined>;
+  readonly #wantedRevision: number;
+  #first: Promise<Part> | undefined;
+  #isTaken = false;
+
+  /** Reads nothing yet. @throws {TypeError} */
+  constructor(calls: Calls, range: KeyRange, options: ReadAllOptions) {
+    const { keysOnly = false, limit, revision = 0, serializable = false } = options;
+    const read = { range, revision, isKeysOnly: keysOnly, serializable };
+    const keysMax = limit ?? Number.POSITIVE_INFINITY;
+    if (!(keysMax >= 1))
+      throw new TypeError(`Cannot read ${limit} keys: want a limit of 1 or more`);
+    this.#parts = readInParts(calls, { ...read, keysMax }, options);
+    this.#wantedRevision = revision;
+  }
+
+  async revision(): Promise<number> {
+    const { value } = await this.#begin();
+    return this.#wantedRevision || (value?.header?.revision ?? 0);
+  }
+
+  async toArray(): Promise<KeyValue[]> {
+    const pairs: KeyValue[] = [];
+    for await (const pair of this) pairs.push(pair);
+    return pairs;
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<KeyValue, void, void> {
+    for await (const kv of this.messages()) yield new Pair(kv);
+  }
+
+  async *messages(): AsyncGenerator<mvccpb.KeyValue, void, void> {
+    if (this.#isTaken) throw new TypeError("These pairs were taken before: read the range again");
+    this.#isTaken = true;
+    for (let part = await this.#begin(); part.done !== true; part = await this.#parts.next()) {
+      yield* part.value.kvs;
+    }
+  }
+
+  #begin(): Promise<Part> {
+    this.#first ??= this.#parts.next();
+    return this.#first;
+  }
+}

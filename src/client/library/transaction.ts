@@ -1,0 +1,92 @@
+import { etcdserverpb } from "../../wire/protobuf/index.ts";
+import { bytesOf, leaseNumberOf, rangeOf } from "./bytes.ts";
+import { EncodedCondition, EncodedOperation } from "./encoded.ts";
+import { Pair, pairOf } from "./pair.ts";
+import { transactionRequest, transactionResult } from "./transact.ts";
+import type {
+  Comparable,
+  Condition,
+  Operations,
+  RangeResult,
+  Relation,
+} from "./transaction-types.ts";
+import type { Bytes, DeleteResult, KeyRange, KeyValue, PutResult } from "./types.ts";
+import { deleteRequest, deleteResult, putRequest, putResult } from "./write-requests.ts";
+
+const { Compare, CompareResult, CompareTarget, RangeRequest, RequestOp } = etcdserverpb;
+
+const results: Readonly<Record<Relation, etcdserverpb.CompareResult>> = {
+  "=": CompareResult.EQUAL,
+  "!=": CompareResult.NOT_EQUAL,
+  "<": CompareResult.LESS,
+  ">": CompareResult.GREATER,
+};
+
+/**
+ * The conditions of a transaction: `compare("stock").value("=", "5")`. For a range, every key in it must fulfil them.
+ * @throws {TypeError}
+ */
+export function compare(target: Bytes | KeyRange): Comparable {
+  const range = rangeOf(target);
+  const condition = (relation: Relation, fields: Partial<etcdserverpb.Compare>): Condition => {
+    const result = results[relation];
+    if (result === undefined) {
+      throw new TypeError(`Cannot compare by ${JSON.stringify(relation)}: want =, !=, < or >`);
+    }
+    return new EncodedCondition(Compare.create({ ...range, ...fields, result }));
+  };
+  const { CREATE, LEASE, MOD, VALUE, VERSION } = CompareTarget;
+  const createRevision = (relation: Relation, revision: number): Condition =>
+    condition(relation, { target: CREATE, createRevision: BigInt(revision) });
+  return {
+    createRevision,
+    exists: () => createRevision(">", 0),
+    isAbsent: () => createRevision("=", 0),
+    value: (relation, value) =>
+      condition(relation, { target: VALUE, value: bytesOf(value, "value") }),
+    version: (relation, version) =>
+      condition(relation, { target: VERSION, version: BigInt(version) }),
+    modRevision: (relation, revision) =>
+      condition(relation, { target: MOD, modRevision: BigInt(revision) }),
+    lease: (relation, lease) => condition(relation, { target: LEASE, lease: leaseNumberOf(lease) }),
+  };
+}
+
+/** The operations of a transaction: `op.put("stock", "4")`. */
+export const op: Operations = {
+  get: (key) =>
+    new EncodedOperation<KeyValue | undefined>(
+      RequestOp.create({ requestRange: RangeRequest.create({ key: bytesOf(key, "key") }) }),
+      ({ responseRange }) => pairOf(responseRange?.kvs[0]),
+    ),
+  getAll: (range, { keysOnly = false, limit = 0, revision = 0 } = {}) =>
+    new EncodedOperation<RangeResult>(
+      RequestOp.create({
+        requestRange: RangeRequest.create({
+          ...rangeOf(range),
+          keysOnly,
+          limit: BigInt(limit),
+          revision: BigInt(revision),
+        }),
+      }),
+      ({ responseRange }) => ({
+        pairs: responseRange!.kvs.map((kv) => new Pair(kv)),
+        count: responseRange!.count,
+      }),
+    ),
+  put: (key, value, options) =>
+    new EncodedOperation<PutResult>(
+      RequestOp.create({ requestPut: putRequest(key, value, options) }),
+      ({ responsePut }, revision) => putResult(responsePut!, revision),
+    ),
+  delete: (target, options) =>
+    new EncodedOperation<DeleteResult>(
+      RequestOp.create({ requestDeleteRange: deleteRequest(target, options) }),
+      ({ responseDeleteRange }, revision) => deleteResult(responseDeleteRange!, revision),
+    ),
+  transaction: (transaction) =>
+    new EncodedOperation(
+      RequestOp.create({ requestTxn: transactionRequest(transaction) }),
+      ({ responseTxn }, revision) => transactionResult(transaction, responseTxn!, revision),
+    ),
+};

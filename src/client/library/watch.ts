@@ -1,0 +1,203 @@
+import { etcdErrors } from "../../platform/base/index.ts";
+import { type etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
+import { ClientError } from "../light/index.ts";
+import { abortWith } from "./abort-with.ts";
+import { rangeOf, textOf } from "./bytes.ts";
+import type { Calls } from "./calls.ts";
+import { EtcdError } from "./error.ts";
+import { Pair, pairOf } from "./pair.ts";
+import { Pairs } from "./pairs.ts";
+import { publicError } from "./translate-error.ts";
+import type { Bytes, KeyRange, KeyValue } from "./types.ts";
+import type { DeleteEvent, PutEvent, Watch, WatchEvent, WatchOptions } from "./watch-types.ts";
+
+interface EventFacts {
+  readonly previous: mvccpb.KeyValue | undefined;
+  readonly endsRevision: boolean;
+}
+
+class PutOfPair extends Pair implements PutEvent {
+  readonly type = "put";
+  readonly previous: KeyValue | undefined;
+  readonly endsRevision: boolean;
+
+  constructor(kv: mvccpb.KeyValue, { previous, endsRevision }: EventFacts) {
+    super(kv);
+    this.previous = pairOf(previous);
+    this.endsRevision = endsRevision;
+  }
+
+  get revision(): number {
+    return this.modRevision;
+  }
+}
+
+class DeleteOfKey implements DeleteEvent {
+  readonly type = "delete";
+  readonly revision: number;
+  readonly keyBytes: Uint8Array;
+  readonly previous: KeyValue | undefined;
+  readonly endsRevision: boolean;
+
+  constructor(kv: mvccpb.KeyValue, { previous, endsRevision }: EventFacts) {
+    this.revision = kv.modRevision;
+    this.keyBytes = kv.key;
+    this.previous = pairOf(previous);
+    this.endsRevision = endsRevision;
+  }
+
+  get key(): string {
+    return textOf(this.keyBytes, "key", "keyBytes");
+  }
+}
+
+/** Responses contain whole revisions: the underlying client joins fragments. */
+function* eventsOf({ events }: etcdserverpb.WatchResponse): Generator<PutEvent | DeleteEvent> {
+  for (const [at, { kv, prevKv: previous, type }] of events.entries()) {
+    const endsRevision = events[at + 1]?.kv?.modRevision !== kv!.modRevision;
+    const facts = { previous, endsRevision };
+    yield type === mvccpb.EventType.DELETE
+      ? new DeleteOfKey(kv!, facts)
+      : new PutOfPair(kv!, facts);
+  }
+}
+
+/** Existing pairs are not changes. The `synced` event marks their end. */
+const present: EventFacts = { previous: undefined, endsRevision: false };
+
+/** Events without a gap: until the end of the watch, or until a compaction makes one. */
+interface Stretch {
+  /** Resolves once delivery of all later changes is guaranteed. */
+  readonly begun: Promise<unknown>;
+  events(): AsyncGenerator<WatchEvent, void, void>;
+}
+
+function stretch(begun: Promise<unknown>, events: Stretch["events"]): Stretch {
+  // The reader of the events gets the error, so calling `ready` is optional.
+  begun.catch(() => {});
+  return { begun, events };
+}
+
+/** One watch as its reader sees it, over as many of the client's watches as compactions make necessary. */
+export class KeyWatch implements Watch {
+  readonly #calls: Calls;
+  readonly #target: Bytes | KeyRange;
+  readonly #options: WatchOptions;
+  readonly #stop = new AbortController();
+  readonly #first: Stretch;
+  readonly #events: AsyncGenerator<WatchEvent, undefined, void>;
+
+  /** Begins at once. @throws {TypeError} */
+  constructor(calls: Calls, target: Bytes | KeyRange, options: WatchOptions) {
+    const { fromRevision = 0, signal, withCurrent = false } = options;
+    if (withCurrent && fromRevision !== 0) {
+      throw new TypeError("Cannot watch withCurrent and fromRevision together: want one of them");
+    }
+    this.#calls = calls;
+    this.#target = target;
+    this.#options = options;
+    abortWith(this.#stop, signal);
+    this.#first = withCurrent ? this.#present() : this.#changes(fromRevision);
+    this.#events = this.#read();
+  }
+
+  async ready(): Promise<void> {
+    try {
+      await this.#first.begun;
+    } catch (error) {
+      throw this.#told(error);
+    }
+  }
+
+  next(): Promise<IteratorResult<WatchEvent, undefined>> {
+    return this.#events.next();
+  }
+
+  return(): Promise<IteratorResult<WatchEvent, undefined>> {
+    this.#stop.abort();
+    return this.#events.return(undefined);
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.return();
+  }
+
+  async *#read(): AsyncGenerator<WatchEvent, undefined, void> {
+    try {
+      for (let part = this.#first; ; ) {
+        const compactRevision = yield* this.#until(part);
+        if (compactRevision === undefined) return undefined;
+        yield { type: "compacted", revision: compactRevision };
+        const isPresentTold = this.#options.withCurrent === true;
+        part = isPresentTold ? this.#present() : this.#changes(compactRevision + 1);
+      }
+    } finally {
+      this.#stop.abort();
+    }
+  }
+
+  /** @returns the revision of the compaction that ended the stretch; undefined if the watch was ended */
+  async *#until(part: Stretch): AsyncGenerator<WatchEvent, number | undefined, void> {
+    try {
+      yield* part.events();
+      return undefined;
+    } catch (error) {
+      if (this.#stop.signal.aborted) return undefined;
+      if (error instanceof ClientError && error.compactRevision !== undefined) {
+        return error.compactRevision;
+      }
+      throw this.#told(error);
+    }
+  }
+
+  #told(error: unknown): unknown {
+    return publicError(error, { isRepeatable: true, signal: this.#stop.signal });
+  }
+
+  /** All pairs that exist, then the changes since. */
+  #present(): Stretch {
+    const { only } = this.#options;
+    const options = { signal: this.#stop.signal, timeoutMs: Number.POSITIVE_INFINITY };
+    const pairs = new Pairs(this.#calls, rangeOf(this.#target), options);
+    const begun = pairs.revision();
+    const changes = (revision: number) => this.#changes(revision);
+    return stretch(begun, async function* () {
+      const revision = await begun;
+      try {
+        for await (const kv of pairs.messages()) {
+          if (only !== "delete") yield new PutOfPair(kv, present);
+        }
+      } catch (error) {
+        if (!(error instanceof EtcdError && error.code === "COMPACTED")) throw error;
+        throw new ClientError({ ...etcdErrors.Compacted, compactRevision: revision });
+      }
+      yield { type: "synced", revision };
+      yield* changes(revision + 1).events();
+    });
+  }
+
+  #changes(startRevision: number): Stretch {
+    const { only, withPrevious = false } = this.#options;
+    const answers = this.#calls.cluster.watch({
+      ...rangeOf(this.#target),
+      startRevision,
+      prevKv: withPrevious,
+      noDelete: only === "put",
+      noPut: only === "delete",
+      fragment: true,
+      createdNotify: true,
+      leavesLeaderless: true,
+      signal: this.#stop.signal,
+    });
+    const created = answers.next();
+    return stretch(created, async function* () {
+      for (let answer = await created; answer.done !== true; answer = await answers.next()) {
+        yield* eventsOf(answer.value);
+      }
+    });
+  }
+}

@@ -1,0 +1,39 @@
+import { readFile } from "node:fs/promises";
+import type { Logger } from "../../platform/base/index.ts";
+import { type ClientRecord, findClientRecords, urlOf } from "./client-records.ts";
+import { secureRecords } from "./secure-records.ts";
+
+/** The settings of a program that finds its servers in the DNS. */
+export interface Discovery {
+  readonly domain: string;
+  /** Suffix of the service; may be empty. */
+  readonly serviceName: string;
+  /** Accepts servers without TLS, and does not check the others. */
+  readonly isInsecure: boolean;
+  /** Trusted authorities; empty: certificates are not checked. */
+  readonly caFile: string;
+  /** The setting with this file, for messages. */
+  readonly caSetting: string;
+}
+
+/** @throws {Error} if the records cannot be looked up, or the file cannot be read */
+export async function discoverServers(
+  { domain, serviceName, isInsecure, caFile, caSetting }: Discovery,
+  logger: Logger,
+): Promise<readonly ClientRecord[]> {
+  const records = await findClientRecords(domain, serviceName);
+  const endpoints = records.map(urlOf);
+  logger.info("discovered cluster from SRV", { "srv-server": domain, endpoints });
+  if (isInsecure) return records;
+  const authorities =
+    caFile === ""
+      ? undefined
+      : await readFile(caFile).catch((cause: Error) => {
+          throw new Error(`Cannot read ${caFile} (${caSetting}): ${cause.message}`, { cause });
+        });
+  const { usable, mistakes } = await secureRecords(records, { domain, authorities });
+  if (mistakes.length > 0) {
+    logger.warn("ignored discovered endpoints", { "srv-server": domain, errors: mistakes });
+  }
+  return usable;
+}

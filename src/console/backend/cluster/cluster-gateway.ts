@@ -1,0 +1,96 @@
+import type { ClientOptions } from "../../../client/light/index.ts";
+import type { Clock, Logger } from "../../../platform/base/index.ts";
+import { Cluster, plainMethods } from "../../../proxy/grpc/index.ts";
+import { LocalCalls } from "../../../wire/grpc/index.ts";
+import { type HttpHandler, jsonGateway } from "../../../wire/http/index.ts";
+import type { MethodDescriptor } from "../../../wire/protobuf/index.ts";
+
+interface GatewayModules {
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Requests up to this size are sent, unless etcdctl's user allows more: the client library's default. */
+const requestBytesDefault = 2 * 1024 * 1024;
+
+interface Connected {
+  readonly cluster: Cluster;
+  readonly handler: HttpHandler;
+}
+
+interface Asking {
+  /** The token of a logged-in visitor. */
+  readonly token: string | undefined;
+  readonly timeoutMs: number;
+  /** One member's endpoints; the whole cluster by default. */
+  readonly endpoints?: readonly string[];
+}
+
+/**
+ * A cluster's API as JSON. Calls go to members over gRPC, so their own gateways, which differ by version, are not needed. Calls without a
+ * visitor's token run as the user in the options.
+ */
+export class ClusterGateway {
+  readonly #options: ClientOptions;
+  readonly #modules: GatewayModules;
+  /** For the whole cluster and for each member. */
+  readonly #connected = new Map<string, Connected>();
+
+  constructor(options: ClientOptions, modules: GatewayModules) {
+    this.#options = { ...options, onFailedAttempt: () => {} };
+    this.#modules = modules;
+  }
+
+  /** @param endpoints - of one member; the whole cluster by default */
+  answer(endpoints?: readonly string[]): HttpHandler {
+    return (request) => {
+      const sent = request.headers.get("authorization");
+      if (sent === undefined) return this.#connect(sent, endpoints).handler(request);
+      // Websockets send the token with this prefix.
+      const token = sent.replace(/^Bearer /, "");
+      const headers = new Map(request.headers).set("authorization", token);
+      return this.#connect(token, endpoints).handler({ ...request, headers });
+    };
+  }
+
+  /** @throws {StatusError} */
+  ask<Request, Response>(
+    method: MethodDescriptor<Request, Response>,
+    request: Request,
+    { token, timeoutMs, endpoints }: Asking,
+  ): Promise<Response> {
+    const metadata = token === undefined ? [] : [["token", token] as const];
+    const { cluster } = this.#connect(token, endpoints);
+    return cluster.ask(method, request, { timeoutMs, metadata });
+  }
+
+  close(): void {
+    for (const { cluster } of this.#connected.values()) cluster.close();
+    this.#connected.clear();
+  }
+
+  #connect(token: string | undefined, endpoints = this.#options.endpoints): Connected {
+    const { credentials, ...anonymous } = this.#options;
+    const hasUser = credentials !== undefined && token === undefined;
+    const id = JSON.stringify([hasUser, endpoints]);
+    const known = this.#connected.get(id);
+    if (known !== undefined) return known;
+    const options = hasUser ? { ...anonymous, credentials } : anonymous;
+    const cluster = new Cluster(
+      { ...options, endpoints },
+      { ...this.#modules, givesReasons: true },
+    );
+    const connected = { cluster, handler: this.#gatewayTo(cluster) };
+    this.#connected.set(id, connected);
+    return connected;
+  }
+
+  #gatewayTo(cluster: Cluster): HttpHandler {
+    const { clock, logger } = this.#modules;
+    const receiveBytesMax = this.#options.sendBytesMax ?? requestBytesDefault;
+    const methods = plainMethods({ cluster, clock });
+    const calls = new LocalCalls(methods, { clock, logger, maxReceiveBytes: receiveBytesMax });
+    // The visitor's certificate, if any, is for the console and not for the cluster.
+    return jsonGateway({ calls, clock, receiveBytesMax, isAuthEnabled: () => false });
+  }
+}

@@ -1,0 +1,151 @@
+// Reports shared by a member's console and `etcdctl console`: findings, backups and writers.
+
+import { readdir, stat } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import { newestFirst, parseBackupName } from "../../admin/backup/backup-directory.ts";
+import { backupDirectoryDefault, backupVariable } from "../../admin/backup/settings.ts";
+import { gatherFacts } from "../../admin/doctor/doctor.ts";
+import { examineBackups, examineCluster, examineServer } from "../../admin/doctor/examine.ts";
+import { Writers } from "../../bin/etcdctl/history.ts";
+import type { TlsOptions } from "../../client/light/index.ts";
+import { type Finding, worstFirst } from "../../platform/base/index.ts";
+import { StatusCode, StatusError } from "../../wire/grpc/index.ts";
+import type {
+  ConsoleBackup,
+  ConsoleBackups,
+  ConsoleWriters,
+  ConsoleWritersRequest,
+} from "../contract.ts";
+
+const answerMs = 3_000;
+
+interface Examined {
+  readonly endpoints: readonly string[];
+  readonly tls: TlsOptions;
+  /** The caller's token. */
+  readonly token: string | undefined;
+  /** Undefined if the caller is not allowed to see backups. */
+  readonly backupDirectory: string | undefined;
+}
+
+/** What `etcdctl doctor` would find, the worst first. */
+export async function findingsFor({
+  endpoints,
+  tls,
+  token,
+  backupDirectory: ofService,
+}: Examined): Promise<readonly Finding[]> {
+  const metadata = token === undefined ? [] : [["token", token] as const];
+  const facts = await gatherFacts(
+    { date: () => new Date() },
+    {
+      clientOptions: { endpoints, tls, whenUnreachable: "fail" },
+      options: { timeoutMs: answerMs, metadata },
+    },
+    endpoints,
+  );
+  return worstFirst([
+    ...examineCluster(facts),
+    ...facts.servers.flatMap((server) => examineServer(server, facts.now)),
+    ...(ofService === undefined
+      ? []
+      : [await examineBackups("", facts.now, { ofService, setting })]),
+  ]);
+}
+
+export const backupVariableName = backupVariable("directory");
+const setting = `${backupVariableName}=PATH`;
+
+/** Each member of a machine has its directory for data, and one of the same name for backups. */
+export function backupDirectoryOf(
+  dataDir: string,
+  env: Readonly<Record<string, string | undefined>>,
+): string {
+  const isOfService = dirname(dataDir) === "/var/lib/etcd";
+  const name = isOfService ? basename(dataDir) : basename(backupDirectoryDefault);
+  return env[backupVariableName] || join(dirname(backupDirectoryDefault), name);
+}
+
+/** Maximum number of backups shown, newest first. */
+const shownMax = 1_000;
+
+/** Lists the backups in a directory, made by any tool. @param options.setting the directory's setting, for errors @throws {StatusError} */
+export async function backupsIn(
+  place: string,
+  { setting = "--backup" } = {},
+): Promise<ConsoleBackups> {
+  const entries = await readdir(place, { withFileTypes: true }).catch((error: Error) => {
+    const text = `cannot list backups: ${error.message}; ${setting} names another directory`;
+    throw new StatusError(StatusCode.notFound, text);
+  });
+  // Dot files are locks, and .part files are incomplete.
+  const files = entries.filter((entry) => entry.isFile() && !/^\.|\.part$/.test(entry.name));
+  const backups = await Promise.all(files.map(({ name }) => describe(place, name)));
+  const newest = newestFirst(backups.filter((backup) => backup !== undefined));
+  return { place, backups: newest.slice(0, shownMax).map(shown) };
+}
+
+interface Found {
+  readonly name: string;
+  readonly bytes: number;
+  readonly takenAtMs: number;
+  /** 0 if the file name has no revision. */
+  readonly revision: number;
+}
+
+/** Undefined if it has been removed meanwhile. */
+async function describe(place: string, name: string): Promise<Found | undefined> {
+  const facts = await stat(join(place, name)).catch(() => undefined);
+  if (facts === undefined) return undefined;
+  const { takenAtMs, revision } = parseBackupName(name) ?? {
+    takenAtMs: facts.mtimeMs,
+    revision: 0,
+  };
+  return { name, bytes: facts.size, takenAtMs, revision };
+}
+
+function shown({ name, bytes, takenAtMs, revision }: Found): ConsoleBackup {
+  const takenAt = new Date(takenAtMs).toISOString();
+  return { name, bytes, takenAt, ...(revision > 0 && { revision: String(revision) }) };
+}
+
+const changesMax = 1_000;
+
+/**
+ * Reads the audit logs to their end.
+ * @param options.bytesMax - maximum bytes to read from the tail of each log
+ * @throws {StatusError} for a bad request
+ * @throws the system's error
+ */
+export async function findWriters(
+  files: readonly string[],
+  request: ConsoleWritersRequest,
+  { bytesMax = Number.POSITIVE_INFINITY } = {},
+): Promise<ConsoleWriters> {
+  const changes = checked(request).map(({ revision, type }) => ({
+    revision: Number(revision),
+    type,
+  }));
+  const writers = new Writers(changes);
+  for (const file of files) {
+    // Pipes have no size.
+    const start = Math.max(0, (await stat(file)).size - bytesMax);
+    await writers.readFile(file, start);
+  }
+  const found = changes.flatMap((change) => {
+    const writer = writers.of(change);
+    if (writer === undefined) return [];
+    const { user, certificate, remote, time } = writer;
+    const names = { ...(user && { user }), ...(certificate && { certificate }) };
+    return [[String(change.revision), { ...names, remote, time }] as const];
+  });
+  return { writers: Object.fromEntries(found) };
+}
+
+function checked({ changes }: Partial<ConsoleWritersRequest>): ConsoleWritersRequest["changes"] {
+  const isList = Array.isArray(changes) && changes.length <= changesMax;
+  if (isList && changes.every((change) => /^\d{1,16}$/.test(String(change?.revision))))
+    return changes;
+  const text = `want a list of at most ${changesMax} changes, each with revision and type`;
+  throw new StatusError(StatusCode.invalidArgument, text);
+}

@@ -1,0 +1,47 @@
+// Distinguishes the console's own requests from cross-site requests.
+import { isIP } from "node:net";
+import type { HttpRequest } from "../../wire/http/index.ts";
+import { consoleHeader } from "../contract.ts";
+
+const headerName = consoleHeader.toLowerCase();
+
+/** Why the request is refused; undefined if it comes from the page. */
+export function foreignRequest(request: HttpRequest): string | undefined {
+  const { headers, method } = request;
+  if (!isSameOrigin(request)) return "the request comes from another site";
+  if (headers.get(headerName) === undefined) return `want the header ${consoleHeader}: page`;
+  if (method === "POST" && !/^application\/json\b/i.test(headers.get("content-type") ?? "")) {
+    return "want the header Content-Type: application/json";
+  }
+  return undefined;
+}
+
+/** Websockets cannot carry custom headers, but browsers always send their origin. */
+export function foreignWebsocket(request: HttpRequest): string | undefined {
+  const isTold = request.headers.has("origin") || request.headers.has("sec-fetch-site");
+  return isTold && isSameOrigin(request) ? undefined : "the websocket comes from another site";
+}
+
+/** Browsers send `Sec-Fetch-Site` only to localhost and over TLS. It stays correct behind a reverse proxy, where the host may differ. */
+function isSameOrigin({ headers, host }: HttpRequest): boolean {
+  const site = headers.get("sec-fetch-site");
+  if (site !== undefined) return site === "same-origin" || site === "none";
+  const origin = headers.get("origin");
+  return origin === undefined || hostOf(origin) === host.toLowerCase();
+}
+
+function hostOf(origin: string): string | undefined {
+  return URL.canParse(origin) ? new URL(origin).host : undefined;
+}
+
+/**
+ * Whether this `Host` is allowed: an IP address or a known name. Otherwise an attacker could point a name at this machine and make their
+ * pages same-origin (DNS rebinding).
+ */
+export function isKnownHost(host: string, names: readonly string[]): boolean {
+  const name = host
+    .replace(/:\d+$/, "")
+    .replace(/^\[|\]$/g, "")
+    .toLowerCase();
+  return isIP(name) > 0 || name === "localhost" || names.includes(name);
+}

@@ -1,0 +1,25 @@
+import assert from "node:assert/strict";
+import { chmod, mkdtemp, rm, stat, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { guardKeys } from "./guard-keys.ts";
+import { LogLines } from "./testing/tls-port.ts";
+
+test("rights of others to a private key are taken away with a warning", async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), "guard-keys-"));
+  t.after(() => rm(folder, { recursive: true, force: true }));
+  const path = join(folder, "member.key");
+  await writeFile(path, "");
+  const logger = new LogLines();
+  const files = { key: { setting: "--key-file", path } };
+  for (const mode of [0o644, 0o640, 0o604]) {
+    await chmod(path, mode);
+    await guardKeys(files, logger);
+    assert.equal((await stat(path)).mode & 0o777, 0o600);
+    assert.match(logger.lines.pop()!, new RegExp(`removed the access .*"${mode.toString(8)}"`));
+  }
+  await guardKeys({ key: { setting: "--key-file", path: join(folder, "none") } }, logger);
+  await guardKeys(files, logger);
+  assert.deepEqual(logger.lines, []);
+});

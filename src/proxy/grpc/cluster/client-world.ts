@@ -1,0 +1,11 @@
+import type { ClientWorld } from "../../../client/light/index.ts";
+import type { Clock } from "../../../platform/base/index.ts";
+
+/** For clients in a server, which keeps the process alive itself. */
+export function worldOf(clock: Clock): ClientWorld {
+  return {
+    monotonicMs: () => clock.monotonicMs(),
+    after: (delayMs, run) => clock.after(delayMs, run),
+    fraction: () => Math.random(),
+  };
+}

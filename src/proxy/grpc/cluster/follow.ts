@@ -1,0 +1,109 @@
+// Keeps the connections to the cluster up to date.
+import { X509Certificate } from "node:crypto";
+import { readFile } from "node:fs/promises";
+import type { TlsOptions } from "../../../client/light/index.ts";
+import type { Clock, Logger } from "../../../platform/base/index.ts";
+import { fingerprintOf } from "../../../platform/tls/index.ts";
+import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
+import { proxyLimits } from "../limits.ts";
+import type { Cluster } from "./cluster.ts";
+import type { OwnCalls } from "./own-calls.ts";
+
+const { MemberList } = services["etcdserverpb.Cluster"];
+
+interface FollowModules {
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Connects again when one of the TLS files has changed. */
+export function followFiles(
+  cluster: Cluster,
+  tls: TlsOptions | undefined,
+  { clock, logger }: FollowModules,
+): void {
+  const files = [tls?.caFile, tls?.certFile, tls?.keyFile].filter((file) => file !== undefined);
+  if (files.length === 0) return;
+  // A file is missing for a moment while it is replaced.
+  const look = () => Promise.all(files.map((file) => fingerprintOf(file).catch(() => "")));
+  let known = look();
+  const later = (): void => {
+    clock.after(proxyLimits.fileLookMs, async () => {
+      const seen = await look();
+      const isChanged = String(seen) !== String(await known);
+      if (isChanged && (await reloadFiles(cluster, tls?.certFile ?? "", logger))) {
+        known = Promise.resolve(seen);
+        logger.info("read the TLS files for the cluster again", { files });
+      }
+      later();
+    });
+  };
+  later();
+}
+
+/** Connects again with the current TLS files, or logs why not. @param certFile - empty if there is none */
+export async function reloadFiles(
+  cluster: Cluster,
+  certFile: string,
+  logger: Logger,
+): Promise<boolean> {
+  try {
+    await refuseNamedCertificate(certFile);
+    cluster.reconnect();
+    return true;
+  } catch (error) {
+    logger.error("cannot use the TLS files for the cluster; open connections keep the old ones", {
+      error: (error as Error).message,
+    });
+    return false;
+  }
+}
+
+/** Connects to the members that the cluster has, instead of those given at the start. An interval of 0 changes nothing. */
+export function followMembers(
+  cluster: Cluster,
+  intervalMs: number,
+  { clock, logger, own }: FollowModules & { readonly own: OwnCalls },
+): void {
+  if (intervalMs <= 0) return;
+  const look = async (): Promise<void> => {
+    try {
+      const request = etcdserverpb.MemberListRequest.create({ linearizable: true });
+      const { members } = await own.ask(MemberList, request, { timeoutMs: intervalMs + 5_000 });
+      const endpoints = members.flatMap(({ isLearner, clientUrls }) =>
+        isLearner ? [] : clientUrls,
+      );
+      const isSame = String(endpoints.toSorted()) === String([...cluster.endpoints].sort());
+      if (endpoints.length > 0 && !isSame) {
+        cluster.reconnect(endpoints);
+        logger.info("the cluster has other members", { endpoints });
+      }
+    } catch (error) {
+      logger.warn("cannot look up the members of the cluster", {
+        endpoints: cluster.endpoints,
+        error: (error as Error).message,
+      });
+    }
+    clock.after(intervalMs, look);
+  };
+  clock.after(intervalMs, look);
+}
+
+/**
+ * Members treat a certificate's CN as a user. The proxy tells them to ignore its own, but a certificate that is a user's credential still
+ * does not belong here, and upstream's proxy rejects it too.
+ * @throws {Error}
+ * @param file - empty if there is none
+ */
+export async function refuseNamedCertificate(file: string): Promise<void> {
+  if (file === "") return;
+  const bytes = await readFile(file).catch((cause: Error) => {
+    throw new Error(`Cannot read ${file} (--cert): ${cause.message}`, { cause });
+  });
+  // Parsed as members parse it: a CN may be repeated, or be part of a multi-valued RDN.
+  const name = [new X509Certificate(bytes).toLegacyObject().subject?.CN].flat().findLast(Boolean);
+  if (name === undefined) return;
+  throw new Error(
+    `cert has non empty Common Name (${name}): want a certificate without one in ${file} (--cert), as members would take it for a user`,
+  );
+}

@@ -1,0 +1,151 @@
+// The plain HTTP side of the proxy's port.
+import { request as requestPlain } from "node:http";
+import { Agent, request as requestSecure } from "node:https";
+import { parseEndpoint, type TlsMaterial, tlsFor } from "../../client/light/index.ts";
+import { etcdErrors } from "../../platform/base/index.ts";
+import type { Metrics } from "../../platform/host/index.ts";
+import {
+  type HttpAnswer,
+  type HttpEndpoints,
+  type HttpHandler,
+  methodNotAllowed,
+  notFound,
+  textAnswer,
+} from "../../wire/http/index.ts";
+import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import type { Cluster } from "./cluster/cluster.ts";
+import { proxyLimits } from "./limits.ts";
+
+const { Range } = services["etcdserverpb.KV"];
+const metricsType = "text/plain; version=0.0.4; charset=utf-8";
+
+interface EndpointModules {
+  readonly cluster: Cluster;
+  readonly metrics: Metrics;
+  /** Below /debug/pprof/; undefined if profiles are disabled. */
+  readonly profiles: HttpHandler | undefined;
+}
+
+/**
+ * `/health` and `/metrics` are about the cluster, `/proxy/health` and `/proxy/metrics` about the proxy.
+ */
+export function httpEndpoints(modules: EndpointModules): HttpEndpoints {
+  const { cluster, metrics, profiles } = modules;
+  const routes: Readonly<Record<string, () => Promise<HttpAnswer>>> = {
+    "/health": () => healthOf([() => checkRead(cluster)]),
+    "/proxy/health": () => healthOf([() => checkRead(cluster), () => checkWatch(cluster)]),
+    "/metrics": () => clusterMetrics(cluster),
+    "/proxy/metrics": async () => page((await metrics.scrape()).text),
+  };
+  return {
+    answer(request) {
+      if (profiles !== undefined && request.path.startsWith("/debug/pprof/")) {
+        return profiles(request);
+      }
+      const route = Object.hasOwn(routes, request.path) ? routes[request.path]! : undefined;
+      if (route === undefined) return notFound;
+      return request.method === "GET" ? route() : methodNotAllowed("GET");
+    },
+    takesWebsocket: () => false,
+  };
+}
+
+function page(body: string): HttpAnswer {
+  return { status: 200, headers: { "Content-Type": metricsType }, body };
+}
+
+/** Each check resolves with the problem in upstream etcd's wording, or with an empty string if healthy. */
+async function healthOf(checks: readonly (() => Promise<string>)[]): Promise<HttpAnswer> {
+  for (const check of checks) {
+    const reason = await check();
+    if (reason !== "") return textAnswer(503, `${JSON.stringify({ health: "false", reason })}\n`);
+  }
+  const answer = textAnswer(200, JSON.stringify({ health: "true", reason: "" }));
+  return { ...answer, headers: { "Content-Type": "text/plain; charset=utf-8" } };
+}
+
+/** A cluster that refuses the read for lack of permission is healthy. */
+const refusals: ReadonlySet<string> = new Set([
+  etcdErrors.PermissionDenied.message,
+  etcdErrors.UserEmpty.message,
+]);
+
+async function checkRead(cluster: Cluster): Promise<string> {
+  const request = etcdserverpb.RangeRequest.create({ key: Buffer.from("a") });
+  try {
+    await cluster.ask(Range, request, { timeoutMs: proxyLimits.healthReadMs });
+    return "";
+  } catch (error) {
+    const { message } = error as Error;
+    return refusals.has(message) ? "" : `GET ERROR:${message}`;
+  }
+}
+
+async function checkWatch(cluster: Cluster): Promise<string> {
+  const hold = cluster.hold();
+  const signal = AbortSignal.timeout(proxyLimits.healthWatchMs);
+  const answers = hold.client.watch({ key: Buffer.from("a"), createdNotify: true, signal });
+  try {
+    const { done } = await answers.next();
+    return done === true ? "WATCH TIMEOUT" : "";
+  } catch {
+    // The cluster has answered.
+    return "";
+  } finally {
+    await answers.return(undefined);
+    hold.release();
+  }
+}
+
+/** The metrics of the first member that responds. */
+async function clusterMetrics(cluster: Cluster): Promise<HttpAnswer> {
+  const errors: string[] = [];
+  for (const endpoint of cluster.endpoints) {
+    try {
+      return page(await memberMetrics(endpoint, cluster.tls));
+    } catch (error) {
+      errors.push(`${endpoint}: ${(error as Error).message}`);
+    }
+  }
+  return textAnswer(500, `Cannot get the metrics of a member: ${errors.join("; ")}\n`);
+}
+
+/** @throws {Error} */
+function memberMetrics(text: string, given: TlsMaterial | undefined): Promise<string> {
+  const endpoint = parseEndpoint(text);
+  const tls = tlsFor(endpoint, given);
+  const to =
+    endpoint.kind === "unix"
+      ? { socketPath: endpoint.path }
+      : { host: endpoint.host, port: endpoint.port };
+  const signal = AbortSignal.timeout(proxyLimits.memberMetricsMs);
+  const options = { ...to, path: "/metrics", signal };
+  return new Promise((resolve, reject) => {
+    const request =
+      tls === undefined
+        ? requestPlain({ ...options, agent: false })
+        : requestSecure({ ...options, agent: agentOf(tls, endpoint.serverName) });
+    request.on("error", reject);
+    request.on("response", (response) => {
+      let body = "";
+      response.setEncoding("utf8");
+      response.on("error", reject);
+      response.on("data", (piece: string) => {
+        body += piece;
+        if (body.length > proxyLimits.memberMetricsCharsMax) {
+          request.destroy(new Error("the page is too large"));
+        }
+      });
+      response.on("end", () => {
+        if (response.statusCode === 200) resolve(body);
+        else reject(new Error(`status ${response.statusCode}`));
+      });
+    });
+    request.end();
+  });
+}
+
+function agentOf({ secureContext, serverName, isUnverified }: TlsMaterial, host: string): Agent {
+  const rejectUnauthorized = !isUnverified;
+  return new Agent({ secureContext, servername: serverName ?? host, rejectUnauthorized });
+}

@@ -1,0 +1,91 @@
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { Clock, Logger } from "../../platform/base/index.ts";
+import type { Metrics } from "../../platform/host/index.ts";
+import {
+  CredentialsKeeper,
+  fingerprintOf,
+  guardKeys,
+  protocolOptions,
+  provideSelfSigned,
+  renewSelfSigned,
+  TlsAcceptor,
+  type TlsFiles,
+  watchValidity,
+} from "../../platform/tls/index.ts";
+import type { ListenerTlsSettings } from "./settings.ts";
+
+interface TlsModules {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly metrics: Metrics;
+}
+
+export interface ListenerTls {
+  readonly acceptor: TlsAcceptor;
+  /** Reads the files again, changed or not. */
+  reload(): Promise<void>;
+}
+
+/** TLS for clients of the proxy; undefined without any of its settings. @throws {TlsFileError} */
+export async function openListenerTls(
+  settings: ListenerTlsSettings,
+  { host, clock, logger, metrics }: TlsModules & { readonly host: string },
+): Promise<ListenerTls | undefined> {
+  const files = await filesOf(settings, { host, clock, logger });
+  if (files === undefined) return undefined;
+  await guardKeys(files, logger);
+  const asksForCertificate = files.authorities !== undefined;
+  const keeper = await CredentialsKeeper.open({
+    side: "client",
+    protocol: protocolOptions(settings),
+    ...{ files, asksForCertificate, clock, logger, readFile, fingerprintOf },
+  });
+  watchValidity(files, keeper, {
+    ...{ isMember: false, clock, logger },
+    report: (setting, endSeconds) =>
+      metrics.etcd.etcd_server_certificate_expiry_timestamp_seconds.labels(setting).set(endSeconds),
+  });
+  const acceptor = new TlsAcceptor({
+    ...{ side: "client", keeper, asksForCertificate, clock, logger },
+    allowed: { commonNames: [], hostnames: [] },
+    authorities: `${settings.authoritiesFile} (--trusted-ca-file)`,
+    protocols: ["h2", "http/1.1"],
+  });
+  return { acceptor, reload: () => keeper.reload() };
+}
+
+async function filesOf(
+  settings: ListenerTlsSettings,
+  making: { readonly host: string; readonly clock: Clock; readonly logger: Logger },
+): Promise<TlsFiles | undefined> {
+  const { certFile, keyFile, authoritiesFile, revokedFile, isAuto } = settings;
+  const others = {
+    ...(authoritiesFile !== "" && {
+      authorities: { setting: "--trusted-ca-file", path: authoritiesFile },
+    }),
+    ...(revokedFile !== "" && { revoked: { setting: "--client-crl-file", path: revokedFile } }),
+  };
+  if (certFile !== "") {
+    const [cert, key] = [certFile, keyFile];
+    return {
+      cert: { setting: "--cert-file", path: cert },
+      key: { setting: "--key-file", path: key },
+      ...others,
+    };
+  }
+  if (!isAuto) {
+    if (Object.keys(others).length === 0) return undefined;
+    throw new Error("TLS for clients needs a certificate: want --cert-file and --key-file");
+  }
+  const options = {
+    folder: join(settings.dataDir, "fixtures", "proxy"),
+    hosts: [making.host],
+    validityYears: settings.validityYears,
+    ...{ clock: making.clock, logger: making.logger },
+  };
+  const { cert, key } = await provideSelfSigned(options);
+  renewSelfSigned(options);
+  const setting = "--auto-tls";
+  return { cert: { setting, path: cert }, key: { setting, path: key }, ...others };
+}

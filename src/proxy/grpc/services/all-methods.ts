@@ -1,0 +1,93 @@
+import type { ClientWorld } from "../../../client/light/index.ts";
+import type { Clock } from "../../../platform/base/index.ts";
+import type { Metrics } from "../../../platform/host/index.ts";
+import type { ServerMethod } from "../../../wire/grpc/index.ts";
+import { type MethodDescriptor, services } from "../../../wire/protobuf/index.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import { conversionsTo } from "../namespace/conversions.ts";
+import type { Namespace } from "../namespace/namespace.ts";
+import { WatchHubs } from "../watch/watch-hubs.ts";
+import { converting, forwarded, relayed } from "./forwarding.ts";
+import { KeyValue } from "./key-value.ts";
+import { keepAliveMethod, LeaseRenewals } from "./lease-renewals.ts";
+import { respectingOwners } from "./leased-keys.ts";
+import type { MessageLog } from "./message-log.ts";
+import type { OwnedKeys } from "./owned-keys.ts";
+import { watchMethod } from "./watch-method.ts";
+
+const { Watch } = services["etcdserverpb.Watch"];
+const { LeaseKeepAlive } = services["etcdserverpb.Lease"];
+const { MemberList } = services["etcdserverpb.Cluster"];
+
+/** The services that the proxy serves, as in upstream etcd. */
+export const servedMethods: readonly MethodDescriptor[] = [
+  services["etcdserverpb.KV"],
+  services["etcdserverpb.Watch"],
+  services["etcdserverpb.Lease"],
+  services["etcdserverpb.Cluster"],
+  services["etcdserverpb.Maintenance"],
+  services["etcdserverpb.Auth"],
+  services["v3electionpb.Election"],
+  services["v3lockpb.Lock"],
+].flatMap((service) => Object.values<MethodDescriptor>(service));
+
+interface ServiceModules {
+  readonly cluster: Cluster;
+  readonly namespace: Namespace;
+  readonly clock: Clock;
+  readonly world: ClientWorld;
+  readonly metrics: Metrics;
+  readonly isOrdered: boolean;
+  /** With --experimental-leasing-prefix. */
+  readonly leasing: { readonly prefix: string; readonly owned: OwnedKeys } | undefined;
+  /** Requests and answers are logged. */
+  readonly messages: MessageLog | undefined;
+  /** Cluster.MemberList */
+  readonly memberList: (forward: KeyValue["forward"]) => ServerMethod;
+}
+
+export function allMethods(modules: ServiceModules): ServerMethod[] {
+  const { cluster, clock, namespace, memberList, messages, metrics, leasing } = modules;
+  const watchLog = messages?.of(Watch);
+  const {
+    etcd_grpc_proxy_cache_hits_total: hits,
+    etcd_grpc_proxy_cache_misses_total: misses,
+    etcd_grpc_proxy_cache_keys_total: held,
+    etcd_grpc_proxy_watchers_coalescing_total: shared,
+    etcd_grpc_proxy_events_coalescing_total: repeated,
+  } = metrics.etcd;
+  const keyValue = new KeyValue({
+    ...modules,
+    metrics: {
+      hit: () => hits.inc(),
+      missed: () => misses.inc(),
+      holds: (entries) => held.set(entries),
+    },
+  });
+  const hubs = new WatchHubs({
+    ...modules,
+    onEvents: (events) => keyValue.onEvents(events),
+    metrics: { shared: (change) => shared.inc(change), repeated: (count) => repeated.inc(count) },
+  });
+  const conversions = conversionsTo(namespace);
+  const named = converting(keyValue.forward, conversions);
+  const forward =
+    leasing === undefined
+      ? named
+      : respectingOwners(leasing.prefix, { clock, forward: named, owned: leasing.owned });
+  const special = new Map<string, ServerMethod>([
+    [
+      LeaseKeepAlive.path,
+      keepAliveMethod(new LeaseRenewals(modules), messages?.of(LeaseKeepAlive)),
+    ],
+    [MemberList.path, memberList(keyValue.forward)],
+    [Watch.path, watchMethod({ ...modules, hubs, log: watchLog })],
+  ]);
+  return servedMethods.map((method) => {
+    const own = special.get(method.path);
+    if (own !== undefined) return own;
+    const log = messages?.of(method);
+    if (!method.responseStream) return forwarded(method, forward, log);
+    return relayed(method, { cluster, clock, conversion: conversions.get(method.path), log });
+  });
+}

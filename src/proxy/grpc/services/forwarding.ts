@@ -1,0 +1,118 @@
+// Calls that are passed on as bytes.
+import type { Clock } from "../../../platform/base/index.ts";
+import {
+  type MessageCodec,
+  type ServerCall,
+  type ServerMethod,
+  StatusCode,
+  StatusError,
+  serverStreaming,
+  unary,
+} from "../../../wire/grpc/index.ts";
+import { goWords, type MethodDescriptor, ProtobufError } from "../../../wire/protobuf/index.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import { optionsOf } from "../cluster/credentials.ts";
+import type { Conversion } from "../namespace/conversions.ts";
+import type { MethodLog } from "./message-log.ts";
+
+/** Answers an encoded request with an encoded answer. @throws {StatusError} */
+export type Forward = (path: string, message: Buffer, call: ServerCall) => Promise<Buffer>;
+
+/** Leaves messages as they are. */
+export const encoded: MessageCodec<Buffer> = {
+  size: (message) => message.length,
+  writeBefore(message, into, end) {
+    message.copy(into, end - message.length);
+    return end - message.length;
+  },
+  decode: (bytes, start, end) => bytes.subarray(start, end),
+};
+
+/** Converts requests to the cluster, and their responses. */
+export function converting(
+  forward: Forward,
+  conversions: ReadonlyMap<string, Conversion>,
+): Forward {
+  if (conversions.size === 0) return forward;
+  return async (path, message, call) => {
+    const conversion = conversions.get(path);
+    if (conversion === undefined) return forward(path, message, call);
+    return conversion.response(await forward(path, converted(message, conversion), call));
+  };
+}
+
+export function forwarded(
+  { path }: MethodDescriptor,
+  forward: Forward,
+  log?: MethodLog,
+): ServerMethod {
+  const shape = { path, request: encoded, response: encoded };
+  if (log === undefined) return unary(shape, (message, call) => forward(path, message, call));
+  return unary(shape, async (message, call) => {
+    log.request(message);
+    const answer = await forward(path, message, call);
+    log.answer(answer);
+    return answer;
+  });
+}
+
+/** A method with a stream of answers. */
+export function relayed(
+  method: MethodDescriptor,
+  {
+    cluster,
+    clock,
+    conversion,
+    log,
+  }: {
+    readonly cluster: Cluster;
+    readonly clock: Clock;
+    readonly conversion: Conversion | undefined;
+    readonly log: MethodLog | undefined;
+  },
+): ServerMethod {
+  const { path } = method;
+  const opaque = { ...method, request: opaqueCodec, response: opaqueCodec };
+  return serverStreaming({ path, request: encoded, response: encoded }, async (message, call) => {
+    log?.request(message);
+    const sent = conversion === undefined ? message : converted(message, conversion);
+    let wake: (() => void) | undefined;
+    call.onDrain(() => wake?.());
+    call.onOver(() => wake?.());
+    const hold = cluster.hold();
+    try {
+      const options = cluster.callOptions(optionsOf(call, clock.monotonicMs()));
+      for await (const answer of hold.client.serverStream(opaque, sent, options)) {
+        if (call.isCancelled) return;
+        const shown = conversion?.response(answer) ?? answer;
+        log?.answer(shown);
+        if (call.send(shown)) continue;
+        await new Promise<void>((resolve) => {
+          wake = resolve;
+        });
+      }
+      call.end();
+    } catch (error) {
+      call.fail(cluster.statusOf(error));
+    } finally {
+      hold.release();
+    }
+  });
+}
+
+/** For a method of the client library whose messages stay encoded. */
+const opaqueCodec = {
+  encode: (message: Buffer) => message,
+  decode: (bytes: Buffer) => bytes,
+};
+
+/** @throws {StatusError} in grpc-go's words, if the client's message cannot be read */
+function converted(message: Buffer, conversion: Conversion): Buffer {
+  try {
+    return conversion.request(message);
+  } catch (error) {
+    if (!(error instanceof ProtobufError)) throw error;
+    const text = `grpc: error unmarshalling request: ${goWords(error)}`;
+    throw new StatusError(StatusCode.internal, text);
+  }
+}

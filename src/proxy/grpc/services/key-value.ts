@@ -1,0 +1,157 @@
+// Key-value calls. Serializable reads may be served from the cache. Any change that the proxy sees invalidates the affected entries.
+
+import type { CallOptions } from "../../../client/light/index.ts";
+import type { Clock } from "../../../platform/base/index.ts";
+import {
+  etcdserverpb,
+  type mvccpb,
+  ProtobufError,
+  services,
+} from "../../../wire/protobuf/index.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import { optionsOf } from "../cluster/credentials.ts";
+import { revisionIn } from "../cluster/latest-header.ts";
+import type { Forward } from "./forwarding.ts";
+import { RangeCache } from "./range-cache.ts";
+
+const { Range, Put, DeleteRange, Txn, Compact } = services["etcdserverpb.KV"];
+const { RangeRequest } = etcdserverpb;
+type TxnRequest = etcdserverpb.TxnRequest;
+
+const none = Buffer.alloc(0);
+
+interface KeyValueModules {
+  readonly cluster: Cluster;
+  readonly clock: Clock;
+  /** Serializable reads never go back to an earlier revision. */
+  readonly isOrdered: boolean;
+  readonly metrics: CacheMetrics;
+}
+
+interface CacheMetrics {
+  hit(): void;
+  missed(): void;
+  holds(entries: number): void;
+}
+
+export class KeyValue {
+  readonly #modules: KeyValueModules;
+  readonly #cache: RangeCache;
+
+  constructor(modules: KeyValueModules) {
+    this.#modules = modules;
+    this.#cache = new RangeCache(modules.clock);
+  }
+
+  /** The cluster has reported changes. */
+  onEvents(events: readonly mvccpb.Event[]): void {
+    this.#cache.noteChange();
+    if (this.#cache.size === 0) return;
+    for (const { kv } of events) {
+      if (kv !== undefined) this.#cache.changed({ key: kv.key, rangeEnd: none });
+    }
+  }
+
+  readonly forward: Forward = async (path, message, call) => {
+    const options = optionsOf(call, this.#modules.clock.monotonicMs());
+    const send = () => this.#modules.cluster.forward(path, message, options);
+    if (path === Range.path) return this.#range(message, options);
+    if (!changing.has(path)) return send();
+    this.#changes(path, message);
+    try {
+      return await send();
+    } finally {
+      this.#changes(path, message);
+    }
+  };
+
+  async #range(message: Buffer, options: CallOptions): Promise<Buffer> {
+    const send = () => this.#modules.cluster.forward(Range.path, message, options);
+    const request = decoded(message, RangeRequest.decode);
+    if (request === undefined) return send();
+    if (!request.serializable) return send();
+    // Members check read permissions, so responses to authenticated users are not cached.
+    const id = options.metadata?.length === 0 ? message.toString("latin1") : undefined;
+    const known = id === undefined ? undefined : this.#cache.get(id);
+    const { metrics } = this.#modules;
+    if (known !== undefined && !this.#isOutdated(known)) {
+      metrics.hit();
+      return known;
+    }
+    const { changes } = this.#cache;
+    const answer = await send();
+    if (this.#isOutdated(answer)) return this.#newer(request, options);
+    if (id !== undefined) {
+      metrics.missed();
+      this.#cache.add(id, { ...request, answer, changes });
+      metrics.holds(this.#cache.size);
+    }
+    return answer;
+  }
+
+  /** Retries as a linearizable read, because the member is behind a revision that was already seen. */
+  #newer(request: etcdserverpb.RangeRequest, options: CallOptions): Promise<Buffer> {
+    const message = RangeRequest.encode({ ...request, serializable: false });
+    return this.#modules.cluster.forward(Range.path, message, options);
+  }
+
+  #isOutdated(answer: Buffer): boolean {
+    return this.#modules.isOrdered && revisionIn(answer) < this.#modules.cluster.latest.revision;
+  }
+
+  /** To be called before and after a request that changes keys, as a read may overlap it. */
+  #changes(path: string, message: Buffer): void {
+    this.#cache.noteChange();
+    if (this.#cache.size === 0) return;
+    const changed = changedBy(path, message);
+    if (changed === "all") this.#cache.clear();
+    else for (const keys of changed) this.#cache.changed(keys);
+    this.#modules.metrics.holds(this.#cache.size);
+  }
+}
+
+/** Requests that change keys, or who may read them. */
+const changing: ReadonlySet<string> = new Set(
+  [
+    ...[Put, DeleteRange, Txn, Compact, services["etcdserverpb.Lease"].LeaseRevoke],
+    ...[services["etcdserverpb.Auth"].AuthEnable, services["etcdserverpb.Auth"].AuthDisable],
+  ].map(({ path }) => path),
+);
+
+/** The keys that a request may change. */
+type Change = "all" | readonly { readonly key: Buffer; readonly rangeEnd: Buffer }[];
+
+function changedBy(path: string, message: Buffer): Change {
+  if (path === Put.path) {
+    const put = decoded(message, Put.request.decode);
+    return put === undefined ? "all" : [{ key: put.key, rangeEnd: none }];
+  }
+  if (path === DeleteRange.path) {
+    const deletion = decoded(message, DeleteRange.request.decode);
+    return deletion === undefined ? "all" : [deletion];
+  }
+  if (path !== Txn.path) return "all";
+  const txn = decoded(message, Txn.request.decode);
+  return txn === undefined ? "all" : changesIn(txn);
+}
+
+function changesIn({ success, failure }: TxnRequest): Exclude<Change, "all"> {
+  return [...success, ...failure].flatMap(({ requestPut, requestDeleteRange, requestTxn }) => [
+    ...(requestPut === undefined ? [] : [{ key: requestPut.key, rangeEnd: none }]),
+    ...(requestDeleteRange === undefined ? [] : [requestDeleteRange]),
+    ...(requestTxn === undefined ? [] : changesIn(requestTxn)),
+  ]);
+}
+
+/** undefined for a message that the cluster will refuse */
+export function decoded<Message>(
+  bytes: Buffer,
+  decode: (bytes: Buffer) => Message,
+): Message | undefined {
+  try {
+    return decode(bytes);
+  } catch (error) {
+    if (error instanceof ProtobufError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,149 @@
+import type { CallOptions } from "../../../client/light/index.ts";
+import type { Clock } from "../../../platform/base/index.ts";
+import { type BidiCall, type ServerMethod, streaming } from "../../../wire/grpc/index.ts";
+import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import { type Caller, callerOf } from "../cluster/credentials.ts";
+import { proxyLimits } from "../limits.ts";
+import { encoded } from "./forwarding.ts";
+import type { MethodLog } from "./message-log.ts";
+
+const { LeaseKeepAlive } = services["etcdserverpb.Lease"];
+const { LeaseKeepAliveRequest } = etcdserverpb;
+
+interface RenewalModules {
+  readonly cluster: Cluster;
+  readonly clock: Clock;
+}
+
+/** The renewals of one lease. */
+interface Lease {
+  /** When the last renewal began. */
+  sentMs: number;
+  running: Promise<Buffer> | undefined;
+  /** The renewal after the one in flight. Requests that arrive meanwhile share it. */
+  next: Promise<Buffer> | undefined;
+}
+
+/**
+ * Renews leases for all clients with the same credentials together. Each answer is to a renewal that began after the request, so a lease that
+ * has been revoked is never reported as alive.
+ */
+export class LeaseRenewals {
+  readonly #modules: RenewalModules;
+  readonly #leases = new Map<string, Lease>();
+
+  constructor(modules: RenewalModules) {
+    this.#modules = modules;
+  }
+
+  /** The encoded answer. @throws {StatusError} */
+  renew(leaseId: bigint, caller: Caller): Promise<Buffer> {
+    const id = `${leaseId} ${caller.requiresLeader} ${caller.key}`;
+    const lease = this.#leases.get(id) ?? {
+      sentMs: Number.NEGATIVE_INFINITY,
+      running: undefined,
+      next: undefined,
+    };
+    this.#leases.set(id, lease);
+    const begin = (): Promise<Buffer> => this.#begin(id, lease, { leaseId, caller });
+    if (lease.next !== undefined) return lease.next;
+    const isDue = this.#waitMs(lease) <= 0;
+    if (isDue && lease.running === undefined) return begin();
+    lease.next = this.#turnOf(lease).then(begin);
+    return lease.next;
+  }
+
+  #waitMs({ sentMs }: Lease): number {
+    return sentMs + proxyLimits.renewalIntervalMs - this.#modules.clock.monotonicMs();
+  }
+
+  async #turnOf(lease: Lease): Promise<void> {
+    await lease.running?.catch(() => {});
+    const waitMs = this.#waitMs(lease);
+    if (waitMs <= 0) return;
+    await new Promise<void>((resolve) => {
+      this.#modules.clock.after(waitMs, resolve);
+    });
+  }
+
+  #begin(
+    id: string,
+    lease: Lease,
+    { leaseId, caller }: { readonly leaseId: bigint; readonly caller: Caller },
+  ): Promise<Buffer> {
+    const { cluster, clock } = this.#modules;
+    lease.sentMs = clock.monotonicMs();
+    lease.next = undefined;
+    const message = LeaseKeepAliveRequest.encode(LeaseKeepAliveRequest.create({ id: leaseId }));
+    const { metadata, requiresLeader } = caller;
+    const options: CallOptions = { metadata, requiresLeader };
+    // The stream with one request and one answer looks like an ordinary call to the member.
+    const running = cluster.forward(LeaseKeepAlive.path, message, options);
+    lease.running = running;
+    const end = (): void => {
+      lease.running = undefined;
+      clock.after(proxyLimits.renewalIntervalMs, () => {
+        const isIdle = lease.running === undefined && lease.next === undefined;
+        if (isIdle && this.#leases.get(id) === lease) this.#leases.delete(id);
+      });
+    };
+    running.then(end, end);
+    return running;
+  }
+}
+
+/** etcdserverpb.Lease/LeaseKeepAlive */
+export function keepAliveMethod(renewals: LeaseRenewals, log?: MethodLog): ServerMethod {
+  const shape = { path: LeaseKeepAlive.path, request: LeaseKeepAliveRequest, response: encoded };
+  return streaming(shape, (call) => new KeepAliveStream(call, renewals, log));
+}
+
+/** One call of a client. */
+class KeepAliveStream {
+  readonly #call: BidiCall<etcdserverpb.LeaseKeepAliveRequest, Buffer>;
+  #pending = 0;
+  #isEnding = false;
+  /** The client does not read its responses. */
+  #isFull = false;
+
+  constructor(
+    call: BidiCall<etcdserverpb.LeaseKeepAliveRequest, Buffer>,
+    renewals: LeaseRenewals,
+    log: MethodLog | undefined,
+  ) {
+    this.#call = call;
+    const caller = callerOf(call.metadata);
+    call.sendHead();
+    call.onMessage(({ id }) => {
+      log?.request(LeaseKeepAliveRequest.encode(LeaseKeepAliveRequest.create({ id })));
+      this.#pending += 1;
+      if (this.#pending >= proxyLimits.renewalsPerStreamMax) call.pause();
+      renewals.renew(id, caller).then(
+        (answer) => {
+          log?.answer(answer);
+          if (!call.send(answer)) {
+            this.#isFull = true;
+            call.pause();
+          }
+          this.#settled();
+        },
+        (error: unknown) => call.fail(error),
+      );
+    });
+    call.onDrain(() => {
+      this.#isFull = false;
+      this.#settled(0);
+    });
+    call.onEnd(() => {
+      this.#isEnding = true;
+      this.#settled(0);
+    });
+  }
+
+  #settled(count = 1): void {
+    this.#pending -= count;
+    if (!this.#isFull && this.#pending < proxyLimits.renewalsPerStreamMax) this.#call.resume();
+    if (this.#isEnding && this.#pending === 0) this.#call.end();
+  }
+}

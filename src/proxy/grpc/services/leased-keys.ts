@@ -1,0 +1,133 @@
+// --experimental-leasing-prefix: proxies with this prefix own keys and serve reads of them locally. A write first revokes the ownership of
+// its keys.
+import type { Clock } from "../../../platform/base/index.ts";
+import { etcdserverpb, type mvccpb, services } from "../../../wire/protobuf/index.ts";
+import { proxyLimits } from "../limits.ts";
+import { Namespace } from "../namespace/namespace.ts";
+import type { Forward } from "./forwarding.ts";
+import { decoded } from "./key-value.ts";
+import { type OwnedKeys, revocation } from "./owned-keys.ts";
+
+const { Range, Put, DeleteRange, Txn } = services["etcdserverpb.KV"];
+const {
+  Compare,
+  CompareResult,
+  CompareTarget,
+  PutRequest,
+  RangeRequest,
+  RequestOp,
+  TxnRequest,
+  TxnResponse,
+} = etcdserverpb;
+type RequestOp = etcdserverpb.RequestOp;
+type Call = Parameters<Forward>[2];
+
+interface Keys {
+  readonly key: Buffer;
+  readonly rangeEnd: Buffer;
+}
+
+interface LeasedKeysModules {
+  readonly clock: Clock;
+  /** Forwards within the namespace, which also holds the ownership keys. */
+  readonly forward: Forward;
+  /** The keys that this proxy owns. */
+  readonly owned: OwnedKeys;
+}
+
+export function respectingOwners(prefix: string, modules: LeasedKeysModules): Forward {
+  const owners = new Namespace(prefix);
+  const { forward, owned } = modules;
+  return async (path, message, call) => {
+    if (path === Range.path) {
+      const request = decoded(message, Range.request.decode);
+      const known = request && (await owned.answer(request, call));
+      return known ?? forward(path, message, call);
+    }
+    const operation = operationOf(path, message);
+    if (operation === undefined) return forward(path, message, call);
+    const written = writesOf([operation]);
+    const ranges = written.map((keys) => owners.range(keys));
+    const guarded = TxnRequest.encode(
+      TxnRequest.create({
+        compare: ranges.map((keys) => nobodyOwns(keys)),
+        success: [operation],
+        failure: ranges.map((keys) =>
+          RequestOp.create({ requestRange: RangeRequest.create(keys) }),
+        ),
+      }),
+    );
+    for (;;) {
+      await Promise.all(written.map((keys) => owned.giveUp(keys)));
+      const answer = TxnResponse.decode(await forward(Txn.path, guarded, call));
+      if (answer.succeeded) return answerOf(answer);
+      const others = answer.responses.flatMap(({ responseRange }) => responseRange?.kvs ?? []);
+      await Promise.all(others.map((owner) => takeFrom(owner, modules, call)));
+    }
+  };
+}
+
+/** undefined: it writes nothing, or the cluster will refuse it */
+function operationOf(path: string, message: Buffer): RequestOp | undefined {
+  const fields = {
+    ...(path === Put.path && { requestPut: decoded(message, Put.request.decode) }),
+    ...(path === DeleteRange.path && {
+      requestDeleteRange: decoded(message, DeleteRange.request.decode),
+    }),
+    ...(path === Txn.path && { requestTxn: decoded(message, TxnRequest.decode) }),
+  };
+  const operation = RequestOp.create(fields);
+  return writesOf([operation]).length === 0 ? undefined : operation;
+}
+
+function writesOf(operations: readonly RequestOp[]): readonly Keys[] {
+  return operations.flatMap(({ requestPut, requestDeleteRange, requestTxn }) => {
+    if (requestPut !== undefined) return [{ key: requestPut.key, rangeEnd: Buffer.alloc(0) }];
+    if (requestDeleteRange !== undefined) {
+      return [{ key: requestDeleteRange.key, rangeEnd: requestDeleteRange.rangeEnd }];
+    }
+    return requestTxn === undefined ? [] : writesOf([...requestTxn.success, ...requestTxn.failure]);
+  });
+}
+
+function nobodyOwns(keys: Keys): etcdserverpb.Compare {
+  const facts = { target: CompareTarget.CREATE, result: CompareResult.EQUAL, createRevision: 0n };
+  return Compare.create({ ...keys, ...facts });
+}
+
+/** The answer to the client's own request, with the header of the transaction around it. */
+function answerOf({ header, responses }: etcdserverpb.TxnResponse): Buffer {
+  const { responsePut, responseDeleteRange, responseTxn } = responses[0]!;
+  if (responsePut !== undefined) return Put.response.encode({ ...responsePut, header });
+  if (responseDeleteRange !== undefined) {
+    return DeleteRange.response.encode({ ...responseDeleteRange, header });
+  }
+  return TxnResponse.encode({ ...responseTxn!, header });
+}
+
+/** Resolves when the owner has released the key, or its lease has expired. */
+async function takeFrom(
+  { key, createRevision }: mvccpb.KeyValue,
+  { clock, forward }: LeasedKeysModules,
+  call: Call,
+): Promise<void> {
+  const isOwned = Compare.create({
+    ...{ key, target: CompareTarget.CREATE, result: CompareResult.EQUAL },
+    createRevision: BigInt(createRevision),
+  });
+  const requestPut = PutRequest.create({ key, value: revocation, ignoreLease: true });
+  const request = TxnRequest.create({
+    compare: [isOwned],
+    success: [RequestOp.create({ requestPut })],
+  });
+  const answer = TxnResponse.decode(await forward(Txn.path, TxnRequest.encode(request), call));
+  if (!answer.succeeded) return;
+  const look = Range.request.encode(RangeRequest.create({ key }));
+  while (!call.isCancelled) {
+    const { kvs } = Range.response.decode(await forward(Range.path, look, call));
+    if (kvs[0]?.createRevision !== createRevision) return;
+    await new Promise<void>((resolve) => {
+      clock.after(proxyLimits.ownerLookMs, resolve);
+    });
+  }
+}

@@ -1,0 +1,160 @@
+// The proxies in front of a cluster. Their clients see them as the members.
+import type { Clock, Logger, Timer } from "../../../platform/base/index.ts";
+import { type ServerMethod, unary } from "../../../wire/grpc/index.ts";
+import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
+import type { OwnCalls } from "../cluster/own-calls.ts";
+import { proxyLimits } from "../limits.ts";
+import type { Namespace } from "../namespace/namespace.ts";
+import type { Forward } from "./forwarding.ts";
+
+const { Range, Put } = services["etcdserverpb.KV"];
+const { LeaseGrant, LeaseKeepAlive, LeaseRevoke } = services["etcdserverpb.Lease"];
+const { MemberList } = services["etcdserverpb.Cluster"];
+const { Member, MemberListResponse, RangeRequest, PutRequest } = etcdserverpb;
+const { LeaseGrantRequest, LeaseKeepAliveRequest, LeaseRevokeRequest } = etcdserverpb;
+
+export interface ProxyGroup {
+  /** Where clients reach this proxy; empty: they see the cluster's members. */
+  readonly advertised: string;
+  /** Prefix of the keys with which the proxies of a group are registered; empty: this proxy is alone. */
+  readonly prefix: string;
+  readonly ttlSeconds: number;
+  /** This machine's name. */
+  readonly host: string;
+}
+
+interface MemberModules {
+  readonly own: OwnCalls;
+  readonly namespace: Namespace;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Answers with the registered proxies, or else with this one. */
+export function memberListMethod(
+  group: ProxyGroup,
+  { forward, ...modules }: MemberModules & { readonly forward: Forward },
+): ServerMethod {
+  const { path, request, response } = MemberList;
+  if (group.advertised === "") {
+    return unary(MemberList, async (message, call) =>
+      response.decode(await forward(path, request.encode(message), call)),
+    );
+  }
+  return unary(MemberList, async () => {
+    const registered = group.prefix === "" ? [] : await registeredMembers(group, modules);
+    const own = memberOf(group.host, group.advertised);
+    return MemberListResponse.create({ members: registered.length > 0 ? registered : [own] });
+  });
+}
+
+function memberOf(name: string, address: string): etcdserverpb.Member {
+  return Member.create({ name, clientUrls: [address] });
+}
+
+async function registeredMembers(
+  { prefix }: ProxyGroup,
+  { own, namespace, logger }: MemberModules,
+): Promise<etcdserverpb.Member[]> {
+  // "0" is the character after "/".
+  const [key, rangeEnd] = [Buffer.from(`${prefix}/`), Buffer.from(`${prefix}0`)];
+  try {
+    const request = RangeRequest.create(namespace.range({ key, rangeEnd }));
+    const { kvs } = await own.ask(Range, request);
+    return kvs.flatMap(({ value }) => registeredIn(value.toString()));
+  } catch (error) {
+    logger.warn("cannot read the registered proxies", { prefix, error: textOf(error) });
+    return [];
+  }
+}
+
+/** The form of clientv3's naming/endpoints. */
+function registeredIn(value: string): etcdserverpb.Member[] {
+  try {
+    const { Addr: address, Metadata: metadata } = JSON.parse(value) as Record<string, unknown>;
+    const { name } = JSON.parse(String(metadata)) as Record<string, unknown>;
+    return typeof address === "string" ? [memberOf(String(name), address)] : [];
+  } catch {
+    // Somebody else's key.
+    return [];
+  }
+}
+
+/** Keeps this proxy registered with a lease, so that its entry vanishes with it. */
+export class Registration {
+  readonly #group: ProxyGroup;
+  readonly #modules: MemberModules;
+  #leaseId: bigint | undefined;
+  #timer: Timer | undefined;
+  #isStopped = false;
+
+  constructor(group: ProxyGroup, modules: MemberModules) {
+    this.#group = group;
+    this.#modules = modules;
+  }
+
+  /** Resolves after the first attempt. Further attempts run in the background. */
+  async start(): Promise<void> {
+    const { logger } = this.#modules;
+    const { advertised, ttlSeconds } = this.#group;
+    try {
+      this.#leaseId = await this.#register();
+      logger.info("registered session with lease", { addr: advertised, "lease-ttl": ttlSeconds });
+      this.#later((ttlSeconds * 1_000) / 3, () => this.#renew());
+    } catch (error) {
+      logger.warn("failed to create a session", { addr: advertised, error: textOf(error) });
+      this.#later(proxyLimits.registerPauseMs, () => this.start());
+    }
+  }
+
+  /** Removes the entry, if the cluster can be reached in time. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+    if (this.#leaseId === undefined) return;
+    const request = LeaseRevokeRequest.create({ id: this.#leaseId });
+    const options = { timeoutMs: proxyLimits.stopGraceMs };
+    await this.#modules.own.ask(LeaseRevoke, request, options).catch(() => {});
+  }
+
+  async #register(): Promise<bigint> {
+    const { own, namespace } = this.#modules;
+    const { advertised, host, prefix, ttlSeconds } = this.#group;
+    const grant = LeaseGrantRequest.create({ ttl: BigInt(ttlSeconds) });
+    const { id: lease } = await own.ask(LeaseGrant, grant);
+    const entry = { Op: 0, Addr: advertised, Metadata: JSON.stringify({ name: host }) };
+    const key = namespace.key(Buffer.from(`${prefix}/${advertised}`));
+    const value = Buffer.from(JSON.stringify(entry));
+    try {
+      await own.ask(Put, PutRequest.create({ key, value, lease }));
+    } catch (error) {
+      await own.ask(LeaseRevoke, LeaseRevokeRequest.create({ id: lease })).catch(() => {});
+      throw error;
+    }
+    return lease;
+  }
+
+  async #renew(): Promise<void> {
+    const { own, logger } = this.#modules;
+    const { ttlSeconds } = this.#group;
+    try {
+      const request = LeaseKeepAliveRequest.create({ id: this.#leaseId! });
+      const { ttl } = await own.ask(LeaseKeepAlive, request);
+      if (ttl > 0n) this.#later((ttlSeconds * 1_000) / 3, () => this.#renew());
+      else {
+        logger.warn("session expired; registering again", { addr: this.#group.advertised });
+        await this.start();
+      }
+    } catch {
+      this.#later(proxyLimits.registerPauseMs, () => this.#renew());
+    }
+  }
+
+  #later(delayMs: number, run: () => Promise<void>): void {
+    if (!this.#isStopped) this.#timer = this.#modules.clock.after(delayMs, () => void run());
+  }
+}
+
+function textOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

@@ -1,0 +1,52 @@
+import type { Logger } from "../../../platform/base/index.ts";
+import { writeMessage } from "../../../wire/json/index.ts";
+import {
+  type AnyCodec,
+  type MethodDescriptor,
+  ProtobufError,
+} from "../../../wire/protobuf/index.ts";
+
+/** Longer messages are cut. */
+const textCharsMax = 4_096;
+/** Messages with passwords and tokens. */
+const secretServices: ReadonlySet<string> = new Set(["etcdserverpb.Auth"]);
+
+/** --experimental-enable-grpc-logging: requests and answers of clients as JSON. */
+export class MessageLog {
+  readonly #logger: Logger;
+
+  constructor(logger: Logger) {
+    this.#logger = logger;
+  }
+
+  /** For the messages of one method, encoded. */
+  of(method: MethodDescriptor): MethodLog {
+    const log = (message: string, codec: AnyCodec) => (bytes: Buffer) => {
+      const content = secretServices.has(method.service) ? "not shown" : textOf(codec, bytes);
+      this.#logger.info(message, { method: method.path, bytes: bytes.length, content });
+    };
+    return {
+      request: log("client request", method.request),
+      answer: log("answer to client", method.response),
+    };
+  }
+}
+
+export interface MethodLog {
+  readonly request: (bytes: Buffer) => void;
+  readonly answer: (bytes: Buffer) => void;
+}
+
+function textOf(codec: AnyCodec, bytes: Buffer): string {
+  let text = "";
+  try {
+    for (const piece of writeMessage(codec, bytes)) {
+      text += piece;
+      if (text.length > textCharsMax) return `${text.slice(0, textCharsMax)}...`;
+    }
+    return text;
+  } catch (error) {
+    if (error instanceof ProtobufError) return "invalid";
+    throw error;
+  }
+}

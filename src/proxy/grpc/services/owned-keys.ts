@@ -1,0 +1,317 @@
+// The other half of --experimental-leasing-prefix. The proxy that creates <prefix>k with its lease owns key k. Nobody else writes k, so the
+// owner can serve reads locally. A writer puts REVOKE into <prefix>k, then waits until the owner deletes it or its lease expires.
+import type { Clock, Logger, MonotonicMs } from "../../../platform/base/index.ts";
+import { etcdserverpb, type mvccpb, services } from "../../../wire/protobuf/index.ts";
+import type { Cluster, Hold } from "../cluster/cluster.ts";
+import { callerOf, optionsOf } from "../cluster/credentials.ts";
+import { proxyLimits } from "../limits.ts";
+import { Namespace } from "../namespace/namespace.ts";
+import type { Forward } from "./forwarding.ts";
+
+const { Range, Txn } = services["etcdserverpb.KV"];
+const { LeaseGrant, LeaseKeepAlive, LeaseRevoke } = services["etcdserverpb.Lease"];
+const { Compare, CompareResult, CompareTarget, DeleteRangeRequest, PutRequest } = etcdserverpb;
+const { RangeRequest, RangeResponse, RequestOp, TxnRequest } = etcdserverpb;
+const { LeaseGrantRequest, LeaseKeepAliveRequest, LeaseRevokeRequest } = etcdserverpb;
+type RangeRequest = etcdserverpb.RangeRequest;
+type KeyValue = mvccpb.KeyValue;
+type Call = Parameters<Forward>[2];
+
+/** Asks the owner of a key to give it up. */
+export const revocation: Buffer = Buffer.from("REVOKE");
+
+const none = Buffer.alloc(0);
+/** Everything from the key on. */
+const openEnd = Buffer.from([0]);
+/** A lease lasts at least as long as this after it was last renewed. */
+const ownedMs = proxyLimits.ownerTtlSeconds * 500;
+const renewalMs = proxyLimits.ownerTtlSeconds * 250;
+
+interface OwnedKey {
+  /** The owner's key was created at this revision. */
+  readonly revision: number;
+  /** The cached read result; undefined if it is too large to cache. */
+  readonly kvs: readonly KeyValue[] | undefined;
+}
+
+/** The proxy owns the keys it has acquired for as long as this lease lasts. */
+interface Session {
+  readonly leaseId: bigint;
+  readonly hold: Hold;
+  readonly ended: AbortController;
+  /** Always earlier than the lease can expire. */
+  validUntilMs: MonotonicMs;
+}
+
+interface OwnedKeysModules {
+  readonly cluster: Cluster;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly namespace: Namespace;
+  readonly prefix: string;
+  /** Called when a read is served locally. */
+  readonly onHit: () => void;
+}
+
+/** Keys that this proxy owns: those that its clients read. A write gives the key up. */
+export class OwnedKeys {
+  readonly #modules: OwnedKeysModules;
+  readonly #owners: Namespace;
+  /** With one char per byte. */
+  readonly #prefix: string;
+  /** By key, with one char per byte; the oldest first. */
+  readonly #keys = new Map<string, OwnedKey>();
+  /** Keys being acquired, and whether their release has already been requested. */
+  readonly #taking = new Map<string, boolean>();
+  /** When keys were given up; the oldest first. */
+  readonly #freedAtMs = new Map<string, MonotonicMs>();
+  #session: Session | undefined;
+  #isStopped = false;
+
+  constructor(modules: OwnedKeysModules) {
+    this.#modules = modules;
+    this.#owners = new Namespace(modules.prefix);
+    this.#prefix = idOf(Buffer.from(modules.prefix));
+  }
+
+  /** Starts acquiring keys as they are read, provided the cluster allows anonymous reads. Retries automatically. */
+  async start(): Promise<void> {
+    const { cluster, clock, logger } = this.#modules;
+    const sentMs = clock.monotonicMs();
+    try {
+      await this.#checkAccess();
+      const ttl = BigInt(proxyLimits.ownerTtlSeconds);
+      const { id, header } = await cluster.ask(LeaseGrant, LeaseGrantRequest.create({ ttl }));
+      const session = {
+        ...{ leaseId: id, hold: cluster.hold(), ended: new AbortController() },
+        validUntilMs: sentMs + ownedMs,
+      };
+      this.#session = session;
+      void this.#listen(session, header!.revision + 1);
+      if (this.#isStopped) await this.#end(session);
+      else clock.after(renewalMs, () => void this.#renew(session));
+    } catch (error) {
+      logger.debug("owns no keys", { error: String(error) });
+      if (!this.#isStopped) clock.after(renewalMs, () => void this.start());
+    }
+  }
+
+  /** Gives up all keys, if the cluster can be reached in time. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    if (this.#session !== undefined) await this.#end(this.#session);
+  }
+
+  /** Serves a read; undefined if it must go to a member. */
+  async answer(request: RangeRequest, call: Call): Promise<Buffer | undefined> {
+    const { clock, cluster } = this.#modules;
+    const session = this.#session;
+    if (session === undefined || clock.monotonicMs() >= session.validUntilMs) return undefined;
+    // Members check what a user may read.
+    if (!isPlain(request) || callerOf(call.metadata).metadata.length > 0) return undefined;
+    const id = idOf(request.key);
+    const owned = this.#keys.get(id);
+    if (owned !== undefined) {
+      if (owned.kvs === undefined) return undefined;
+      this.#modules.onHit();
+      return answerWith(cluster.latest.header, owned.kvs);
+    }
+    const isRefused = request.serializable || this.#taking.has(id) || this.#wasFreed(id);
+    return isRefused ? undefined : this.#take(request.key, session, call);
+  }
+
+  /** To be called before keys are written. */
+  async giveUp({ key, rangeEnd }: Pick<RangeRequest, "key" | "rangeEnd">): Promise<void> {
+    const first = idOf(key);
+    const isWithin = (id: string): boolean =>
+      id >= first && (rangeEnd.equals(openEnd) || id < idOf(rangeEnd));
+    const ids = rangeEnd.length === 0 ? [first] : [...this.#keys.keys()].filter(isWithin);
+    await Promise.all(
+      ids.map((id) => {
+        const owned = this.#keys.get(id);
+        return owned && this.#free(id, owned.revision);
+      }),
+    );
+  }
+
+  async #take(key: Buffer, session: Session, call: Call): Promise<Buffer | undefined> {
+    const { clock, cluster } = this.#modules;
+    const id = idOf(key);
+    this.#taking.set(id, false);
+    try {
+      const options = optionsOf(call, clock.monotonicMs());
+      const { header, responses, succeeded } = await cluster.ask(
+        Txn,
+        this.#takeRequest(key, session),
+        options,
+      );
+      cluster.latest.noteHeader(header);
+      const [read = [], owner = []] = responses.map(({ responseRange }) => responseRange?.kvs);
+      const kvs = read.map((kv) => ({ ...kv, key }));
+      if (succeeded) this.#own(id, { revision: header!.revision, kvs }, session);
+      else this.#noteFreed(id);
+      // The answer to an earlier attempt was lost.
+      if (owner[0]?.lease === session.leaseId) void this.#free(id, owner[0].createRevision);
+      return answerWith(header, kvs);
+    } catch {
+      // A plain read can be repeated at another member.
+      return undefined;
+    } finally {
+      this.#taking.delete(id);
+    }
+  }
+
+  /** Acquires only existing keys without a lease: lock and election keys are created and deleted without revoking ownership. */
+  #takeRequest(clientKey: Buffer, { leaseId: lease }: Session): etcdserverpb.TxnRequest {
+    const place = this.#placeOf(idOf(clientKey));
+    const key = this.#modules.namespace.key(clientKey);
+    const read = RequestOp.create({ requestRange: RangeRequest.create({ key }) });
+    const { GREATER: result } = CompareResult;
+    return TxnRequest.create({
+      compare: [
+        isCreatedAt(place, 0),
+        Compare.create({ key, target: CompareTarget.VERSION, result, version: 0n }),
+        Compare.create({ key, target: CompareTarget.LEASE, lease: 0n }),
+      ],
+      success: [read, RequestOp.create({ requestPut: PutRequest.create({ key: place, lease }) })],
+      failure: [read, RequestOp.create({ requestRange: RangeRequest.create({ key: place }) })],
+    });
+  }
+
+  #own(
+    id: string,
+    { revision, kvs }: { readonly revision: number; readonly kvs: readonly KeyValue[] },
+    session: Session,
+  ): void {
+    if (this.#taking.get(id) === true || this.#session !== session) return;
+    const isShort = (kvs[0]?.value.length ?? 0) <= proxyLimits.ownedValueBytesMax;
+    this.#keys.set(id, { revision, kvs: isShort ? kvs : undefined });
+    if (this.#keys.size <= proxyLimits.ownedKeysMax) return;
+    const [[oldest, owned] = [id, undefined]] = this.#keys;
+    if (owned !== undefined) void this.#free(oldest, owned.revision);
+  }
+
+  /** Resolves when others may write the key. */
+  async #free(id: string, revision: number): Promise<void> {
+    const { cluster, clock } = this.#modules;
+    this.#keys.delete(id);
+    this.#noteFreed(id);
+    if (this.#taking.has(id)) this.#taking.set(id, true);
+    const key = this.#placeOf(id);
+    const requestDeleteRange = DeleteRangeRequest.create({ key });
+    const request = TxnRequest.create({
+      compare: [isCreatedAt(key, revision)],
+      success: [RequestOp.create({ requestDeleteRange })],
+    });
+    const session = this.#session;
+    while (session !== undefined && session === this.#session) {
+      const isDone = await cluster.ask(Txn, request).then(
+        () => true,
+        () => false,
+      );
+      if (isDone) return;
+      await new Promise<void>((resolve) => {
+        clock.after(proxyLimits.registerPauseMs, resolve);
+      });
+    }
+  }
+
+  /** Frees keys that others want to write. */
+  async #listen(session: Session, startRevision: number): Promise<void> {
+    const { logger, namespace } = this.#modules;
+    const everything = this.#owners.watched({ key: none, rangeEnd: openEnd });
+    const options = { ...namespace.watched(everything), startRevision, noDelete: true };
+    const { signal } = session.ended;
+    try {
+      for await (const { events } of session.hold.client.watch({ ...options, signal })) {
+        for (const { kv } of events) {
+          if (kv?.lease !== session.leaseId || !kv.value.equals(revocation)) continue;
+          const id = idOf(this.#owners.shown(namespace.shown(kv.key)));
+          void this.#free(id, kv.createRevision);
+        }
+      }
+    } catch (error) {
+      if (!signal.aborted) logger.warn("gives up its keys", { error: String(error) });
+    }
+    await this.#end(session);
+  }
+
+  async #renew(session: Session): Promise<void> {
+    if (this.#session !== session) return;
+    const { cluster, clock } = this.#modules;
+    const sentMs = clock.monotonicMs();
+    try {
+      await this.#checkAccess();
+      const request = LeaseKeepAliveRequest.create({ id: session.leaseId });
+      const { ttl } = await cluster.ask(LeaseKeepAlive, request, { timeoutMs: ownedMs });
+      if (ttl > 0n && cluster.isCurrent(session.hold)) session.validUntilMs = sentMs + ownedMs;
+      else await this.#end(session);
+    } catch {
+      if (clock.monotonicMs() >= session.validUntilMs) await this.#end(session);
+    }
+    clock.after(renewalMs, () => void this.#renew(session));
+  }
+
+  async #end(session: Session): Promise<void> {
+    if (this.#session !== session) return;
+    const { cluster, clock } = this.#modules;
+    this.#session = undefined;
+    this.#keys.clear();
+    session.ended.abort();
+    session.hold.release();
+    const request = LeaseRevokeRequest.create({ id: session.leaseId });
+    const options = { timeoutMs: proxyLimits.stopGraceMs };
+    await cluster.ask(LeaseRevoke, request, options).catch(() => {});
+    if (!this.#isStopped) clock.after(renewalMs, () => void this.start());
+  }
+
+  /** @throws {StatusError} once authentication is enabled: only members know what each user may read */
+  async #checkAccess(): Promise<void> {
+    const request = RangeRequest.create({ key: this.#placeOf(""), countOnly: true });
+    await this.#modules.cluster.ask(Range, request, { timeoutMs: ownedMs });
+  }
+
+  /** The owner's key. */
+  #placeOf(id: string): Buffer {
+    return this.#modules.namespace.key(Buffer.from(`${this.#prefix}${id}`, "latin1"));
+  }
+
+  #noteFreed(id: string): void {
+    const nowMs = this.#modules.clock.monotonicMs();
+    this.#freedAtMs.delete(id);
+    this.#freedAtMs.set(id, nowMs);
+    for (const [other, atMs] of this.#freedAtMs) {
+      if (nowMs - atMs < proxyLimits.freedKeyMs) return;
+      this.#freedAtMs.delete(other);
+    }
+  }
+
+  #wasFreed(id: string): boolean {
+    const atMs = this.#freedAtMs.get(id) ?? Number.NEGATIVE_INFINITY;
+    return this.#modules.clock.monotonicMs() - atMs < proxyLimits.freedKeyMs;
+  }
+}
+
+function idOf(key: Buffer): string {
+  return key.toString("latin1");
+}
+
+/** Whether the request reads the current value of a single key. */
+function isPlain(request: RangeRequest): boolean {
+  const { key, serializable, limit } = request;
+  const plain = RangeRequest.encode(RangeRequest.create({ key, serializable, limit }));
+  return RangeRequest.encode(request).equals(plain);
+}
+
+function isCreatedAt(key: Buffer, revision: number): etcdserverpb.Compare {
+  const facts = { target: CompareTarget.CREATE, result: CompareResult.EQUAL };
+  return Compare.create({ ...facts, key, createRevision: BigInt(revision) });
+}
+
+function answerWith(
+  header: etcdserverpb.ResponseHeader | undefined,
+  kvs: readonly KeyValue[],
+): Buffer {
+  const answer = { header, kvs: [...kvs], count: kvs.length };
+  return RangeResponse.encode(RangeResponse.create(answer));
+}

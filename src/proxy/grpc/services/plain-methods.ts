@@ -1,0 +1,41 @@
+import type { Clock } from "../../../platform/base/index.ts";
+import type { ServerMethod } from "../../../wire/grpc/index.ts";
+import { services } from "../../../wire/protobuf/index.ts";
+import { worldOf } from "../cluster/client-world.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import { optionsOf } from "../cluster/credentials.ts";
+import { Namespace } from "../namespace/namespace.ts";
+import { WatchHubs } from "../watch/watch-hubs.ts";
+import { servedMethods } from "./all-methods.ts";
+import { type Forward, forwarded, relayed } from "./forwarding.ts";
+import { keepAliveMethod, LeaseRenewals } from "./lease-renewals.ts";
+import { watchMethod } from "./watch-method.ts";
+
+const { Watch } = services["etcdserverpb.Watch"];
+const { LeaseKeepAlive } = services["etcdserverpb.Lease"];
+
+interface PlainModules {
+  readonly cluster: Cluster;
+  readonly clock: Clock;
+}
+
+/** The services of a cluster without a cache, a namespace or metrics: for programs that show them in another protocol. */
+export function plainMethods(modules: PlainModules): ServerMethod[] {
+  const { cluster, clock } = modules;
+  const forward: Forward = (path, message, call) =>
+    cluster.forward(path, message, optionsOf(call, clock.monotonicMs()));
+  const namespace = new Namespace("");
+  const metrics = { shared() {}, repeated() {} };
+  const hubs = new WatchHubs({
+    ...{ cluster, clock, namespace, metrics },
+    world: worldOf(clock),
+    onEvents() {},
+  });
+  return servedMethods.map((method) => {
+    if (method.path === Watch.path)
+      return watchMethod({ cluster, namespace, hubs, log: undefined });
+    if (method.path === LeaseKeepAlive.path) return keepAliveMethod(new LeaseRenewals(modules));
+    if (!method.responseStream) return forwarded(method, forward);
+    return relayed(method, { cluster, clock, conversion: undefined, log: undefined });
+  });
+}

@@ -1,0 +1,136 @@
+import type { Clock, MonotonicMs } from "../../../platform/base/index.ts";
+import { proxyLimits } from "../limits.ts";
+
+interface Entry {
+  readonly id: string;
+  /** One char per byte, like `end`. */
+  readonly key: string;
+  /** undefined: only the key */
+  readonly end: string | undefined;
+  readonly answer: Buffer;
+  readonly atMs: MonotonicMs;
+}
+
+/** A range of keys, as in requests. */
+interface Keys {
+  readonly key: Buffer;
+  readonly rangeEnd: Buffer;
+}
+
+/** Everything from the key on. */
+const openEnd = "\0";
+
+/**
+ * Answers to serializable reads. An entry is dropped when the proxy sees a change of one of its keys, and after some seconds, as it does not
+ * see all of them.
+ */
+export class RangeCache {
+  readonly #clock: Clock;
+  /** The oldest first. */
+  readonly #entries = new Map<string, Entry>();
+  readonly #byKey = new Map<string, Set<Entry>>();
+  readonly #intervals = new Set<Entry>();
+  #bytes = 0;
+  /** Counts changes. A response that was in flight during a change is not cached. */
+  #changes = 0;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  get size(): number {
+    return this.#entries.size;
+  }
+
+  /** To be passed to `add` with the answer of a read that begins now. */
+  get changes(): number {
+    return this.#changes;
+  }
+
+  get(id: string): Buffer | undefined {
+    const entry = this.#entries.get(id);
+    if (entry === undefined) return undefined;
+    if (this.#clock.monotonicMs() - entry.atMs <= proxyLimits.cachedAgeMaxMs) return entry.answer;
+    this.#drop(entry);
+    return undefined;
+  }
+
+  add(id: string, read: Keys & { readonly answer: Buffer; readonly changes: number }): void {
+    const { answer, changes, key, rangeEnd } = read;
+    if (changes !== this.#changes || answer.length > proxyLimits.cachedAnswerBytesMax) return;
+    const known = this.#entries.get(id);
+    if (known !== undefined) this.#drop(known);
+    const entry: Entry = {
+      ...{ id, key: key.toString("latin1") },
+      end: rangeEnd.length === 0 ? undefined : rangeEnd.toString("latin1"),
+      // The answer may be a small part of a large buffer.
+      answer: Buffer.from(answer),
+      atMs: this.#clock.monotonicMs(),
+    };
+    this.#entries.set(id, entry);
+    this.#bytes += answer.length;
+    if (entry.end !== undefined) this.#intervals.add(entry);
+    else {
+      const sameKey = this.#byKey.get(entry.key) ?? new Set();
+      this.#byKey.set(entry.key, sameKey.add(entry));
+    }
+    this.#limit();
+  }
+
+  /** Records a change, so that responses in flight are not cached. */
+  noteChange(): void {
+    this.#changes += 1;
+  }
+
+  /** These keys have changed. */
+  changed({ key, rangeEnd }: Keys): void {
+    const first = key.toString("latin1");
+    if (rangeEnd.length > 0) {
+      const end = rangeEnd.toString("latin1");
+      for (const entry of this.#entries.values()) {
+        if (isBefore(first, entry.end ?? entry.key + openEnd) && isBefore(entry.key, end)) {
+          this.#drop(entry);
+        }
+      }
+      return;
+    }
+    for (const entry of this.#byKey.get(first) ?? []) this.#drop(entry);
+    for (const entry of this.#intervals) {
+      if (entry.key <= first && isBefore(first, entry.end!)) this.#drop(entry);
+    }
+  }
+
+  clear(): void {
+    this.#entries.clear();
+    this.#byKey.clear();
+    this.#intervals.clear();
+    this.#bytes = 0;
+  }
+
+  #limit(): void {
+    const { cachedBytesMax, cachedIntervalsMax, cachedRangesMax } = proxyLimits;
+    const [oldestInterval] = this.#intervals;
+    if (this.#intervals.size > cachedIntervalsMax) this.#drop(oldestInterval!);
+    for (const entry of this.#entries.values()) {
+      if (this.#entries.size <= cachedRangesMax && this.#bytes <= cachedBytesMax) return;
+      this.#drop(entry);
+    }
+  }
+
+  #drop(entry: Entry): void {
+    this.#entries.delete(entry.id);
+    this.#bytes -= entry.answer.length;
+    if (entry.end !== undefined) {
+      this.#intervals.delete(entry);
+      return;
+    }
+    const sameKey = this.#byKey.get(entry.key);
+    sameKey?.delete(entry);
+    if (sameKey?.size === 0) this.#byKey.delete(entry.key);
+  }
+}
+
+/** Whether a key is before the end of a range. */
+function isBefore(key: string, end: string): boolean {
+  return end === openEnd || key < end;
+}

@@ -1,0 +1,33 @@
+import { type ServerMethod, streaming } from "../../../wire/grpc/index.ts";
+import { services } from "../../../wire/protobuf/index.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import { callerOf } from "../cluster/credentials.ts";
+import type { Namespace } from "../namespace/namespace.ts";
+import { ClientWatches } from "../watch/client-watches.ts";
+import type { WatchHubs } from "../watch/watch-hubs.ts";
+import { encoded } from "./forwarding.ts";
+import type { MethodLog } from "./message-log.ts";
+
+const { Watch } = services["etcdserverpb.Watch"];
+
+interface WatchModules {
+  readonly cluster: Cluster;
+  readonly namespace: Namespace;
+  readonly hubs: WatchHubs;
+  readonly log: MethodLog | undefined;
+}
+
+/** etcdserverpb.Watch/Watch */
+export function watchMethod({ cluster, namespace, hubs, log }: WatchModules): ServerMethod {
+  return streaming({ ...Watch, response: encoded }, (call) => {
+    const caller = callerOf(call.metadata);
+    const header = () => cluster.latest.header;
+    new ClientWatches(call, {
+      hub: () => hubs.of(caller),
+      isolatedHub: () => hubs.isolated(caller),
+      namespace,
+      header,
+      log,
+    });
+  });
+}

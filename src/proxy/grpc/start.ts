@@ -1,0 +1,233 @@
+import type { Server } from "node:http";
+import type { Socket } from "node:net";
+import { discoverServers, urlOf } from "../../client/srv/index.ts";
+import type { Logger } from "../../platform/base/index.ts";
+import {
+  CliError,
+  type CliInvocation,
+  exitCodes,
+  type FlagValues,
+} from "../../platform/cli/index.ts";
+import {
+  compileSooner,
+  internalErrorReporter,
+  Log,
+  listenUrlOf,
+  Metrics,
+  onReloadSignal,
+  openListener,
+  parseListenUrl,
+  RealClock,
+  runUntilStopped,
+  SystemdNotify,
+  surviveUncaughtErrors,
+} from "../../platform/host/index.ts";
+import { createGrpcServer, type GrpcServer } from "../../wire/grpc/index.ts";
+import { http1Server, http2Handler, profileEndpoints } from "../../wire/http/index.ts";
+import { worldOf } from "./cluster/client-world.ts";
+import { Cluster } from "./cluster/cluster.ts";
+import {
+  followFiles,
+  followMembers,
+  refuseNamedCertificate,
+  reloadFiles,
+} from "./cluster/follow.ts";
+import { credentialsIn, OwnCalls } from "./cluster/own-calls.ts";
+import { httpEndpoints } from "./http-endpoints.ts";
+import { proxyLimits } from "./limits.ts";
+import { type ListenerTls, openListenerTls } from "./listener-tls.ts";
+import { Namespace } from "./namespace/namespace.ts";
+import { allMethods } from "./services/all-methods.ts";
+import { callHooks } from "./services/call-hooks.ts";
+import { memberListMethod, Registration } from "./services/members.ts";
+import { MessageLog } from "./services/message-log.ts";
+import { OwnedKeys } from "./services/owned-keys.ts";
+import { clusterTls, discoveryOf, listenerTls, messageLimits, proxyGroup } from "./settings.ts";
+
+const listenSetting = "--listen-addr";
+
+interface Modules {
+  readonly clock: RealClock;
+  readonly log: Log;
+  readonly logger: Logger;
+  readonly metrics: Metrics;
+}
+
+/** Serves clients until a signal stops it. @throws {CliError} if it cannot start */
+export async function start({ flags, world }: CliInvocation): Promise<void> {
+  const clock = new RealClock();
+  const level = flags.bool("debug") ? "debug" : "info";
+  const log = new Log({ clock, level, journalStream: world.env.JOURNAL_STREAM });
+  const modules = { clock, log, logger: log.logger("grpc-proxy"), metrics: new Metrics() };
+  try {
+    await serve(flags, modules);
+  } catch (error) {
+    log.flushNow();
+    if (error instanceof CliError) throw error;
+    throw new CliError(exitCodes.error, (error as Error).message, { cause: error });
+  }
+}
+
+async function serve(flags: FlagValues, modules: Modules): Promise<void> {
+  const { clock, log, logger, metrics } = modules;
+  const group = proxyGroup(flags);
+  const tlsSettings = listenerTls(flags);
+  const limits = messageLimits(flags);
+  const url = await listenUrlOf(flags.text("listen-addr"), {
+    setting: listenSetting,
+    scheme: "http",
+  });
+  const target = parseListenUrl(url);
+  const host = target.kind === "tcp" ? target.host : "localhost";
+  const tls = await openListenerTls(tlsSettings, { ...modules, host });
+  const credentials = await credentialsIn(flags.text("user"), flags.text("password-file"));
+  const cluster = await openCluster(flags, limits, modules);
+  const namespace = new Namespace(flags.text("namespace"));
+  const own = new OwnCalls(cluster, credentials);
+  followMembers(cluster, flags.durationMs("endpoints-auto-sync-interval"), { ...modules, own });
+  const memberModules = { own, namespace, clock, logger };
+  const leasingPrefix = flags.text("experimental-leasing-prefix");
+  const owned = new OwnedKeys({
+    ...{ ...memberModules, cluster, prefix: leasingPrefix },
+    onHit: () => metrics.etcd.etcd_grpc_proxy_cache_hits_total.inc(),
+  });
+  const leasing = leasingPrefix === "" ? undefined : { prefix: leasingPrefix, owned };
+  const methods = allMethods({
+    ...{ cluster, namespace, clock, world: worldOf(clock), metrics },
+    isOrdered: flags.bool("experimental-serializable-ordering"),
+    leasing,
+    messages: flags.bool("experimental-enable-grpc-logging") ? new MessageLog(logger) : undefined,
+    memberList: (forward) => memberListMethod(group, { ...memberModules, forward }),
+  });
+  const profiles = flags.bool("enable-pprof") ? await startProfiles(clock) : undefined;
+  const endpoints = httpEndpoints({ cluster, metrics, profiles });
+  const onInternalError = internalErrorReporter({ clock, logger, metrics: metrics.etcd });
+  const http1 = http1Server(endpoints, logger, { onInternalError });
+  const server = createGrpcServer({
+    ...{ clock, logger, onInternalError, http1, maxReceiveBytes: limits.requestBytesMax },
+    hooks: callHooks(metrics),
+    onPlainRequest: http2Handler(endpoints.answer, logger, { onInternalError }),
+    maxConcurrentStreams: flags.number("max-concurrent-streams"),
+    keepalive: {
+      minTimeMs: flags.durationMs("grpc-keepalive-min-time"),
+      intervalMs: flags.durationMs("grpc-keepalive-interval"),
+      timeoutMs: flags.durationMs("grpc-keepalive-timeout"),
+    },
+  });
+  server.addService(methods);
+  const listeners = [
+    await openListener(url, {
+      setting: listenSetting,
+      onConnection: acceptWith((socket) => server.accept(socket), tls),
+    }),
+  ];
+  const metricsUrl = flags.text("metrics-addr");
+  if (metricsUrl !== "") {
+    const page = http1Server(endpoints, logger, { onInternalError });
+    listeners.push(await listenForMetrics(metricsUrl, page, tls));
+    logger.info("listening for metrics", { address: metricsUrl });
+  }
+  await metrics.prepare();
+  onReloadSignal(() => {
+    logger.info("received signal; reading the TLS files again", { signal: "SIGHUP" });
+    void reloadFiles(cluster, flags.text("cert"), logger);
+    tls?.reload().catch((error: unknown) => {
+      logger.error("cannot read the TLS files again", { error: String(error) });
+    });
+  });
+  const notify = new SystemdNotify({ clock, log: logger, env: process.env, pid: process.pid });
+  const address = listeners[0]!.url.replace(/^http:\/\//, "");
+  logger.info("started gRPC proxy", { address, endpoints: cluster.endpoints });
+  compileSooner();
+  notify.ready(`serving ${address} for ${cluster.endpoints.join(", ")}`);
+  const registration = group.prefix === "" ? undefined : new Registration(group, memberModules);
+  surviveUncaughtErrors(onInternalError);
+  await Promise.all([registration?.start(), leasing?.owned.start()]);
+  await runUntilStopped({ log, logger, notify }, async () => {
+    await Promise.all([
+      ...[registration?.stop(), leasing?.owned.stop()],
+      ...listeners.map((listener) => listener.close()),
+    ]);
+    await stopWithin(server, clock);
+    cluster.close();
+  });
+}
+
+async function openCluster(
+  flags: FlagValues,
+  limits: { readonly sendBytesMax: number; readonly receiveBytesMax: number },
+  { clock, logger }: Modules,
+): Promise<Cluster> {
+  const endpoints = await endpointsOf(flags, logger);
+  const tls = clusterTls(flags, endpoints);
+  const pingMs = flags.durationMs("dial-keepalive-time");
+  const isPongGiven = pingMs > 0 || flags.isGiven("dial-keepalive-timeout");
+  await refuseNamedCertificate(flags.text("cert"));
+  if (flags.bool("insecure-skip-tls-verify")) {
+    logger.warn("certificates of members are not checked (--insecure-skip-tls-verify)");
+  }
+  const cluster = new Cluster(
+    {
+      ...{ endpoints, tls, ...limits },
+      pingsIdleServers: flags.bool("permit-without-stream"),
+      keepaliveTimeMs: pingMs > 0 ? pingMs : proxyLimits.pingMs,
+      keepaliveTimeoutMs: isPongGiven
+        ? flags.durationMs("dial-keepalive-timeout")
+        : proxyLimits.pongMs,
+    },
+    // The check above cannot cover a certificate that is replaced later.
+    { clock, logger, hidesCertificate: tls?.certFile !== undefined },
+  );
+  followFiles(cluster, tls, { clock, logger });
+  return cluster;
+}
+
+/** The endpoints from DNS, or else from `--endpoints`. @throws {Error} */
+async function endpointsOf(flags: FlagValues, logger: Logger): Promise<readonly string[]> {
+  const discovery = discoveryOf(flags);
+  const records = discovery.domain === "" ? [] : await discoverServers(discovery, logger);
+  if (records.length > 0) return records.map(urlOf);
+  const given = flags.list("endpoints").filter((text) => text.trim() !== "");
+  if (given.length > 0) return given;
+  throw new Error("no endpoints found (--endpoints): want host:port,...");
+}
+
+/** @throws {Error} that names the flag */
+async function listenForMetrics(url: string, page: Server, tls: ListenerTls | undefined) {
+  try {
+    parseListenUrl(url);
+  } catch (error) {
+    throw new Error(`${(error as Error).message} (--metrics-addr)`, { cause: error });
+  }
+  const isSecure = url.startsWith("https:");
+  if (isSecure && tls === undefined) {
+    throw new Error(`Cannot listen on ${url} (--metrics-addr): want --cert-file and --key-file`);
+  }
+  return openListener(url, {
+    setting: "--metrics-addr",
+    onConnection: acceptWith(
+      (socket) => void page.emit("connection", socket),
+      isSecure ? tls : undefined,
+    ),
+  });
+}
+
+function acceptWith(
+  accept: (socket: Socket) => void,
+  tls: ListenerTls | undefined,
+): (socket: Socket) => void {
+  return tls === undefined ? accept : (socket) => tls.acceptor.accept(socket, accept);
+}
+
+async function startProfiles(clock: RealClock) {
+  const { Profiler } = await import("../../wire/pprof/index.ts");
+  return profileEndpoints(await Profiler.start(clock));
+}
+
+/** Watches never end by themselves. */
+async function stopWithin(server: GrpcServer, clock: RealClock): Promise<void> {
+  const graceful = server.gracefulStop();
+  const cut = clock.after(proxyLimits.stopGraceMs, () => void server.stop());
+  await graceful;
+  cut.cancel();
+}

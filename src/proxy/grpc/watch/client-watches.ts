@@ -1,0 +1,304 @@
+import { etcdErrors } from "../../../platform/base/index.ts";
+import type { BidiCall } from "../../../wire/grpc/index.ts";
+import { etcdserverpb } from "../../../wire/protobuf/index.ts";
+import { proxyLimits } from "../limits.ts";
+import type { Namespace } from "../namespace/namespace.ts";
+import type { ClusterWatch, WatchedRange, Watcher } from "./cluster-watch.ts";
+import { type Delivery, encodeWatchId, noWatchId } from "./delivery.ts";
+import type { WatchHub } from "./watch-hub.ts";
+
+const { WatchCreateRequest, WatchRequest, WatchResponse } = etcdserverpb;
+type CreateRequest = etcdserverpb.WatchCreateRequest;
+type Answer = etcdserverpb.WatchResponse;
+type Call = BidiCall<etcdserverpb.WatchRequest, Buffer>;
+
+/** A watch not yet confirmed to the client. */
+interface Creating {
+  readonly watcher: ClientWatcher | undefined;
+  answer: Answer | undefined;
+  /** The client has cancelled it already. */
+  isCanceled: boolean;
+}
+
+interface ClientWatchesOptions {
+  /** The hub of the client's credentials. It may be another one after its last watcher has left. */
+  readonly hub: () => WatchHub;
+  /** Creates a hub for this client alone, for watches that could break the shared stream for others. */
+  readonly isolatedHub: () => WatchHub;
+  readonly namespace: Namespace;
+  /** The header for responses that the proxy builds itself. */
+  readonly header: () => etcdserverpb.ResponseHeader;
+  /** Receives encoded messages. */
+  readonly log:
+    | { readonly request: (bytes: Buffer) => void; readonly answer: (bytes: Buffer) => void }
+    | undefined;
+}
+
+/** One Watch call of a client, with its watchers. */
+export class ClientWatches {
+  readonly #call: Call;
+  readonly #options: ClientWatchesOptions;
+  readonly #watchers = new Map<bigint, ClientWatcher>();
+  /** Unconfirmed watches, with any responses already received. Kept in request order, which is the order clients expect. */
+  readonly #creating: Creating[] = [];
+  /** Watchers removed from the hub because the client is slow. */
+  readonly #parked = new Set<ClientWatcher>();
+  /** IDs of watches that a compaction has ended: at a member they stay taken until the client cancels them too. */
+  readonly #spentIds = new Set<bigint>();
+  /** The hub that got this client's last progress request. */
+  #askedHub: WatchHub | undefined;
+  #isolatedHub: WatchHub | undefined;
+  #nextId = 0n;
+  #isFull = false;
+
+  constructor(call: Call, options: ClientWatchesOptions) {
+    this.#call = call;
+    this.#options = options;
+    call.sendHead();
+    call.onMessage((request) => {
+      options.log?.request(WatchRequest.encode(request));
+      const { createRequest, cancelRequest, progressRequest } = request;
+      if (createRequest !== undefined) this.#create(createRequest);
+      else if (cancelRequest !== undefined) this.#cancel(cancelRequest.watchId);
+      else if (progressRequest !== undefined) this.#requestProgress();
+    });
+    // A client that ends its requests keeps watching until it cancels the call.
+    call.onEnd(() => undefined);
+    call.onDrain(() => this.#drained());
+    call.onOver(() => this.#close());
+  }
+
+  /** Answers the client's request for progress, unless it is behind. */
+  onStreamProgress(answer: Answer): void {
+    const revision = answer.header?.revision ?? 0;
+    const hub = this.#askedHub;
+    const isBehind =
+      this.#isFull ||
+      this.#parked.size > 0 ||
+      this.#creating.length > 0 ||
+      [...this.#watchers.values()].some(
+        (watcher) => watcher.startRevision > revision || watcher.hub !== hub,
+      );
+    if (!isBehind) this.send(answer);
+  }
+
+  onCreated(watcher: ClientWatcher, answer: Answer): void {
+    const place = this.#creating.find((creating) => creating.watcher === watcher);
+    // A resumed watcher has no pending create request.
+    if (place === undefined) return;
+    place.answer = answer.canceled ? answer : this.#admit(watcher, answer);
+    this.#sendCreated();
+  }
+
+  sendEvents(watcher: ClientWatcher, delivery: Delivery): boolean {
+    if (this.#isFull) {
+      this.#parked.add(watcher);
+      return false;
+    }
+    for (const pieces of delivery.responsesFor(watcher)) {
+      this.#options.log?.answer(Buffer.concat(pieces));
+      this.#sent(this.#call.sendEncoded(pieces));
+    }
+    return true;
+  }
+
+  onCanceled(watcher: ClientWatcher, answer: Answer): void {
+    this.#watchers.delete(watcher.id);
+    if (answer.compactRevision > 0) this.#spentIds.add(watcher.id);
+    this.send(WatchResponse.create({ ...answer, watchId: watcher.id }));
+  }
+
+  send(answer: Answer): void {
+    const encoded = WatchResponse.encode(answer);
+    this.#options.log?.answer(encoded);
+    this.#sent(this.#call.send(encoded));
+  }
+
+  fail(error: unknown): void {
+    this.#call.fail(error);
+  }
+
+  get #size(): number {
+    return this.#watchers.size + this.#spentIds.size + this.#creating.length;
+  }
+
+  #create(request: CreateRequest): void {
+    if (this.#size >= proxyLimits.watchersPerStreamMax) {
+      const answer = this.#refusal(etcdErrors.RequestTooManyRequests.message);
+      this.#creating.push({ watcher: undefined, answer, isCanceled: false });
+      this.#sendCreated();
+      return;
+    }
+    const watcher = new ClientWatcher(this, request, this.#options.namespace);
+    this.#creating.push({ watcher, answer: undefined, isCanceled: false });
+    this.#join(watcher);
+  }
+
+  #join(watcher: ClientWatcher): void {
+    const shared = watcher.isLarge ? undefined : this.#options.hub();
+    if (shared !== undefined && shared.size < proxyLimits.sharedWatchesMax) watcher.hub = shared;
+    else {
+      this.#isolatedHub ??= this.#options.isolatedHub();
+      watcher.hub = this.#isolatedHub;
+    }
+    watcher.hub.add(watcher);
+  }
+
+  /** A hub's progress holds only for its own watchers, so a client with watchers in two hubs gets none. */
+  #requestProgress(): void {
+    const [first] = this.#watchers.values();
+    if (first === undefined) return;
+    this.#askedHub?.forget(this);
+    this.#askedHub = first.hub;
+    first.hub?.requestProgress(this);
+  }
+
+  /** Gives the watcher its ID. IDs of refused ones are not used up, as at a member. */
+  #admit(watcher: ClientWatcher, answer: Answer): Answer {
+    if (watcher.id !== 0n && this.#isTaken(watcher.id)) {
+      watcher.hub?.remove(watcher);
+      return this.#refusal(etcdErrors.WatcherDuplicateId.message);
+    }
+    if (watcher.id === 0n) watcher.id = this.#freeId();
+    this.#watchers.set(watcher.id, watcher);
+    return WatchResponse.create({ ...answer, watchId: watcher.id });
+  }
+
+  #refusal(cancelReason: string): Answer {
+    const header = this.#options.header();
+    const facts = { watchId: noWatchId, created: true, canceled: true };
+    return WatchResponse.create({ ...facts, header, cancelReason });
+  }
+
+  #isTaken(id: bigint): boolean {
+    return this.#watchers.has(id) || this.#spentIds.has(id);
+  }
+
+  #freeId(): bigint {
+    while (this.#isTaken(this.#nextId)) this.#nextId += 1n;
+    this.#nextId += 1n;
+    return this.#nextId - 1n;
+  }
+
+  #sendCreated(): void {
+    for (let next = this.#creating[0]; next?.answer !== undefined; next = this.#creating[0]) {
+      this.#creating.shift();
+      this.send(next.answer);
+      if (next.isCanceled && !next.answer.canceled) this.#cancel(next.answer.watchId);
+    }
+  }
+
+  #cancel(id: bigint): void {
+    const watcher = this.#watchers.get(id);
+    if (watcher === undefined && !this.#spentIds.delete(id)) {
+      const creating = this.#creating.find((one) => id !== 0n && one.watcher?.id === id);
+      if (creating !== undefined) creating.isCanceled = true;
+      return;
+    }
+    if (watcher !== undefined) this.#leave(watcher);
+    const header = this.#options.header();
+    this.send(WatchResponse.create({ header, watchId: id, canceled: true }));
+  }
+
+  #leave(watcher: ClientWatcher): void {
+    this.#watchers.delete(watcher.id);
+    this.#parked.delete(watcher);
+    watcher.hub?.remove(watcher);
+  }
+
+  #sent(hasRoom: boolean): void {
+    if (hasRoom || this.#isFull) return;
+    this.#isFull = true;
+    this.#call.pause();
+  }
+
+  #drained(): void {
+    if (!this.#isFull) return;
+    this.#isFull = false;
+    const parked = [...this.#parked];
+    this.#parked.clear();
+    for (const watcher of parked) this.#join(watcher);
+    this.#call.resume();
+  }
+
+  #close(): void {
+    const all = [...this.#watchers.values(), ...this.#creating.map(({ watcher }) => watcher)];
+    this.#creating.length = 0;
+    this.#watchers.clear();
+    this.#parked.clear();
+    this.#askedHub?.forget(this);
+    for (const watcher of all) watcher?.hub?.remove(watcher);
+  }
+}
+
+/** One watch that a client has created. */
+class ClientWatcher implements Watcher {
+  readonly range: WatchedRange;
+  readonly startRevision: number;
+  readonly allowsFragments: boolean;
+  readonly #wantsProgress: boolean;
+  readonly #stream: ClientWatches;
+  /** Chosen by the client; 0 until the stream has chosen one. */
+  #id: bigint;
+  idField: Buffer;
+  nextRevision: number;
+  source: ClusterWatch | undefined;
+  /** The hub that it was last added to. */
+  hub: WatchHub | undefined;
+  readonly isLarge: boolean;
+
+  constructor(stream: ClientWatches, request: CreateRequest, namespace: Namespace) {
+    this.#stream = stream;
+    this.#id = request.watchId;
+    this.idField = encodeWatchId(this.#id);
+    this.range = rangeOf(request, namespace);
+    this.isLarge = WatchCreateRequest.size(request) > proxyLimits.sharedWatchBytesMax;
+    // A larger one would be rounded, perhaps beyond 64 bits. No cluster reaches either.
+    this.startRevision = Math.min(Number(request.startRevision), Number.MAX_SAFE_INTEGER);
+    this.nextRevision = this.startRevision;
+    this.allowsFragments = request.fragment;
+    this.#wantsProgress = request.progressNotify;
+  }
+
+  get id(): bigint {
+    return this.#id;
+  }
+
+  set id(id: bigint) {
+    this.#id = id;
+    this.idField = encodeWatchId(id);
+  }
+
+  onCreated(answer: Answer): void {
+    this.#stream.onCreated(this, answer);
+  }
+
+  onEvents(delivery: Delivery): boolean {
+    return this.#stream.sendEvents(this, delivery);
+  }
+
+  onProgress(answer: Answer): void {
+    if (!this.#wantsProgress) return;
+    this.#stream.send(WatchResponse.create({ ...answer, watchId: this.id }));
+  }
+
+  onCanceled(answer: Answer): void {
+    this.#stream.onCanceled(this, answer);
+  }
+
+  onLost(error: unknown): void {
+    this.#stream.fail(error);
+  }
+}
+
+function rangeOf(request: CreateRequest, namespace: Namespace): WatchedRange {
+  const { filters, prevKv } = request;
+  const { key, rangeEnd } = namespace.watched(request);
+  const id = JSON.stringify([
+    key.toString("latin1"),
+    rangeEnd.toString("latin1"),
+    prevKv,
+    filters.toSorted((a, b) => a - b),
+  ]);
+  return { id, key, rangeEnd, filters, prevKv };
+}

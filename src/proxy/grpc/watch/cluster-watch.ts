@@ -1,0 +1,94 @@
+import type { MonotonicMs } from "../../../platform/base/index.ts";
+import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
+import type { Delivery } from "./delivery.ts";
+
+type WatchResponse = etcdserverpb.WatchResponse;
+
+/** What a watch is about. Watches with the same ID get the same events. */
+export interface WatchedRange {
+  readonly id: string;
+  readonly key: Buffer;
+  readonly rangeEnd: Buffer;
+  readonly filters: readonly etcdserverpb.FilterType[];
+  readonly prevKv: boolean;
+}
+
+/** A watch of a client. The hub changes `nextRevision` and `source`. */
+export interface Watcher {
+  readonly range: WatchedRange;
+  /** The first revision that the client has not received. 0 for a watch from now on, until the cluster reports its revision. */
+  nextRevision: number;
+  /** The watch at the cluster that it shares. */
+  source: ClusterWatch | undefined;
+  /** The cluster accepts the watch or, if `answer.canceled`, refuses it. Also called when it resumes. */
+  onCreated(answer: WatchResponse): void;
+  /** False: the client is slow. The watcher then leaves the hub, and may be added again. */
+  onEvents(delivery: Delivery): boolean;
+  onProgress(answer: WatchResponse): void;
+  onCanceled(answer: WatchResponse): void;
+  /** The watch cannot go on. */
+  onLost(error: unknown): void;
+}
+
+/**
+ * waiting: to be requested on the next stream. creating: requested. active: confirmed. ended: without watchers.
+ */
+type State =
+  | { readonly kind: "waiting" | "creating" | "ended" }
+  | { readonly kind: "active"; readonly watchId: bigint };
+
+/** One watch at the cluster, and the clients' watchers that get its events. Until it is active it has only the first one. */
+export class ClusterWatch {
+  readonly range: WatchedRange;
+  readonly watchers: Set<Watcher>;
+  state: State = { kind: "waiting" };
+  /** Where it resumes on another stream; 0 until the cluster has confirmed a watch from now on. */
+  nextRevision: number;
+  /** A watcher that has everything before this revision misses nothing if it joins now. */
+  joinableFrom = Number.POSITIVE_INFINITY;
+  /** The cluster's revision when it accepted the watch. */
+  #acceptedAt = 0;
+  /** Until this time the watch may be replaying history, which would delay other watchers. */
+  #historyUntilMs: MonotonicMs = 0;
+
+  constructor(first: Watcher) {
+    this.range = first.range;
+    this.watchers = new Set([first]);
+    this.nextRevision = first.nextRevision;
+  }
+
+  /** @param historyMs - how long history may take to begin or continue */
+  accepted(answer: WatchResponse, { nowMs, historyMs }: { nowMs: MonotonicMs; historyMs: number }) {
+    const current = answer.header?.revision ?? 0;
+    this.state = { kind: "active", watchId: answer.watchId };
+    this.#acceptedAt = current;
+    if (this.nextRevision === 0) this.nextRevision = current + 1;
+    else if (this.nextRevision <= current) this.#historyUntilMs = nowMs + historyMs;
+    this.joinableFrom = Math.min(this.joinableFrom, this.nextRevision);
+  }
+
+  delivered(lastRevision: number, { nowMs, historyMs }: { nowMs: MonotonicMs; historyMs: number }) {
+    this.nextRevision = lastRevision + 1;
+    this.joinableFrom = lastRevision + 1;
+    this.#historyUntilMs = lastRevision < this.#acceptedAt ? nowMs + historyMs : 0;
+  }
+
+  /** There were no events up to this revision. */
+  progressed(revision: number): void {
+    this.nextRevision = Math.max(this.nextRevision, revision + 1);
+    this.#historyUntilMs = 0;
+  }
+
+  isInHistory(nowMs: MonotonicMs): boolean {
+    return this.#historyUntilMs > nowMs;
+  }
+
+  /** Whether the watchers of `other` can continue here, without a gap and without waiting for history. */
+  canTake(other: ClusterWatch, nowMs: MonotonicMs): boolean {
+    if (this.state.kind !== "active" || this.isInHistory(nowMs)) return false;
+    for (const { nextRevision } of other.watchers) {
+      if (nextRevision < this.joinableFrom) return false;
+    }
+    return true;
+  }
+}

@@ -1,0 +1,94 @@
+import { etcdserverpb, type mvccpb } from "../../../wire/protobuf/index.ts";
+import { proxyLimits } from "../limits.ts";
+
+const { ResponseHeader, WatchResponse } = etcdserverpb;
+type Event = mvccpb.Event;
+type Header = etcdserverpb.ResponseHeader;
+
+export const noWatchId = -1n;
+
+/** Events of one response, encoded once for all watchers that get them. */
+export class Delivery {
+  readonly #header: Buffer;
+  readonly #events: readonly Event[];
+  readonly #firstRevision: number;
+  readonly lastRevision: number;
+  #encoded: Buffer | undefined;
+
+  constructor({ header, events }: etcdserverpb.WatchResponse) {
+    this.#header = encodeHeader(header);
+    this.#events = events;
+    this.#firstRevision = revisionOf(events[0]);
+    this.lastRevision = revisionOf(events.at(-1));
+  }
+
+  /**
+   * The responses for one watcher: the events from `nextRevision` on, in several parts if it allows that and they are large. None if it has
+   * them all.
+   */
+  responsesFor(watcher: {
+    readonly idField: Buffer;
+    readonly nextRevision: number;
+    readonly allowsFragments: boolean;
+  }): readonly (readonly Buffer[])[] {
+    const { nextRevision, idField, allowsFragments } = watcher;
+    if (nextRevision > this.lastRevision) return [];
+    const isWhole = nextRevision <= this.#firstRevision;
+    const events = isWhole
+      ? this.#events
+      : this.#events.filter((event) => revisionOf(event) >= nextRevision);
+    const encoded = isWhole ? this.#encodedWhole() : encodeEvents(events);
+    if (!allowsFragments || encoded.length < proxyLimits.fragmentBytes || events.length < 2) {
+      return [[this.#header, idField, encoded]];
+    }
+    const parts = inParts(events);
+    return parts.map((part, n) => [
+      this.#header,
+      idField,
+      n < parts.length - 1 ? fragmentField : nothing,
+      part,
+    ]);
+  }
+
+  #encodedWhole(): Buffer {
+    this.#encoded ??= encodeEvents(this.#events);
+    return this.#encoded;
+  }
+}
+
+const nothing = Buffer.alloc(0);
+const fragmentField = WatchResponse.encode(WatchResponse.create({ fragment: true }));
+
+function revisionOf(event: Event | undefined): number {
+  return event?.kv?.modRevision ?? 0;
+}
+
+function encodeEvents(events: readonly Event[]): Buffer {
+  return WatchResponse.encode(WatchResponse.create({ events }));
+}
+
+function encodeHeader(header: Header | undefined): Buffer {
+  return WatchResponse.encode(WatchResponse.create({ header: header ?? ResponseHeader.create() }));
+}
+
+export function encodeWatchId(watchId: bigint): Buffer {
+  return WatchResponse.encode(WatchResponse.create({ watchId }));
+}
+
+/** Each part has at least one event, and ends before it would be too large. */
+function inParts(events: readonly Event[]): Buffer[] {
+  const parts: Buffer[] = [];
+  let pieces: Buffer[] = [];
+  let bytes = 0;
+  for (const event of events) {
+    const encoded = encodeEvents([event]);
+    if (bytes > 0 && bytes + encoded.length >= proxyLimits.fragmentBytes) {
+      parts.push(Buffer.concat(pieces));
+      pieces = [];
+      bytes = 0;
+    }
+    pieces.push(encoded);
+    bytes += encoded.length;
+  }
+  return [...parts, Buffer.concat(pieces)];
+}

@@ -1,0 +1,396 @@
+// Multiplexes the watches of all clients with the same credentials on one stream to the cluster. Each watch starts as the client requested
+// it. Watches on the same range are merged once one has caught up with the other. When the stream breaks, watches resume on another member
+// at the revision after the last one delivered.
+
+import {
+  type ClientStream,
+  isHalting,
+  isStaleToken,
+  StreamLoop,
+} from "../../../client/core/index.ts";
+import type { ClientError, ClientWorld } from "../../../client/light/index.ts";
+import { assert, type Clock, etcdErrors, type Timer } from "../../../platform/base/index.ts";
+import { StatusCode, StatusError } from "../../../wire/grpc/index.ts";
+import { etcdserverpb, type mvccpb, services } from "../../../wire/protobuf/index.ts";
+import type { Cluster, Hold } from "../cluster/cluster.ts";
+import type { Caller } from "../cluster/credentials.ts";
+import { proxyLimits } from "../limits.ts";
+import { ClusterWatch, type WatchedRange, type Watcher } from "./cluster-watch.ts";
+import { Delivery, noWatchId } from "./delivery.ts";
+
+const { WatchCancelRequest, WatchCreateRequest, WatchProgressRequest, WatchRequest } = etcdserverpb;
+const { Watch } = services["etcdserverpb.Watch"];
+type WatchResponse = etcdserverpb.WatchResponse;
+type Stream = ClientStream<etcdserverpb.WatchRequest, WatchResponse>;
+
+export interface HubModules {
+  readonly cluster: Cluster;
+  readonly clock: Clock;
+  readonly world: ClientWorld;
+  /** Converts the cluster's keys to those of clients. */
+  readonly shown: (events: readonly mvccpb.Event[]) => readonly mvccpb.Event[];
+  /** Called with the cluster's events before they are delivered. */
+  readonly onEvents: (events: readonly mvccpb.Event[]) => void;
+  readonly metrics: WatchMetrics;
+}
+
+interface WatchMetrics {
+  /** Watchers that share a watch at the cluster with others. */
+  shared(change: number): void;
+  /** Events delivered without being sent by the cluster again. */
+  repeated(count: number): void;
+}
+
+interface Progress {
+  onStreamProgress(answer: WatchResponse): void;
+}
+
+/** The watches of one range at the cluster. */
+interface RangeWatches {
+  readonly all: Set<ClusterWatch>;
+  /** The watch that others are merged into. */
+  main: ClusterWatch | undefined;
+}
+
+interface OpenStream {
+  readonly stream: Stream;
+  /** Requested and not confirmed yet: the cluster confirms in the order of the requests. */
+  readonly creating: ClusterWatch[];
+  readonly active: Map<bigint, ClusterWatch>;
+  /** The stream is cancelled as soon as the token is renewed. */
+  isTokenStale: boolean;
+}
+
+const pauseMs = { first: 1, factor: 1.25, max: 100 } as const;
+
+export class WatchHub {
+  readonly #modules: HubModules;
+  readonly #caller: Caller;
+  readonly #onIdle: () => void;
+  readonly #ranges = new Map<string, RangeWatches>();
+  /** In the order in which their watches are requested. */
+  readonly #watches = new Set<ClusterWatch>();
+  readonly #loop: StreamLoop<Stream>;
+  readonly #askers = new Set<Progress>();
+  #hold: Hold | undefined;
+  #open: OpenStream | undefined;
+  #pauseMs: number = pauseMs.first;
+  /** The token was renewed since the last accepted watch. Prevents endless retries if a member refuses every new token. */
+  #isTokenNew = false;
+  /** Members without a leader that were asked in a row. */
+  #leaderless = 0;
+  #joining: Timer | undefined;
+
+  /** `onIdle` is called whenever the last watcher has left. */
+  constructor(caller: Caller, modules: HubModules, onIdle: () => void) {
+    this.#caller = caller;
+    this.#modules = modules;
+    this.#onIdle = onIdle;
+    this.#loop = new StreamLoop({
+      world: modules.world,
+      openStream: (signal) => this.#openStream(signal),
+      serve: (stream) => this.#serve(stream),
+      pauseMsAfter: (error) => this.#pauseMsAfter(error),
+      onFailure: (error) => this.#fail(error),
+    });
+  }
+
+  /** Watches at the cluster, including those that are not confirmed or merged yet. */
+  get size(): number {
+    return this.#watches.size;
+  }
+
+  /** Starts at the watcher's next revision. */
+  add(watcher: Watcher): void {
+    const watch = new ClusterWatch(watcher);
+    watcher.source = watch;
+    this.#watches.add(watch);
+    const { id } = watcher.range;
+    const range = this.#ranges.get(id) ?? { all: new Set(), main: undefined };
+    this.#ranges.set(id, range);
+    range.all.add(watch);
+    if (this.#loop.isRunning) this.#create(watch);
+    else this.#loop.begin();
+  }
+
+  remove(watcher: Watcher): void {
+    const { source } = watcher;
+    if (source === undefined) return;
+    watcher.source = undefined;
+    source.watchers.delete(watcher);
+    if (source.watchers.size > 0) this.#modules.metrics.shared(-1);
+    else this.#end(source);
+  }
+
+  /** Asks for the revision up to which all watches of the stream have their events. */
+  requestProgress(asker: Progress): void {
+    this.#askers.add(asker);
+    this.#sendProgressRequest();
+  }
+
+  forget(asker: Progress): void {
+    this.#askers.delete(asker);
+  }
+
+  async #openStream(signal: AbortSignal): Promise<Stream> {
+    this.#hold?.release();
+    const hold = this.#modules.cluster.hold();
+    this.#hold = hold;
+    const { metadata, requiresLeader } = this.#caller;
+    try {
+      const options = this.#modules.cluster.callOptions({ signal, metadata, requiresLeader });
+      return await hold.client.stream(Watch, options);
+    } catch (error) {
+      hold.release();
+      throw error;
+    }
+  }
+
+  /** Resolves when the stream ends. @throws {ClientError} if it broke */
+  async #serve(stream: Stream): Promise<void> {
+    const open = { stream, creating: [], active: new Map(), isTokenStale: false };
+    const hold = this.#hold;
+    this.#open = open;
+    try {
+      for (const watch of this.#watches) this.#create(watch);
+      this.#sendProgressRequest();
+      for await (const answer of stream.responses()) this.#onAnswer(open, answer);
+    } finally {
+      stream.cancel();
+      hold?.release();
+      if (this.#open === open) this.#open = undefined;
+      for (const watch of [...open.creating, ...open.active.values()]) {
+        if (watch.state.kind !== "ended") watch.state = { kind: "waiting" };
+      }
+    }
+  }
+
+  async #pauseMsAfter(error: ClientError | undefined): Promise<number> {
+    if (error?.message === etcdErrors.NoLeader.message) {
+      this.#leaderless += 1;
+      if (this.#leaderless > this.#modules.cluster.endpoints.length) throw error;
+    } else if (error !== undefined && isHalting(error)) throw error;
+    this.#pauseMs = Math.min(this.#pauseMs * pauseMs.factor, pauseMs.max);
+    return this.#pauseMs;
+  }
+
+  /** Handles an error that a new stream would not fix. */
+  #fail(error: Error): void {
+    this.#loop.stop();
+    this.#leaderless = 0;
+    const told = this.#modules.cluster.statusOf(error);
+    for (const watch of [...this.#watches]) this.#lose(watch, told);
+  }
+
+  #lose(watch: ClusterWatch, error: unknown): void {
+    for (const watcher of [...watch.watchers]) {
+      this.remove(watcher);
+      watcher.onLost(error);
+    }
+  }
+
+  #onAnswer(open: OpenStream, answer: WatchResponse): void {
+    this.#modules.cluster.latest.noteHeader(answer.header);
+    if (answer.created) this.#onCreated(open, answer);
+    else if (answer.watchId === noWatchId) this.#onStreamProgress(answer);
+    else {
+      const watch = open.active.get(answer.watchId);
+      // Late answers for a watch that has ended.
+      if (watch === undefined) return;
+      if (answer.canceled) this.#onCanceled(open, watch, answer);
+      else if (answer.events.length > 0) this.#onEvents(watch, answer);
+      else this.#onProgress(watch, answer);
+    }
+  }
+
+  #onCreated(open: OpenStream, answer: WatchResponse): void {
+    const watch = open.creating.shift();
+    assert(watch !== undefined, "the cluster confirms only requested watches");
+    if (answer.canceled || answer.watchId < 0n) {
+      if (!isStaleToken(answer.cancelReason) || !this.#renewsToken(open)) {
+        this.#onRefused(watch, answer);
+      } else if (watch.state.kind === "creating") watch.state = { kind: "waiting" };
+      return;
+    }
+    this.#isTokenNew = false;
+    if (watch.state.kind !== "creating") {
+      cancel(open, answer.watchId);
+      return;
+    }
+    open.active.set(answer.watchId, watch);
+    watch.accepted(answer, this.#now());
+    this.#pauseMs = pauseMs.first;
+    this.#leaderless = 0;
+    for (const watcher of watch.watchers) {
+      if (watcher.nextRevision === 0) watcher.nextRevision = watch.nextRevision;
+      watcher.onCreated(answer);
+    }
+    this.#join(watch);
+  }
+
+  /** The token belongs to the stream: all watches resume on another one. False: a new one would not help. */
+  #renewsToken(open: OpenStream): boolean {
+    const { cluster } = this.#modules;
+    if (open.isTokenStale) return true;
+    if (this.#isTokenNew || !cluster.hasUser || this.#hold === undefined) return false;
+    this.#isTokenNew = true;
+    open.isTokenStale = true;
+    void cluster.renewToken(this.#hold).then(() => open.stream.cancel());
+    return true;
+  }
+
+  /** If a resumed watch is refused, the client must recreate it: its token may have been valid for the first stream only. */
+  #onRefused(watch: ClusterWatch, answer: WatchResponse): void {
+    const wasAccepted = watch.joinableFrom !== Number.POSITIVE_INFINITY;
+    if (wasAccepted && answer.compactRevision === 0) {
+      this.#lose(watch, new StatusError(StatusCode.unavailable, answer.cancelReason));
+      return;
+    }
+    for (const watcher of [...watch.watchers]) {
+      this.remove(watcher);
+      if (wasAccepted) watcher.onCanceled(answer);
+      else watcher.onCreated(answer);
+    }
+  }
+
+  #onCanceled(open: OpenStream, watch: ClusterWatch, answer: WatchResponse): void {
+    open.active.delete(answer.watchId);
+    watch.state = { kind: "waiting" };
+    for (const watcher of [...watch.watchers]) {
+      this.remove(watcher);
+      // Some watchers of this watch may be ahead of the compaction.
+      const isSpared = answer.compactRevision > 0 && watcher.nextRevision >= answer.compactRevision;
+      if (isSpared) this.add(watcher);
+      else watcher.onCanceled(answer);
+    }
+  }
+
+  #onEvents(watch: ClusterWatch, answer: WatchResponse): void {
+    const { onEvents, shown, metrics } = this.#modules;
+    onEvents(answer.events);
+    const delivery = new Delivery({ ...answer, events: shown(answer.events) });
+    watch.delivered(delivery.lastRevision, this.#now());
+    metrics.repeated((watch.watchers.size - 1) * answer.events.length);
+    for (const watcher of watch.watchers) {
+      if (watcher.nextRevision > delivery.lastRevision) continue;
+      if (watcher.onEvents(delivery)) watcher.nextRevision = delivery.lastRevision + 1;
+      else this.remove(watcher);
+    }
+    this.#join(watch);
+  }
+
+  #onProgress(watch: ClusterWatch, answer: WatchResponse): void {
+    const revision = answer.header?.revision ?? 0;
+    watch.progressed(revision);
+    for (const watcher of watch.watchers) {
+      if (watcher.nextRevision > revision + 1) continue;
+      watcher.nextRevision = revision + 1;
+      watcher.onProgress(answer);
+    }
+  }
+
+  #onStreamProgress(answer: WatchResponse): void {
+    const askers = [...this.#askers];
+    this.#askers.clear();
+    for (const asker of askers) asker.onStreamProgress(answer);
+  }
+
+  #create(watch: ClusterWatch): void {
+    const open = this.#open;
+    if (open === undefined || watch.state.kind !== "waiting") return;
+    watch.state = { kind: "creating" };
+    open.creating.push(watch);
+    open.stream.send(createRequest(watch.range, watch.nextRevision));
+  }
+
+  #end(watch: ClusterWatch): void {
+    const { state } = watch;
+    watch.state = { kind: "ended" };
+    if (state.kind === "active" && this.#open !== undefined) {
+      this.#open.active.delete(state.watchId);
+      cancel(this.#open, state.watchId);
+    }
+    this.#watches.delete(watch);
+    const range = this.#ranges.get(watch.range.id);
+    range?.all.delete(watch);
+    if (range?.main === watch) range.main = undefined;
+    if (range?.all.size === 0) this.#ranges.delete(watch.range.id);
+    // Deferred, because a watcher may be about to be added again.
+    if (this.#watches.size === 0) this.#modules.clock.soon(() => this.#stopIfIdle());
+  }
+
+  #stopIfIdle(): void {
+    if (this.#watches.size > 0) return;
+    this.#loop.stop();
+    this.#open?.stream.cancel();
+    this.#open = undefined;
+    this.#hold?.release();
+    this.#joining?.cancel();
+    this.#joining = undefined;
+    this.#onIdle();
+  }
+
+  /** Merges two watches on a range if one will deliver every event that the other still needs. */
+  #join(watch: ClusterWatch): void {
+    const range = this.#ranges.get(watch.range.id);
+    if (range === undefined || watch.state.kind !== "active") return;
+    const { main } = range;
+    const { nowMs } = this.#now();
+    if (main === undefined) range.main = watch;
+    else if (main !== watch) {
+      if (main.canTake(watch, nowMs)) this.#move(watch, main);
+      else if (watch.canTake(main, nowMs)) {
+        range.main = watch;
+        this.#move(main, watch);
+      } else if (main.isInHistory(nowMs) && !watch.isInHistory(nowMs)) range.main = watch;
+    }
+    if (range.all.size > 1) this.#joinLater();
+  }
+
+  #move(from: ClusterWatch, to: ClusterWatch): void {
+    this.#modules.metrics.shared(1);
+    for (const watcher of from.watchers) {
+      watcher.source = to;
+      to.watchers.add(watcher);
+    }
+    from.watchers.clear();
+    this.#end(from);
+  }
+
+  /** Retries merging on a timer: an idle watch would otherwise never notice that it has caught up. */
+  #joinLater(): void {
+    this.#joining ??= this.#modules.clock.after(proxyLimits.joinMs, () => {
+      this.#joining = undefined;
+      for (const { all } of this.#ranges.values()) {
+        if (all.size < 2) continue;
+        for (const watch of [...all]) this.#join(watch);
+      }
+    });
+  }
+
+  #sendProgressRequest(): void {
+    if (this.#open === undefined || this.#askers.size === 0) return;
+    const progressRequest = WatchProgressRequest.create();
+    this.#open.stream.send(WatchRequest.create({ progressRequest }));
+  }
+
+  #now(): { readonly nowMs: number; readonly historyMs: number } {
+    return { nowMs: this.#modules.clock.monotonicMs(), historyMs: proxyLimits.historyPauseMs };
+  }
+}
+
+function createRequest(range: WatchedRange, nextRevision: number): etcdserverpb.WatchRequest {
+  const { key, rangeEnd, filters, prevKv } = range;
+  return WatchRequest.create({
+    createRequest: WatchCreateRequest.create({
+      ...{ key, rangeEnd, filters, prevKv },
+      startRevision: BigInt(nextRevision),
+      progressNotify: true,
+    }),
+  });
+}
+
+function cancel({ stream }: OpenStream, watchId: bigint): void {
+  const cancelRequest = WatchCancelRequest.create({ watchId });
+  stream.send(WatchRequest.create({ cancelRequest }));
+}

@@ -1,0 +1,147 @@
+import { StatusCode } from "../../../platform/base/index.ts";
+import { parseTimeoutMs } from "../../../wire/grpc/index.ts";
+import type {
+  Http2Stream,
+  OutgoingHeaders,
+  Peer,
+  RequestHandler,
+  RequestHead,
+  StreamReceiver,
+} from "../../../wire/http2/index.ts";
+import type { ClientSession } from "../members/member-pool.ts";
+import { methodAt, type ProxiedMethod } from "../methods.ts";
+import { loopText } from "../upstream/upstream.ts";
+import {
+  type CallRequest,
+  type CallStart,
+  type CallWorld,
+  endCall,
+  readonlyText,
+} from "./call-world.ts";
+import { ForwardedCall } from "./forwarded-call.ts";
+import { type HeaderForwarder, viaField } from "./headers.ts";
+import { ReadCheck } from "./read-check.ts";
+import { RenewalRelay } from "./renewal-relay.ts";
+import { WatchRelay } from "./watch-relay.ts";
+
+interface RouterOptions extends CallWorld {
+  readonly headers: HeaderForwarder;
+  /** Writes are refused. */
+  readonly isReadonly: boolean;
+  /** Requests that are not gRPC. */
+  readonly onPlainRequest: RequestHandler["onRequest"];
+}
+
+const grpcContentType = /^application\/grpc(?:[+;].*)?$/i;
+const deaf: StreamReceiver = { onData() {}, onTrailers() {}, onReset() {}, onDrain() {} };
+
+type Reading =
+  | { readonly kind: "plain" }
+  | { readonly kind: "refused"; readonly code: StatusCode; readonly message: string }
+  | { readonly kind: "call"; readonly request: CallRequest; readonly isChecked: boolean };
+
+class ReadHead {
+  readonly reading: Reading;
+
+  constructor(reading: Reading) {
+    this.reading = reading;
+  }
+}
+
+/** Routes each HTTP/2 request to the relay for its method. */
+export class CallRouter implements RequestHandler {
+  readonly #options: RouterOptions;
+  readonly #sessions = new WeakMap<Peer, ClientSession>();
+
+  constructor(options: RouterOptions) {
+    this.#options = options;
+  }
+
+  onRequest(stream: Http2Stream, head: RequestHead, isLast: boolean): StreamReceiver {
+    if (!(head.reading instanceof ReadHead)) head.reading = new ReadHead(this.#read(head));
+    const { reading } = head.reading as ReadHead;
+    if (reading.kind === "plain") return this.#options.onPlainRequest(stream, head, isLast);
+    if (reading.kind === "refused") {
+      endCall(stream, { ...reading, hasHead: false });
+      this.#options.ended(reading.code);
+      return deaf;
+    }
+    const start = { client: stream, request: reading.request, session: this.#sessionOf(stream) };
+    if (reading.isChecked) return new ReadCheck(start, this.#options, isLast);
+    return this.#begin(start, isLast);
+  }
+
+  #begin(start: CallStart, isLast: boolean): StreamReceiver {
+    const { kind } = start.request.method;
+    if (kind === "watch") return new WatchRelay(start, this.#options, isLast);
+    if (kind === "renewals") return new RenewalRelay(start, this.#options, isLast);
+    return new ForwardedCall(start, this.#options, isLast);
+  }
+
+  #sessionOf({ peer }: Http2Stream): ClientSession {
+    let session = this.#sessions.get(peer);
+    if (session === undefined) {
+      session = { upstream: undefined };
+      this.#sessions.set(peer, session);
+    }
+    return session;
+  }
+
+  #read(head: RequestHead): Reading {
+    const { headers, isReadonly } = this.#options;
+    if (!grpcContentType.test(head.contentType)) return { kind: "plain" };
+    if (headers.isLoop(head.get(viaField))) {
+      return { kind: "refused", code: StatusCode.failedPrecondition, message: loopText };
+    }
+    if (head.method !== "POST") {
+      // In grpc-go's words. Members reset such streams, and close a connection with too many resets, which other clients share.
+      const message = `http2Server.operateHeaders parsed a :method field: ${head.method} which should be POST`;
+      return { kind: "refused", code: StatusCode.internal, message };
+    }
+    const method = methodAt(head.path);
+    if (isReadonly && (method.kind === "write" || method.kind === "renewals")) {
+      return { kind: "refused", code: StatusCode.unimplemented, message: readonlyText };
+    }
+    const timeout = head.get("grpc-timeout");
+    return {
+      kind: "call",
+      request: new ReadRequest(head, method, {
+        timeoutMs: timeout === undefined ? undefined : parseTimeoutMs(timeout),
+        headers,
+      }),
+      isChecked: isReadonly && method.kind === "depends",
+    };
+  }
+}
+
+class ReadRequest implements CallRequest {
+  readonly head: RequestHead;
+  readonly method: ProxiedMethod;
+  readonly timeoutMs: number | undefined;
+  readonly #forwarder: HeaderForwarder;
+  #plain: OutgoingHeaders | undefined;
+  #secure: OutgoingHeaders | undefined;
+
+  constructor(
+    head: RequestHead,
+    method: ProxiedMethod,
+    options: { readonly timeoutMs: number | undefined; readonly headers: HeaderForwarder },
+  ) {
+    // Compressed messages cannot be tracked, so such streams are forwarded unchanged.
+    const encoding = head.get("grpc-encoding") ?? "identity";
+    const isFollowed = method.kind === "watch" || method.kind === "renewals";
+    this.head = head;
+    this.method = isFollowed && encoding !== "identity" ? { kind: "write" } : method;
+    this.timeoutMs = options.timeoutMs;
+    this.#forwarder = options.headers;
+  }
+
+  headers(isSecure: boolean): OutgoingHeaders {
+    const known = isSecure ? this.#secure : this.#plain;
+    if (known !== undefined) return known;
+    const made = this.#forwarder.request(this.head, isSecure);
+    if (isSecure) this.#secure = made;
+    else this.#plain = made;
+    return made;
+  }
+}

@@ -1,0 +1,84 @@
+import type { Clock, StatusCode, Timer } from "../../../platform/base/index.ts";
+import { errorTrailers, StatusError } from "../../../wire/grpc/index.ts";
+import type { Http2Stream, OutgoingHeaders, RequestHead } from "../../../wire/http2/index.ts";
+import { callLimits } from "../limits.ts";
+import type { ClientSession, MemberPool } from "../members/member-pool.ts";
+import type { ProxiedMethod } from "../methods.ts";
+import type { HeldBytes } from "./held-bytes.ts";
+
+/** What all calls share. */
+export interface CallWorld {
+  readonly clock: Clock;
+  readonly pool: MemberPool;
+  readonly held: HeldBytes;
+  /** Called once for each call with gRPC's status if this proxy ended it, undefined if a member or the client did. */
+  ended(status: StatusCode | undefined): void;
+}
+
+/** Parsed request headers, shared by all requests with equal headers. */
+export interface CallRequest {
+  readonly head: RequestHead;
+  readonly method: ProxiedMethod;
+  readonly timeoutMs: number | undefined;
+  /** The headers to send to a member, with or without TLS. */
+  headers(isSecure: boolean): OutgoingHeaders;
+}
+
+export interface CallStart {
+  readonly client: Http2Stream;
+  readonly request: CallRequest;
+  readonly session: ClientSession;
+}
+
+/** Ends a call on behalf of the members. @param hasHead whether the client has the response's head already */
+export function endCall(
+  client: Http2Stream,
+  { code, message, hasHead }: { code: StatusCode; message: string; hasHead: boolean },
+): void {
+  client.finish(errorTrailers(new StatusError(code, message), [], !hasHead));
+}
+
+/** A request that waits until a member can serve it. */
+export class MemberWait {
+  readonly #stopWaiting: () => void;
+  readonly #timer: Timer;
+
+  /** Calls `tryAgain` once there may be a member, or `giveUp` after some time. */
+  constructor(
+    { clock, pool }: CallWorld,
+    { tryAgain, giveUp, leftMs }: { tryAgain(): void; giveUp(): void; leftMs: number },
+  ) {
+    this.#timer = clock.after(leftMs, () => {
+      this.#stopWaiting();
+      giveUp();
+    });
+    this.#stopWaiting = pool.wait(() => {
+      this.#timer.cancel();
+      tryAgain();
+    });
+  }
+
+  cancel(): void {
+    this.#timer.cancel();
+    this.#stopWaiting();
+  }
+}
+
+/** Why no member can serve, for clients. */
+export function nobodyText({ pool }: CallWorld): string {
+  const members = pool.upstreams.map(({ url, failure, fitness }) => {
+    return `${url}: ${failure === "" ? fitness : failure}`;
+  });
+  return `etcdproxy: no member can be reached (${members.length === 0 ? "none is known" : members.join("; ")})`;
+}
+
+export function isCrowded({ pool }: CallWorld): boolean {
+  return pool.waitingCount >= callLimits.waitingMax;
+}
+
+export const crowdedText = "etcdproxy: too many requests wait for a member";
+export const lostText = "etcdproxy: the connection to the member was lost";
+export const unfinishedText = "etcdproxy: too many unfinished messages on this connection";
+export const heldText = "etcdproxy: too many clients do not read their responses";
+/** etcd's v2 proxy returns HTTP 501 here, which corresponds to gRPC's UNIMPLEMENTED. */
+export const readonlyText = "etcdproxy: this proxy is read-only (--proxy=readonly)";

@@ -1,0 +1,146 @@
+import { type MonotonicMs, StatusCode } from "../../../platform/base/index.ts";
+import { ErrorCode, type ResponseHead } from "../../../wire/http2/index.ts";
+import { callLimits } from "../limits.ts";
+import type { Upstream } from "../upstream/upstream.ts";
+import { type CallStart, type CallWorld, lostText } from "./call-world.ts";
+import { copyBytes } from "./copy-bytes.ts";
+import { responseHeaders, withTimeout } from "./headers.ts";
+import { MemberStay, Relay } from "./relay.ts";
+
+/**
+ * A call of any kind, streamed in both directions. The request is buffered until a member responds. It is retried only if it is a read, or
+ * if no member can have executed it.
+ */
+export class ForwardedCall extends Relay<Attempt> {
+  /** The request so far; undefined once it cannot be sent again. */
+  #kept: Buffer[] | undefined = [];
+  #keptBytes = 0;
+  #isWhole: boolean;
+  /** Set when the request first has to wait. */
+  #deadlineMs: MonotonicMs | undefined;
+
+  constructor(start: CallStart, world: CallWorld, isWhole: boolean) {
+    super(start, world);
+    this.#isWhole = isWhole;
+    this.send();
+  }
+
+  // From the client
+
+  onRequestData(bytes: Buffer, start: number, end: number, isLast: boolean): void {
+    const length = end - start;
+    this.#isWhole = isLast;
+    if (this.#kept !== undefined) this.#keep(bytes, start, end);
+    const member = this.stay?.member;
+    if (member === undefined) {
+      this.owedBytes += length;
+      return;
+    }
+    if (copyBytes(member, bytes, start, end)) this.requestBuffer.consume(length);
+    else this.owedBytes += length;
+    if (isLast) member.finish();
+  }
+
+  // From the member
+
+  override head(head: ResponseHead): void {
+    this.#kept = undefined;
+    super.head(head);
+  }
+
+  /** @returns false if the client's queue is long */
+  pass(bytes: Buffer, start: number, end: number): boolean {
+    return copyBytes(this.client, bytes, start, end);
+  }
+
+  ended(trailers: ResponseHead | undefined): void {
+    this.isOver = true;
+    this.client.finish(trailers && responseHeaders(trailers));
+    this.world.ended(undefined);
+  }
+
+  /** @param isUntouched - The member cannot have executed anything. */
+  lost(isUntouched: boolean): void {
+    this.stay = undefined;
+    if ((isUntouched || this.#isRead) && this.#isRepeatable) this.send();
+    else this.fail(StatusCode.unavailable, lostText);
+  }
+
+  /** Whether to retry a read: this member is unavailable and another one is available. */
+  mayAskAnother(upstream: Upstream): boolean {
+    return this.#isRead && this.#isRepeatable && this.world.pool.hasBetterThan(upstream);
+  }
+
+  get #isRead(): boolean {
+    return this.start.request.method.kind === "read";
+  }
+
+  get #isRepeatable(): boolean {
+    return this.#kept !== undefined && this.attempts < callLimits.attemptsMax;
+  }
+
+  #keep(bytes: Buffer, start: number, end: number): void {
+    this.#keptBytes += end - start;
+    // Without a member this is the only copy.
+    const isKept = this.#keptBytes <= callLimits.keptBytesMax || this.stay === undefined;
+    if (isKept) this.#kept!.push(bytes.subarray(start, end));
+    else this.#kept = undefined;
+  }
+
+  protected send(): void {
+    const { request, session } = this.start;
+    const upstream = this.world.pool.upstreamFor(session);
+    const connection = upstream?.connection();
+    if (upstream === undefined || connection === undefined) {
+      const timeoutMs = request.timeoutMs ?? Number.POSITIVE_INFINITY;
+      this.#deadlineMs ??= this.world.clock.monotonicMs() + timeoutMs;
+      this.waitForMember(Math.min(callLimits.memberWaitMs, this.#leftMs()));
+      return;
+    }
+    this.attempts++;
+    const isBodyless = this.#isWhole && this.#keptBytes === 0;
+    const all = request.headers(connection.peer.isEncrypted);
+    const headers = this.#deadlineMs === undefined ? all : withTimeout(all, this.#leftMs());
+    const attempt = new Attempt(this, upstream, this.world);
+    attempt.member = connection.request(headers, attempt, isBodyless);
+    this.stay = attempt;
+    if (this.#keptBytes === 0) return;
+    const { member } = attempt;
+    if (member.sendPieces(this.#kept ?? [])) this.memberDrained();
+    if (this.#keptBytes > callLimits.keptBytesMax) this.#kept = undefined;
+    if (this.#isWhole) member.finish();
+  }
+
+  #leftMs(): number {
+    return this.#deadlineMs! - this.world.clock.monotonicMs();
+  }
+}
+
+class Attempt extends MemberStay<ForwardedCall> {
+  #hasHead = false;
+
+  onHead(head: ResponseHead, isLast: boolean): void {
+    if (!isLast) {
+      this.#hasHead = true;
+      this.relay.head(head);
+      return;
+    }
+    const isRefusal = !this.#hasHead && head.get("grpc-status") === "14";
+    this.end();
+    if (isRefusal && this.relay.mayAskAnother(this.upstream)) this.relay.lost(false);
+    else this.relay.ended(head);
+  }
+
+  onData(bytes: Buffer, start: number, end: number, isLast: boolean): void {
+    this.passed(end - start, this.relay.pass(bytes, start, end));
+    if (!isLast || this.isOver) return;
+    this.end();
+    this.relay.ended(undefined);
+  }
+
+  onReset(code: ErrorCode): void {
+    if (this.isOver) return;
+    this.end();
+    this.relay.lost(code === ErrorCode.refusedStream && !this.#hasHead);
+  }
+}

@@ -1,0 +1,129 @@
+// Header forwarding. Headers pass unchanged, except for the marks that this proxy adds to detect loops.
+import {
+  ConstantHeaders,
+  type HeaderField,
+  type HeaderPair,
+  type OutgoingHeaders,
+  type RequestHead,
+  type ResponseHead,
+} from "../../../wire/http2/index.ts";
+import { callLimits } from "../limits.ts";
+
+/** Fields whose values are the same for many requests or responses. */
+const commonNames = new Set([
+  "accept-encoding",
+  "client-api-version",
+  "content-type",
+  "grpc-accept-encoding",
+  "grpc-encoding",
+  "hasleader",
+  "te",
+  "trailer",
+  "user-agent",
+]);
+
+/** Lists made only of common fields are sent compressed. They are never evicted, so their number is limited. */
+class CommonHeaders {
+  readonly #known = new Map<string, ConstantHeaders>();
+
+  of(pairs: readonly HeaderPair[]): OutgoingHeaders {
+    const key = pairs.map(([name, value]) => `${name}\0${value}`).join("\0");
+    const known = this.#known.get(key);
+    if (known !== undefined) return known;
+    if (this.#known.size >= callLimits.commonHeadersMax) return pairs;
+    const made = new ConstantHeaders(pairs);
+    this.#known.set(key, made);
+    return made;
+  }
+}
+
+const common = new CommonHeaders();
+
+/** RFC 9110 section 7.6.3: every proxy adds its name here. */
+export const viaField = "via";
+
+/**
+ * With authentication enabled, members identify a client without a token by its certificate, which here is the proxy's. This field prevents
+ * that. etcd's JSON gateway sets it for the same reason.
+ */
+const certificateIsNoUser: HeaderPair = ["grpcgateway-accept", "application/grpc"];
+
+export class HeaderForwarder {
+  readonly #mark: string;
+
+  /** `id` identifies this proxy, and is unique among all proxies. */
+  constructor(id: string) {
+    this.#mark = `2 ${id}`;
+  }
+
+  /** The request has come from this proxy itself. */
+  isLoop(via: string | undefined): boolean {
+    return via?.includes(this.#mark) === true;
+  }
+
+  /** The value of `via` for a forwarded request. */
+  via(before: string | undefined): string {
+    return before === undefined ? this.#mark : `${before}, ${this.#mark}`;
+  }
+
+  /** @param isSecure whether the member is reached over TLS */
+  request(head: RequestHead, isSecure: boolean): OutgoingHeaders {
+    const pairs: HeaderPair[] = [
+      [":method", head.method],
+      [":scheme", isSecure ? "https" : "http"],
+      [":path", head.path],
+      [":authority", head.authority],
+    ];
+    const via = head.get(viaField);
+    // The length is already checked against the body. Dropping it lets requests with different messages share headers.
+    const fields = head.fields.filter(({ name }) => name !== "content-length");
+    addFields(pairs, fields);
+    pairs.push([viaField, this.via(via)]);
+    if (isSecure) pairs.push(certificateIsNoUser);
+    return via === undefined && areCommon(fields) ? common.of(pairs) : pairs;
+  }
+}
+
+function addFields(pairs: HeaderPair[], fields: readonly HeaderField[]): void {
+  for (const { name, value } of fields) {
+    if (name !== viaField && name !== "host") pairs.push([name, value]);
+  }
+}
+
+function areCommon(fields: readonly HeaderField[]): boolean {
+  return fields.every(({ name }) => commonNames.has(name));
+}
+
+class ReadResponse {
+  readonly headers: OutgoingHeaders;
+
+  constructor(headers: OutgoingHeaders) {
+    this.headers = headers;
+  }
+}
+
+/** A response's head or trailers. Equal ones are interpreted once. */
+export function responseHeaders(head: ResponseHead): OutgoingHeaders {
+  if (!(head.reading instanceof ReadResponse)) head.reading = new ReadResponse(read(head));
+  return (head.reading as ReadResponse).headers;
+}
+
+function read({ status, fields }: ResponseHead): OutgoingHeaders {
+  const pairs: HeaderPair[] = status > 0 ? [[":status", String(status)]] : [];
+  addFields(pairs, fields);
+  const isCommon = fields.every(
+    ({ name, value }) =>
+      commonNames.has(name) ||
+      (name === "grpc-status" && value === "0") ||
+      (name === "grpc-message" && value === ""),
+  );
+  return isCommon ? common.of(pairs) : pairs;
+}
+
+/** The list with another `grpc-timeout`, for a request that has waited. */
+export function withTimeout(headers: OutgoingHeaders, leftMs: number): OutgoingHeaders {
+  const pairs = headers instanceof ConstantHeaders ? headers.fields : headers;
+  return pairs.map(([name, value]) =>
+    name === "grpc-timeout" ? [name, `${Math.max(1, Math.ceil(leftMs))}m`] : [name, value],
+  );
+}

@@ -1,0 +1,75 @@
+import { StatusCode } from "../../../platform/base/index.ts";
+import type { StreamReceiver } from "../../../wire/http2/index.ts";
+import { ProtobufError } from "../../../wire/protobuf/index.ts";
+import { callLimits } from "../limits.ts";
+import { type CallStart, type CallWorld, endCall, readonlyText } from "./call-world.ts";
+import { ForwardedCall } from "./forwarded-call.ts";
+import { prefixBytes } from "./message-splitter.ts";
+
+/** Holds a unary request at a read-only proxy until its message shows whether it writes. */
+export class ReadCheck implements StreamReceiver {
+  readonly #start: CallStart;
+  readonly #world: CallWorld;
+  readonly #chunks: Buffer[] = [];
+  #bytes = 0;
+  #call: ForwardedCall | undefined;
+  #isRefused = false;
+
+  constructor(start: CallStart, world: CallWorld, isWhole: boolean) {
+    this.#start = start;
+    this.#world = world;
+    if (isWhole) this.#decide();
+  }
+
+  onData(bytes: Buffer, start: number, end: number, isLast: boolean): void {
+    if (this.#isRefused) return;
+    this.#chunks.push(bytes.subarray(start, end));
+    this.#bytes += end - start;
+    // Its window stays closed until a member has the request.
+    if (this.#bytes > callLimits.checkedBytesMax) this.#refuse();
+    else if (isLast) this.#decide();
+  }
+
+  onTrailers(): void {
+    this.#decide();
+  }
+
+  onReset(): void {
+    this.#call?.onReset();
+  }
+
+  onDrain(): void {
+    this.#call?.onDrain();
+  }
+
+  #decide(): void {
+    const body = Buffer.concat(this.#chunks);
+    if (!this.#isRead(body)) {
+      this.#refuse();
+      return;
+    }
+    this.#call = new ForwardedCall(this.#start, this.#world, false);
+    this.#call.onData(body, 0, body.length, true);
+  }
+
+  #isRead(body: Buffer): boolean {
+    // Exactly one uncompressed message: bytes after it would be decoded here, but not by the member.
+    const isOneMessage =
+      body.length >= prefixBytes &&
+      body[0] === 0 &&
+      body.readUInt32BE(1) === body.length - prefixBytes;
+    try {
+      return isOneMessage && this.#start.request.method.isRead!(body.subarray(prefixBytes));
+    } catch (error) {
+      if (!(error instanceof ProtobufError)) throw error;
+      return false;
+    }
+  }
+
+  #refuse(): void {
+    this.#isRefused = true;
+    const code = StatusCode.unimplemented;
+    endCall(this.#start.client, { code, message: readonlyText, hasHead: false });
+    this.#world.ended(code);
+  }
+}

@@ -1,0 +1,121 @@
+import type { Http2Stream } from "../../../wire/http2/index.ts";
+import { callLimits } from "../limits.ts";
+import { prefixBytes } from "./message-splitter.ts";
+
+export interface RequestSink {
+  /** Request bytes that may go to a member. Call `RequestBuffer.consume` when it can accept more. */
+  onRequestData(bytes: Buffer, start: number, end: number, isLast: boolean): void;
+  /** The client's connection holds too many unfinished requests. Nothing follows. */
+  onTooManyUnfinished(): void;
+}
+
+const noBytes = Buffer.alloc(0);
+
+/**
+ * Holds back request messages until they are complete, and a method's only request until its body ends. A member limits unfinished requests
+ * per connection, and clients of a proxy share one. Here they count against the limit of the client's own connection.
+ */
+export class RequestBuffer {
+  readonly #client: Http2Stream;
+  readonly #sink: RequestSink;
+  readonly #isSingle: boolean;
+  /** `#buffer[0..#filled)` is held back. It is a copy, because a view would keep a whole chunk of the socket in memory. */
+  #buffer: Buffer = noBytes;
+  #filled = 0;
+  /** Passed on, and already returned to the client's window. They count as held until the sink consumes them. */
+  #prepaidBytes = 0;
+  /** Progress in the current message: bytes of its prefix that were seen, and the length in it, then the bytes to come. */
+  #prefixSeen = 0;
+  #leftBytes = 0;
+  #state: "buffering" | "passing" | "rejected" = "buffering";
+
+  /** `isSingle`: the method takes one request, not a stream of them. */
+  constructor(
+    client: Http2Stream,
+    sink: RequestSink,
+    { isSingle }: { readonly isSingle: boolean },
+  ) {
+    this.#client = client;
+    this.#sink = sink;
+    this.#isSingle = isSingle;
+  }
+
+  push(bytes: Buffer, start: number, end: number, isLast: boolean): void {
+    if (this.#state === "rejected") return;
+    const completeEnd =
+      isLast || this.#state === "passing" ? end : this.#findCompleteEnd(bytes, start, end);
+    if (isLast || completeEnd > start) {
+      this.#flush();
+      this.#sink.onRequestData(bytes, start, completeEnd, isLast);
+    }
+    if (completeEnd < end) this.#hold(bytes.subarray(completeEnd, end));
+  }
+
+  #flush(): void {
+    const [buffer, filled] = [this.#buffer, this.#filled];
+    if (filled === 0) return;
+    this.#buffer = noBytes;
+    this.#filled = 0;
+    this.#prepaidBytes += filled;
+    this.#client.hold(filled - buffer.length);
+    this.#sink.onRequestData(buffer, 0, filled, false);
+  }
+
+  /** The sink is done with so many bytes. */
+  consume(bytes: number): void {
+    const prepaid = Math.min(bytes, this.#prepaidBytes);
+    this.#prepaidBytes -= prepaid;
+    if (prepaid > 0) this.#client.hold(-prepaid);
+    this.#client.consume(bytes - prepaid);
+  }
+
+  /** The position up to which these bytes may be passed on; `start` if none may. */
+  #findCompleteEnd(bytes: Buffer, start: number, end: number): number {
+    let completeEnd = start;
+    for (let at = start; at < end; ) {
+      if (this.#prefixSeen < prefixBytes) {
+        if (this.#prefixSeen++ > 0) this.#leftBytes = 256 * this.#leftBytes + bytes[at]!;
+        at++;
+      } else {
+        const taken = Math.min(this.#leftBytes, end - at);
+        this.#leftBytes -= taken;
+        at += taken;
+      }
+      if (this.#prefixSeen < prefixBytes) continue;
+      if (this.#leftBytes > callLimits.bufferedMessageBytesMax) {
+        this.#state = "passing";
+        return end;
+      }
+      if (this.#leftBytes > 0) continue;
+      this.#prefixSeen = 0;
+      if (!this.#isSingle) completeEnd = at;
+    }
+    return completeEnd;
+  }
+
+  #hold(bytes: Buffer): void {
+    const needBytes = this.#filled + bytes.length;
+    if (needBytes > this.#buffer.length && !this.#grow(needBytes)) {
+      this.#state = "rejected";
+      this.#client.hold(-this.#buffer.length);
+      this.#buffer = noBytes;
+      this.#filled = 0;
+      this.#sink.onTooManyUnfinished();
+      return;
+    }
+    this.#filled += bytes.copy(this.#buffer, this.#filled);
+    this.#client.consume(bytes.length);
+  }
+
+  /** At most four times what has arrived, so that a length alone costs nothing. */
+  #grow(needBytes: number): boolean {
+    const wantedBytes = Math.min(4 * needBytes, needBytes + this.#leftBytes);
+    // Growing by a quarter at least keeps copying linear for a body of many small messages.
+    const length = Math.max(wantedBytes, Math.floor(1.25 * this.#buffer.length));
+    if (!this.#client.hold(length - this.#buffer.length)) return false;
+    const larger = Buffer.allocUnsafe(length);
+    this.#buffer.copy(larger, 0, 0, this.#filled);
+    this.#buffer = larger;
+    return true;
+  }
+}

@@ -1,0 +1,216 @@
+import { type MonotonicMs, StatusCode } from "../../../platform/base/index.ts";
+import type { ResponseHead } from "../../../wire/http2/index.ts";
+import { callLimits } from "../limits.ts";
+import type { Movable, Upstream } from "../upstream/upstream.ts";
+import { type CallStart, type CallWorld, lostText } from "./call-world.ts";
+import { copyBytes } from "./copy-bytes.ts";
+import { responseHeaders } from "./headers.ts";
+import { type MessageSink, MessageSplitter, prefixBytes } from "./message-splitter.ts";
+import { MemberStay, Relay } from "./relay.ts";
+
+/** Tracks enough of a stream to resume it on another member. Messages are `bytes[start..end)`, without their prefix. */
+export interface StreamFollower {
+  /** Called for each message from the client. */
+  asked(bytes: Buffer, start: number, end: number): void;
+  /** Called for each message from the member. "drop": do not forward it. "broken": the stream cannot continue on this member. */
+  answered(bytes: Buffer, start: number, end: number): "pass" | "drop" | "broken";
+  /** Part of a message that is too long to be followed. */
+  missed(): void;
+  /** Messages, with prefixes, that bring another member to the same point; undefined if that is impossible. */
+  restore(): readonly Buffer[] | undefined;
+  /** A progress request, with its prefix; undefined if none is needed. */
+  askProgress(): Buffer | undefined;
+}
+
+/** A stream that resumes on another member when its member fails, leaves, or loses contact with the cluster. */
+export class StreamRelay extends Relay<Leg> implements Movable, MessageSink {
+  readonly #follower: StreamFollower;
+  readonly #fromClient = new MessageSplitter(this);
+  #isWhole: boolean;
+  #waitEndMs: MonotonicMs | undefined;
+
+  constructor(
+    start: CallStart,
+    world: CallWorld,
+    { follower, isWhole }: { readonly follower: StreamFollower; readonly isWhole: boolean },
+  ) {
+    super(start, world);
+    this.#follower = follower;
+    this.#isWhole = isWhole;
+    this.send();
+  }
+
+  // From the client
+
+  onRequestData(bytes: Buffer, start: number, end: number, isLast: boolean): void {
+    this.#isWhole = isLast;
+    this.owedBytes += end - start;
+    this.#fromClient.push(bytes, start, end);
+    if (this.stay?.isDrained === true) this.memberDrained();
+    if (isLast) this.stay?.member.finish();
+  }
+
+  onMessage(bytes: Buffer, start: number, end: number): void {
+    this.#follower.asked(bytes, start + prefixBytes, end);
+    this.#toMember(bytes, start, end);
+  }
+
+  onPiece(bytes: Buffer, start: number, end: number): void {
+    this.#follower.missed();
+    this.#toMember(bytes, start, end);
+  }
+
+  // Movable
+
+  move(): void {
+    const leg = this.stay;
+    if (leg === undefined || leg.isMidPiece) return;
+    if (this.isOver || !this.world.pool.hasBetterThan(leg.upstream)) return;
+    leg.cancel();
+    this.lost();
+  }
+
+  keepUp(): void {
+    const leg = this.stay;
+    if (leg === undefined || !leg.isDrained || this.#fromClient.isMidPiece) return;
+    const question = this.#follower.askProgress();
+    if (question !== undefined) leg.isDrained = leg.member.sendPieces([question]);
+  }
+
+  // From the member
+
+  /** @returns false if the client's queue is long */
+  message(bytes: Buffer, start: number, end: number): boolean {
+    this.attempts = 0;
+    const verdict = this.#follower.answered(bytes, start + prefixBytes, end);
+    if (verdict === "pass") return copyBytes(this.client, bytes, start, end);
+    if (verdict === "broken") this.fail(StatusCode.unavailable, lostText);
+    return true;
+  }
+
+  piece(bytes: Buffer, start: number, end: number): boolean {
+    this.#follower.missed();
+    return copyBytes(this.client, bytes, start, end);
+  }
+
+  /** The member has ended the stream. */
+  ended(trailers: ResponseHead, upstream: Upstream): void {
+    const status = trailers.get("grpc-status");
+    const isPassing = status === "14" || status === "1";
+    if (isPassing && this.world.pool.hasBetterThan(upstream)) {
+      this.lost();
+      return;
+    }
+    this.isOver = true;
+    this.client.finish(
+      this.hasHead && trailers.status > 0
+        ? trailers.fields.map(({ name, value }) => [name, value] as const)
+        : responseHeaders(trailers),
+    );
+    this.world.ended(undefined);
+  }
+
+  /** The stream has left its member. */
+  lost(): void {
+    this.stay = undefined;
+    if (this.isOver) return;
+    if (this.#fromClient.isMidPiece || this.attempts >= callLimits.attemptsMax) {
+      this.fail(StatusCode.unavailable, lostText);
+    } else this.send();
+  }
+
+  left(upstream: Upstream): void {
+    upstream.movables.delete(this);
+  }
+
+  #toMember(bytes: Buffer, start: number, end: number): void {
+    const leg = this.stay;
+    if (leg !== undefined) leg.isDrained = copyBytes(leg.member, bytes, start, end);
+  }
+
+  protected send(): void {
+    const upstream = this.world.pool.upstreamFor(this.start.session);
+    const connection = upstream?.connection();
+    if (upstream === undefined || connection === undefined) {
+      const nowMs = this.world.clock.monotonicMs();
+      this.#waitEndMs ??= nowMs + callLimits.memberWaitMs;
+      this.waitForMember(this.#waitEndMs - nowMs);
+      return;
+    }
+    const restored = this.#follower.restore();
+    if (restored === undefined) {
+      this.fail(StatusCode.unavailable, lostText);
+      return;
+    }
+    this.attempts++;
+    this.#waitEndMs = undefined;
+    const leg = new Leg(this, upstream, this.world);
+    const headers = this.start.request.headers(connection.peer.isEncrypted);
+    leg.member = connection.request(headers, leg, false);
+    this.stay = leg;
+    upstream.movables.add(this);
+    if (restored.length > 0) leg.isDrained = leg.member.sendPieces(restored);
+    if (leg.isDrained) this.memberDrained();
+    if (this.#isWhole) leg.member.finish();
+  }
+}
+
+class Leg extends MemberStay<StreamRelay> implements MessageSink {
+  /** Whether the member's queue is short. */
+  isDrained = true;
+  readonly #splitter = new MessageSplitter(this);
+  #isClientDrained = true;
+
+  /** Whether the client has only a part of a message. */
+  get isMidPiece(): boolean {
+    return this.#splitter.isMidPiece;
+  }
+
+  onHead(head: ResponseHead, isLast: boolean): void {
+    if (this.isOver) return;
+    if (!isLast) {
+      this.relay.head(head);
+      return;
+    }
+    this.end();
+    this.relay.ended(head, this.upstream);
+  }
+
+  onData(bytes: Buffer, start: number, end: number, isLast: boolean): void {
+    if (this.isOver) return;
+    this.#splitter.push(bytes, start, end);
+    if (this.isOver) return;
+    this.passed(end - start, this.#isClientDrained);
+    if (isLast) this.onReset();
+  }
+
+  onMessage(bytes: Buffer, start: number, end: number): void {
+    if (!this.isOver) this.#isClientDrained = this.relay.message(bytes, start, end);
+  }
+
+  onPiece(bytes: Buffer, start: number, end: number): void {
+    if (!this.isOver) this.#isClientDrained = this.relay.piece(bytes, start, end);
+  }
+
+  onReset(): void {
+    if (this.isOver) return;
+    this.end();
+    if (this.isMidPiece) this.relay.fail(StatusCode.unavailable, lostText);
+    else this.relay.lost();
+  }
+
+  override onDrain(): void {
+    this.isDrained = true;
+    super.onDrain();
+  }
+
+  override returnOwed(): void {
+    this.#isClientDrained = true;
+    super.returnOwed();
+  }
+
+  protected override end(): void {
+    super.end();
+    this.relay.left(this.upstream);
+  }
+}

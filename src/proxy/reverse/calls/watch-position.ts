@@ -1,0 +1,144 @@
+// What the proxy reads of a watch stream's messages: https://github.com/etcd-io/etcd/blob/main/api/etcdserverpb/rpc.proto, WatchRequest and
+// WatchResponse. Events are not decoded, except for the revision of the last one.
+import { Reader, sizeVarint, writeVarint } from "../../../wire/protobuf/index.ts";
+
+type WatchQuestion =
+  /** `body`: the WatchCreateRequest. */
+  | { readonly kind: "create"; readonly body: Buffer; readonly startRevision: number }
+  | { readonly kind: "cancel"; readonly watchId: number }
+  | { readonly kind: "progress" }
+  | { readonly kind: "unknown" };
+
+export interface WatchAnswer {
+  readonly revision: number;
+  readonly watchId: number;
+  readonly isCreated: boolean;
+  readonly isCanceled: boolean;
+  /** The response goes on in the next message. */
+  readonly isFragment: boolean;
+  /** Revision of the last event; 0 without events. */
+  readonly lastRevision: number;
+}
+
+const where = "etcdserverpb.Watch";
+const delimited = 2;
+const varint = 0;
+const tagOf = (number: number, wireType: number): number => (number << 3) | wireType;
+
+/** Skips a field's value. */
+function skip(reader: Reader, tag: number): void {
+  if ((tag & 7) === varint) reader.uint64(where);
+  else if ((tag & 7) === delimited) reader.leave(passOver(reader));
+  else reader.skip(tag, undefined, { name: where, fields: [] });
+}
+
+function passOver(reader: Reader): number {
+  const outer = reader.enter(where);
+  reader.at = reader.end;
+  return outer;
+}
+
+/** @throws {ProtobufError} */
+export function readWatchQuestion(bytes: Buffer, start: number, end: number): WatchQuestion {
+  const reader = new Reader(bytes, start, end);
+  let question: WatchQuestion = { kind: "unknown" };
+  while (reader.at < reader.end) {
+    const tag = reader.tag(where);
+    if (tag === tagOf(1, delimited)) {
+      const body = Buffer.from(reader.bytes(where));
+      question = { kind: "create", body, startRevision: numberIn(body, 3) };
+    } else if (tag === tagOf(2, delimited)) {
+      question = { kind: "cancel", watchId: numberIn(reader.bytes(where), 1) };
+    } else if (tag === tagOf(3, delimited)) {
+      reader.bytes(where);
+      question = { kind: "progress" };
+    } else skip(reader, tag);
+  }
+  return question;
+}
+
+/** The value of a varint field; the last one counts. */
+function numberIn(message: Buffer, number: number): number {
+  const reader = new Reader(message);
+  let value = 0;
+  while (reader.at < reader.end) {
+    const tag = reader.tag(where);
+    if (tag === tagOf(number, varint)) value = reader.int64Number(where);
+    else skip(reader, tag);
+  }
+  return value;
+}
+
+/** @throws {ProtobufError} */
+export function readWatchAnswer(bytes: Buffer, start: number, end: number): WatchAnswer {
+  const reader = new Reader(bytes, start, end);
+  const answer = {
+    ...{ revision: 0, watchId: 0, lastRevision: 0 },
+    ...{ isCreated: false, isCanceled: false, isFragment: false },
+  };
+  let lastEventAt = -1;
+  while (reader.at < reader.end) {
+    const at = reader.at;
+    const tag = reader.tag(where);
+    if (tag === tagOf(1, delimited)) answer.revision = numberIn(reader.bytes(where), 3);
+    else if (tag === tagOf(2, varint)) answer.watchId = reader.int64Number(where);
+    else if (tag === tagOf(3, varint)) answer.isCreated = reader.bool(where);
+    else if (tag === tagOf(4, varint)) answer.isCanceled = reader.bool(where);
+    else if (tag === tagOf(7, varint)) answer.isFragment = reader.bool(where);
+    else {
+      if (tag === tagOf(11, delimited)) lastEventAt = at;
+      skip(reader, tag);
+    }
+  }
+  if (lastEventAt >= 0) {
+    reader.at = lastEventAt;
+    answer.lastRevision = revisionOfEvent(reader);
+  }
+  return answer;
+}
+
+/** Event.kv.mod_revision */
+function revisionOfEvent(reader: Reader): number {
+  reader.tag(where);
+  const event = new Reader(reader.bytes(where));
+  let revision = 0;
+  while (event.at < event.end) {
+    const tag = event.tag(where);
+    if (tag === tagOf(2, delimited)) revision = numberIn(event.bytes(where), 3);
+    else skip(event, tag);
+  }
+  return revision;
+}
+
+/** A message with its prefix that holds `body` as field `number`. */
+function question(number: number, body: Buffer): Buffer {
+  const length = 1 + sizeVarint(body.length) + body.length;
+  const framed = Buffer.alloc(5 + length);
+  framed.writeUInt32BE(length, 1);
+  framed[5] = tagOf(number, delimited);
+  body.copy(framed, writeVarint(body.length, framed, 6));
+  return framed;
+}
+
+function field(number: number, value: number): Buffer {
+  const bytes = Buffer.alloc(1 + sizeVarint(value));
+  bytes[0] = tagOf(number, varint);
+  writeVarint(value, bytes, 1);
+  return bytes;
+}
+
+/** The same watch from `startRevision` on, with its ID. In protobuf the last value of a field counts. */
+export function createAgain(body: Buffer, startRevision: number, watchId: number): Buffer {
+  return question(1, Buffer.concat([body, field(3, startRevision), field(7, watchId)]));
+}
+
+/** The same request once more. */
+export function createFirst(body: Buffer): Buffer {
+  return question(1, body);
+}
+
+export function cancelAgain(watchId: number): Buffer {
+  return question(2, field(1, watchId));
+}
+
+export const progressAgain: Buffer = question(3, Buffer.alloc(0));

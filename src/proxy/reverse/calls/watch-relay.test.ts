@@ -1,0 +1,147 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { etcdserverpb, mvccpb } from "../../../wire/protobuf/index.ts";
+import { prefixBytes } from "./message-splitter.ts";
+import { Watchers } from "./watch-relay.ts";
+
+const { ResponseHeader, WatchCancelRequest, WatchCreateRequest, WatchProgressRequest } =
+  etcdserverpb;
+const { WatchRequest, WatchResponse } = etcdserverpb;
+const { Event, KeyValue } = mvccpb;
+
+class Stream {
+  readonly watchers = new Watchers();
+
+  create(fields: Partial<etcdserverpb.WatchCreateRequest> = {}): void {
+    const createRequest = WatchCreateRequest.create({ key: Buffer.from("k"), ...fields });
+    this.ask(WatchRequest.create({ createRequest }));
+  }
+
+  ask(request: etcdserverpb.WatchRequest): void {
+    const bytes = WatchRequest.encode(request);
+    this.watchers.asked(bytes, 0, bytes.length);
+  }
+
+  answer(fields: Partial<etcdserverpb.WatchResponse>, revision = 10): string {
+    const header = ResponseHeader.create({ revision });
+    const bytes = WatchResponse.encode(WatchResponse.create({ header, ...fields }));
+    return this.watchers.answered(bytes, 0, bytes.length);
+  }
+
+  /** What another member is asked; undefined: the stream cannot go on. */
+  restored(): etcdserverpb.WatchRequest[] | undefined {
+    return this.watchers
+      .restore()
+      ?.map((framed) => WatchRequest.decode(framed.subarray(prefixBytes)));
+  }
+}
+
+const eventAt = (modRevision: number) =>
+  Event.create({ kv: KeyValue.create({ key: Buffer.from("key"), modRevision }) });
+
+test("a watcher goes on after its last event, with its options and its ID", () => {
+  const stream = new Stream();
+  stream.create({ prevKv: true });
+  stream.create({ key: Buffer.from("other"), startRevision: 4n });
+  assert.equal(stream.answer({ created: true }), "pass");
+  assert.equal(stream.answer({ created: true, watchId: 1n }), "pass");
+  assert.equal(stream.answer({ watchId: 1n, events: [eventAt(7), eventAt(8)] }), "pass");
+  const [first, second] = stream.restored()!.map(({ createRequest }) => createRequest!);
+  assert.deepEqual(
+    [first!.watchId, first!.startRevision, first!.prevKv, first!.key.toString()],
+    [0n, 11n, true, "k"],
+  );
+  assert.deepEqual(
+    [second!.watchId, second!.startRevision, second!.key.toString()],
+    [1n, 9n, "other"],
+  );
+});
+
+test("the client does not hear that its watchers were created again", () => {
+  const stream = new Stream();
+  stream.create();
+  stream.answer({ created: true });
+  stream.create({ key: Buffer.from("new") });
+  assert.equal(stream.restored()!.length, 2);
+  assert.equal(stream.answer({ created: true }), "drop");
+  assert.equal(stream.answer({ created: true, watchId: 1n }), "pass");
+  assert.equal(stream.restored()!.length, 2);
+});
+
+test("a member that gives a watcher another ID, or refuses it, ends the stream", () => {
+  for (const fields of [{ watchId: 5n }, { canceled: true }]) {
+    const stream = new Stream();
+    stream.create();
+    stream.answer({ created: true });
+    stream.restored();
+    assert.equal(stream.answer({ created: true, ...fields }), "broken");
+  }
+});
+
+test("a stream does not go on in the middle of a fragmented response", () => {
+  const stream = new Stream();
+  stream.create({ fragment: true });
+  stream.answer({ created: true });
+  stream.answer({ fragment: true, events: [eventAt(11)] });
+  assert.equal(stream.restored(), undefined);
+  stream.answer({ events: [eventAt(11)] });
+  assert.equal(stream.restored()?.[0]?.createRequest?.startRevision, 12n);
+});
+
+test("canceled watchers do not come back, and a cancellation without an answer is sent again", () => {
+  const stream = new Stream();
+  for (const watchId of [0n, 1n]) {
+    stream.create();
+    stream.answer({ created: true, watchId });
+  }
+  const cancel = (watchId: bigint) =>
+    stream.ask(WatchRequest.create({ cancelRequest: WatchCancelRequest.create({ watchId }) }));
+  cancel(0n);
+  stream.answer({ canceled: true });
+  cancel(1n);
+  const restored = stream.restored()!;
+  assert.equal(restored.length, 2);
+  assert.equal(restored[0]!.createRequest?.watchId, 1n);
+  assert.equal(restored[1]!.cancelRequest?.watchId, 1n);
+});
+
+test("an idle watcher keeps up, and the client does not hear of it", () => {
+  const stream = new Stream();
+  assert.equal(stream.watchers.askProgress(), undefined);
+  stream.create();
+  stream.answer({ created: true });
+  const progress = (revision: number) => {
+    assert.notEqual(stream.watchers.askProgress(), undefined);
+    return stream.answer({ watchId: -1n }, revision);
+  };
+  assert.equal(progress(100), "drop");
+  // The second one proves the first.
+  assert.equal(progress(200), "drop");
+  assert.equal(stream.restored()?.[0]?.createRequest?.startRevision, 101n);
+  stream.answer({ created: true });
+  // Another member begins anew.
+  assert.equal(progress(150), "drop");
+  assert.equal(stream.restored()?.[0]?.createRequest?.startRevision, 101n);
+});
+
+test("a client that asks for progress gets one answer, even if the proxy has asked too", () => {
+  const stream = new Stream();
+  stream.create();
+  stream.answer({ created: true });
+  stream.watchers.askProgress();
+  stream.ask(WatchRequest.create({ progressRequest: WatchProgressRequest.create() }));
+  assert.equal(stream.answer({ watchId: -1n }), "pass");
+  assert.equal(stream.answer({ watchId: -1n }), "drop");
+});
+
+test("progress moves a watcher forward, and a request for it is sent again", () => {
+  const stream = new Stream();
+  stream.create();
+  stream.answer({ created: true });
+  stream.answer({}, 50);
+  assert.equal(stream.restored()?.[0]?.createRequest?.startRevision, 51n);
+  stream.ask(WatchRequest.create({ progressRequest: WatchProgressRequest.create() }));
+  assert.notEqual(stream.restored()?.[1]?.progressRequest, undefined);
+  stream.answer({ watchId: -1n }, 60);
+  assert.equal(stream.restored()!.length, 1);
+});

@@ -1,0 +1,167 @@
+import { ProtobufError } from "../../../wire/protobuf/index.ts";
+import type { CallStart, CallWorld } from "./call-world.ts";
+import { type StreamFollower, StreamRelay } from "./stream-relay.ts";
+import {
+  cancelAgain,
+  createAgain,
+  createFirst,
+  progressAgain,
+  readWatchAnswer,
+  readWatchQuestion,
+  type WatchAnswer,
+} from "./watch-position.ts";
+
+/** The watch ID in the response to a progress request. */
+const everyWatcher = -1;
+
+interface Watcher {
+  readonly body: Buffer;
+  /** The first revision that the client has not received. */
+  nextRevision: number;
+  /** The client has only a part of a response. */
+  isMidResponse: boolean;
+  isCancelAsked: boolean;
+  /** The watcher existed at the last stream-wide progress notification. */
+  hasSeenProgress: boolean;
+}
+
+/** A pending request to create a watcher. Members respond in order. */
+type Creation =
+  | { readonly kind: "new"; readonly body: Buffer; readonly startRevision: number }
+  /** Recreates, on another member, a watcher that the client already knows. */
+  | { readonly kind: "again"; readonly watchId: number };
+
+/** The watchers of a stream and their positions. */
+export class Watchers implements StreamFollower {
+  readonly #watchers = new Map<number, Watcher>();
+  #creations: Creation[] = [];
+  /** The client's pending progress requests. */
+  #progressAsked = 0;
+  /** The proxy's own progress request is pending. */
+  #isOwnAsked = false;
+  /** Revision of this member's last stream-wide progress notification. */
+  #progressRevision = 0;
+  #isFollowed = true;
+
+  asked(bytes: Buffer, start: number, end: number): void {
+    try {
+      const question = readWatchQuestion(bytes, start, end);
+      if (question.kind === "create") {
+        const { body, startRevision } = question;
+        this.#creations.push({ kind: "new", body, startRevision });
+      } else if (question.kind === "cancel") {
+        const watcher = this.#watchers.get(question.watchId);
+        if (watcher !== undefined) watcher.isCancelAsked = true;
+      } else if (question.kind === "progress") this.#progressAsked++;
+    } catch (error) {
+      this.#lose(error);
+    }
+  }
+
+  answered(bytes: Buffer, start: number, end: number): "pass" | "drop" | "broken" {
+    if (!this.#isFollowed) return "pass";
+    try {
+      const answer = readWatchAnswer(bytes, start, end);
+      if (answer.isCreated) return this.#created(answer);
+      if (answer.watchId === everyWatcher) return this.#progressed(answer.revision);
+      this.#advance(answer);
+    } catch (error) {
+      this.#lose(error);
+    }
+    return "pass";
+  }
+
+  missed(): void {
+    this.#isFollowed = false;
+  }
+
+  askProgress(): Buffer | undefined {
+    if (this.#watchers.size === 0 || !this.#isFollowed) return undefined;
+    this.#isOwnAsked = true;
+    return progressAgain;
+  }
+
+  restore(): readonly Buffer[] | undefined {
+    if (!this.#isFollowed) return undefined;
+    const watchers = [...this.#watchers].sort(([one], [other]) => one - other);
+    if (watchers.some(([, { isMidResponse }]) => isMidResponse)) return undefined;
+    // One answer will do for all.
+    this.#progressAsked = Math.min(this.#progressAsked, 1);
+    this.#progressRevision = 0;
+    this.#isOwnAsked = false;
+    for (const [, watcher] of watchers) watcher.hasSeenProgress = false;
+    const unanswered = this.#creations.filter((creation) => creation.kind === "new");
+    const again = watchers.map(([watchId]) => ({ kind: "again", watchId }) as const);
+    this.#creations = [...again, ...unanswered];
+    return [
+      // Watcher 0 comes first: a request without an ID gets the first free one.
+      ...watchers.map(([id, { body, nextRevision }]) => createAgain(body, nextRevision, id)),
+      ...watchers.filter(([, { isCancelAsked }]) => isCancelAsked).map(([id]) => cancelAgain(id)),
+      ...unanswered.map(({ body }) => createFirst(body)),
+      ...(this.#progressAsked > 0 ? [progressAgain] : []),
+    ];
+  }
+
+  #created(answer: WatchAnswer): "pass" | "drop" | "broken" {
+    const creation = this.#creations.shift();
+    if (creation?.kind === "again") {
+      return answer.isCanceled || answer.watchId !== creation.watchId ? "broken" : "drop";
+    }
+    if (creation === undefined) this.#isFollowed = false;
+    else if (!answer.isCanceled) {
+      this.#watchers.set(answer.watchId, {
+        body: creation.body,
+        nextRevision: creation.startRevision > 0 ? creation.startRevision : answer.revision + 1,
+        isMidResponse: false,
+        isCancelAsked: false,
+        hasSeenProgress: false,
+      });
+    }
+    return "pass";
+  }
+
+  /**
+   * Handles a stream-wide progress notification. Some upstream etcd releases send it too early, so only the previous notification's
+   * revision is trusted. Without progress, an idle watcher would have to resume at a revision compacted long ago.
+   */
+  #progressed(revision: number): "pass" | "drop" {
+    const before = this.#progressRevision;
+    this.#progressRevision = revision;
+    for (const watcher of this.#watchers.values()) {
+      if (watcher.hasSeenProgress)
+        watcher.nextRevision = Math.max(watcher.nextRevision, before + 1);
+      watcher.hasSeenProgress = true;
+    }
+    if (this.#progressAsked > 0) this.#progressAsked--;
+    else if (this.#isOwnAsked) {
+      this.#isOwnAsked = false;
+      return "drop";
+    }
+    return "pass";
+  }
+
+  #advance(answer: WatchAnswer): void {
+    const { watchId, isCanceled, isFragment, lastRevision, revision } = answer;
+    if (isCanceled) {
+      this.#watchers.delete(watchId);
+      return;
+    }
+    const watcher = this.#watchers.get(watchId);
+    if (watcher === undefined) return;
+    watcher.isMidResponse = isFragment;
+    if (lastRevision > 0) watcher.nextRevision = lastRevision + 1;
+    else if (!isFragment) watcher.nextRevision = Math.max(watcher.nextRevision, revision + 1);
+  }
+
+  #lose(error: unknown): void {
+    if (!(error instanceof ProtobufError)) throw error;
+    this.#isFollowed = false;
+  }
+}
+
+/** Watch: watchers resume on another member without gaps or duplicates. */
+export class WatchRelay extends StreamRelay {
+  constructor(start: CallStart, world: CallWorld, isWhole: boolean) {
+    super(start, world, { follower: new Watchers(), isWhole });
+  }
+}

@@ -1,0 +1,114 @@
+// What members get is one request, whatever the client wrote; and what may be repeated is.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { Agent, createServer, type IncomingMessage, type RequestListener } from "node:http";
+import { type AddressInfo, connect } from "node:net";
+import { text } from "node:stream/consumers";
+import { type TestContext, test } from "node:test";
+import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
+import { HeaderForwarder } from "../calls/headers.ts";
+import type { MemberPool } from "../members/member-pool.ts";
+import type { Upstream } from "../upstream/upstream.ts";
+import { HttpForwarder } from "./http-forwarder.ts";
+import { Http1Proxy } from "./http1-proxy.ts";
+import { PlainProxy } from "./plain-proxy.ts";
+
+async function listen(t: TestContext, server: ReturnType<typeof createServer>): Promise<number> {
+  server.listen(0, "127.0.0.1");
+  await once(server, "listening");
+  t.after(() => {
+    server.close();
+    server.closeAllConnections();
+  });
+  return (server.address() as AddressInfo).port;
+}
+
+/** A proxy in front of these members, each a function that answers. @returns the proxy's port */
+async function serve(t: TestContext, ...members: RequestListener[]): Promise<number> {
+  const upstreams = await Promise.all(
+    members.map(async (member) => {
+      const port = await listen(t, createServer(member));
+      return { url: `http://127.0.0.1:${port}`, onFailure: new Set(), failed() {} };
+    }),
+  );
+  let turn = 0;
+  const pool = {
+    upstreamFor: () => upstreams[turn++ % upstreams.length] as unknown as Upstream,
+  } as unknown as MemberPool;
+  const agent = new Agent({ keepAlive: true });
+  t.after(() => agent.destroy());
+  const proxy = new PlainProxy({
+    ...{ pool, headers: new HeaderForwarder("test"), isReadonly: false, answered() {} },
+    access: { hosts: ["*"], corsOrigins: undefined },
+    metrics: async () => "",
+    forwarder: new HttpForwarder({
+      ...{ pool, clock: new ManualClock(), readTimeoutMs: 0 },
+      wayTo: () => ({ agent, host: undefined }),
+    }),
+  });
+  const front = new Http1Proxy(proxy, assert.ifError);
+  const listener = createServer();
+  // The proxy gets sockets, as it does from the listener of HTTP/2.
+  listener.removeAllListeners("connection");
+  listener.on("connection", (socket) => front.emit("connection", socket));
+  t.after(() => front.closeAllConnections());
+  return listen(t, listener);
+}
+
+async function exchange(port: number, request: string): Promise<string> {
+  const socket = connect(port, "127.0.0.1");
+  socket.write(request);
+  return text(socket);
+}
+
+test("a body is never read as another request", async (t) => {
+  const seen: string[] = [];
+  const member = async (incoming: IncomingMessage, outgoing: { end(text: string): void }) => {
+    seen.push(`${incoming.method} ${incoming.url} ${await text(incoming)}`);
+    outgoing.end("ok");
+  };
+  const port = await serve(t, (incoming, outgoing) => void member(incoming, outgoing));
+  const inner = "GET /inner HTTP/1.1\r\nHost: x\r\n\r\n";
+  const rest = "Host: x\r\nConnection: close\r\n";
+  const chunked = `Transfer-Encoding: chunked\r\n\r\n${inner.length.toString(16)}\r\n${inner}\r\n0\r\n\r\n`;
+  for (const method of ["GET", "DELETE", "POST", "PUT"]) {
+    await exchange(port, `${method} /a HTTP/1.1\r\n${rest}${chunked}`);
+    await exchange(
+      port,
+      `${method} /b HTTP/1.1\r\n${rest}Content-Length: ${inner.length}\r\n\r\n${inner}`,
+    );
+  }
+  const expected = ["GET", "DELETE", "POST", "PUT"].flatMap((method) => [
+    `${method} /a ${inner}`,
+    `${method} /b ${inner}`,
+  ]);
+  assert.deepEqual(seen, expected);
+});
+
+test("reads go to another member if the first one breaks off, writes do not", async (t) => {
+  let writes = 0;
+  const broken: RequestListener = (incoming) => {
+    if (incoming.method !== "GET") writes++;
+    incoming.socket.destroy();
+  };
+  const port = await serve(t, broken, (_, outgoing) => void outgoing.end("from the second"));
+  const ask = (method: string) =>
+    exchange(port, `${method} /v2/keys/a HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n`);
+  assert.match(await ask("GET"), /^HTTP\/1.1 200.*from the second/s);
+  assert.match(await ask("PUT"), /^HTTP\/1.1 502/);
+  assert.equal(writes, 1);
+});
+
+test("a request shows where it came from", async (t) => {
+  const port = await serve(
+    t,
+    ({ headers }, outgoing) => void outgoing.end(JSON.stringify(headers)),
+  );
+  const request = "GET / HTTP/1.1\r\nHost: me\r\nConnection: close, X-Hop\r\nX-Hop: 1\r\n\r\n";
+  const [, body = ""] = (await exchange(port, request)).split("\r\n\r\n");
+  const headers = JSON.parse(/\{.*\}/.exec(body)![0]) as Record<string, string>;
+  assert.equal(headers.host, "me");
+  assert.equal(headers["x-forwarded-for"], "127.0.0.1");
+  assert.equal(headers.via, "2 test");
+  assert.equal(headers["x-hop"], undefined);
+});

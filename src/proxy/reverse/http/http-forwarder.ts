@@ -1,0 +1,176 @@
+import {
+  type Agent,
+  type ClientRequest,
+  type IncomingMessage,
+  type OutgoingHttpHeaders,
+  request as openRequest,
+  type RequestOptions,
+} from "node:http";
+import type { Readable } from "node:stream";
+import type { Clock } from "../../../platform/base/index.ts";
+import { callLimits, httpLimits } from "../limits.ts";
+import type { ClientSession, MemberPool } from "../members/member-pool.ts";
+import type { Upstream } from "../upstream/upstream.ts";
+
+/** A request on its way to a member, whichever HTTP version it came by. */
+interface ForwardedRequest {
+  readonly method: string;
+  /** Path and query as the client wrote them. */
+  readonly target: string;
+  readonly headers: OutgoingHttpHeaders;
+  readonly body: Readable;
+  /** undefined: unknown. */
+  readonly bodyBytes: number | undefined;
+  /** The request may be retried even after a member has received it. */
+  readonly isRead: boolean;
+  readonly session: ClientSession;
+  /** `listener` runs once if the client disconnects before the response is complete. */
+  onGone(listener: () => void): void;
+}
+
+/** How a member is reached over HTTP/1.1. */
+export interface WayToMember {
+  readonly agent: Agent;
+  /** What has to be in the Host header. undefined: what the client wrote. */
+  readonly host: string | undefined;
+}
+
+interface HttpForwarderOptions {
+  readonly pool: MemberPool;
+  readonly clock: Clock;
+  wayTo(url: URL): WayToMember;
+  /** How long a member may take for a response, or for the next part of it; 0: no timeout. */
+  readonly readTimeoutMs: number;
+}
+
+/** No member can take the request. */
+export class NoMemberError extends Error {
+  override readonly name = "NoMemberError";
+}
+
+/** Sends plain HTTP requests to members over HTTP/1.1. */
+export class HttpForwarder {
+  readonly #options: HttpForwarderOptions;
+
+  constructor(options: HttpForwarderOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * The response's head; its body follows.
+   * @throws {NoMemberError} if no member can be reached @throws {Error} if the member that had the request was lost
+   */
+  async forward(request: ForwardedRequest): Promise<IncomingMessage> {
+    const isKept = request.bodyBytes !== undefined && request.bodyBytes <= httpLimits.keptBytesMax;
+    const kept = isKept ? await readWhole(request.body) : undefined;
+    for (let attempt = 1; ; attempt++) {
+      const upstream = await this.#reach(request.session);
+      const framing = framingOf(kept?.length ?? request.bodyBytes);
+      const headers = { ...request.headers, ...framing };
+      const outgoing = this.open(upstream, { ...request, headers });
+      try {
+        return await this.#exchange(outgoing, request, kept);
+      } catch (error) {
+        const isUntouched = kept !== undefined && isDialFailure(error);
+        const mayRepeat = isUntouched || (kept !== undefined && request.isRead);
+        if (!mayRepeat || attempt >= callLimits.attemptsMax) throw error;
+        if (isDialFailure(error)) upstream.failed(String(error));
+      }
+    }
+  }
+
+  /** Opens a request to this member. The caller sends the body. */
+  open(
+    upstream: Upstream,
+    { method, target, headers }: Pick<ForwardedRequest, "method" | "target" | "headers">,
+  ): ClientRequest {
+    const { readTimeoutMs } = this.#options;
+    const url = new URL(upstream.url);
+    const isSecure = url.protocol === "https:" || url.protocol === "unixs:";
+    const place: RequestOptions = url.protocol.startsWith("unix")
+      ? { socketPath: `${url.host}${url.pathname}` }
+      : { host: url.hostname.replace(/^\[|\]$/g, ""), port: url.port };
+    const { agent, host } = this.#options.wayTo(url);
+    const outgoing = openRequest({
+      ...{ ...place, method, path: target, agent, setHost: false },
+      headers: host === undefined ? headers : { ...headers, host },
+      ...{ protocol: isSecure ? "https:" : "http:" },
+    });
+    // A member that hangs does not close connections.
+    const lose = (reason: string): void => void outgoing.destroy(new Error(reason));
+    upstream.onFailure.add(lose);
+    outgoing.once("close", () => upstream.onFailure.delete(lose));
+    if (readTimeoutMs > 0) {
+      outgoing.setTimeout(readTimeoutMs, () => {
+        outgoing.destroy(new Error(`no answer within ${readTimeoutMs} ms`));
+      });
+    }
+    return outgoing;
+  }
+
+  /** @throws {NoMemberError} */
+  async #reach(session: ClientSession): Promise<Upstream> {
+    const { pool, clock } = this.#options;
+    const endMs = clock.monotonicMs() + callLimits.memberWaitMs;
+    for (;;) {
+      const upstream = pool.upstreamFor(session);
+      if (upstream !== undefined) return upstream;
+      const leftMs = endMs - clock.monotonicMs();
+      if (leftMs <= 0 || pool.waitingCount >= callLimits.waitingMax) {
+        throw new NoMemberError("no member can be reached");
+      }
+      await new Promise<void>((resolve) => {
+        const timer = clock.after(leftMs, () => {
+          stopWaiting();
+          resolve();
+        });
+        const stopWaiting = pool.wait(() => {
+          timer.cancel();
+          resolve();
+        });
+      });
+    }
+  }
+
+  #exchange(
+    outgoing: ClientRequest,
+    { body, onGone }: ForwardedRequest,
+    kept: Buffer | undefined,
+  ): Promise<IncomingMessage> {
+    return new Promise((resolve, reject) => {
+      outgoing.once("response", resolve);
+      outgoing.on("error", reject);
+      onGone(() => outgoing.destroy());
+      if (kept !== undefined) outgoing.end(kept);
+      else body.pipe(outgoing);
+    });
+  }
+}
+
+/**
+ * Node would send the body of a DELETE or GET without its length, and the member would read it as another request. So the length is always
+ * given here, whatever the client wrote.
+ */
+function framingOf(bodyBytes: number | undefined): OutgoingHttpHeaders {
+  if (bodyBytes === undefined) return { "transfer-encoding": "chunked" };
+  return { "content-length": bodyBytes };
+}
+
+async function readWhole(body: Readable): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  for await (const chunk of body) chunks.push(chunk as Buffer);
+  return Buffer.concat(chunks);
+}
+
+const dialFailures = new Set([
+  "ECONNREFUSED",
+  "EHOSTUNREACH",
+  "ENETUNREACH",
+  "ENOENT",
+  "ENOTFOUND",
+]);
+
+/** Nothing was sent. */
+function isDialFailure(error: unknown): boolean {
+  return error instanceof Error && "code" in error && dialFailures.has(String(error.code));
+}

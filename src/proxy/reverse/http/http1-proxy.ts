@@ -1,0 +1,151 @@
+import { type IncomingMessage, Server, type ServerResponse, STATUS_CODES } from "node:http";
+import type { Duplex } from "node:stream";
+import {
+  type HttpAnswer,
+  isWebsocket,
+  onClientGone,
+  oneAtATime,
+  parseTarget,
+} from "../../../wire/http/index.ts";
+import type { OnInternalError } from "../../../wire/http2/index.ts";
+import type { ClientSession } from "../members/member-pool.ts";
+import { pairsOf } from "./forwarded-headers.ts";
+import type { PlainProxy } from "./plain-proxy.ts";
+
+/** As for a member's own HTTP/1.1 connections. */
+const headTimeoutMs = 10_000;
+const idleTimeoutMs = 60_000;
+const checkMs = 2_000;
+
+/** Serves HTTP/1.1 on sockets that are handed over by its "connection" event. Bodies and websockets pass as they are. */
+export class Http1Proxy extends Server {
+  readonly #proxy: PlainProxy;
+  readonly #sessions = new WeakMap<Duplex, ClientSession>();
+  readonly #tunnels = new Set<Duplex>();
+
+  constructor(proxy: PlainProxy, onInternalError: OnInternalError) {
+    super({
+      headersTimeout: headTimeoutMs,
+      keepAliveTimeout: idleTimeoutMs,
+      connectionsCheckingInterval: checkMs,
+      // Streaming clients may send for as long as they like.
+      requestTimeout: 0,
+      // After any other upgrade the proxy could not know what passes. Such a request is served as an ordinary one.
+      shouldUpgradeCallback: (incoming) => incoming.method === "GET" && isWebsocket(incoming),
+    });
+    this.#proxy = proxy;
+    this.on(
+      "request",
+      oneAtATime((incoming, outgoing) => {
+        this.#serve(incoming, outgoing).catch((error: unknown) => {
+          onInternalError(error);
+          outgoing.destroy();
+        });
+      }),
+    );
+    this.on("upgrade", (incoming, socket, head) => {
+      try {
+        this.#tunnel(incoming, socket, head);
+      } catch (error) {
+        onInternalError(error);
+        socket.destroy();
+      }
+    });
+    // Node checks timeouts only once a server listens, which this one never does.
+    this.emit("listening");
+  }
+
+  override closeAllConnections(): void {
+    super.closeAllConnections();
+    for (const socket of this.#tunnels) socket.destroy();
+  }
+
+  async #serve(incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
+    const answer = await this.#proxy.answer({
+      ...this.#request(incoming),
+      onGone: onClientGone(incoming, outgoing),
+    });
+    if (answer.kind === "own") {
+      sendOwn(outgoing, answer.answer);
+      incoming.resume();
+      return;
+    }
+    const { response, fields } = answer;
+    outgoing.writeHead(
+      response.statusCode ?? 502,
+      response.statusMessage,
+      [...fields].flatMap(([name, values]) => values.flatMap((value) => [name, value])),
+    );
+    outgoing.flushHeaders();
+    // A response that breaks off must not look complete.
+    response.on("error", () => outgoing.destroy());
+    response.on("aborted", () => outgoing.destroy());
+    response.pipe(outgoing);
+  }
+
+  #request(incoming: IncomingMessage) {
+    const { "content-length": length, "transfer-encoding": coding } = incoming.headers;
+    return {
+      bodyBytes: length !== undefined ? Number(length) : coding === undefined ? 0 : undefined,
+      method: incoming.method ?? "GET",
+      target: parseTarget(incoming.url ?? "/"),
+      fields: [...pairsOf(incoming.rawHeaders)],
+      host: incoming.headers.host ?? "",
+      isTls: "encrypted" in incoming.socket,
+      address: incoming.socket.remoteAddress ?? "",
+      body: incoming,
+      session: this.#sessionOf(incoming.socket),
+    };
+  }
+
+  #sessionOf(socket: Duplex): ClientSession {
+    const known = this.#sessions.get(socket) ?? { upstream: undefined };
+    this.#sessions.set(socket, known);
+    return known;
+  }
+
+  /** Tunnels a websocket. */
+  #tunnel(incoming: IncomingMessage, client: Duplex, head: Buffer): void {
+    client.on("error", () => client.destroy());
+    this.#tunnels.add(client);
+    client.once("close", () => this.#tunnels.delete(client));
+    const upgrade = this.#proxy.upgrade(this.#request(incoming));
+    if ("status" in upgrade) {
+      endWith(client, upgrade.status);
+      return;
+    }
+    client.once("close", () => upgrade.destroy());
+    upgrade.on("error", () => endWith(client, 502));
+    upgrade.once("response", (response) => {
+      response.on("error", () => client.destroy());
+      client.write(headText(response));
+      response.pipe(client.resume());
+    });
+    upgrade.once("upgrade", (response, member, rest) => {
+      member.on("error", () => client.destroy());
+      member.once("close", () => client.destroy());
+      client.once("close", () => member.destroy());
+      client.write(headText(response));
+      if (rest.length > 0) client.write(rest);
+      if (head.length > 0) member.write(head);
+      member.pipe(client).pipe(member);
+    });
+    upgrade.end();
+  }
+}
+
+function endWith(client: Duplex, status: number): void {
+  // Input is read and dropped, or the client's end of the connection would never be noticed.
+  client.resume().end(`HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nConnection: close\r\n\r\n`);
+}
+
+function headText({ statusCode, statusMessage, rawHeaders }: IncomingMessage): string {
+  const fields = [...pairsOf(rawHeaders)].map(([name, value]) => `${name}: ${value}\r\n`);
+  return `HTTP/1.1 ${statusCode} ${statusMessage}\r\n${fields.join("")}\r\n`;
+}
+
+function sendOwn(outgoing: ServerResponse, { status, headers, body }: HttpAnswer): void {
+  const text = typeof body === "string" || Buffer.isBuffer(body) ? body : "";
+  outgoing.writeHead(status, { ...headers, "Content-Length": Buffer.byteLength(text) });
+  outgoing.end(text);
+}

@@ -1,0 +1,89 @@
+import { Http2Body, Http2Outlet, type HttpAnswer, parseTarget } from "../../../wire/http/index.ts";
+import {
+  ErrorCode,
+  type HeaderPair,
+  type Http2Stream,
+  type OnInternalError,
+  type RequestHandler,
+  type RequestHead,
+} from "../../../wire/http2/index.ts";
+import type { PlainProxy } from "./plain-proxy.ts";
+
+/** Handles HTTP/2 requests that are not gRPC. Members get them over HTTP/1.1, which all of them serve. */
+export function http2Proxy(
+  proxy: PlainProxy,
+  onInternalError: OnInternalError,
+): RequestHandler["onRequest"] {
+  return (stream, head, isLast) => {
+    const body = new Http2Body(stream, isLast);
+    const outlet = new Http2Outlet(stream);
+    serve({ proxy, stream, head, isLast, body, outlet }).catch((error: unknown) => {
+      onInternalError(error);
+      stream.reset(ErrorCode.internalError);
+    });
+    return {
+      onData: (bytes, start, end, isLastData) =>
+        body.accept(bytes.subarray(start, end), { isLast: isLastData }),
+      onTrailers: () => body.accept(undefined, { isLast: true }),
+      onReset() {
+        outlet.lose();
+        body.destroy();
+      },
+      onDrain: () => outlet.drained(),
+    };
+  };
+}
+
+interface Exchange {
+  readonly proxy: PlainProxy;
+  readonly stream: Http2Stream;
+  readonly head: RequestHead;
+  readonly isLast: boolean;
+  readonly body: Http2Body;
+  readonly outlet: Http2Outlet;
+}
+
+async function serve({ proxy, stream, head, isLast, body, outlet }: Exchange): Promise<void> {
+  const answer = await proxy.answer({
+    method: head.method,
+    target: parseTarget(head.path),
+    fields: head.fields.map(({ name, value }) => [name, value] as const),
+    host: head.authority,
+    isTls: stream.peer.isEncrypted,
+    address: stream.peer.remoteAddress.replace(/:\d+$/, ""),
+    body,
+    bodyBytes: isLast ? 0 : head.contentLength,
+    session: { upstream: undefined },
+    onGone: (listener) => outlet.onGone(listener),
+  });
+  body.resume();
+  if (answer.kind === "own") {
+    sendOwn(outlet, answer.answer);
+    return;
+  }
+  const { response } = answer;
+  const fields = [...answer.fields].flatMap(([name, values]) =>
+    values.map((value): HeaderPair => [name, value]),
+  );
+  outlet.begin(response.statusCode ?? 502, fields);
+  try {
+    for await (const piece of response) {
+      if (outlet.isLost) return;
+      await outlet.write(piece as Buffer);
+    }
+    outlet.finish();
+  } catch (error) {
+    if (error !== response.errored && !outlet.isLost) throw error;
+    // The member's response broke off, and must not look complete.
+    stream.reset(ErrorCode.internalError);
+  }
+}
+
+function sendOwn(outlet: Http2Outlet, { status, headers, body }: HttpAnswer): void {
+  const fields = Object.entries(headers).map(
+    ([name, value]): HeaderPair => [name.toLowerCase(), value],
+  );
+  outlet.begin(status, fields);
+  void outlet.write(Buffer.from(typeof body === "string" || Buffer.isBuffer(body) ? body : ""));
+  outlet.finish();
+}

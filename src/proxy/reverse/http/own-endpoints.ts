@@ -1,0 +1,70 @@
+// What the proxy answers itself: its health and metrics, and the members it uses. Everything else goes to a member.
+import {
+  type HttpAnswer,
+  type HttpEndpoints,
+  type HttpRequest,
+  methodNotAllowed,
+  notFound,
+  textAnswer,
+} from "../../../wire/http/index.ts";
+import type { MemberPool } from "../members/member-pool.ts";
+
+export interface OwnSource {
+  readonly pool: MemberPool;
+  /** Prometheus text. */
+  metrics(): Promise<string>;
+}
+
+type Asked = Pick<HttpRequest, "method" | "path" | "query">;
+
+export function isOwnPath(path: string): boolean {
+  return Object.hasOwn(endpoints, path);
+}
+
+/** The answer at one of the proxy's own paths. */
+export async function ownAnswer(request: Asked, source: OwnSource): Promise<HttpAnswer> {
+  if (request.method !== "GET" && request.method !== "HEAD") return methodNotAllowed("GET");
+  return endpoints[request.path as keyof typeof endpoints](source, request);
+}
+
+/** Only the proxy's own paths. */
+export function ownEndpoints(source: OwnSource): HttpEndpoints {
+  return {
+    answer: (request) => (isOwnPath(request.path) ? ownAnswer(request, source) : notFound),
+    takesWebsocket: () => false,
+  };
+}
+
+const endpoints = {
+  "/metrics": async (source: OwnSource): Promise<HttpAnswer> => ({
+    status: 200,
+    headers: { "Content-Type": "text/plain; version=0.0.4; charset=utf-8" },
+    body: await source.metrics(),
+  }),
+  "/health": (source: OwnSource, { query }: Asked): HttpAnswer => {
+    const reason = troubleOf(source.pool, query.get("serializable") === "true");
+    const body = JSON.stringify({ health: reason === "" ? "true" : "false", reason });
+    if (reason !== "") return textAnswer(503, `${body}\n`);
+    return { status: 200, headers: { "Content-Type": "text/plain; charset=utf-8" }, body };
+  },
+  "/livez": (): HttpAnswer => textAnswer(200, "ok\n"),
+  "/readyz": ({ pool }: OwnSource): HttpAnswer => {
+    const reason = troubleOf(pool, false);
+    return reason === "" ? textAnswer(200, "ok\n") : textAnswer(503, `[-]members: ${reason}\n`);
+  },
+  /** As in etcd's v2 proxy. */
+  "/v2/config/local/proxy": ({ pool }: OwnSource): HttpAnswer => {
+    const used = pool.upstreams.filter(({ fitness }) => fitness !== "unfit");
+    const body = `${JSON.stringify({ endpoints: used.map(({ url }) => url) })}\n`;
+    return { status: 200, headers: { "Content-Type": "text/plain; charset=utf-8" }, body };
+  },
+} as const;
+
+/** Empty: requests can be served. */
+function troubleOf(pool: MemberPool, isSerializable: boolean): string {
+  const states = pool.upstreams.map(({ fitness }) => fitness);
+  if (states.every((fitness) => fitness === "unfit")) return "NO MEMBER CAN BE REACHED";
+  return isSerializable || states.some((fitness) => fitness === "fit" || fitness === "behind")
+    ? ""
+    : "RAFT NO LEADER";
+}

@@ -1,0 +1,150 @@
+import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from "node:http";
+import type { Readable } from "node:stream";
+import {
+  type AccessRules,
+  allowedAnswer,
+  corsHeaders,
+  type HttpAnswer,
+  hostRefusal,
+  type RequestTarget,
+  textAnswer,
+} from "../../../wire/http/index.ts";
+import type { HeaderForwarder } from "../calls/headers.ts";
+import { viaField } from "../calls/headers.ts";
+import type { ClientSession } from "../members/member-pool.ts";
+import { loopText } from "../upstream/upstream.ts";
+import { pairsOf, passedFields, requestFields } from "./forwarded-headers.ts";
+import { type HttpForwarder, NoMemberError } from "./http-forwarder.ts";
+import { isOwnPath, type OwnSource, ownAnswer } from "./own-endpoints.ts";
+import { isReadRequest } from "./read-requests.ts";
+
+/** A plain HTTP request, whichever version it came by. */
+interface PlainRequest {
+  readonly method: string;
+  readonly target: RequestTarget;
+  readonly fields: readonly (readonly [string, string])[];
+  readonly host: string;
+  readonly isTls: boolean;
+  /** The client's address, without the port. */
+  readonly address: string;
+  readonly body: Readable;
+  /** undefined: unknown. */
+  readonly bodyBytes: number | undefined;
+  readonly session: ClientSession;
+  onGone(listener: () => void): void;
+}
+
+export interface ProxyAccess extends Pick<AccessRules, "hosts"> {
+  /** undefined: what the members allow. */
+  readonly corsOrigins: readonly string[] | undefined;
+}
+
+interface PlainProxyOptions extends OwnSource {
+  readonly forwarder: HttpForwarder;
+  readonly headers: HeaderForwarder;
+  readonly isReadonly: boolean;
+  readonly access: ProxyAccess;
+  answered(method: string, status: number): void;
+}
+
+type PlainAnswer =
+  | { readonly kind: "own"; readonly answer: HttpAnswer }
+  | {
+      readonly kind: "forwarded";
+      readonly response: IncomingMessage;
+      /** The headers for the client. */
+      readonly fields: ReadonlyMap<string, readonly string[]>;
+    };
+
+/** Decides about plain HTTP requests: answered here, refused, or sent to a member. */
+export class PlainProxy {
+  readonly #options: PlainProxyOptions;
+
+  constructor(options: PlainProxyOptions) {
+    this.#options = options;
+  }
+
+  async answer(request: PlainRequest): Promise<PlainAnswer> {
+    const answer = await this.#answer(request);
+    const status = answer.kind === "own" ? answer.answer.status : (answer.response.statusCode ?? 0);
+    this.#options.answered(request.method, status);
+    return answer;
+  }
+
+  /** Opens a websocket at a member, or returns the proxy's own response. */
+  upgrade(request: Omit<PlainRequest, "onGone">): ClientRequest | HttpAnswer {
+    const { pool, forwarder } = this.#options;
+    const refusal = this.#refusal(request, { isWebsocket: true });
+    if (refusal !== undefined) return refusal;
+    const upstream = pool.upstreamFor(request.session);
+    if (upstream === undefined) return { status: 503, headers: {}, body: "" };
+    // No body is forwarded. A member that expected one would take it from the next client's request on the same connection.
+    const { "content-length": _, ...passed } = this.#headers(request);
+    const headers = { ...passed, connection: "Upgrade", upgrade: "websocket" };
+    return forwarder.open(upstream, { method: "GET", target: request.target.originForm, headers });
+  }
+
+  async #answer(request: PlainRequest): Promise<PlainAnswer> {
+    const own = (answer: HttpAnswer): PlainAnswer => {
+      const headers = { ...answer.headers, ...this.#cors(request) };
+      return { kind: "own", answer: { ...answer, headers } };
+    };
+    const refusal = this.#refusal(request, { isWebsocket: false });
+    if (refusal !== undefined) return own(refusal);
+    const { method } = request;
+    const { originForm, path, query } = request.target;
+    try {
+      if (isOwnPath(path)) return own(await ownAnswer({ method, path, query }, this.#options));
+      const response = await this.#options.forwarder.forward({
+        ...request,
+        headers: this.#headers(request),
+        target: originForm,
+        isRead: isReadRequest({ method, path, isWebsocket: false }),
+      });
+      const fields = passedFields(pairsOf(response.rawHeaders));
+      const cors = this.#cors(request);
+      if (cors !== undefined) {
+        for (const name of fields.keys()) {
+          if (name.startsWith("access-control-")) fields.delete(name);
+        }
+        for (const [name, value] of Object.entries(cors)) fields.set(name.toLowerCase(), [value]);
+      }
+      return { kind: "forwarded", response, fields };
+    } catch (error) {
+      const status = error instanceof NoMemberError ? 503 : 502;
+      const text = error instanceof Error ? error.message : String(error);
+      return own(textAnswer(status, `etcdproxy: ${text}\n`));
+    }
+  }
+
+  /** undefined: the members' own headers pass. */
+  #cors({ fields }: Pick<PlainRequest, "fields">): Record<string, string> | undefined {
+    const { corsOrigins } = this.#options.access;
+    if (corsOrigins === undefined) return undefined;
+    const origin = fields.find(([name]) => name.toLowerCase() === "origin")?.[1];
+    return corsHeaders({ corsOrigins }, origin);
+  }
+
+  #refusal(
+    request: Omit<PlainRequest, "onGone">,
+    { isWebsocket }: { readonly isWebsocket: boolean },
+  ): HttpAnswer | undefined {
+    const { headers, isReadonly, access } = this.#options;
+    const { method, target, fields } = request;
+    const refusal = hostRefusal(access, request);
+    if (refusal !== undefined) return refusal;
+    if (access.corsOrigins !== undefined && method === "OPTIONS") return allowedAnswer;
+    const via = fields.find(([name]) => name.toLowerCase() === viaField)?.[1];
+    if (headers.isLoop(via)) return textAnswer(508, `${loopText}\n`);
+    // The answer of etcd's v2 proxy, which has no body.
+    if (isReadonly && !isReadRequest({ method, path: target.path, isWebsocket })) {
+      return { status: 501, headers: {}, body: "" };
+    }
+    return undefined;
+  }
+
+  #headers({ fields, host, address }: Omit<PlainRequest, "onGone">): OutgoingHttpHeaders {
+    const via = fields.find(([name]) => name.toLowerCase() === viaField)?.[1];
+    return requestFields(fields, { via: this.#options.headers.via(via), address, host });
+  }
+}

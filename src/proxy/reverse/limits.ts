@@ -1,0 +1,73 @@
+import { type Http2Limits, http2Limits } from "../../wire/http2/index.ts";
+
+const kib = 1024;
+const mib = 1024 * kib;
+
+/** Limits for connections to members. */
+export const upstreamLimits = {
+  /** How often a member is asked for its state. This also keeps firewalls from forgetting the connection. */
+  probeMs: 1_000,
+  /** A member that sends nothing for this long after a probe is disconnected. */
+  silenceMs: 5_000,
+  /** Connections to one member; another is opened when a member allows no more streams on the first ones. */
+  connectionsMax: 16,
+  /** Pause before the next attempt to connect if no member can be reached, whatever --proxy-failure-wait says. */
+  redialMs: 250,
+  /** Interval between progress requests on each movable stream, in units of `probeMs`. */
+  progressProbes: 30,
+  /** Timeout for the proxy's own requests to a member. */
+  answerMs: 5_000,
+  /** Largest response to such a request. */
+  answerBytesMax: 1 * mib,
+  /** How many log entries a member may lag behind the cluster's recent index (etcd: 5,000 between committed and applied). */
+  behindEntriesMax: 5_000,
+  /** Consecutive bad reports after which streams leave a member. */
+  badReportsMax: 3,
+} as const;
+
+/** For calls and streams. */
+export const callLimits = {
+  /** How long a request waits for a member that can serve it. */
+  memberWaitMs: 5_000,
+  /** Requests that wait at the same time; further ones are refused. */
+  waitingMax: 20_000,
+  /** Attempts to send one request. */
+  attemptsMax: 5,
+  /** Request bytes buffered for a retry until a member responds. Larger requests are not retried. */
+  keptBytesMax: 2 * mib,
+  /** Request messages up to this size are forwarded only when complete. A member rejects a larger one at its prefix, unless it allows them. */
+  bufferedMessageBytesMax: 32 * mib,
+  /** Largest transaction that a read-only proxy inspects. Must fit in a stream's window. */
+  checkedBytesMax: 1 * mib,
+  /** Response bytes held for all clients that do not read, beyond their windows. Past it, the next such response ends. */
+  heldBytesMax: 512 * mib,
+  /** That does not apply to a client connection with no more unread bytes than this. */
+  freeUnreadBytes: 256 * kib,
+  /** Watch and lease renewal messages up to this size are tracked. Larger ones are forwarded, but their stream cannot move. */
+  followedBytesMax: 1 * mib,
+  /** Lease renewals of one stream without a response. */
+  renewalsMax: 10_000,
+  /** Different header lists that are sent in compressed form. */
+  commonHeadersMax: 256,
+} as const;
+
+/** For plain HTTP. */
+export const httpLimits = {
+  /** Idle connections kept to each member (etcd's v2 proxy: 128). */
+  idleConnectionsMax: 128,
+  /** Request bodies up to this size are kept, so that reads can be repeated. */
+  keptBytesMax: 64 * kib,
+} as const;
+
+/**
+ * Limits for member connections. The connection window exceeds the sum of the stream windows; otherwise one client that does not read would
+ * block the others.
+ */
+export const memberHttp2Limits: Http2Limits = {
+  ...http2Limits,
+  connectionWindowBytes: 2 ** 30,
+  streamQueuedBytes: 256 * kib,
+};
+
+/** Limits for client connections. */
+export const clientHttp2Limits: Partial<Http2Limits> = { streamQueuedBytes: 256 * kib };

@@ -1,0 +1,60 @@
+// The proxy's file <data-dir>/proxy/cluster:
+//
+//   {"PeerURLs":["http://10.0.0.1:2380"],"ClientURLs":["http://10.0.0.1:2379"],"ClusterID":"cdf818194e3a8c32"}
+//
+// Upstream etcd 3.4 writes and reads the first field only.
+import { idFromText, idText } from "../../../platform/base/index.ts";
+
+interface ListedMember {
+  readonly peerUrls: readonly string[];
+  readonly clientUrls: readonly string[];
+  readonly isLearner: boolean;
+}
+
+/** A cluster as one of its members described it. */
+export interface ListedCluster {
+  readonly clusterId: bigint;
+  readonly members: readonly ListedMember[];
+}
+
+/** What a proxy remembers over a restart. */
+export interface KnownCluster {
+  /** undefined: written by upstream etcd. */
+  readonly clusterId: bigint | undefined;
+  readonly peerUrls: readonly string[];
+  readonly clientUrls: readonly string[];
+}
+
+export function knownFrom({ clusterId, members }: ListedCluster): KnownCluster {
+  return {
+    clusterId,
+    peerUrls: members.flatMap(({ peerUrls }) => peerUrls).sort(),
+    clientUrls: members.flatMap(({ clientUrls }) => clientUrls).sort(),
+  };
+}
+
+export function encodeKnownCluster({ clusterId, peerUrls, clientUrls }: KnownCluster): string {
+  const id = clusterId === undefined ? {} : { ClusterID: idText(clusterId) };
+  return JSON.stringify({ PeerURLs: peerUrls, ClientURLs: clientUrls, ...id });
+}
+
+/** @throws {Error} if it is not such a file */
+export function decodeKnownCluster(text: string): KnownCluster {
+  const parsed: unknown = JSON.parse(text);
+  if (typeof parsed !== "object" || parsed === null) throw new Error("it holds no JSON object");
+  const id: unknown = Reflect.get(parsed, "ClusterID");
+  const clusterId = typeof id === "string" ? idFromText(id) : undefined;
+  if (id !== undefined && clusterId === undefined) throw new Error("ClusterID is no hex number");
+  return { clusterId, peerUrls: urls(parsed, "PeerURLs"), clientUrls: urls(parsed, "ClientURLs") };
+}
+
+function urls(object: object, name: string): readonly string[] {
+  const value: unknown = Reflect.get(object, name) ?? [];
+  if (
+    !Array.isArray(value) ||
+    !value.every((url) => typeof url === "string" && URL.canParse(url))
+  ) {
+    throw new Error(`${name} is no list of URLs`);
+  }
+  return value;
+}

@@ -1,0 +1,79 @@
+// Classifies each RPC: whether it is read-only, and how its stream resumes on another member.
+import { etcdserverpb, type MethodDescriptor, services } from "../../wire/protobuf/index.ts";
+
+const { AlarmAction, AlarmRequest, DowngradeAction, DowngradeRequest, TxnRequest } = etcdserverpb;
+
+/**
+ * "read": may be retried. "write": never retried once a member may have received it. "depends": decided by the message. "watch" and
+ * "renewals": streams that can resume on another member.
+ */
+type MethodKind = "read" | "write" | "depends" | "watch" | "renewals";
+
+export interface ProxiedMethod {
+  readonly kind: MethodKind;
+  /** For "depends". @throws {ProtobufError} */
+  readonly isRead?: (message: Buffer) => boolean;
+}
+
+const KV = services["etcdserverpb.KV"];
+const Lease = services["etcdserverpb.Lease"];
+const Maintenance = services["etcdserverpb.Maintenance"];
+const Auth = services["etcdserverpb.Auth"];
+const Election = services["v3electionpb.Election"];
+
+const reads: readonly { readonly path: string }[] = [
+  ...[KV.Range, KV.RangeStream, Lease.LeaseTimeToLive, Lease.LeaseLeases],
+  services["etcdserverpb.Cluster"].MemberList,
+  ...[Maintenance.Status, Maintenance.Hash, Maintenance.HashKV, Maintenance.Snapshot],
+  ...[Auth.AuthStatus, Auth.Authenticate, Auth.UserGet, Auth.UserList, Auth.RoleGet, Auth.RoleList],
+  ...[Election.Leader, Election.Observe],
+  ...Object.values(services["grpc.health.v1.Health"]),
+];
+
+function dependsOn(isRead: (message: Buffer) => boolean): ProxiedMethod {
+  return { kind: "depends", isRead };
+}
+
+/** By exact path, which every server reads the same way. */
+const known: ReadonlyMap<string, ProxiedMethod> = new Map<string, ProxiedMethod>([
+  ...reads.map(({ path }) => [path, { kind: "read" }] as const),
+  [services["etcdserverpb.Watch"].Watch.path, { kind: "watch" }],
+  [Lease.LeaseKeepAlive.path, { kind: "renewals" }],
+  [KV.Txn.path, dependsOn((message) => isReadTxn(TxnRequest.decode(message)))],
+  [
+    Maintenance.Alarm.path,
+    dependsOn((message) => AlarmRequest.decode(message).action === AlarmAction.GET),
+  ],
+  [
+    Maintenance.Downgrade.path,
+    dependsOn((message) => DowngradeRequest.decode(message).action === DowngradeAction.VALIDATE),
+  ],
+]);
+
+const write: ProxiedMethod = { kind: "write" };
+
+/** Any other path counts as a write, also the methods that this release does not know. */
+export function methodAt(path: string): ProxiedMethod {
+  return known.get(path) ?? write;
+}
+
+const singleRequestPaths: ReadonlySet<string> = new Set(
+  Object.values(services)
+    .flatMap((service) => Object.values<MethodDescriptor>(service))
+    .filter(({ requestStream }) => !requestStream)
+    .map(({ path }) => path),
+);
+
+/** False for methods with a stream of requests, and for unknown ones. */
+export function takesSingleRequest(path: string): boolean {
+  return singleRequestPaths.has(path);
+}
+
+function isReadTxn({ success, failure }: etcdserverpb.TxnRequest): boolean {
+  return [...success, ...failure].every(
+    ({ requestRange, requestPut, requestDeleteRange, requestTxn }) =>
+      requestPut === undefined &&
+      requestDeleteRange === undefined &&
+      (requestTxn === undefined ? requestRange !== undefined : isReadTxn(requestTxn)),
+  );
+}

@@ -1,0 +1,165 @@
+import type { Server } from "node:http";
+import type { Duplex } from "node:stream";
+import type { Clock, Logger, StatusCode } from "../../platform/base/index.ts";
+import { http1Server } from "../../wire/http/index.ts";
+import {
+  type ConnectionError,
+  errorName,
+  Http2Server,
+  type KeepaliveOptions,
+  type OnInternalError,
+} from "../../wire/http2/index.ts";
+import { CallRouter } from "./calls/call-router.ts";
+import { HeaderForwarder } from "./calls/headers.ts";
+import { HeldBytes } from "./calls/held-bytes.ts";
+import { HttpForwarder, type WayToMember } from "./http/http-forwarder.ts";
+import { Http1Proxy } from "./http/http1-proxy.ts";
+import { http2Proxy } from "./http/http2-proxy.ts";
+import { ownEndpoints } from "./http/own-endpoints.ts";
+import { PlainProxy, type ProxyAccess } from "./http/plain-proxy.ts";
+import { clientHttp2Limits } from "./limits.ts";
+import { ClusterFollower, type Seeds } from "./members/cluster-follower.ts";
+import type { KnownCluster, ListedCluster } from "./members/known-cluster.ts";
+import { MemberPool } from "./members/member-pool.ts";
+
+export interface ProxyOptions {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Unique among all proxies. Used to detect forwarding loops. */
+  readonly id: string;
+  /** Writes are refused. */
+  readonly isReadonly: boolean;
+  /** Access rules for plain HTTP requests. */
+  readonly access: ProxyAccess;
+  readonly failureWaitMs: number;
+  readonly refreshIntervalMs: number;
+  /** For these three timeouts, 0 means none. */
+  readonly dialTimeoutMs: number;
+  readonly readTimeoutMs: number;
+  readonly writeTimeoutMs: number;
+  readonly keepalive: Partial<KeepaliveOptions>;
+  readonly concurrentStreamsMax: number;
+  /** The cluster of an earlier run; undefined for a new proxy. */
+  readonly known: KnownCluster | undefined;
+}
+
+/** The proxy's machine and network. */
+export interface ProxyWorld {
+  /** Connects to a client URL for HTTP/2. */
+  dial(url: string): Promise<Duplex>;
+  /** Connects to a client URL for HTTP/1.1. */
+  wayTo(url: URL): WayToMember;
+  /** Resolves the configured seed URLs. @throws {Error} while they cannot be resolved */
+  findSeeds(): Promise<Seeds>;
+  /** Requests the member list from a peer URL. */
+  askPeer(url: string): Promise<ListedCluster>;
+  save(known: KnownCluster): Promise<void>;
+  readonly onInternalError: OnInternalError;
+  /** Prometheus text. */
+  metrics(): Promise<string>;
+  /** For metrics: a request was answered with this status of HTTP, or dropped because of `trouble`. */
+  answered(method: string, status: number, trouble?: StatusCode): void;
+}
+
+/** A reverse proxy to all members of a cluster. The caller accepts the sockets. */
+export class ClusterProxy {
+  readonly #pool: MemberPool;
+  readonly #follower: ClusterFollower;
+  readonly #server: Http2Server;
+  readonly #http1: Http1Proxy;
+  readonly #metrics: Server;
+  readonly #clock: Clock;
+  readonly #listeners: (() => void)[] = [];
+
+  constructor(options: ProxyOptions, world: ProxyWorld) {
+    const { clock, logger, isReadonly, access } = options;
+    this.#clock = clock;
+    const headers = new HeaderForwarder(options.id);
+    const shared = { ...options, ...world, via: headers.via(undefined) };
+    const pool = new MemberPool({
+      ...shared,
+      isOfCluster: (clusterId) => this.#follower.accepts(clusterId),
+      changed: () => {
+        this.#follower.lookSoon();
+        for (const listener of this.#listeners) listener();
+      },
+    });
+    this.#pool = pool;
+    this.#follower = new ClusterFollower(shared, pool, options.known);
+    const plain = new PlainProxy({
+      ...{ pool, headers, isReadonly, access },
+      metrics: () => world.metrics(),
+      forwarder: new HttpForwarder({ ...shared, pool }),
+      answered: (method, status) => world.answered(method, status),
+    });
+    this.#http1 = new Http1Proxy(plain, world.onInternalError);
+    const own = ownEndpoints({ pool, metrics: () => world.metrics() });
+    this.#metrics = http1Server(own, logger, { onInternalError: world.onInternalError });
+    this.#server = new Http2Server({
+      clock,
+      handler: new CallRouter({
+        ...{ clock, pool, headers, isReadonly, held: new HeldBytes() },
+        onPlainRequest: http2Proxy(plain, world.onInternalError),
+        ended: (status) => world.answered("POST", 200, status),
+      }),
+      onInternalError: world.onInternalError,
+      http1: this.#http1,
+      keepalive: options.keepalive,
+      maxConcurrentStreams: options.concurrentStreamsMax,
+      limits: clientHttp2Limits,
+      onConnectionClosed: (connection, error) => {
+        if (error !== undefined) tellBroken(logger, connection.peer.remoteAddress, error);
+      },
+    });
+  }
+
+  /** Discovers the members, then tracks membership changes. */
+  start(): void {
+    this.#follower.start();
+  }
+
+  /** `listener` runs whenever a member becomes available or unavailable. */
+  onChange(listener: () => void): void {
+    this.#listeners.push(listener);
+  }
+
+  /** Members that can serve now. */
+  get members(): readonly string[] {
+    return this.#pool.fit.map(({ url }) => url);
+  }
+
+  /** Members that are known. */
+  get memberCount(): number {
+    return this.#pool.upstreams.length;
+  }
+
+  accept(socket: Duplex): void {
+    this.#server.accept(socket);
+  }
+
+  /** For `--listen-metrics-urls`: serves metrics and health, and forwards nothing. */
+  acceptForMetrics(socket: Duplex): void {
+    this.#metrics.emit("connection", socket);
+  }
+
+  /** Lets running requests finish for a while, then ends the rest. */
+  async stop(graceMs: number): Promise<void> {
+    this.#follower.stop();
+    this.#http1.closeIdleConnections();
+    const graceful = this.#server.gracefulStop();
+    const cut = this.#clock.after(graceMs, () => void this.#server.stop());
+    await graceful;
+    cut.cancel();
+    this.#http1.closeAllConnections();
+    this.#metrics.closeAllConnections();
+    this.#pool.stop();
+  }
+}
+
+function tellBroken(logger: Logger, remote: string, error: ConnectionError): void {
+  logger.warn("closed a connection that broke HTTP/2's rules or limits", {
+    remote,
+    code: errorName(error.code),
+    reason: error.message,
+  });
+}

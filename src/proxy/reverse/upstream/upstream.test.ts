@@ -1,0 +1,90 @@
+// When a member is tried again, on virtual time.
+import assert from "node:assert/strict";
+import { type Duplex, duplexPair } from "node:stream";
+import { test } from "node:test";
+import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
+import { Http2Server } from "../../../wire/http2/index.ts";
+import { RecordingHandler } from "../../../wire/http2/testing/recording-handler.ts";
+import { upstreamLimits } from "../limits.ts";
+import { Upstream } from "./upstream.ts";
+
+const settled = () => new Promise((resolve) => setImmediate(resolve));
+const logger = { debug() {}, info() {}, warn() {}, error() {} };
+
+function setUp(dialled?: Duplex) {
+  const clock = new ManualClock();
+  const dials: number[] = [];
+  const upstream = new Upstream(
+    ["http://a:1", "http://b:1"],
+    {
+      ...{ clock, logger, via: "test", dialTimeoutMs: 1_000, failureWaitMs: 5_000 },
+      ...{ readTimeoutMs: 0, writeTimeoutMs: 0 },
+      async dial(url) {
+        dials.push(clock.monotonicMs());
+        if (dialled !== undefined) return dialled;
+        throw new Error(`${url} is not there`);
+      },
+    },
+    { changed() {}, expectedIndex: () => 0, reached() {}, isOfCluster: () => true },
+  );
+  return { clock, dials, upstream };
+}
+
+test("a member that failed is left alone for a while", async () => {
+  const { clock, dials, upstream } = setUp();
+  await settled();
+  assert.equal(upstream.failure, "http://a:1 is not there");
+  clock.advance(4_999);
+  await settled();
+  assert.equal(dials.length, 1);
+  clock.advance(1);
+  await settled();
+  assert.equal(dials.length, 2);
+  assert.equal(upstream.failure, "http://b:1 is not there");
+});
+
+test("it is tried sooner if nobody else is left, however often that is asked for", async () => {
+  const { clock, dials, upstream } = setUp();
+  await settled();
+  for (let ms = 0; ms < upstreamLimits.redialMs; ms += 10) {
+    upstream.hurry();
+    clock.advance(10);
+  }
+  await settled();
+  assert.equal(dials.length, 2);
+});
+
+test("a process that accepts connections and says nothing counts as failed", async () => {
+  const [near, far] = duplexPair();
+  far.resume();
+  const { clock, upstream } = setUp(near);
+  await settled();
+  clock.advance(1_000);
+  await settled();
+  assert.equal(upstream.failure, "no connection within 1000 ms");
+  assert.equal(near.destroyed, true);
+  assert.equal(upstream.isConnected, false);
+});
+
+test("every open stream refreshes its position once in thirty probes, and not all at once", async (t) => {
+  const [near, far] = duplexPair();
+  const { clock, upstream } = setUp(near);
+  t.after(() => upstream.destroy());
+  // Any response shows that the member is alive.
+  const handler = new RecordingHandler(({ stream }) => {
+    stream.sendHeaders([[":status", "200"]]);
+    stream.finish();
+  });
+  new Http2Server({ clock, handler }).accept(far);
+  while (!upstream.isConnected) await settled();
+  const { progressProbes, probeMs } = upstreamLimits;
+  const refreshed: number[] = [];
+  const streams = Array.from({ length: 2 * progressProbes }, (_, n) => n);
+  for (const n of streams)
+    upstream.movables.add({ move() {}, keepUp: () => void refreshed.push(n) });
+  for (let probe = 1; probe <= 3 * progressProbes; probe++) {
+    await clock.advance(probeMs);
+    assert.equal(refreshed.length, 2 * probe);
+  }
+  assert.deepEqual(refreshed, [...streams, ...streams, ...streams]);
+});

@@ -1,0 +1,322 @@
+import type { Duplex } from "node:stream";
+import {
+  type Clock,
+  type Logger,
+  type MonotonicMs,
+  StatusCode,
+  type Timer,
+} from "../../../platform/base/index.ts";
+import { Http2ClientConnection, type OnInternalError } from "../../../wire/http2/index.ts";
+import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
+import { memberHttp2Limits, upstreamLimits } from "../limits.ts";
+import { ask, RefusalError } from "./ask.ts";
+import { type Fitness, judge } from "./judge.ts";
+import { Vitals } from "./vitals.ts";
+
+const { Status } = services["etcdserverpb.Maintenance"];
+const { StatusRequest } = etcdserverpb;
+
+/** The answer to a request that has passed this proxy before. */
+export const loopText = "etcdproxy: the request has come back to this proxy";
+
+/** A stream that can continue at another member. */
+export interface Movable {
+  /** Leaves this member, if there is another one that can serve. */
+  move(): void;
+  /** Refreshes the stream's position, so that it can resume even after a long idle period. */
+  keepUp(): void;
+}
+
+export interface UpstreamWorld {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly onInternalError?: OnInternalError;
+  /** Connects to a client URL, with TLS if its scheme asks for it. */
+  dial(url: string): Promise<Duplex>;
+  /** The value of `via` for this proxy's own requests. */
+  readonly via: string;
+  /** 0: the operating system's timeout applies. */
+  readonly dialTimeoutMs: number;
+  readonly failureWaitMs: number;
+  /** How long a member may accept no data; 0: no timeout. */
+  readonly writeTimeoutMs: number;
+  /** How long a member with running requests may send nothing; 0: no timeout. */
+  readonly readTimeoutMs: number;
+}
+
+interface UpstreamEvents {
+  /** Called when the member becomes available or unavailable. */
+  changed(): void;
+  /** Log index that the cluster had reached before this round of probes. */
+  expectedIndex(): number;
+  reached(index: number): void;
+  /** False: the member belongs to another cluster, and must not be used. */
+  isOfCluster(clusterId: bigint): boolean;
+}
+
+interface DialAttempt {
+  /** The attempt has connected or failed. */
+  isOver: boolean;
+  timer: Timer | undefined;
+  connection: Http2ClientConnection | undefined;
+}
+
+/** One member, as far as the proxy uses it: its addresses, the connections to it, and its state. */
+export class Upstream {
+  readonly urls: readonly string[];
+  /** Streams open on this member. */
+  readonly movables = new Set<Movable>();
+  /** Called with the reason when the member is given up, although its connections may be open. */
+  readonly onFailure = new Set<(reason: string) => void>();
+  readonly #world: UpstreamWorld;
+  readonly #events: UpstreamEvents;
+  readonly #connections: Http2ClientConnection[] = [];
+  #fitness: Fitness = "unfit";
+  #memberId = 0n;
+  #urlTurn = 0;
+  #isDialling = false;
+  #isStopped = false;
+  #failure = "";
+  #badReports = 0;
+  #dueStreams = 0;
+  #turns: Iterator<Movable, undefined> = this.movables.values();
+  #dialTimer: Timer | undefined;
+  #probeTimer: Timer | undefined;
+  #redialAtMs: MonotonicMs = 0;
+  readonly #vitals = new WeakMap<Http2ClientConnection, Vitals>();
+
+  constructor(urls: readonly string[], world: UpstreamWorld, events: UpstreamEvents) {
+    this.urls = urls;
+    this.#world = world;
+    this.#events = events;
+    this.#dial();
+  }
+
+  /** The address in use. */
+  get url(): string {
+    return this.urls[this.#urlTurn % this.urls.length]!;
+  }
+
+  /** 0 as long as it is unknown. */
+  get memberId(): bigint {
+    return this.#memberId;
+  }
+
+  get isConnected(): boolean {
+    return this.#connections.length > 0;
+  }
+
+  get fitness(): Fitness {
+    return this.isConnected && !this.#isStopped ? this.#fitness : "unfit";
+  }
+
+  get openStreams(): number {
+    let streams = 0;
+    for (const connection of this.#connections) streams += connection.openStreams;
+    return streams;
+  }
+
+  /** Why it cannot be reached; empty if it can. */
+  get failure(): string {
+    return this.isConnected ? "" : this.#failure;
+  }
+
+  /** A connection with room for another request. If all are full, one more is opened, and `changed` follows. */
+  connection(): Http2ClientConnection | undefined {
+    for (const connection of this.#connections) if (connection.hasRoom) return connection;
+    const mayGrow = this.isConnected && this.#connections.length < upstreamLimits.connectionsMax;
+    if (mayGrow && this.#world.clock.monotonicMs() >= this.#redialAtMs) this.#dial();
+    return undefined;
+  }
+
+  /** Redials a failed member early. Called when no other member is available. */
+  hurry(): void {
+    if (this.isConnected || this.#isDialling || this.#isStopped) return;
+    // Every waiting request calls this, so it must not postpone the redial.
+    const soonMs = this.#world.clock.monotonicMs() + upstreamLimits.redialMs;
+    if (soonMs < this.#redialAtMs) this.#dialIn(upstreamLimits.redialMs);
+  }
+
+  #dialIn(delayMs: number): void {
+    const { clock } = this.#world;
+    this.#redialAtMs = clock.monotonicMs() + delayMs;
+    this.#dialTimer?.cancel();
+    this.#dialTimer = clock.after(delayMs, () => this.#dial());
+  }
+
+  /** Marks the member as failed for a reason other than a closed connection. */
+  failed(reason: string): void {
+    for (const connection of [...this.#connections]) connection.destroy(reason);
+    for (const listener of [...this.onFailure]) listener(reason);
+  }
+
+  /** Lets in-flight requests finish, and moves streams to other members. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#dialTimer?.cancel();
+    this.#probeTimer?.cancel();
+    for (const movable of [...this.movables]) movable.move();
+    for (const connection of [...this.#connections]) connection.leave();
+  }
+
+  /** Closes all connections immediately. */
+  destroy(): void {
+    this.#isStopped = true;
+    this.#dialTimer?.cancel();
+    this.#probeTimer?.cancel();
+    for (const connection of [...this.#connections]) connection.destroy("the proxy stops");
+  }
+
+  #dial(): void {
+    if (this.#isDialling || this.#isStopped) return;
+    this.#isDialling = true;
+    const { clock, dialTimeoutMs } = this.#world;
+    const attempt: DialAttempt = { isOver: false, timer: undefined, connection: undefined };
+    if (dialTimeoutMs > 0) {
+      attempt.timer = clock.after(dialTimeoutMs, () =>
+        this.#dialFailed(attempt, `no connection within ${dialTimeoutMs} ms`),
+      );
+    }
+    this.#world.dial(this.url).then(
+      (socket) => {
+        if (attempt.isOver || this.#isStopped) socket.on("error", () => undefined).destroy();
+        else this.#greet(socket, attempt);
+      },
+      (error: unknown) =>
+        this.#dialFailed(attempt, error instanceof Error ? error.message : String(error)),
+    );
+  }
+
+  /** The kernel accepts connections even for a process that hangs, so the server's SETTINGS count. */
+  #greet(socket: Duplex, attempt: DialAttempt): void {
+    const connection: Http2ClientConnection = new Http2ClientConnection(socket, {
+      clock: this.#world.clock,
+      limits: memberHttp2Limits,
+      onInternalError: this.#world.onInternalError,
+      onReady: () => {
+        if (attempt.isOver) return;
+        attempt.isOver = true;
+        attempt.timer?.cancel();
+        this.#isDialling = false;
+        this.#connections.push(connection);
+        this.#vitals.set(connection, new Vitals(connection, this.#world));
+        if (this.#connections.length === 1) void this.#probe();
+        else this.#events.changed();
+      },
+      onLeaving: (reason) => {
+        if (this.#connections.includes(connection)) this.#lose(connection, reason);
+        else this.#dialFailed(attempt, reason);
+      },
+      onClosed: () => {},
+    });
+    attempt.connection = connection;
+  }
+
+  #dialFailed(attempt: DialAttempt, reason: string): void {
+    if (attempt.isOver) return;
+    attempt.isOver = true;
+    attempt.timer?.cancel();
+    attempt.connection?.destroy(reason);
+    this.#isDialling = false;
+    if (this.isConnected) {
+      // Only an additional connection failed.
+      this.#redialAtMs = this.#world.clock.monotonicMs() + upstreamLimits.redialMs;
+      return;
+    }
+    this.#urlTurn++;
+    this.#out(reason);
+  }
+
+  #lose(connection: Http2ClientConnection, reason: string): void {
+    this.#connections.splice(this.#connections.indexOf(connection), 1);
+    if (this.isConnected) return;
+    this.#fitness = "unfit";
+    this.#probeTimer?.cancel();
+    this.#out(reason);
+    // A member that is going away still serves its streams briefly.
+    for (const movable of [...this.movables]) movable.move();
+  }
+
+  #out(reason: string): void {
+    if (this.#isStopped) return;
+    const { logger, failureWaitMs } = this.#world;
+    if (reason !== this.#failure) {
+      logger.warn("a member cannot be reached", { address: this.url, error: reason });
+    }
+    this.#failure = reason;
+    this.#dialIn(Math.max(failureWaitMs, upstreamLimits.redialMs));
+    this.#events.changed();
+  }
+
+  /** Polls the member's status while it is connected. */
+  async #probe(): Promise<void> {
+    const { clock } = this.#world;
+    for (const one of [...this.#connections]) this.#checkVitals(one);
+    const [connection, ...others] = this.#connections;
+    if (connection === undefined || this.#isStopped) return;
+    this.#probeTimer = clock.after(upstreamLimits.probeMs, () => void this.#probe());
+    this.#keepUp();
+    const expected = this.#events.expectedIndex();
+    const authority = new URL(this.url).host;
+    const question = { ...this.#world, authority, method: Status, request: StatusRequest.create() };
+    // The other connections only need a liveness check.
+    for (const other of others) ask(other, question).catch(() => undefined);
+    try {
+      const answer = await ask(connection, question);
+      if (!this.#events.isOfCluster(answer.header?.clusterId ?? 0n)) {
+        this.#foreign();
+        return;
+      }
+      this.#memberId = answer.header?.memberId ?? 0n;
+      this.#events.reached(answer.raftIndex);
+      const report = { ...answer, memberId: this.#memberId };
+      const facts = { committed: answer.raftIndex, applied: answer.raftAppliedIndex };
+      this.#judged(judge({ ...report, ...facts }, expected));
+    } catch (error) {
+      // A refusal shows that the member is alive, although it withholds its status.
+      if (!(error instanceof RefusalError)) return;
+      if (error.message === loopText) this.failed("it leads back to this proxy");
+      else this.#judged(error.code === StatusCode.unavailable ? "leaderless" : "fit");
+    }
+  }
+
+  #checkVitals(connection: Http2ClientConnection): void {
+    const reason = this.#vitals.get(connection)?.check(this.#world.clock.monotonicMs());
+    if (reason === undefined) return;
+    if (this.#connections.length === 1) this.failed(reason);
+    else connection.destroy(reason);
+  }
+
+  /** Refreshes the positions of an equal share of the streams on each probe. */
+  #keepUp(): void {
+    this.#dueStreams += this.movables.size / upstreamLimits.progressProbes;
+    for (; this.#dueStreams >= 1; this.#dueStreams--) {
+      let next = this.#turns.next();
+      if (next.done) {
+        this.#turns = this.movables.values();
+        next = this.#turns.next();
+      }
+      next.value?.keepUp();
+    }
+  }
+
+  #judged(fitness: Fitness): void {
+    const before = this.#fitness;
+    this.#fitness = fitness;
+    this.#failure = "";
+    this.#badReports = fitness === "fit" ? 0 : this.#badReports + 1;
+    if (before !== fitness) {
+      const fields = { address: this.url, state: fitness };
+      this.#world.logger.info("a member's state has changed", fields);
+    }
+    this.#events.changed();
+    if (this.#badReports < upstreamLimits.badReportsMax) return;
+    for (const movable of [...this.movables]) movable.move();
+  }
+
+  #foreign(): void {
+    this.#world.logger.error("a member of another cluster is not used", { address: this.url });
+    this.#fitness = "unfit";
+    this.failed("it belongs to another cluster");
+  }
+}

@@ -1,0 +1,133 @@
+import { connect, type Socket } from "node:net";
+import type { Clock, Logger, Timer } from "../../platform/base/index.ts";
+import { RepeatGuard } from "../../platform/host/index.ts";
+import { addressOf, type Endpoint, type Endpoints } from "./endpoints.ts";
+import { gatewayLimits } from "./limits.ts";
+
+interface ForwarderModules {
+  readonly endpoints: Endpoints;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Connects each client to an endpoint, and passes bytes in both directions. */
+export class Forwarder {
+  readonly #modules: ForwarderModules;
+  readonly #guard: RepeatGuard;
+  readonly #clients = new Set<Socket>();
+
+  constructor(modules: ForwarderModules) {
+    this.#modules = modules;
+    this.#guard = new RepeatGuard(modules.clock);
+  }
+
+  /** Takes over a client's socket, which must allow half-closed connections. */
+  accept(client: Socket): void {
+    if (this.#clients.size >= gatewayLimits.connectionsMax) {
+      this.#warn("too many connections", { max: gatewayLimits.connectionsMax });
+      client.destroy();
+      return;
+    }
+    this.#clients.add(client);
+    client.once("close", () => this.#clients.delete(client));
+    // The "close" handler ends the other side.
+    client.on("error", () => {});
+    void this.#serve(client);
+  }
+
+  /** Resolves when all connections have ended; they are cut after `graceMs`. */
+  async stop(graceMs: number): Promise<void> {
+    const open = [...this.#clients];
+    const cut = this.#modules.clock.after(graceMs, () => {
+      for (const client of open) client.destroy();
+    });
+    await Promise.all(
+      open.map((client) => client.destroyed || new Promise((end) => client.once("close", end))),
+    );
+    cut.cancel();
+  }
+
+  async #serve(client: Socket): Promise<void> {
+    const server = await this.#reach(client);
+    if (server === undefined) client.destroy();
+    else if (client.destroyed) server.destroy();
+    else join(client, server, this.#modules.clock);
+  }
+
+  /** undefined: no endpoint accepts a connection, or the client has gone. */
+  async #reach(client: Socket): Promise<Socket | undefined> {
+    const { endpoints } = this.#modules;
+    const tried = new Set<Endpoint>();
+    const errors: string[] = [];
+    while (!client.destroyed) {
+      const endpoint = endpoints.next(tried);
+      if (endpoint === undefined) {
+        this.#warn("no endpoint accepts connections", { errors });
+        return undefined;
+      }
+      tried.add(endpoint);
+      try {
+        const server = await dial(endpoint);
+        endpoints.works(endpoint);
+        return server;
+      } catch (error) {
+        const { message } = error as Error;
+        errors.push(message);
+        endpoints.failed(endpoint, message);
+      }
+    }
+    return undefined;
+  }
+
+  #warn(message: string, fields: Record<string, number | string[]>): void {
+    const held = this.#guard.admit(message);
+    if (held !== undefined) this.#modules.logger.warn(message, { ...fields, "held-back": held });
+  }
+}
+
+/** @throws {Error} that names the address */
+export function dial(endpoint: Endpoint): Promise<Socket> {
+  const { dialMaxMs, keepAliveIdleMs } = gatewayLimits;
+  return new Promise((resolve, reject) => {
+    const socket = connect({
+      ...{ host: endpoint.host, port: endpoint.port, allowHalfOpen: true, noDelay: true },
+      ...{ keepAlive: true, keepAliveInitialDelay: keepAliveIdleMs },
+    });
+    const impatience = setTimeout(
+      () => socket.destroy(new Error(`connect ${addressOf(endpoint)}: timed out`)),
+      dialMaxMs,
+    );
+    socket.on("error", (error) => {
+      clearTimeout(impatience);
+      reject(error);
+    });
+    socket.once("connect", () => {
+      clearTimeout(impatience);
+      resolve(socket);
+    });
+  });
+}
+
+/** Either side may half-close. If one side is lost, the other is closed too. */
+function join(client: Socket, server: Socket, clock: Clock): void {
+  let impatience: Timer | undefined;
+  const end = (): void => {
+    impatience?.cancel();
+    client.destroy();
+    server.destroy();
+  };
+  const onHalfClosed = (): void => {
+    impatience ??= clock.after(gatewayLimits.halfClosedMaxMs, end);
+  };
+  for (const [from, to] of [
+    [client, server],
+    [server, client],
+  ] as const) {
+    from.pipe(to);
+    from.once("end", onHalfClosed);
+    from.once("close", () => {
+      // After a normal end the other side still sends what it has.
+      if (from.errored !== null || !from.readableEnded) end();
+    });
+  }
+}

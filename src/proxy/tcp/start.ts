@@ -1,0 +1,135 @@
+import { lookup } from "node:dns/promises";
+import { type Discovery, discoverServers } from "../../client/srv/index.ts";
+import type { Logger } from "../../platform/base/index.ts";
+import {
+  CliError,
+  type CliInvocation,
+  exitCodes,
+  type FlagValues,
+} from "../../platform/cli/index.ts";
+import {
+  internalErrorReporter,
+  Log,
+  listenUrlOf,
+  openListener,
+  parseHostPort,
+  parseListenUrl,
+  RealClock,
+  RealRandom,
+  runUntilStopped,
+  SystemdNotify,
+  surviveUncaughtErrors,
+} from "../../platform/host/index.ts";
+import { addressOf, type Endpoint, Endpoints } from "./endpoints.ts";
+import { dial, Forwarder } from "./forwarder.ts";
+import { gatewayLimits } from "./limits.ts";
+
+const listenSetting = "--listen-addr";
+
+/** Forwards connections until a signal stops it. @throws {CliError} if it cannot start */
+export async function start({ flags, world }: CliInvocation): Promise<void> {
+  const clock = new RealClock();
+  const log = new Log({ clock, journalStream: world.env.JOURNAL_STREAM });
+  const logger = log.logger("gateway");
+  try {
+    await serve(flags, { clock, log, logger });
+  } catch (error) {
+    if (error instanceof CliError) throw error;
+    log.flushNow();
+    throw new CliError(exitCodes.error, (error as Error).message, { cause: error });
+  }
+}
+
+interface Modules {
+  readonly clock: RealClock;
+  readonly log: Log;
+  readonly logger: Logger;
+}
+
+async function serve(flags: FlagValues, { clock, log, logger }: Modules): Promise<void> {
+  const found = await endpointsOf(flags, logger);
+  const url = await listenUrlOf(flags.text("listen-addr"), {
+    setting: listenSetting,
+    scheme: "http",
+  });
+  await refuseLoops(found, url, logger);
+  const random = new RealRandom();
+  const endpoints = new Endpoints(found, {
+    retryDelayMs: flags.durationMs("retry-delay") || retryDelayDefaultMs,
+    probe: async (endpoint) => void (await dial(endpoint)).destroy(),
+    below: (bound) => random.below(bound),
+    ...{ clock, logger },
+  });
+  const forwarder = new Forwarder({ endpoints, clock, logger });
+  const listener = await openListener(url, {
+    setting: listenSetting,
+    onConnection: (socket) => forwarder.accept(socket),
+    allowHalfOpen: true,
+  });
+  const notify = new SystemdNotify({ clock, log: logger, env: process.env, pid: process.pid });
+  const address = listener.url.replace(/^http:\/\//, "");
+  const addresses = found.map(addressOf);
+  logger.info("ready to proxy client requests", { address, endpoints: addresses });
+  notify.ready(`forwarding ${address} to ${addresses.join(", ")}`);
+  surviveUncaughtErrors(internalErrorReporter({ clock, logger }));
+  await runUntilStopped({ log, logger, notify }, () => {
+    endpoints.stop();
+    return Promise.all([listener.close(), forwarder.stop(gatewayLimits.stopGraceMs)]);
+  });
+}
+
+/** For `--retry-delay 0`, as in upstream etcd. */
+const retryDelayDefaultMs = 5 * 60_000;
+
+/** The endpoints from DNS, or else from `--endpoints`. @throws {Error} */
+async function endpointsOf(flags: FlagValues, logger: Logger): Promise<readonly Endpoint[]> {
+  const domain = flags.text("discovery-srv");
+  const discovered = domain === "" ? [] : await discoverServers(discoveryOf(flags), logger);
+  if (discovered.length > 0) return discovered;
+  const given = flags.list("endpoints").filter((text) => text.trim() !== "");
+  if (given.length === 0) throw new Error("no endpoints found (--endpoints): want host:port,...");
+  return given.map(readEndpoint);
+}
+
+function discoveryOf(flags: FlagValues): Discovery {
+  return {
+    domain: flags.text("discovery-srv"),
+    serviceName: flags.text("discovery-srv-name"),
+    isInsecure: flags.bool("insecure-discovery"),
+    caFile: flags.text("trusted-ca-file"),
+    caSetting: "--trusted-ca-file",
+  };
+}
+
+/** A scheme is allowed, and has no meaning: TLS is between client and server. */
+function readEndpoint(text: string): Endpoint {
+  const bare = text
+    .trim()
+    .replace(/^[a-z]+:\/\//, "")
+    .replace(/\/.*$/, "");
+  const parsed = parseHostPort(bare);
+  if (parsed !== undefined && parsed.host !== "" && parsed.port > 0) return parsed;
+  throw new Error(`error parsing endpoint "${text}" (--endpoints): want host:port`);
+}
+
+/** A gateway that forwards to itself would use up its connections. A name that does not resolve yet is allowed. */
+async function refuseLoops(
+  endpoints: readonly Endpoint[],
+  url: string,
+  logger: Logger,
+): Promise<void> {
+  const target = parseListenUrl(url);
+  if (target.kind === "unix") return;
+  for (const endpoint of endpoints) {
+    const addresses = await lookup(endpoint.host, { all: true }).catch(({ message }: Error) => {
+      const address = addressOf(endpoint);
+      logger.warn("cannot resolve an endpoint; it is tried again", { address, error: message });
+      return [];
+    });
+    if (endpoint.port !== target.port) continue;
+    if (!addresses.some(({ address }) => address === target.host)) continue;
+    throw new Error(
+      `${addressOf(endpoint)} (--endpoints) is the address of this gateway (${listenSetting}): want another server`,
+    );
+  }
+}

@@ -1,0 +1,247 @@
+import { type Clock, EtcdError, statusNames } from "../../platform/base/index.ts";
+import type { LogSink } from "../../platform/host/index.ts";
+import {
+  type BidiCall,
+  type CallReport,
+  LargeMessage,
+  type RejectedCall,
+  type ServerCall,
+} from "../../wire/grpc/index.ts";
+import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { AnswerSource } from "./answer-source.ts";
+import { type AuditLine, type Subject, shownName, subjectOf } from "./audit-line.ts";
+import type { Gate } from "./gate.ts";
+import { ListSource } from "./long-lists.ts";
+import type { Caller, Exchange } from "./method.ts";
+import { commonNameOf } from "./shown-identity.ts";
+
+const { WatchResponse } = etcdserverpb;
+const watchPath = services["etcdserverpb.Watch"].Watch.path;
+const revokePath = services["etcdserverpb.Lease"].LeaseRevoke.path;
+const { Campaign, Proclaim, Resign } = services["v3electionpb.Election"];
+/** Their lines say `"wrote":false`, because `etcdctl history` has to guess about lines of these methods that do not say. */
+const recipePaths: ReadonlySet<string> = new Set(
+  [Campaign, Proclaim, Resign, ...Object.values(services["v3lockpb.Lock"])].map(({ path }) => path),
+);
+
+/** The output. It never blocks; lines beyond its buffer are dropped and counted. */
+export type AuditOutput = Pick<LogSink, "write">;
+
+interface AuditModules {
+  readonly output: AuditOutput;
+  readonly clock: Clock;
+  readonly gate: Pick<Gate, "identify">;
+  /** The member's current revision. */
+  revision(): number;
+}
+
+/** Facts about a call that has no line yet. */
+interface Note {
+  readonly user: string | undefined;
+  readonly subject: Subject;
+  /** For a lease revocation: the member's revision when the call began. */
+  readonly startRevision: number | undefined;
+  /** The revision in the response. */
+  revision?: number | undefined;
+  /** The revisions that the call created. */
+  readonly created: number[];
+  /** The handler is still running, and may yet write. */
+  isRunning: boolean;
+  /** How the call ended, if it did so before its handler. */
+  report?: CallReport;
+}
+
+type Serve<Answer> = (request: unknown, call: ServerCall) => Answer | Promise<Answer>;
+type Client = Pick<ServerCall, "metadata" | "peer">;
+
+/** `--audit-log`: writes a line when a call ends, and when a watch begins. */
+export class AuditLog {
+  readonly #modules: AuditModules;
+  readonly #notes = new WeakMap<ServerCall, Note>();
+
+  constructor(modules: AuditModules) {
+    this.#modules = modules;
+  }
+
+  /**
+   * Wraps the handler of a unary method, and remembers user, request and revision. A write is applied even if its client stops waiting, so
+   * the line waits for the handler.
+   */
+  noting<Answer>(path: string, serve: Serve<Answer>): Serve<Answer> {
+    return (request, call) => {
+      const note = this.#note(path, request, call);
+      const noteResponse = (response: Answer): Answer => {
+        note.revision = revisionIn(response);
+        return response;
+      };
+      const response = serve(request, call);
+      if (!(response instanceof Promise)) return noteResponse(response);
+      note.isRunning = true;
+      return response.then(noteResponse).finally(() => {
+        note.isRunning = false;
+        if (note.report !== undefined) this.onCallEnd(note.report, call);
+      });
+    };
+  }
+
+  /** Wraps the handler of a method with one request and a stream of responses. None of them writes. */
+  notingStream<Answer>(path: string, serve: Serve<Answer>): Serve<Answer> {
+    return (request, call) => {
+      this.#note(path, request, call);
+      return serve(request, call);
+    };
+  }
+
+  /** Remembers the revisions that a call creates. Only within a handler that `noting` wraps. */
+  followWrites(call: ServerCall, caller: Pick<Caller, "onWrite">): void {
+    const { created } = this.#notes.get(call)!;
+    caller.onWrite((revision) => void created.push(revision));
+  }
+
+  /** The same for a streaming method. */
+  exchange(path: string, call: BidiCall<unknown, unknown>): Exchange<unknown, unknown> {
+    /** The request for a watch. It is answered before its listener returns. */
+    let asked: unknown;
+    return {
+      onMessage: (listener) =>
+        call.onMessage((message) => {
+          if (!this.#notes.has(call)) this.#note(path, path === watchPath ? {} : message, call);
+          asked = path === watchPath ? message : undefined;
+          listener(message);
+          asked = undefined;
+        }),
+      sendEncoded: (pieces) => {
+        if (asked !== undefined) this.#tellOfWatch(call, asked, Buffer.concat(pieces));
+        return call.sendEncoded(pieces);
+      },
+      send: (message) => call.send(message),
+      onEnd: (listener) => call.onEnd(listener),
+      onDrain: (listener) => call.onDrain(listener),
+      onceWritten: (written) => call.onceWritten(written),
+      sendHead: () => call.sendHead(),
+      pause: () => call.pause(),
+      resume: () => call.resume(),
+      end: () => call.end(),
+      fail: (error) => call.fail(error),
+    };
+  }
+
+  onCallEnd(report: CallReport, call: ServerCall): void {
+    const { path, code, receivedMessages, durationMs } = report;
+    const note = this.#notes.get(call);
+    if (note?.isRunning === true) {
+      note.report = report;
+      return;
+    }
+    this.#write(call, {
+      user: note?.user ?? this.#userOf(call),
+      method: path,
+      ...note?.subject,
+      outcome: statusNames[code] ?? String(code),
+      ...(note && describeWrites(path, note)),
+      requests: receivedMessages > 1 ? receivedMessages : undefined,
+      ms: Math.round(durationMs * 10) / 10,
+    });
+  }
+
+  onCallRejected(call: RejectedCall): void {
+    this.#write(call, {
+      user: this.#userOf(call),
+      method: shownName(call.path) ?? "",
+      outcome: statusNames[call.code] ?? String(call.code),
+    });
+  }
+
+  #note(path: string, request: unknown, call: ServerCall): Note {
+    const note: Note = {
+      user: this.#userOf(call),
+      subject: subjectOf(path, request),
+      startRevision: path === revokePath ? this.#modules.revision() : undefined,
+      created: [],
+      isRunning: false,
+    };
+    this.#notes.set(call, note);
+    return note;
+  }
+
+  /** undefined without a user, or if the token is unknown. */
+  #userOf(call: Client): string | undefined {
+    try {
+      return shownName(this.#modules.gate.identify(call).user);
+    } catch (error) {
+      if (error instanceof EtcdError) return undefined;
+      throw error;
+    }
+  }
+
+  #tellOfWatch(call: ServerCall, request: unknown, answer: Buffer): void {
+    const { created, canceled, cancelReason, watchId, header } = WatchResponse.decode(answer);
+    if (!created) return;
+    const [, code = "FailedPrecondition"] = / code = (\w+) /.exec(cancelReason) ?? [];
+    this.#write(call, {
+      user: this.#userOf(call),
+      method: watchPath,
+      ...subjectOf(watchPath, request),
+      outcome: canceled ? code : "OK",
+      revision: header?.revision,
+      watch: canceled ? undefined : String(watchId),
+    });
+  }
+
+  #write(
+    { peer }: Client,
+    { user, ...rest }: Omit<AuditLine, "time" | "remote" | "certificate">,
+  ): void {
+    const { output, clock } = this.#modules;
+    const { remoteAddress: remote } = peer;
+    const line: AuditLine = {
+      time: new Date(clock.wallMs()).toISOString(),
+      user,
+      certificate: shownName(commonNameOf(peer)),
+      remote,
+      ...rest,
+    };
+    const fields = { remote, revision: rest.revision };
+    output.write(formatLine(line), {
+      level: "info",
+      caller: "api/audit",
+      msg: "audit",
+      fields,
+    });
+  }
+}
+
+/** JSON allows these characters in strings, but some readers end a line at them. */
+const lineBreaks = /[\u0085\u2028\u2029]/g;
+
+function formatLine(line: AuditLine): string {
+  const toEscape = (character: string): string =>
+    `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  return JSON.stringify(line).replace(lineBreaks, toEscape);
+}
+
+/** undefined if it has none, like responses about the cluster. */
+function revisionIn(response: unknown): number | undefined {
+  if (response instanceof LargeMessage) {
+    const { source } = response;
+    const hasHeader = source instanceof AnswerSource || source instanceof ListSource;
+    return hasHeader ? revisionIn(source.answer) : undefined;
+  }
+  const { header } = (response ?? {}) as { readonly header?: { readonly revision?: number } };
+  return header?.revision || undefined;
+}
+
+function describeWrites(
+  path: string,
+  note: Note,
+): Pick<AuditLine, "revision" | "wrote" | "created"> {
+  const revision = note.revision ?? note.created.at(-1);
+  if (revision === undefined) return {};
+  const others = note.created.filter((created) => created !== revision);
+  const facts = { revision, created: others.length > 0 ? others : undefined };
+  if (note.created.includes(revision)) return { ...facts, wrote: true };
+  // The result of a revocation does not say whether it deleted keys, but it cannot have created a revision that existed before.
+  const isKnown =
+    note.startRevision === undefined ? recipePaths.has(path) : revision <= note.startRevision;
+  return { ...facts, wrote: isKnown ? false : undefined };
+}

@@ -1,0 +1,119 @@
+import { etcdserverpb, type mvccpb } from "../../wire/protobuf/index.ts";
+import { type Member, pairOf } from "../core/index.ts";
+import { onChangesFor } from "./call-changes.ts";
+import { type Caller, onGivenUp } from "./method.ts";
+
+// Locks and elections work alike: each candidate puts a key, named after its lease, under a common prefix. The oldest key (smallest create
+// revision) wins, and the others wait until the keys before theirs are deleted (etcd: concurrency).
+
+const { RangeRequest, RequestOp, PutRequest, Compare } = etcdserverpb;
+const { CompareResult, CompareTarget, SortOrder, SortTarget } = etcdserverpb;
+
+/** The key of a candidate: `<name>/<lease in hex>`. */
+export function candidateKey(name: Buffer, lease: bigint): Buffer {
+  return Buffer.concat([
+    candidatePrefix(name),
+    Buffer.from(BigInt.asUintN(64, lease).toString(16)),
+  ]);
+}
+
+export function candidatePrefix(name: Buffer): Buffer {
+  return Buffer.concat([name, slash]);
+}
+
+const slash = Buffer.from("/");
+
+/** The first key after all keys with this prefix, which is never all 0xff as it ends with a slash. */
+function prefixEnd(prefix: Buffer): Buffer {
+  const end = Buffer.from(prefix);
+  end[end.length - 1]! += 1;
+  return end;
+}
+
+/** Requests the oldest candidate, also as part of a transaction. */
+export function oldestCandidate(name: Buffer): etcdserverpb.RangeRequest {
+  const prefix = candidatePrefix(name);
+  return RangeRequest.create({
+    key: prefix,
+    rangeEnd: prefixEnd(prefix),
+    sortOrder: SortOrder.ASCEND,
+    sortTarget: SortTarget.CREATE,
+    limit: 1n,
+  });
+}
+
+export function getOperation(key: Buffer): etcdserverpb.RequestOp {
+  return RequestOp.create({ requestRange: RangeRequest.create({ key }) });
+}
+
+export function putOperation(
+  key: Buffer,
+  { value, lease }: { readonly value: Buffer; readonly lease: bigint },
+): etcdserverpb.RequestOp {
+  return RequestOp.create({ requestPut: PutRequest.create({ key, value, lease }) });
+}
+
+/** True if the key was created at `revision`; 0 stands for a missing key. */
+export function createdAt(key: Buffer, revision: number): etcdserverpb.Compare {
+  return Compare.create({
+    result: CompareResult.EQUAL,
+    target: CompareTarget.CREATE,
+    key,
+    createRevision: BigInt(revision),
+  });
+}
+
+/** Resolves when no candidate older than `revision` is left; rejects if the call ends first. */
+export async function waitForTurn(
+  member: Member,
+  {
+    name,
+    revision,
+    caller,
+  }: { readonly name: Buffer; readonly revision: number; readonly caller: Caller },
+): Promise<void> {
+  const prefix = candidatePrefix(name);
+  for (;;) {
+    const before = await member.range(
+      RangeRequest.create({
+        key: prefix,
+        rangeEnd: prefixEnd(prefix),
+        sortOrder: SortOrder.DESCEND,
+        sortTarget: SortTarget.CREATE,
+        limit: 1n,
+        maxCreateRevision: BigInt(revision - 1),
+      }),
+      caller.who,
+    );
+    const last = before.payloads[0];
+    if (last === undefined) return;
+    await waitForDelete(member, { pair: pairOf(last), caller });
+  }
+}
+
+/** Resolves when the key of this pair is deleted or created anew. */
+async function waitForDelete(
+  member: Member,
+  { pair, caller }: { readonly pair: mvccpb.KeyValue; readonly caller: Caller },
+): Promise<void> {
+  const key = pair.key.toString("latin1");
+  const isGone = (): boolean => {
+    const state = member.keyState(key);
+    return state !== "changing" && state?.createRevision !== pair.createRevision;
+  };
+  if (isGone()) return;
+  const { promise, resolve, reject } = Promise.withResolvers<void>();
+  const stopListening = onChangesFor({ member, caller }, (_revision, written) => {
+    const isListed = written !== undefined && written.span === undefined;
+    const mayBeGone = !isListed || written.changes.some((change) => change.key === key);
+    if (mayBeGone && isGone()) resolve();
+  });
+  // Rejects at once if the call is already cancelled.
+  const stopWaiting = onGivenUp(caller, reject);
+  try {
+    await promise;
+  } finally {
+    stopListening();
+    stopWaiting();
+  }
+}

@@ -1,0 +1,161 @@
+import type { Duplex } from "node:stream";
+import type { Clock, Logger } from "../../platform/base/index.ts";
+import type { Metrics } from "../../platform/host/index.ts";
+import {
+  type CallHooks,
+  type CallReport,
+  createGrpcServer,
+  type GrpcServer,
+  LocalCalls,
+} from "../../wire/grpc/index.ts";
+import {
+  type HttpEndpoints,
+  type HttpHandler,
+  http1Server,
+  http2Handler,
+  jsonGateway,
+} from "../../wire/http/index.ts";
+import type { KeepaliveOptions, OnInternalError } from "../../wire/http2/index.ts";
+import { methods } from "../../wire/protobuf/index.ts";
+import type { Member } from "../core/index.ts";
+import { AuditLog, type AuditOutput } from "./audit-log.ts";
+import { authService } from "./auth.ts";
+import { callMetrics } from "./call-metrics.ts";
+import { clusterService } from "./cluster.ts";
+import { Gate } from "./gate.ts";
+import { grpcMethods } from "./grpc-methods.ts";
+import { healthService } from "./health.ts";
+import { kvService } from "./kv.ts";
+import { leaseService } from "./lease.ts";
+import { concurrencyServices } from "./lock-service.ts";
+import { LongLists } from "./long-lists.ts";
+import { maintenanceService } from "./maintenance.ts";
+import type { Method } from "./method.ts";
+import { type SlowCallLog, slowCallLog } from "./slow-calls.ts";
+import { snapshotMethod } from "./snapshot.ts";
+import type { UserLimits } from "./user-limits/user-limits.ts";
+import { watchService } from "./watch.ts";
+
+interface ClientServerOptions {
+  readonly member: Member;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly metrics: Metrics;
+  readonly onInternalError: OnInternalError;
+  readonly version: string;
+  /** Returns the plain HTTP endpoints, which may include the JSON gateway. */
+  readonly http: (gateway: HttpHandler) => HttpEndpoints;
+  /** Largest request message on the wire. */
+  readonly receiveBytesMax: number;
+  readonly concurrentStreamsMax: number;
+  readonly keepalive: Partial<KeepaliveOptions>;
+  /** Slower unary calls are logged. */
+  readonly warnUnaryMs: number;
+  /** undefined: there is no limits file. */
+  readonly limits: UserLimits | undefined;
+  /** undefined: there is no audit log. */
+  readonly audit: AuditOutput | undefined;
+  /** Sees every call when it has ended; undefined: none is traced. */
+  readonly traces: Required<Pick<CallHooks, "onCallEnd">> | undefined;
+}
+
+/** Serves clients on sockets that the caller accepts. */
+interface ClientServer {
+  accept(socket: Duplex): void;
+  /** Lets running calls finish for a while, then ends the rest. */
+  stop(graceMs: number): Promise<void>;
+}
+
+export function createClientServer(options: ClientServerOptions): ClientServer {
+  const { clock, logger, member, receiveBytesMax, onInternalError } = options;
+  const slow = slowCallsOf(options);
+  const gate = new Gate({ member, metrics: options.metrics.etcd });
+  const revision = (): number => member.header().revision;
+  const audit = options.audit && new AuditLog({ output: options.audit, clock, gate, revision });
+  const methods = grpcMethods(allMethods(options, slow), gate, audit);
+  const hooks = hooksOf(options, { slow, audit });
+  const calls = { clock, logger, onInternalError, maxReceiveBytes: receiveBytesMax, hooks };
+  const endpoints = options.http(
+    jsonGateway({
+      ...{ clock, receiveBytesMax },
+      calls: new LocalCalls(methods, calls),
+      isAuthEnabled: () => member.users.areAsked,
+    }),
+  );
+  const http1 = http1Server(endpoints, logger, { onInternalError });
+  const server = createGrpcServer({
+    ...calls,
+    http1,
+    onPlainRequest: http2Handler(endpoints.answer, logger, { onInternalError }),
+    maxConcurrentStreams: options.concurrentStreamsMax,
+    keepalive: options.keepalive,
+  });
+  server.addService(methods);
+  return {
+    accept: (socket) => server.accept(socket),
+    async stop(graceMs) {
+      http1.closeIdleConnections();
+      await stopWithin(server, { clock, graceMs });
+      http1.closeAllConnections();
+    },
+  };
+}
+
+function slowCallsOf({ clock, logger, metrics, warnUnaryMs }: ClientServerOptions): SlowCallLog {
+  return slowCallLog({
+    ...{ clock, logger, methods },
+    stages: metrics.stages,
+    warnMs: warnUnaryMs,
+  });
+}
+
+function hooksOf(
+  { metrics, traces }: ClientServerOptions,
+  { slow, audit }: { readonly slow: SlowCallLog; readonly audit: AuditLog | undefined },
+): CallHooks {
+  const counted = callMetrics(metrics, methods);
+  const onCallEnd = (report: CallReport): void => {
+    counted.onCallEnd(report);
+    slow.onCallEnd(report);
+  };
+  if (audit === undefined && traces === undefined) return { ...counted, onCallEnd };
+  return {
+    ...counted,
+    onCallRejected: (call) => audit?.onCallRejected(call),
+    onCallEnd(report, call) {
+      onCallEnd(report);
+      audit?.onCallEnd(report, call);
+      traces?.onCallEnd(report, call);
+    },
+  };
+}
+
+function allMethods(
+  { member, version, clock, logger, limits }: ClientServerOptions,
+  slow: SlowCallLog,
+): readonly Method[] {
+  const lists = new LongLists(clock);
+  const methods: readonly Method[] = [
+    ...kvService(member, { slow, clock }),
+    ...watchService(member, limits),
+    ...leaseService(member, lists),
+    ...clusterService(member),
+    ...maintenanceService(member, version),
+    snapshotMethod({ member, clock, logger }),
+    ...authService(member, lists),
+    ...concurrencyServices(member),
+    ...healthService(),
+  ];
+  return limits === undefined ? methods : methods.map((method) => limits.over(method));
+}
+
+/** Watches never end by themselves: calls that still run after the grace period are ended. */
+async function stopWithin(
+  server: GrpcServer,
+  { clock, graceMs }: { readonly clock: Clock; readonly graceMs: number },
+): Promise<void> {
+  const graceful = server.gracefulStop();
+  const cut = clock.after(graceMs, () => void server.stop());
+  await graceful;
+  cut.cancel();
+}

@@ -1,0 +1,222 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import {
+  beginLife,
+  type Life,
+  Machine,
+  passTimeUntil,
+  settle,
+} from "../../../test/sim/member-life.ts";
+import { etcdserverpb, v3electionpb, v3lockpb } from "../../wire/protobuf/index.ts";
+import type { Member } from "../core/index.ts";
+import { onChangesFor } from "./call-changes.ts";
+import { waitForTurn } from "./candidates.ts";
+import { campaign, leader, proclaim, resign } from "./election.ts";
+import { lock, unlock } from "./lock.ts";
+import { observe } from "./observe-election.ts";
+import { openCall } from "./testing/caller.ts";
+
+const { DeleteRangeRequest, PutRequest, RangeRequest } = etcdserverpb;
+const { CampaignRequest, LeaderKey, LeaderRequest, ProclaimRequest, ResignRequest } = v3electionpb;
+const { LockRequest, UnlockRequest } = v3lockpb;
+const name = Buffer.from("election");
+
+async function startMember(t: TestContext): Promise<Member> {
+  const life = await beginLife(new Machine(1));
+  assert.ok("member" in life);
+  t.after(() => passTimeUntil((life as Life).clock, (life as Life).stop()));
+  return life.member;
+}
+
+function run(member: Member, value: string, caller = openCall()) {
+  const request = CampaignRequest.create({ name, value: Buffer.from(value) });
+  return campaign(member, request, caller);
+}
+
+test("the oldest candidate leads, and the next one when it resigns", async (t) => {
+  const member = await startMember(t);
+  const first = await run(member, "one");
+  const second = run(member, "two");
+  await settle();
+  const leads = async () =>
+    (await leader(member, LeaderRequest.create({ name }), openCall())).kv!.value.toString();
+  assert.equal(await leads(), "one");
+  await resign(member, ResignRequest.create({ leader: first.leader! }), openCall());
+  assert.equal((await second).leader!.name.toString(), "election");
+  assert.equal(await leads(), "two");
+});
+
+test("who waits for a candidate that a large delete removes waits until the delete has finished", async (t) => {
+  const member = await startMember(t);
+  const { leader: first } = await run(member, "one");
+  // The first step deletes the candidate's key, the next ones delete these.
+  for (const key of ["election~1", "election~2", "election~3"]) {
+    await member.put(PutRequest.create({ key: Buffer.from(key) }));
+  }
+  const range = { key: name, rangeEnd: Buffer.from("f") };
+  let isDeleted = false;
+  const deleted = member.deleteRange(DeleteRangeRequest.create(range)).then(() => {
+    isDeleted = true;
+  });
+  const key = first!.key.toString("latin1");
+  while (member.keyState(key) !== "changing") {
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+  assert.equal(isDeleted, false);
+  await waitForTurn(member, { name, revision: 1_000, caller: openCall() });
+  assert.equal(member.keyState(key), undefined, "not before the last step");
+  await deleted;
+  assert.equal((await member.range(RangeRequest.create(range))).count, 0);
+});
+
+test("a campaign that its client cancels leaves no candidate behind", async (t) => {
+  const member = await startMember(t);
+  const first = await run(member, "one");
+  const call = openCall();
+  const given = assert.rejects(run(member, "two", call), { message: "context canceled" });
+  await settle();
+  call.giveUp();
+  await given;
+  await resign(member, ResignRequest.create({ leader: first.leader! }), openCall());
+  await assert.rejects(leader(member, LeaderRequest.create({ name }), openCall()), {
+    message: "election: no leader",
+  });
+});
+
+test("a former leader cannot proclaim", async (t) => {
+  const member = await startMember(t);
+  const { leader: key } = await run(member, "one");
+  await resign(member, ResignRequest.create({ leader: key! }), openCall());
+  const request = ProclaimRequest.create({ leader: key!, value: Buffer.from("late") });
+  await assert.rejects(proclaim(member, request, openCall()), { message: "election: not leader" });
+});
+
+test("a leader without a key is refused before it reaches the log", async (t) => {
+  const member = await startMember(t);
+  const nobody = LeaderKey.create({ name });
+  const missing = { message: "etcdserver: key is not provided" };
+  await assert.rejects(
+    proclaim(member, ProclaimRequest.create({ leader: nobody }), openCall()),
+    missing,
+  );
+  await assert.rejects(
+    resign(member, ResignRequest.create({ leader: nobody }), openCall()),
+    missing,
+  );
+  await assert.rejects(unlock(member, UnlockRequest.create(), openCall()), missing);
+});
+
+test("an observer sees each proclaimed value, and the next leader", async (t) => {
+  const member = await startMember(t);
+  const seen: string[] = [];
+  const caller = openCall();
+  await observe(member, {
+    request: LeaderRequest.create({ name }),
+    caller,
+    send: ({ kv }) => {
+      seen.push(kv!.value.toString());
+      return true;
+    },
+  });
+  const first = await run(member, "one");
+  await settle();
+  const say = (value: string) =>
+    proclaim(
+      member,
+      ProclaimRequest.create({ leader: first.leader!, value: Buffer.from(value) }),
+      openCall(),
+    );
+  await Promise.all(["a", "b", "c"].map(say));
+  const second = run(member, "two");
+  await settle();
+  await resign(member, ResignRequest.create({ leader: first.leader! }), openCall());
+  await second;
+  await settle();
+  assert.deepEqual(seen, ["one", "a", "b", "c", "two"]);
+  caller.giveUp();
+});
+
+test("a slow observer gets the latest state once it reads again", async (t) => {
+  const member = await startMember(t);
+  const seen: string[] = [];
+  const drained = await observe(member, {
+    request: LeaderRequest.create({ name }),
+    caller: openCall(),
+    send: ({ kv }) => {
+      seen.push(kv!.value.toString());
+      return false;
+    },
+  });
+  const { leader: key } = await run(member, "one");
+  await settle();
+  for (const value of ["a", "b", "c"]) {
+    await proclaim(
+      member,
+      ProclaimRequest.create({ leader: key!, value: Buffer.from(value) }),
+      openCall(),
+    );
+  }
+  assert.deepEqual(seen, ["one"]);
+  drained();
+  assert.deepEqual(seen, ["one", "c"]);
+});
+
+test("a lock passes from its holder to the next waiter, and cancelled waiters are skipped", async (t) => {
+  const member = await startMember(t);
+  const take = (caller = openCall()) => lock(member, LockRequest.create({ name }), caller);
+  const first = await take();
+  const impatient = openCall();
+  const given = assert.rejects(take(impatient), { message: "context canceled" });
+  await settle();
+  const third = take();
+  await settle();
+  impatient.giveUp();
+  await given;
+  await unlock(member, UnlockRequest.create({ key: first.key }), openCall());
+  assert.notDeepEqual((await third).key, first.key);
+});
+
+test("a session that locks again holds the lock at once", async (t) => {
+  const member = await startMember(t);
+  const lease = await member.leases.forSession(0n);
+  const request = LockRequest.create({ name, lease });
+  const first = await lock(member, request, openCall());
+  assert.deepEqual((await lock(member, request, openCall())).key, first.key);
+  assert.equal(first.key.toString(), `election/${lease.toString(16)}`);
+});
+
+test("a waiter whose session ends before its turn does not get the lock", async (t) => {
+  const member = await startMember(t);
+  const first = await lock(member, LockRequest.create({ name }), openCall());
+  const lease = await member.leases.forSession(0n);
+  const waiting = assert.rejects(lock(member, LockRequest.create({ name, lease }), openCall()), {
+    message: "mutex: session is expired",
+  });
+  await settle();
+  await member.leases.revoke(lease);
+  await unlock(member, UnlockRequest.create({ key: first.key }), openCall());
+  await waiting;
+});
+
+test("a lock whose call is cancelled before it starts to wait leaves nothing behind", async (t) => {
+  const member = await startMember(t);
+  const held = await lock(member, LockRequest.create({ name }), openCall());
+  const cancelled = {
+    ...openCall(),
+    onCancel: (listener: (reason: "client") => void) => listener("client"),
+  };
+  await assert.rejects(lock(member, LockRequest.create({ name }), cancelled), /context canceled/);
+  await unlock(member, UnlockRequest.create({ key: held.key }), openCall());
+  await lock(member, LockRequest.create({ name }), openCall());
+});
+
+test("an exception in a call's listener aborts the call, and the write is applied", async (t) => {
+  const member = await startMember(t);
+  const caller = openCall();
+  const bug = new Error("a bug");
+  onChangesFor({ member, caller }, () => {
+    throw bug;
+  });
+  assert.equal((await member.put(PutRequest.create({ key: name }))).revision, 2);
+  assert.deepEqual(caller.aborted, [bug]);
+});

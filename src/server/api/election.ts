@@ -1,0 +1,127 @@
+import { etcdError } from "../../platform/base/index.ts";
+import { etcdserverpb, v3electionpb } from "../../wire/protobuf/index.ts";
+import { type Member, pairOf, type RangeResult } from "../core/index.ts";
+import {
+  candidateKey,
+  createdAt,
+  getOperation,
+  oldestCandidate,
+  putOperation,
+  waitForTurn,
+} from "./candidates.ts";
+import type { Caller } from "./method.ts";
+import { recorded } from "./recorded-write.ts";
+
+const { DeleteRangeRequest, RequestOp, TxnRequest } = etcdserverpb;
+const { CampaignResponse, LeaderKey, LeaderResponse, ProclaimResponse, ResignResponse } =
+  v3electionpb;
+
+/** v3electionpb.Election/Campaign: enters the election and waits until elected. */
+export async function campaign(
+  member: Member,
+  request: v3electionpb.CampaignRequest,
+  caller: Caller,
+): Promise<v3electionpb.CampaignResponse> {
+  const { who } = caller;
+  const lease = await member.leases.forSession(request.lease, who);
+  const key = candidateKey(request.name, lease);
+  const entered = await member.txn(
+    TxnRequest.create({
+      compare: [createdAt(key, 0)],
+      success: [putOperation(key, { value: request.value, lease })],
+      failure: [getOperation(key)],
+    }),
+    who,
+  );
+  let { revision } = recorded(caller, entered);
+  /** The value that the candidate had already proclaimed. */
+  let previous: Buffer | undefined;
+  const leader = () => LeaderKey.create({ name: request.name, key, rev: BigInt(revision), lease });
+  if (!entered.succeeded) {
+    const own = pairOf((entered.responses[0] as RangeResult).payloads[0]!);
+    revision = own.createRevision;
+    previous = own.value;
+  }
+  try {
+    if (previous !== undefined && !previous.equals(request.value)) {
+      await proclaimAs(member, { leader: leader(), caller }, request.value);
+    }
+    await waitForTurn(member, { name: request.name, revision, caller });
+  } catch (error) {
+    await resignAs(member, { leader: leader(), caller });
+    throw error;
+  }
+  return CampaignResponse.create({ header: member.header(entered.revision), leader: leader() });
+}
+
+/** v3electionpb.Election/Proclaim: a leader changes its value. */
+export async function proclaim(
+  member: Member,
+  request: v3electionpb.ProclaimRequest,
+  caller: Candidate["caller"],
+): Promise<v3electionpb.ProclaimResponse> {
+  const { leader: given, value } = request;
+  if (given === undefined) throw etcdError("ElectionLeaderMissing");
+  if (given.key.length === 0) throw etcdError("EmptyKey");
+  // As in etcd, a leader without a lease gets one here, so that its key does not stay forever.
+  const lease = await member.leases.forSession(given.lease, caller.who);
+  const revision = await proclaimAs(member, { leader: { ...given, lease }, caller }, value);
+  return ProclaimResponse.create({ header: member.header(revision) });
+}
+
+interface Candidate {
+  readonly leader: v3electionpb.LeaderKey;
+  readonly caller: Pick<Caller, "who" | "recordWrite">;
+}
+
+async function proclaimAs(
+  member: Member,
+  { leader, caller }: Candidate,
+  value: Buffer,
+): Promise<number> {
+  const result = await member.txn(
+    TxnRequest.create({
+      compare: [createdAt(leader.key, Number(leader.rev))],
+      success: [putOperation(leader.key, { value, lease: leader.lease })],
+    }),
+    caller.who,
+  );
+  if (!result.succeeded) throw etcdError("ElectionNotLeader");
+  return recorded(caller, result).revision;
+}
+
+/** v3electionpb.Election/Resign: gives up leadership; not an error if it is already lost. */
+export async function resign(
+  member: Member,
+  request: v3electionpb.ResignRequest,
+  caller: Candidate["caller"],
+): Promise<v3electionpb.ResignResponse> {
+  if (request.leader === undefined) throw etcdError("ElectionLeaderMissing");
+  if (request.leader.key.length === 0) throw etcdError("EmptyKey");
+  const revision = await resignAs(member, { leader: request.leader, caller });
+  return ResignResponse.create({ header: member.header(revision) });
+}
+
+async function resignAs(member: Member, { leader, caller }: Candidate): Promise<number> {
+  const requestDeleteRange = DeleteRangeRequest.create({ key: leader.key });
+  const result = await member.txn(
+    TxnRequest.create({
+      compare: [createdAt(leader.key, Number(leader.rev))],
+      success: [RequestOp.create({ requestDeleteRange })],
+    }),
+    caller.who,
+  );
+  return recorded(caller, result).revision;
+}
+
+/** v3electionpb.Election/Leader: the current leader. */
+export async function leader(
+  member: Member,
+  request: v3electionpb.LeaderRequest,
+  { who }: Pick<Caller, "who">,
+): Promise<v3electionpb.LeaderResponse> {
+  const result = await member.range(oldestCandidate(request.name), who);
+  const oldest = result.payloads[0];
+  if (oldest === undefined) throw etcdError("ElectionNoLeader");
+  return LeaderResponse.create({ header: member.header(result.revision), kv: pairOf(oldest) });
+}

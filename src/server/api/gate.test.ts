@@ -1,0 +1,144 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
+import { Metrics } from "../../platform/host/index.ts";
+import { createGrpcServer, Metadata } from "../../wire/grpc/index.ts";
+import type { HeaderPair } from "../../wire/http2/index.ts";
+import { Flag, FrameType, frame, RawClient } from "../../wire/http2/testing/raw-client.ts";
+import { etcdserverpb, methods, services } from "../../wire/protobuf/index.ts";
+import type { Member } from "../core/index.ts";
+import { checkRangeOnLearner, Gate } from "./gate.ts";
+import { grpcMethods } from "./grpc-methods.ts";
+import { type Method, streaming } from "./method.ts";
+import { openCall } from "./testing/caller.ts";
+
+const voter = {
+  isLearner: false,
+  raft: { leader: 7n },
+  users: { areAsked: false },
+} as unknown as Member;
+const learner = { ...voter, isLearner: true } as Member;
+const gateOf = (member: Member): Gate => new Gate({ member, metrics: new Metrics().etcd });
+
+/** The paths that a learner or a voter serves. */
+function served(isLearner: boolean): string[] {
+  const gate = gateOf(isLearner ? learner : voter);
+  const nothing = new Metadata([]);
+  return methods
+    .filter((shape) => gate.refusal(shape, nothing) === undefined)
+    .map(({ path }) => path);
+}
+
+test("a learner serves its status, reads of its own data and snapshots, and nothing else", () => {
+  assert.deepEqual(served(true), [
+    "/etcdserverpb.KV/Range",
+    "/etcdserverpb.Maintenance/Status",
+    "/etcdserverpb.Maintenance/Snapshot",
+  ]);
+});
+
+test("a voter serves everything", () => {
+  assert.equal(served(false).length, methods.length);
+});
+
+test("a learner serves only serializable reads", () => {
+  const range = (serializable: boolean) => etcdserverpb.RangeRequest.create({ serializable });
+  const refused = { kind: "NotSupportedForLearner" };
+  assert.throws(() => checkRangeOnLearner({ isLearner: true }, range(false)), refused);
+  checkRangeOnLearner({ isLearner: true }, range(true));
+  checkRangeOnLearner({ isLearner: false }, range(false));
+});
+
+test("a learner refuses a streaming client after its first message, so that it learns why", async () => {
+  const shape = services["etcdserverpb.Lease"].LeaseKeepAlive;
+  const unreachable = streaming(shape, () => assert.fail("served"));
+  const logger = { debug() {}, info() {}, warn() {}, error() {} };
+  const server = createGrpcServer({ clock: new ManualClock(), logger });
+  server.addService(grpcMethods([unreachable], gateOf(learner)));
+  const client = new RawClient();
+  server.accept(client.serverSide);
+  client.begin();
+  const head: readonly HeaderPair[] = [
+    [":method", "POST"],
+    [":scheme", "http"],
+    [":path", shape.path],
+    ["content-type", "application/grpc"],
+  ];
+  for (let streamId = 1; streamId < 200; streamId += 2) {
+    client.write(client.headersFrame(streamId, Flag.endHeaders, head));
+    await client.settled();
+    assert.ok(client.received.every((seen) => seen.streamId !== streamId));
+    client.write(frame(FrameType.data, 0, streamId, Buffer.alloc(5)));
+    const refusal = await client.frameOf(FrameType.headers, streamId);
+    assert.equal(refusal.flags, Flag.endHeaders | Flag.endStream);
+    const fields = client.fieldsOf(refusal);
+    assert.ok(fields.includes("grpc-message: etcdserver: rpc not supported for learner"));
+  }
+  client.hangUp();
+});
+
+const put = services["etcdserverpb.KV"].Put;
+const watch = services["etcdserverpb.Watch"].Watch;
+
+test("a client that requires a leader is refused while there is none, and others are served", () => {
+  const gate = gateOf({ ...voter, raft: { leader: 0n } } as Member);
+  for (const shape of [put, watch]) {
+    const refusal = (hasleader: string) => gate.refusal(shape, openCall({ hasleader }).metadata);
+    assert.equal(refusal("true")?.message, "etcdserver: no leader");
+    assert.equal(refusal("false"), undefined);
+    assert.equal(gate.refusal(shape, openCall().metadata), undefined);
+  }
+});
+
+test("a client that requires a leader is served when there is one", () => {
+  assert.equal(gateOf(voter).refusal(put, openCall({ hasleader: "true" }).metadata), undefined);
+});
+
+/** Streams of such clients, and the listeners for a lost leader. */
+function stream(hasleader: string) {
+  const losses = new Set<() => void>();
+  const onLeaderLoss = (listener: () => void) => {
+    losses.add(listener);
+    return () => void losses.delete(listener);
+  };
+  const call = openCall({ hasleader });
+  gateOf({ ...voter, onLeaderLoss } as unknown as Member).holdToLeader(call);
+  return { losses, call };
+}
+
+test("a stream that requires a leader ends when the leader is lost", () => {
+  const { losses, call } = stream("true");
+  for (const listener of losses) listener();
+  assert.deepEqual(call.aborted.map(String), ["EtcdError: etcdserver: no leader"]);
+});
+
+test("a finished stream is released", () => {
+  const { losses, call } = stream("true");
+  assert.equal(losses.size, 1);
+  call.giveUp();
+  assert.equal(losses.size, 0);
+});
+
+test("other streams go on without a leader", () => {
+  assert.equal(stream("false").losses.size, 0);
+});
+
+test("clients are counted by kind of call and version, up to a maximum number of versions", () => {
+  const metrics = new Metrics().etcd;
+  const gate = new Gate({ member: voter, metrics });
+  const call = (shape: Method["shape"], headers: Record<string, string>): void => {
+    assert.equal(gate.refusal(shape, openCall(headers).metadata), undefined);
+  };
+  const counted = (type: string, version: string): number =>
+    metrics.etcd_server_client_requests_total.labels(type, version).value;
+  call(put, { "client-api-version": "3.5" });
+  call(put, { "client-api-version": "3.5" });
+  call(watch, { "client-api-version": "3.5" });
+  call(put, {});
+  assert.deepEqual(
+    [counted("unary", "3.5"), counted("stream", "3.5"), counted("unary", "unknown")],
+    [2, 1, 1],
+  );
+  for (let n = 0; n < 200; n++) call(put, { "client-api-version": `evil ${n}` });
+  assert.equal(counted("unary", "unknown"), 103);
+});

@@ -1,0 +1,104 @@
+// Checks every call before its handler runs. Clients send with each call:
+//
+//   hasleader: true            refuse the call while the member knows no leader, and end a stream when it is lost (WithRequireLeader)
+//   client-api-version: 3.5    counted, so that operators see which clients there are
+//   token                      what Authenticate gave the client: see `shown-identity.ts`
+
+import { type EtcdError, etcdError } from "../../platform/base/index.ts";
+import type { Counter, EtcdMetrics } from "../../platform/host/index.ts";
+import { type Identity, nobody } from "../../store/auth/index.ts";
+import { type etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import type { Member } from "../core/index.ts";
+import { needOf } from "./access.ts";
+import type { Caller, Method } from "./method.ts";
+import { shownBy, tokenIn } from "./shown-identity.ts";
+
+const { Range } = services["etcdserverpb.KV"];
+const { Snapshot, Status } = services["etcdserverpb.Maintenance"];
+/**
+ * A learner has a copy of the data but no vote, and may be far behind. It serves its own status, its own data, and snapshots (etcd:
+ * isRPCSupportedForLearner). Range depends on the request: see `checkRangeOnLearner`.
+ */
+const servedByLearners: ReadonlySet<string> = new Set([Range.path, Status.path, Snapshot.path]);
+
+/** Versions that are counted separately, as clients choose the text. Further ones count as unknown. */
+const clientVersionsMax = 100;
+
+interface GateModules {
+  readonly member: Pick<Member, "isLearner" | "raft" | "onLeaderLoss"> & {
+    readonly users: Pick<Member["users"], "areAsked" | "identify" | "whenKnown" | "check">;
+  };
+  readonly metrics: Pick<EtcdMetrics, "etcd_server_client_requests_total">;
+}
+
+export class Gate {
+  readonly #modules: GateModules;
+  readonly #counters = { unary: new Map<string, Counter>(), stream: new Map<string, Counter>() };
+
+  constructor(modules: GateModules) {
+    this.#modules = modules;
+  }
+
+  /** @returns why the call is refused; undefined if it may proceed */
+  refusal(method: Method["shape"], metadata: Caller["metadata"]): EtcdError | undefined {
+    const { member } = this.#modules;
+    if (member.isLearner && !servedByLearners.has(method.path)) {
+      return etcdError("NotSupportedForLearner");
+    }
+    const kind = method.requestStream || method.responseStream ? "stream" : "unary";
+    this.#count(kind, metadata.get("client-api-version") ?? "unknown");
+    return requiresLeader(metadata) && member.raft.leader === 0n
+      ? etcdError("NoLeader")
+      : undefined;
+  }
+
+  /**
+   * Ends a stream whose client requires a leader when the member has had none for some time, so that the client turns to another member.
+   */
+  holdToLeader(caller: Pick<Caller, "metadata" | "abort" | "onOver">): void {
+    if (!requiresLeader(caller.metadata)) return;
+    caller.onOver(this.#modules.member.onLeaderLoss(() => caller.abort(etcdError("NoLeader"))));
+  }
+
+  /** See `MemberUsers.whenKnown`. */
+  whenKnown({ metadata }: Pick<Caller, "metadata">): Promise<unknown> | undefined {
+    const { users } = this.#modules.member;
+    return users.areAsked ? users.whenKnown(tokenIn(metadata)) : undefined;
+  }
+
+  /** The user whose permissions count for a call. @throws {EtcdError} InvalidAuthToken */
+  identify(call: Pick<Caller, "metadata" | "peer">): Identity {
+    const { users } = this.#modules.member;
+    return users.areAsked ? users.identify(shownBy(call)) : nobody;
+  }
+
+  /** @throws {EtcdError} if the caller may not use the method, whatever the request */
+  admit(method: Method["shape"], caller: Pick<Caller, "who">): void {
+    const { users } = this.#modules.member;
+    const need = users.areAsked ? needOf(method) : undefined;
+    if (need !== undefined) users.check(caller.who, need);
+  }
+
+  #count(kind: "unary" | "stream", version: string): void {
+    const counters = this.#counters[kind];
+    let counter = counters.get(version);
+    if (counter === undefined) {
+      const shown = counters.size < clientVersionsMax ? version : "unknown";
+      counter = this.#modules.metrics.etcd_server_client_requests_total.labels(kind, shown);
+      if (shown === version) counters.set(version, counter);
+    }
+    counter.inc();
+  }
+}
+
+function requiresLeader(metadata: Caller["metadata"]): boolean {
+  return metadata.get("hasleader") === "true";
+}
+
+/** @throws {EtcdError} NotSupportedForLearner, for a linearizable read */
+export function checkRangeOnLearner(
+  { isLearner }: Pick<Member, "isLearner">,
+  { serializable }: etcdserverpb.RangeRequest,
+): void {
+  if (isLearner && !serializable) throw etcdError("NotSupportedForLearner");
+}

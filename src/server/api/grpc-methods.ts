@@ -1,0 +1,88 @@
+// Serves the methods of the API over gRPC, each behind the gate.
+import type { EtcdError } from "../../platform/base/index.ts";
+import {
+  type ServerCall,
+  type ServerMethod,
+  serverStreaming,
+  streaming,
+  unary,
+} from "../../wire/grpc/index.ts";
+import type { AuditLog } from "./audit-log.ts";
+import type { Gate } from "./gate.ts";
+import { GrpcCaller } from "./grpc-caller.ts";
+import type { Method } from "./method.ts";
+
+/** @param audit - undefined if there is no audit log, which then costs nothing */
+export function grpcMethods(
+  methods: readonly Method[],
+  gate: Gate,
+  audit?: AuditLog,
+): readonly ServerMethod[] {
+  return methods.map((method) => {
+    const served = grpcMethod(method, gate, audit);
+    return {
+      path: served.path,
+      begin(stream, head, context) {
+        const refusal = gate.refusal(method.shape, head.metadata);
+        const taken = refusal === undefined ? served : refuseAfterWord(method, refusal);
+        return taken.begin(stream, head, context);
+      },
+    };
+  });
+}
+
+function grpcMethod(method: Method, gate: Gate, audit: AuditLog | undefined): ServerMethod {
+  const { shape } = method;
+  const { path } = shape;
+  switch (method.kind) {
+    case "unary": {
+      const callerOptions = { gate, isStreaming: false };
+      const handle = (request: unknown, caller: GrpcCaller) => {
+        gate.admit(shape, caller);
+        return method.handle(request, caller);
+      };
+      const serve = (request: unknown, call: ServerCall) => {
+        const caller = new GrpcCaller(call, callerOptions);
+        audit?.followWrites(call, caller);
+        const known = gate.whenKnown(call);
+        return known === undefined
+          ? handle(request, caller)
+          : known.then(() => handle(request, caller));
+      };
+      return unary(shape, audit?.noting(path, serve) ?? serve);
+    }
+    case "server streaming":
+      return serverStreaming(shape, async (request, call) => {
+        const serve = async () => {
+          gate.holdToLeader(call);
+          const caller = new GrpcCaller(call, { gate, isStreaming: false });
+          await gate.whenKnown(call);
+          gate.admit(shape, caller);
+          return method.handle(request, call, caller);
+        };
+        return audit === undefined ? serve() : audit.notingStream(path, serve)(request, call);
+      });
+    case "streaming":
+      return streaming(shape, (call) => {
+        gate.holdToLeader(call);
+        const caller = new GrpcCaller(call, { gate, isStreaming: true });
+        method.handle(audit?.exchange(path, call) ?? call, caller);
+        const known = gate.whenKnown(call);
+        if (known === undefined) return;
+        call.pause();
+        void known.then(() => call.resume());
+      });
+  }
+}
+
+/**
+ * Refuses a call after the client's first message. A streaming client that is refused earlier learns only that the stream has ended ("EOF"
+ * in grpc-go), not why.
+ */
+function refuseAfterWord({ shape }: Method, error: EtcdError): ServerMethod {
+  return streaming(shape, (call) => {
+    const refuse = () => call.fail(error);
+    call.onMessage(refuse);
+    call.onEnd(refuse);
+  });
+}

@@ -1,0 +1,29 @@
+import { StatusCode, StatusError } from "../../wire/grpc/index.ts";
+import { healthpb, services } from "../../wire/protobuf/index.ts";
+import { type Method, serverStreaming, unary } from "./method.ts";
+
+const { HealthCheckResponse, HealthListResponse, HealthListResponseStatusesEntry, ServingStatus } =
+  healthpb;
+const shapes = services["grpc.health.v1.Health"];
+/** Only the server as a whole has a health status, as in etcd. */
+const served: ReadonlySet<string> = new Set([""]);
+
+/** grpc.health.v1.Health: serving as long as it answers. */
+export function healthService(): readonly Method[] {
+  const serving = HealthCheckResponse.create({ status: ServingStatus.SERVING });
+  return [
+    unary(shapes.Check, ({ service }) => {
+      if (!served.has(service)) throw new StatusError(StatusCode.notFound, "unknown service");
+      return serving;
+    }),
+    unary(shapes.List, () => {
+      const entry = HealthListResponseStatusesEntry.create({ key: "", value: serving });
+      return HealthListResponse.create({ statuses: [entry] });
+    }),
+    // The state does not change while calls are served: a stopping server ends its streams.
+    serverStreaming(shapes.Watch, ({ service }, responses) => {
+      const unknown = HealthCheckResponse.create({ status: ServingStatus.SERVICE_UNKNOWN });
+      responses.send(served.has(service) ? serving : unknown);
+    }),
+  ];
+}

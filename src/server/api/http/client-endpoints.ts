@@ -1,0 +1,145 @@
+import { posix } from "node:path";
+import {
+  type AccessRules,
+  type HttpAnswer,
+  type HttpEndpoints,
+  type HttpHandler,
+  type HttpRequest,
+  hostRefusal,
+  jsonAnswer,
+  methodNotAllowed,
+  notFound,
+  withAccessRules,
+} from "../../../wire/http/index.ts";
+import { checksHandler, type HealthSource, healthHandler } from "./health.ts";
+
+export interface EndpointSource {
+  readonly health: HealthSource;
+  readonly serverVersion: string;
+  /** `not_decided` until the cluster has agreed on one. */
+  clusterVersion(): string;
+  /** `unknown` as long as the cluster has no version. */
+  storageVersion(): string;
+  /** Prometheus text. */
+  metrics(): Promise<string>;
+  debugVars(): Promise<Record<string, unknown>>;
+  /** Handles paths below `/v3/`; undefined if the gateway is disabled. */
+  readonly gateway: HttpHandler | undefined;
+  /** Handles paths below `/debug/pprof/`; undefined if profiles are disabled. */
+  readonly profiles: HttpHandler | undefined;
+  /** Handles paths below `/v2/`; undefined if the v2 API is disabled. */
+  readonly v2: HttpHandler | undefined;
+  /** Handles `/console` and the paths below it; undefined if the console is disabled. */
+  readonly console: HttpHandler | undefined;
+}
+
+const metricsContentType = "text/plain; version=0.0.4; charset=utf-8";
+
+/**
+ * The plain HTTP endpoints of the client port: `/version`, `/health`, `/livez`, `/readyz`, `/metrics`, `/debug/vars`, the JSON gateway
+ * below `/v3/`, 404 for the rest.
+ */
+export function clientEndpoints(source: EndpointSource, rules: AccessRules): HttpEndpoints {
+  const { console, gateway, profiles, v2 } = source;
+  const others = route({
+    ...monitoringRoutes(source),
+    "/debug/vars": async (request) =>
+      request.method === "GET" ? variables(await source.debugVars()) : methodNotAllowed("GET"),
+    "/version": (request) =>
+      request.method === "GET"
+        ? jsonAnswer(200, {
+            etcdserver: source.serverVersion,
+            etcdcluster: source.clusterVersion(),
+            storage: source.storageVersion(),
+          })
+        : methodNotAllowed("GET"),
+  });
+  const isForGateway = ({ path }: HttpRequest): boolean =>
+    gateway !== undefined && path.startsWith("/v3/");
+  const routed: HttpHandler = (request) => {
+    if (v2 !== undefined && request.path.startsWith("/v2/")) return v2(request);
+    const path = tidyPath(request.path);
+    if (path !== request.path) return redirect(request, path);
+    if (profiles !== undefined && path.startsWith("/debug/pprof/")) return profiles(request);
+    if (gateway === undefined || !isForGateway(request)) return others(request);
+    return gateway(request);
+  };
+  const open = withAccessRules(rules, (request) => routed(withPathOfToday(request)));
+  return {
+    answer(request) {
+      // The console serves only its own page, so --cors does not apply.
+      if (console === undefined || !/^\/console(\/|$)/.test(request.path)) return open(request);
+      return hostRefusal(rules, request) ?? console(request);
+    },
+    takesWebsocket: (request) =>
+      hostRefusal(rules, request) === undefined && isForGateway(withPathOfToday(request)),
+  };
+}
+
+/** One variable a line, as Go's expvar prints them. */
+function variables(values: Record<string, unknown>): HttpAnswer {
+  const lines = Object.entries(values).map(
+    ([name, value]) => `${JSON.stringify(name)}: ${JSON.stringify(value)}`,
+  );
+  return {
+    status: 200,
+    headers: { "Content-Type": "application/json; charset=utf-8" },
+    body: `{\n${lines.join(",\n")}\n}\n`,
+  };
+}
+
+/** Clients for etcd 3.3 use `/v3beta/`. */
+function withPathOfToday(request: HttpRequest): HttpRequest {
+  if (!request.path.startsWith("/v3beta/")) return request;
+  return { ...request, path: request.path.replace("/v3beta/", "/v3/") };
+}
+
+/** Removes doubled slashes and dots, like Go's ServeMux. */
+function tidyPath(path: string): string {
+  return path === "/v3" ? "/v3/" : posix.normalize(path);
+}
+
+function redirect({ method, query }: HttpRequest, path: string): HttpAnswer {
+  const target = query.size === 0 ? path : `${path}?${query}`;
+  if (method !== "GET" && method !== "HEAD") {
+    return { status: 307, headers: { Location: target }, body: "" };
+  }
+  return {
+    status: 307,
+    headers: { "Content-Type": "text/html; charset=utf-8", Location: target },
+    body: `<a href="${target.replaceAll("&", "&amp;")}">Temporary Redirect</a>.\n\n`,
+  };
+}
+
+/** The endpoints of `--listen-metrics-urls`: metrics and health, without access rules, as only operators can reach them. */
+export function metricsEndpoints(source: MonitoringSource): HttpEndpoints {
+  return { answer: route(monitoringRoutes(source)), takesWebsocket: () => false };
+}
+
+type MonitoringSource = Pick<EndpointSource, "health" | "metrics">;
+
+function monitoringRoutes(source: MonitoringSource): Record<string, HttpHandler> {
+  return {
+    "/metrics": async (request) =>
+      request.method === "GET" || request.method === "HEAD"
+        ? {
+            status: 200,
+            headers: { "Content-Type": metricsContentType },
+            body: await source.metrics(),
+          }
+        : methodNotAllowed("GET"),
+    "/health": healthHandler(source.health),
+    "/livez": checksHandler("livez", source.health),
+    "/readyz": checksHandler("readyz", source.health),
+  };
+}
+
+/** Exact paths; health checks also serve the paths below theirs. */
+function route(routes: Readonly<Record<string, HttpHandler>>): HttpHandler {
+  const deep = ["/livez", "/readyz"];
+  return (request) => {
+    const parent = deep.find((path) => request.path.startsWith(`${path}/`));
+    const path = parent ?? request.path;
+    return Object.hasOwn(routes, path) ? routes[path]!(request) : notFound;
+  };
+}

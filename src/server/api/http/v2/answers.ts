@@ -1,0 +1,49 @@
+import { EtcdError, goJsonString } from "../../../../platform/base/index.ts";
+import { errorJson, keysRoot, V2Error } from "../../../../store/v2store/index.ts";
+import { type HttpAnswer, textAnswer } from "../../../../wire/http/index.ts";
+import type { Member } from "../../../core/index.ts";
+
+/** Headers of every answer of the v2 API that is about the cluster. */
+export type Headers = Readonly<Record<string, string>>;
+
+/** Headers with the positions of the store and the raft log. */
+export function raftHeaders(
+  { raft }: Pick<Member, "raft">,
+  index: number,
+): Record<"X-Etcd-Index" | "X-Raft-Index" | "X-Raft-Term", string> {
+  return {
+    "X-Etcd-Index": String(index),
+    "X-Raft-Index": String(raft.committedIndex),
+    "X-Raft-Term": String(raft.term),
+  };
+}
+
+/** JSON with a line feed, as Go's encoder writes it. */
+export function jsonLine(status: number, json: string, headers: Headers = {}): HttpAnswer {
+  return { status, headers: { ...headers, "Content-Type": "application/json" }, body: `${json}\n` };
+}
+
+/** An `EtcdError` becomes "Raft Internal Error", with its text. @throws {Error} if it is neither that nor a `V2Error` */
+export function keyError(error: unknown, headers: Headers): HttpAnswer {
+  const refusal = error instanceof EtcdError ? new V2Error("raftInternal", error.message) : error;
+  if (!(refusal instanceof V2Error)) throw error;
+  const { httpStatus, index } = refusal;
+  const indexHeader = { "X-Etcd-Index": String(index) };
+  return jsonLine(httpStatus, errorJson(refusal, keysRoot), { ...headers, ...indexHeader });
+}
+
+/** The error format of all endpoints except /v2/keys. */
+export function messageAnswer(status: number, message: string, headers: Headers = {}): HttpAnswer {
+  return {
+    status,
+    headers: { ...headers, "Content-Type": "application/json" },
+    body: `{"message":${goJsonString(message)}}`,
+  };
+}
+
+/** undefined if the method is one of these. */
+export function refuseMethod(method: string, ...allowed: string[]): HttpAnswer | undefined {
+  if (allowed.includes(method)) return undefined;
+  const answer = textAnswer(405, "Method Not Allowed\n");
+  return { ...answer, headers: { ...answer.headers, Allow: allowed.join(",") } };
+}

@@ -1,0 +1,199 @@
+// /v2/keys: reads, writes and waits for keys.
+import { idText } from "../../../../platform/base/index.ts";
+import {
+  cleanPath,
+  eventJson,
+  isCreation,
+  keysRoot,
+  partsOf,
+  V2Error,
+  type V2ErrorKind,
+  type V2Event,
+} from "../../../../store/v2store/index.ts";
+import { StatusError } from "../../../../wire/grpc/index.ts";
+import type { HttpAnswer, HttpRequest } from "../../../../wire/http/index.ts";
+import { etcdserverpb } from "../../../../wire/protobuf/index.ts";
+import type { Member } from "../../../core/index.ts";
+import {
+  type Headers,
+  jsonLine,
+  keyError,
+  messageAnswer,
+  raftHeaders,
+  refuseMethod,
+} from "./answers.ts";
+import { type Form, readForm } from "./form.ts";
+import type { KeyMetrics } from "./key-metrics.ts";
+import { formBytesPerRequestByte, keyLevelsMax } from "./limits.ts";
+import type { Readings } from "./readings.ts";
+import type { V2Users } from "./users.ts";
+import type { KeyWaits } from "./waits.ts";
+
+export const keysPath = "/v2/keys";
+
+export interface V2UserLimits {
+  /** @returns a function to call once, when the response is sent @throws {StatusError} if a limit of the user is exceeded */
+  admitV2(user: string, request: { readonly bytes: number; readonly isWatch: boolean }): () => void;
+}
+
+interface KeyModules {
+  readonly member: Pick<Member, "clusterId" | "limits" | "raft" | "v2">;
+  readonly users: Pick<V2Users, "authorizeKey">;
+  /** undefined: there is no limits file. */
+  readonly userLimits: V2UserLimits | undefined;
+  readonly waits: KeyWaits;
+  readonly readings: Readings;
+  readonly metrics: KeyMetrics;
+}
+
+/** What a client asks for. */
+interface Asked {
+  readonly request: etcdserverpb.Request;
+  /** The answer to a write says only what was done. */
+  readonly isBrief: boolean;
+}
+
+/** @param path - decoded and clean */
+export async function serveKeys(
+  modules: KeyModules,
+  request: HttpRequest,
+  path: string,
+): Promise<HttpAnswer> {
+  const refusal = refuseMethod(request.method, "HEAD", "GET", "PUT", "POST", "DELETE");
+  if (refusal !== undefined) return refusal;
+  const { member, users, waits, metrics } = modules;
+  const headers = { "X-Etcd-Cluster-Id": idText(member.clusterId) };
+  let release: (() => void) | undefined;
+  try {
+    const key = path.slice(keysPath.length);
+    const form = await readForm(request, formBytesPerRequestByte * member.limits.requestBytesMax);
+    const asked = askedFor(form, { method: request.method, key, member });
+    const { recursive, wait, quorum } = asked.request;
+    const user = await users.authorizeKey(request, key, recursive);
+    if (user === undefined) {
+      return keyError(new V2Error("unauthorized", "Insufficient credentials"), headers);
+    }
+    const isWatch = wait && !quorum;
+    release = modules.userLimits?.admitV2(user, {
+      bytes: key.length + asked.request.val.length,
+      isWatch,
+    });
+    if (isWatch) {
+      metrics.waits();
+      return { ...waits.answer(asked.request, request, headers), ...(release && { release }) };
+    }
+    const answered = metrics.received(asked.request);
+    const answer = await answerOf(asked, modules, headers).catch((error: unknown) =>
+      keyError(error, headers),
+    );
+    answered(answer.status);
+    release?.();
+    return answer;
+  } catch (error) {
+    release?.();
+    if (error instanceof StatusError) return messageAnswer(429, error.message, headers);
+    return keyError(error, headers);
+  }
+}
+
+async function answerOf(
+  { request, isBrief }: Asked,
+  { member, readings }: KeyModules,
+  headers: Headers,
+): Promise<HttpAnswer> {
+  const { method, path, recursive: isRecursive, sorted: isSorted } = request;
+  if (method === "GET" || method === "HEAD") {
+    const isAgreed = method === "GET" && request.quorum;
+    const reading = isAgreed
+      ? await member.v2.readAgreed(request)
+      : member.v2.read(path, { isRecursive, isSorted });
+    return readings.answer(reading, { ...headers, ...raftHeaders(member, reading.index) });
+  }
+  const event = await member.v2.write(request);
+  const json = isBrief && isShortened(event) ? `{"action":"${event.action}"}` : undefined;
+  return jsonLine(isCreation(event) ? 201 : 200, json ?? eventJson(event, keysRoot), {
+    ...headers,
+    ...raftHeaders(member, event.node.modifiedIndex),
+  });
+}
+
+function isShortened({ action }: V2Event): boolean {
+  return action !== "delete" && action !== "compareAndDelete";
+}
+
+/** @throws {V2Error} */
+function askedFor(
+  form: Form,
+  {
+    method,
+    key,
+    member,
+  }: { readonly method: string; readonly key: string; readonly member: KeyModules["member"] },
+): Asked {
+  const prevIndex = numberIn(form, "prevIndex", "indexNotNumber");
+  const since = numberIn(form, "waitIndex", "indexNotNumber");
+  const recursive = flagIn(form, "recursive");
+  const sorted = flagIn(form, "sorted");
+  const wait = flagIn(form, "wait");
+  const dir = flagIn(form, "dir");
+  const quorum = flagIn(form, "quorum");
+  const stream = flagIn(form, "stream");
+  if (wait && method !== "GET") {
+    throw new V2Error("invalidField", '"wait" can only be used with GET requests');
+  }
+  const prevValue = form.get("prevValue") ?? "";
+  if (prevValue === "" && form.has("prevValue")) {
+    throw new V2Error("previousValueRequired", '"prevValue" cannot be empty');
+  }
+  const isBrief = flagIn(form, "noValueOnSuccess");
+  const ttl = form.get("ttl") ? numberIn(form, "ttl", "ttlNotNumber") : undefined;
+  const prevExist = optionalFlag(form, "prevExist", "prevExist");
+  const refresh = optionalFlag(form, "refresh", "refresh");
+  const val = form.get("value") ?? "";
+  if (refresh && val !== "") {
+    throw new V2Error("valueOnRefresh", "A value was provided on a refresh");
+  }
+  if (refresh && ttl === undefined) throw new V2Error("ttlRequiredOnRefresh", "No TTL value set");
+  const path = cleanPath(`${keysRoot}/${key}`);
+  const mayCreate = method === "PUT" || method === "POST";
+  if (mayCreate && partsOf(path.slice(keysRoot.length)).length > keyLevelsMax) {
+    throw new V2Error("invalidField", `the key has too many levels: want at most ${keyLevelsMax}`);
+  }
+  const expiration = ttl === undefined ? 0n : member.v2.expirationAfter(ttl);
+  const conditions = { prevValue, prevIndex, prevExist };
+  const reading = { wait, since, recursive, sorted, quorum, stream };
+  const request = etcdserverpb.Request.create({
+    ...{ method, path, val, dir, expiration, refresh },
+    ...conditions,
+    ...reading,
+  });
+  return { request, isBrief };
+}
+
+// Fields of a form, as Go's strconv reads them.
+
+const yes = new Set(["1", "t", "T", "TRUE", "true", "True"]);
+const no = new Set(["0", "f", "F", "FALSE", "false", "False"]);
+const numberMax = 2n ** 64n - 1n;
+
+/** undefined if the form does not have it. @throws {V2Error} */
+function optionalFlag(form: Form, name: string, shown = `"${name}"`): boolean | undefined {
+  const value = form.get(name);
+  if (value === undefined) return undefined;
+  if (yes.has(value)) return true;
+  if (no.has(value)) return false;
+  throw new V2Error("invalidField", `invalid value for ${shown}`);
+}
+
+/** @throws {V2Error} */
+function flagIn(form: Form, name: string): boolean {
+  return optionalFlag(form, name) ?? false;
+}
+
+/** 0 if the form does not have it. @throws {V2Error} of the kind */
+function numberIn(form: Form, name: string, kind: V2ErrorKind): bigint {
+  const value = form.get(name) ?? "0";
+  const number = /^\d+$/.test(value) ? BigInt(value) : numberMax + 1n;
+  if (number > numberMax) throw new V2Error(kind, `invalid value for "${name}"`);
+  return number;
+}

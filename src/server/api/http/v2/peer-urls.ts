@@ -1,0 +1,60 @@
+// The body of a request that adds or changes a member, {"peerURLs":["http://10.0.0.4:2380"]}, with Go's error messages.
+import type { HttpRequest } from "../../../../wire/http/index.ts";
+import { readBody } from "./form.ts";
+import { jsonBytesMax } from "./limits.ts";
+
+/** Why a body is not accepted. */
+interface Refusal {
+  readonly status: 400 | 415;
+  readonly message: string;
+}
+
+export function refusalOf({ status, message }: Refusal): readonly [number, string] {
+  return [status, message];
+}
+
+/** The URLs in order, or what is wrong with them. */
+export async function peerUrlsIn(request: HttpRequest): Promise<string[] | Refusal> {
+  const sent = request.headers.get("content-type") ?? "";
+  const type = sent.includes(";") ? sent.split(";", 1)[0]!.toLowerCase().trim() : sent;
+  if (type !== "application/json") {
+    return { status: 415, message: `Bad Content-Type ${type}, accept application/json` };
+  }
+  const body = await readBody(request.body, jsonBytesMax);
+  if (body === undefined) return { status: 400, message: "http: request body too large" };
+  const urls = listIn(body.toString());
+  if (typeof urls === "string") return { status: 400, message: urls };
+  const message = urls.length === 0 ? "no valid URLs given" : urls.map(mistakeIn).find(Boolean);
+  return message === undefined ? urls.sort() : { status: 400, message };
+}
+
+/** The list, or what is wrong with the JSON. */
+function listIn(text: string): string[] | string {
+  let json: unknown;
+  try {
+    json = JSON.parse(text);
+  } catch {
+    const first = text.trim()[0];
+    if (first === undefined || /[[{"]/.test(first)) return "unexpected end of JSON input";
+    return `invalid character '${first}' looking for beginning of value`;
+  }
+  const urls = (json as { readonly peerURLs?: unknown } | null)?.peerURLs ?? [];
+  const isList = Array.isArray(urls);
+  const wrong = isList ? urls.find((url) => typeof url !== "string") : urls;
+  if (isList && wrong === undefined) return urls.map((url: string) => url.trim());
+  const wanted = isList ? "string" : "[]string";
+  return `json: cannot unmarshal ${kindOf(wrong)} into Go struct field .peerURLs of type ${wanted}`;
+}
+
+function kindOf(value: unknown): string {
+  if (Array.isArray(value)) return "array";
+  return typeof value === "boolean" ? "bool" : typeof value;
+}
+
+function mistakeIn(url: string): string | undefined {
+  const [, scheme = "", host = "", path = ""] = /^([a-z]+):\/\/([^/?#]*)([^?#]*)/i.exec(url) ?? [];
+  if (/^unixs?$/i.test(scheme)) return undefined;
+  if (!/^https?$/i.test(scheme)) return `URL scheme must be http, https, unix, or unixs: ${url}`;
+  if (!/:\d*$/.test(host)) return `URL address does not have the form "host:port": ${url}`;
+  return path === "" ? undefined : `URL must not contain a path: ${url}`;
+}

@@ -1,0 +1,107 @@
+// The v2 API, which upstream etcd had up to 3.5 (`--enable-v2`).
+import { type Clock, EtcdError } from "../../../../platform/base/index.ts";
+import type { Metrics } from "../../../../platform/host/index.ts";
+import {
+  type HttpAnswer,
+  type HttpHandler,
+  notFound,
+  textAnswer,
+} from "../../../../wire/http/index.ts";
+import type { Member } from "../../../core/index.ts";
+import { messageAnswer, refuseMethod } from "./answers.ts";
+import { KeyMetrics } from "./key-metrics.ts";
+import { keysPath, serveKeys, type V2UserLimits } from "./keys.ts";
+import { membersPath, serveMembers } from "./members.ts";
+import { Readings } from "./readings.ts";
+import { serveStats, statsPath } from "./stats.ts";
+import { usersPath, V2Users } from "./users.ts";
+import { KeyWaits } from "./waits.ts";
+
+interface V2Modules {
+  /** `--name` */
+  readonly name: string;
+  readonly member: Member;
+  readonly clock: Clock;
+  readonly metrics: Pick<Metrics, "etcd">;
+  /** `--client-cert-auth` */
+  readonly areCertificatesUsers: boolean;
+  /** undefined: there is no limits file. */
+  readonly userLimits: V2UserLimits | undefined;
+}
+
+/** Handles paths below `/v2/`. */
+export function v2Endpoints(modules: V2Modules): HttpHandler {
+  const { member, clock } = modules;
+  const users = new V2Users(modules);
+  member.appendStats.begin();
+  const metrics = new KeyMetrics(modules.metrics.etcd, modules);
+  const keys = {
+    metrics,
+    member,
+    users,
+    userLimits: modules.userLimits,
+    waits: new KeyWaits(member),
+    readings: new Readings(clock),
+  };
+  return async (request) => {
+    const path = decoded(request.path);
+    if (path === undefined) return textAnswer(400, "400 Bad Request");
+    const clean = cleaned(path);
+    if (clean !== path) return moved(request.method, clean, request.rawQuery);
+    const isAt = (root: string): boolean => path === root || path.startsWith(`${root}/`);
+    if (isAt(keysPath)) return serveKeys(keys, request, path);
+    if (isAt(membersPath)) return serveMembers({ member, users }, request, path).catch(unavailable);
+    if (isAt(usersPath)) return (await users.serve(request, path).catch(unavailable)) ?? notFound;
+    if (isAt(statsPath)) return serveStats(modules, request, path);
+    if (path === "/v2/machines") return serveMachines(member, request.method);
+    return notFound;
+  };
+}
+
+/** For a request whose password could not be checked, as too many wait. */
+function unavailable(error: unknown): HttpAnswer {
+  if (error instanceof EtcdError) return messageAnswer(503, error.message);
+  throw error;
+}
+
+async function serveMachines({ members }: Member, method: string): Promise<HttpAnswer> {
+  const refusal = refuseMethod(method, "GET", "HEAD");
+  if (refusal !== undefined) return refusal;
+  const all = await members.list({ linearizable: false });
+  const urls = all.flatMap(({ clientUrls }) => clientUrls).sort();
+  const headers = { "Content-Type": "text/plain; charset=utf-8" };
+  return { status: 200, headers, body: urls.join(", ") };
+}
+
+/** undefined if a percent sign stands alone. Bytes that are not UTF-8 are replaced. */
+function decoded(path: string): string | undefined {
+  if (!path.includes("%")) return path;
+  if (/%(?![0-9a-fA-F]{2})/.test(path)) return undefined;
+  const bytes = path.replace(/%(..)/g, (_, hex) => String.fromCharCode(Number.parseInt(hex, 16)));
+  return Buffer.from(bytes, "latin1").toString();
+}
+
+/** Without doubled slashes and dots; a last slash stays. */
+function cleaned(path: string): string {
+  const parts: string[] = [];
+  for (const part of path.split("/")) {
+    if (part === "..") parts.pop();
+    else if (part !== "" && part !== ".") parts.push(part);
+  }
+  const end = path.endsWith("/") && parts.length > 0 ? "/" : "";
+  return `/${parts.join("/")}${end}`;
+}
+
+/** Redirects to the clean path, like Go's ServeMux. */
+function moved(method: string, path: string, query: string): HttpAnswer {
+  const escaped = encodeURI(path).replace(/[#?]/g, encodeURIComponent);
+  const target = query === "" ? escaped : `${escaped}?${query}`;
+  if (method !== "GET" && method !== "HEAD") {
+    return { status: 301, headers: { Location: target }, body: "" };
+  }
+  return {
+    status: 301,
+    headers: { "Content-Type": "text/html; charset=utf-8", Location: target },
+    body: `<a href="${target.replaceAll("&", "&amp;")}">Moved Permanently</a>.\n\n`,
+  };
+}

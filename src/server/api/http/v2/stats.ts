@@ -1,0 +1,83 @@
+// /v2/stats: what this member has done.
+import { type Clock, formatGoDuration, idText } from "../../../../platform/base/index.ts";
+import { type HttpAnswer, type HttpRequest, notFound } from "../../../../wire/http/index.ts";
+import type { Member } from "../../../core/index.ts";
+import { messageAnswer, refuseMethod } from "./answers.ts";
+
+export const statsPath = "/v2/stats";
+
+interface StatsModules {
+  readonly member: Pick<Member, "appendStats" | "id" | "raft" | "v2"> & {
+    readonly members: Pick<Member["members"], "list">;
+  };
+  readonly name: string;
+  readonly clock: Clock;
+}
+
+export async function serveStats(
+  modules: StatsModules,
+  { method }: HttpRequest,
+  path: string,
+): Promise<HttpAnswer> {
+  const name = path.slice(statsPath.length + 1);
+  if (!Object.hasOwn(shown, name)) return notFound;
+  return refuseMethod(method, "GET") ?? shown[name]!(modules);
+}
+
+const shown: Readonly<Record<string, (modules: StatsModules) => HttpAnswer | Promise<HttpAnswer>>> =
+  {
+    store: ({ member }) => json(JSON.stringify(member.v2.counts)),
+    self: (modules) => json(ownJson(modules)),
+    async leader({ member }) {
+      if (!member.raft.isLeader) return messageAnswer(403, "not current leader");
+      const members = await member.members.list({ linearizable: false });
+      const others = members.filter(({ id }) => id !== member.id);
+      const followers = others.map(({ id }) => `"${idText(id)}":${followerJson(member, id)}`);
+      return json(`{"leader":"${idText(member.id)}","followers":{${followers}}}`);
+    },
+  };
+
+function json(body: string): HttpAnswer {
+  return { status: 200, headers: { "Content-Type": "application/json" }, body };
+}
+
+/** Rates are left out if there are none. */
+function ownJson({ member, name, clock }: StatsModules): string {
+  const { appendStats, id, raft } = member;
+  const { leader, startedMs, sent, received } = appendStats;
+  const rates = appendStats.rates();
+  const uptimeMs = Math.max(0, clock.wallMs() - leader.sinceMs);
+  return JSON.stringify({
+    name,
+    id: idText(id),
+    state: raft.isLeader ? "StateLeader" : "StateFollower",
+    startTime: new Date(startedMs).toISOString(),
+    leaderInfo: {
+      leader: leader.id === 0n ? "" : idText(leader.id),
+      uptime: formatGoDuration(uptimeMs),
+      startTime: new Date(leader.sinceMs).toISOString(),
+    },
+    recvAppendRequestCnt: received.count,
+    recvPkgRate: rates.received.requestsPerSecond || undefined,
+    recvBandwidthRate: rates.received.bytesPerSecond || undefined,
+    sendAppendRequestCnt: sent.count,
+    sendPkgRate: rates.sent.requestsPerSecond || undefined,
+    sendBandwidthRate: rates.sent.bytesPerSecond || undefined,
+  });
+}
+
+/** Go's initial minimum, which stays until a follower has answered. */
+const noMinimum = "9223372036854775808";
+
+function followerJson({ appendStats }: StatsModules["member"], id: bigint): string {
+  const stats = appendStats.follower(id);
+  const latency = [
+    `"current":${stats.currentMs}`,
+    `"average":${stats.averageMs}`,
+    `"standardDeviation":${stats.standardDeviationMs}`,
+    `"minimum":${stats.minimumMs ?? noMinimum}`,
+    `"maximum":${stats.maximumMs}`,
+  ];
+  const counts = `{"fail":${stats.failures},"success":${stats.successes}}`;
+  return `{"latency":{${latency}},"counts":${counts}}`;
+}

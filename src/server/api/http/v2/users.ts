@@ -1,0 +1,261 @@
+// /v2/auth: users, roles, enabling authentication, and permission checks.
+import { EtcdError, goJsonString, idText } from "../../../../platform/base/index.ts";
+import { V2Error } from "../../../../store/v2store/index.ts";
+import type { HttpAnswer, HttpRequest } from "../../../../wire/http/index.ts";
+import type { Member } from "../../../core/index.ts";
+import {
+  guestRole,
+  isEmpty,
+  mayUse,
+  parseRole,
+  parseUser,
+  roleJson,
+  rootRole,
+  userJson,
+  type V2Role,
+  type V2User,
+} from "./account-types.ts";
+import { AccountError, V2Accounts } from "./accounts.ts";
+import { type Headers, jsonLine, keyError, messageAnswer, refuseMethod } from "./answers.ts";
+import { readBody } from "./form.ts";
+import { jsonBytesMax } from "./limits.ts";
+
+export const usersPath = "/v2/auth";
+
+interface UsersModules {
+  readonly member: Pick<Member, "clusterId" | "v2">;
+  /** `--client-cert-auth`: a client that does not log in is identified by its certificate. */
+  readonly areCertificatesUsers: boolean;
+}
+
+export class V2Users {
+  readonly #modules: UsersModules;
+  readonly #accounts: V2Accounts;
+
+  constructor(modules: UsersModules) {
+    this.#modules = modules;
+    this.#accounts = new V2Accounts(modules.member.v2);
+  }
+
+  // Permission checks
+
+  /**
+   * @returns undefined if the client may not use the key. Otherwise its user: "" for a guest, and the certificate's CN while authentication
+   * is disabled.
+   */
+  async authorizeKey(
+    request: HttpRequest,
+    key: string,
+    isRecursive: boolean,
+  ): Promise<string | undefined> {
+    if (!this.#accounts.areEnabled)
+      return [request.peer.certificate()?.subject?.CN].flat().at(-1) ?? "";
+    const isWrite = !isRead(request);
+    const user = await this.#userOf(request);
+    if (user === "refused") return undefined;
+    const roles = this.#rolesOf(user === undefined ? [guestRole.role] : (user.roles ?? []));
+    const use = { key, isWrite, isRecursive: isRecursive && user !== undefined };
+    return roles.some((role) => mayUse(role, use)) ? (user?.user ?? "") : undefined;
+  }
+
+  /** Whether a client may change members and users. Everybody may, while authentication is disabled. */
+  async mayAdminister(request: HttpRequest): Promise<boolean> {
+    if (!this.#accounts.areEnabled) return true;
+    const user = await this.#userOf(request);
+    if (user === "refused" || user === undefined) return false;
+    return user.roles?.includes(rootRole.role) ?? false;
+  }
+
+  /** undefined for an anonymous client. */
+  async #userOf(request: HttpRequest): Promise<V2User | "refused" | undefined> {
+    const sent = request.headers.get("authorization") ?? "";
+    if (sent === "") return this.#modules.areCertificatesUsers ? this.#namedBy(request) : undefined;
+    const [, name, password] = /^([^:]*):(.*)$/s.exec(basicCredentials(sent)) ?? [];
+    if (name === undefined || password === undefined) return "refused";
+    const caller = { onCancel: (listener: () => void) => request.onGone(listener) };
+    return (await this.#accounts.login(name, password, caller)) ?? "refused";
+  }
+
+  /** The first certificate of the chain that names a user. */
+  #namedBy({ peer }: HttpRequest): V2User | undefined {
+    let certificate = peer.certificate();
+    while (certificate !== undefined) {
+      const name = [certificate.subject?.CN].flat().at(-1);
+      const user = name === undefined ? undefined : orNone(() => this.#accounts.user(name));
+      if (user !== undefined) return user;
+      const { issuerCertificate } = certificate as { issuerCertificate?: typeof certificate };
+      certificate = issuerCertificate === certificate ? undefined : issuerCertificate;
+    }
+    return undefined;
+  }
+
+  #rolesOf(names: readonly string[]): readonly V2Role[] {
+    return names.flatMap((name) => orNone(() => this.#accounts.role(name)) ?? []);
+  }
+
+  // Requests
+
+  /** @param path - decoded and clean */
+  async serve(request: HttpRequest, path: string): Promise<HttpAnswer | undefined> {
+    const [what, name, ...more] = path
+      .slice(usersPath.length + 1)
+      .replace(/\/$/, "")
+      .split("/");
+    if (what === "enable" && name === undefined) return this.#guarded(request, this.#serveSwitch);
+    if (what !== "users" && what !== "roles") return undefined;
+    if (name === undefined) {
+      const list = what === "users" ? this.#listUsers : this.#listRoles;
+      return this.#guarded(request, list, ["GET"]);
+    }
+    if (more.length > 0) return messageAnswer(400, "Invalid path");
+    const serve = what === "users" ? this.#serveUser : this.#serveRole;
+    return this.#guarded(request, (headers) => serve(request, name, headers));
+  }
+
+  async #guarded(
+    request: HttpRequest,
+    work: (headers: Headers, request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>,
+    methods: readonly string[] = ["GET", "PUT", "DELETE"],
+  ): Promise<HttpAnswer> {
+    const refusal = refuseMethod(request.method, ...methods);
+    if (refusal !== undefined) return refusal;
+    const isOpen = work === this.#serveSwitch && isRead(request);
+    if (!isOpen && !(await this.mayAdminister(request))) {
+      return messageAnswer(401, "Insufficient credentials");
+    }
+    const headers = { "X-Etcd-Cluster-Id": idText(this.#modules.member.clusterId) };
+    try {
+      return await work(headers, request);
+    } catch (error) {
+      if (error instanceof AccountError) {
+        return messageAnswer(error.httpStatus, error.message, headers);
+      }
+      if (error instanceof V2Error) return keyError(error, headers);
+      if (error instanceof EtcdError) return messageAnswer(500, "Internal Server Error", headers);
+      throw error;
+    }
+  }
+
+  readonly #serveSwitch = async (headers: Headers, { method }: HttpRequest) => {
+    if (method === "GET") {
+      return jsonLine(200, `{"enabled":${this.#accounts.areEnabled}}`, headers);
+    }
+    await (method === "PUT" ? this.#accounts.enable() : this.#accounts.disable());
+    return done(headers);
+  };
+
+  readonly #listUsers = (headers: Headers): HttpAnswer => {
+    const users = this.#accounts.userNames().map((name) => this.#shown(this.#accounts.user(name)));
+    return jsonLine(200, `{"users":${users.length === 0 ? "null" : `[${users}]`}}`, headers);
+  };
+
+  readonly #listRoles = (headers: Headers): HttpAnswer => {
+    const roles = this.#accounts.roleNames().map((name) => roleJson(this.#accounts.role(name)));
+    return jsonLine(200, `{"roles":[${roles}]}`, headers);
+  };
+
+  /** The user's JSON with full roles, not only their names. */
+  #shown({ user, roles }: V2User): string {
+    const known = this.#rolesOf(roles ?? []).map(roleJson);
+    const shown = known.length === 0 ? "" : `,"roles":[${known}]`;
+    return `{"user":${goJsonString(user)}${shown}}`;
+  }
+
+  readonly #serveUser = async (request: HttpRequest, name: string, headers: Headers) => {
+    if (request.method === "GET") {
+      const user = this.#accounts.user(name);
+      for (const role of user.roles ?? []) this.#accounts.role(role);
+      return jsonLine(200, this.#shown(user), headers);
+    }
+    if (request.method === "DELETE") {
+      await this.#accounts.deleteUser(name);
+      return done(headers);
+    }
+    const asked = await bodyAs(request, parseUser);
+    if (asked === undefined) return messageAnswer(400, notJson, headers);
+    if (asked.user !== name) {
+      return messageAnswer(400, "User JSON name does not match the name in the URL", headers);
+    }
+    if (hasBoth(asked)) {
+      return messageAnswer(400, "User JSON contains both roles and grant/revoke", headers);
+    }
+    const { user, isNew } = await this.#putUser(asked);
+    return jsonLine(isNew ? 201 : 200, userJson({ ...user, password: "" }), headers);
+  };
+
+  async #putUser(asked: V2User): Promise<{ readonly user: V2User; readonly isNew: boolean }> {
+    if (isChange(asked)) return { user: await this.#accounts.changeUser(asked), isNew: false };
+    if (!asked.roles?.length) return this.#accounts.putUser(asked);
+    return { user: await this.#accounts.createUser(asked), isNew: false };
+  }
+
+  readonly #serveRole = async (request: HttpRequest, name: string, headers: Headers) => {
+    if (request.method === "GET") {
+      return jsonLine(200, roleJson(this.#accounts.role(name)), headers);
+    }
+    if (request.method === "DELETE") {
+      await this.#accounts.deleteRole(name);
+      return done(headers);
+    }
+    const asked = await bodyAs(request, parseRole);
+    if (asked === undefined) return messageAnswer(400, notJson, headers);
+    if (asked.role !== name) {
+      return messageAnswer(400, "Role JSON name does not match the name in the URL", headers);
+    }
+    if (isEmpty(asked.grant) && isEmpty(asked.revoke)) {
+      await this.#accounts.createRole(asked);
+      return jsonLine(201, roleJson(asked), headers);
+    }
+    if (!isEmpty(asked.permissions)) {
+      const text = "Role JSON contains both permissions and grant/revoke";
+      return messageAnswer(400, text, headers);
+    }
+    return jsonLine(200, roleJson(await this.#accounts.changeRole(asked)), headers);
+  };
+}
+
+const notJson = "Invalid JSON in request body.";
+
+function isChange({ grant, revoke }: V2User): boolean {
+  return Boolean(grant?.length || revoke?.length);
+}
+
+function hasBoth(user: V2User): boolean {
+  return isChange(user) && Boolean(user.roles?.length);
+}
+
+function done(headers: Headers): HttpAnswer {
+  return { status: 200, headers: { ...headers, "Content-Type": "application/json" }, body: "" };
+}
+
+function isRead({ method }: HttpRequest): boolean {
+  return method === "GET" || method === "HEAD";
+}
+
+/** Empty if there are none. */
+function basicCredentials(authorization: string): string {
+  const [, encoded = ""] = /^basic (.*)$/i.exec(authorization) ?? [];
+  return Buffer.from(encoded, "base64").toString();
+}
+
+function orNone<Result>(read: () => Result): Result | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof AccountError) return undefined;
+    throw error;
+  }
+}
+
+/** undefined if the body is not JSON of the expected form. */
+async function bodyAs<Result>(
+  { body }: HttpRequest,
+  parse: (text: string) => Result,
+): Promise<Result | undefined> {
+  const text = await readBody(body, jsonBytesMax);
+  try {
+    return text === undefined ? undefined : parse(text.toString());
+  } catch {
+    return undefined;
+  }
+}

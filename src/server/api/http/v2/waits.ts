@@ -1,0 +1,114 @@
+import { etcdError } from "../../../../platform/base/index.ts";
+import {
+  eventJson,
+  keysRoot,
+  type V2Event,
+  type V2Watcher,
+} from "../../../../store/v2store/index.ts";
+import type { HttpAnswer, HttpRequest } from "../../../../wire/http/index.ts";
+import type { etcdserverpb } from "../../../../wire/protobuf/index.ts";
+import type { Member } from "../../../core/index.ts";
+import { type Headers, raftHeaders } from "./answers.ts";
+import { waitingBytesMax, waitingEventsMax, waitsMax } from "./limits.ts";
+
+/** Answers clients that wait for changes of keys: with the next one, or with all as a stream of lines. */
+export class KeyWaits {
+  readonly #member: Pick<Member, "raft" | "v2">;
+  #open = 0;
+
+  constructor(member: Pick<Member, "raft" | "v2">) {
+    this.#member = member;
+  }
+
+  /** Sends the headers immediately, and the event when it occurs. @throws {V2Error | EtcdError} */
+  answer(
+    { path, recursive, stream, since }: etcdserverpb.Request,
+    { onGone }: Pick<HttpRequest, "onGone">,
+    headers: Headers,
+  ): HttpAnswer {
+    if (this.#open >= waitsMax) throw etcdError("RequestTooManyRequests");
+    const { v2 } = this.#member;
+    const { index } = v2;
+    const events = new EventQueue();
+    const watcher: V2Watcher = {
+      path,
+      isRecursive: recursive,
+      isStream: stream,
+      since: since === 0n ? index + 1 : Number(since),
+      tell: (event) => events.add(event),
+      lost: () => events.end(),
+    };
+    v2.watch(watcher);
+    this.#open++;
+    // The queue may have ended already, if the initial events overflowed it.
+    events.onEnd(() => {
+      this.#open--;
+      v2.unwatch(watcher);
+    });
+    onGone(() => events.end());
+    return {
+      status: 200,
+      headers: {
+        ...headers,
+        "Content-Type": "application/json",
+        ...raftHeaders(this.#member, index),
+      },
+      body: events.lines(stream ? Number.POSITIVE_INFINITY : 1),
+    };
+  }
+}
+
+function bytesOf({ node, previous }: V2Event): number {
+  return (node.value?.length ?? 0) + (previous?.value?.length ?? 0);
+}
+
+/** Buffers events for a client that may be slow. */
+class EventQueue {
+  readonly #events: V2Event[] = [];
+  #bytes = 0;
+  #wake: () => void = () => undefined;
+  #whenEnded: () => void = () => undefined;
+  #isEnded = false;
+
+  onEnd(listener: () => void): void {
+    if (this.#isEnded) listener();
+    else this.#whenEnded = listener;
+  }
+
+  add(event: V2Event): void {
+    if (this.#isEnded) return;
+    if (this.#events.length >= waitingEventsMax || this.#bytes > waitingBytesMax) {
+      this.end();
+      return;
+    }
+    this.#events.push(event);
+    this.#bytes += bytesOf(event);
+    this.#wake();
+  }
+
+  /** Accepts no more events. Queued events can still be read. */
+  end(): void {
+    if (this.#isEnded) return;
+    this.#isEnded = true;
+    this.#whenEnded();
+    this.#wake();
+  }
+
+  async *lines(countMax: number): AsyncGenerator<string> {
+    try {
+      for (let count = 0; count < countMax; count++) {
+        while (this.#events.length === 0) {
+          if (this.#isEnded) return;
+          await new Promise<void>((resolve) => {
+            this.#wake = resolve;
+          });
+        }
+        const event = this.#events.shift()!;
+        this.#bytes -= bytesOf(event);
+        yield `${eventJson(event, keysRoot)}\n`;
+      }
+    } finally {
+      this.end();
+    }
+  }
+}

@@ -1,0 +1,98 @@
+import { etcdError } from "../../platform/base/index.ts";
+import { enumName, etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import type { Member } from "../core/index.ts";
+import { type Method, unary } from "./method.ts";
+
+const {
+  AlarmAction,
+  AlarmResponse,
+  AlarmType,
+  DefragmentResponse,
+  DowngradeInfo,
+  DowngradeResponse,
+  HashKVResponse,
+  HashResponse,
+  MoveLeaderResponse,
+  StatusResponse,
+} = etcdserverpb;
+const { DowngradeAction } = etcdserverpb;
+const shapes = services["etcdserverpb.Maintenance"];
+
+/** etcdserverpb.Maintenance: operations on a single member. */
+export function maintenanceService(member: Member, version: string): readonly Method[] {
+  return [
+    unary(shapes.Alarm, async (request, caller) => {
+      const to = request.action === AlarmAction.GET ? "enter" : "administer";
+      member.users.check(caller.who, { to });
+      const alarms = await member.alarms.request(request);
+      return AlarmResponse.create({ header: member.header(), alarms });
+    }),
+    unary(shapes.Status, () => status(member, version)),
+    unary(shapes.Defragment, async () => {
+      await member.defragment();
+      return DefragmentResponse.create();
+    }),
+    unary(shapes.Hash, async () => {
+      const hash = await member.hash();
+      return HashResponse.create({ header: member.header(), hash });
+    }),
+    unary(shapes.HashKV, async ({ revision }) => {
+      const { currentRevision, ...hashed } = await member.hashKv(revision);
+      return HashKVResponse.create({ header: member.header(currentRevision), ...hashed });
+    }),
+    unary(shapes.MoveLeader, async ({ targetId }) => {
+      await member.moveLeader(targetId);
+      return MoveLeaderResponse.create();
+    }),
+    unary(shapes.Downgrade, async (request) => {
+      const version = await downgrade(member, request);
+      return DowngradeResponse.create({ header: member.header(), version });
+    }),
+  ];
+}
+
+function downgrade(
+  { downgrades }: Member,
+  { action, version }: etcdserverpb.DowngradeRequest,
+): Promise<string> {
+  switch (action) {
+    case DowngradeAction.VALIDATE:
+      return downgrades.validate(version);
+    case DowngradeAction.ENABLE:
+      return downgrades.enable(version);
+    case DowngradeAction.CANCEL:
+      return downgrades.cancel();
+    default:
+      throw etcdError("UnknownMethod");
+  }
+}
+
+function status(member: Member, version: string): etcdserverpb.StatusResponse {
+  const { raft, downgrade } = member;
+  return StatusResponse.create({
+    header: member.header(),
+    version,
+    dbSize: member.sizeBytes,
+    dbSizeInUse: member.sizeInUseBytes,
+    dbSizeQuota: member.quotaBytes,
+    leader: raft.leader,
+    raftIndex: raft.committedIndex,
+    raftTerm: raft.term,
+    raftAppliedIndex: raft.appliedIndex,
+    isLearner: member.isLearner,
+    errors: statusErrors(member),
+    storageVersion: member.storageVersion ?? "",
+    downgradeInfo: DowngradeInfo.create(downgrade),
+  });
+}
+
+function statusErrors(member: Member): string[] {
+  const errors = member.alarms.active().map(alarmText);
+  return member.raft.leader === 0n ? ["etcdserver: no leader", ...errors] : errors;
+}
+
+/** Like protobuf's text format, in which upstream etcd prints an alarm: zero fields are omitted, and a space follows each field. */
+export function alarmText({ memberId, alarm }: etcdserverpb.AlarmMember): string {
+  const member = memberId === 0n ? "" : `memberID:${memberId} `;
+  return alarm === AlarmType.NONE ? member : `${member}alarm:${enumName(AlarmType, alarm)} `;
+}

@@ -1,0 +1,106 @@
+import { type mvccpb, v3electionpb } from "../../wire/protobuf/index.ts";
+import { type Member, pairOf } from "../core/index.ts";
+import { onChangesFor } from "./call-changes.ts";
+import { candidatePrefix, oldestCandidate } from "./candidates.ts";
+import type { Caller } from "./method.ts";
+
+const { LeaderResponse } = v3electionpb;
+
+interface Observation {
+  readonly request: v3electionpb.LeaderRequest;
+  readonly caller: Caller;
+  /** False if the client is slow. Until it reads again, changes are merged into the latest state. */
+  readonly send: (response: v3electionpb.LeaderResponse) => boolean;
+}
+
+/**
+ * v3electionpb.Election/Observe: the leader's pair now, then every value that it proclaims; after its key is deleted, the next leader's.
+ * @returns a function to call when there is room again.
+ */
+export async function observe(member: Member, observation: Observation): Promise<() => void> {
+  const observer = new ElectionObserver(member, observation);
+  observation.caller.onOver(observer.start());
+  await observer.look();
+  return () => observer.drained();
+}
+
+class ElectionObserver {
+  readonly #member: Member;
+  readonly #observation: Observation;
+  readonly #prefix: string;
+  /** The leader's key; undefined while searching for it, and if there is none. */
+  #leader: string | undefined;
+  #isLooking = false;
+  /** The last revision that touched a candidate. */
+  #changedAt = 0;
+  #hasRoom = true;
+  #unsent: { readonly kv: mvccpb.KeyValue; readonly revision: number } | undefined;
+
+  constructor(member: Member, observation: Observation) {
+    this.#member = member;
+    this.#observation = observation;
+    this.#prefix = candidatePrefix(observation.request.name).toString("latin1");
+  }
+
+  /** @returns a function that stops it */
+  start(): () => void {
+    return onChangesFor(
+      { member: this.#member, caller: this.#observation.caller },
+      (revision, written) => {
+        if (written === undefined || written.span !== undefined) {
+          this.#changedAt = revision;
+          this.#leader = undefined;
+        }
+        for (const { key, kind, payload } of written?.changes ?? []) {
+          if (!key.startsWith(this.#prefix)) continue;
+          this.#changedAt = revision;
+          if (key !== this.#leader) continue;
+          if (kind === "put") this.#show(pairOf(payload), revision);
+          else this.#leader = undefined;
+        }
+        // As in etcd, a failed search ends nothing: the next change starts another one.
+        if (this.#leader === undefined && this.#changedAt === revision) {
+          this.look().catch(() => undefined);
+        }
+      },
+    );
+  }
+
+  /** Finds and shows the current leader. */
+  async look(): Promise<void> {
+    if (this.#isLooking) return;
+    this.#isLooking = true;
+    const { request, caller } = this.#observation;
+    try {
+      for (;;) {
+        const found = await this.#member.range(oldestCandidate(request.name), caller.who);
+        // The result lacks changes since the range was read.
+        if (this.#changedAt > found.revision) continue;
+        const oldest = found.payloads[0];
+        if (oldest === undefined) return;
+        const kv = pairOf(oldest);
+        this.#leader = kv.key.toString("latin1");
+        this.#show(kv, found.revision);
+        return;
+      }
+    } finally {
+      this.#isLooking = false;
+    }
+  }
+
+  drained(): void {
+    this.#hasRoom = true;
+    const unsent = this.#unsent;
+    this.#unsent = undefined;
+    if (unsent !== undefined) this.#show(unsent.kv, unsent.revision);
+  }
+
+  #show(kv: mvccpb.KeyValue, revision: number): void {
+    if (!this.#hasRoom) {
+      this.#unsent = { kv, revision };
+      return;
+    }
+    const header = this.#member.header(revision);
+    this.#hasRoom = this.#observation.send(LeaderResponse.create({ header, kv }));
+  }
+}

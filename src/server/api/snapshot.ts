@@ -1,0 +1,177 @@
+// A snapshot on the wire: the file in pieces, then its SHA-256 as a separate piece. Clients save all of them.
+import { createHash, type Hash } from "node:crypto";
+import {
+  type Clock,
+  freeMemory,
+  humanBytes,
+  type Logger,
+  type MonotonicMs,
+  type Timer,
+} from "../../platform/base/index.ts";
+import { StatusCode, StatusError } from "../../wire/grpc/index.ts";
+import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { type ClientSnapshot, clientSnapshotsMax, type Member } from "../core/index.ts";
+import { snapshotPieceBytes, snapshotStallMs } from "./limits.ts";
+import { type Caller, type Method, type Responses, serverStreaming } from "./method.ts";
+
+const { SnapshotResponse } = etcdserverpb;
+interface Call {
+  readonly responses: Responses<etcdserverpb.SnapshotResponse>;
+  readonly caller: Caller;
+}
+
+interface SnapshotModules {
+  readonly member: Pick<Member, "storageVersion"> & {
+    readonly snapshots: Pick<Member["snapshots"], "open">;
+  };
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Maintenance.Snapshot. A client that disconnects, or reads nothing for `snapshotStallMs`, no longer holds a state of the store. */
+export function snapshotMethod(modules: SnapshotModules): Method {
+  const shape = services["etcdserverpb.Maintenance"].Snapshot;
+  return serverStreaming(shape, async ({ withV2Store: withV2 }, responses, caller) => {
+    const snapshot = modules.member.snapshots.open({ withV2 });
+    if (snapshot === undefined) throw tooMany();
+    caller.onOver(() => snapshot.close());
+    try {
+      await new SnapshotSending({ responses, caller }, modules).send(snapshot);
+    } catch (error) {
+      // A caller that has cancelled needs no error.
+      if (!caller.isCancelled) throw error;
+    }
+  });
+}
+
+class SnapshotSending {
+  readonly #call: Call;
+  readonly #clock: Clock;
+  readonly #logger: Logger;
+  /** The file's storage version; empty until the cluster has one. */
+  readonly #storageVersion: string;
+  readonly #startMs: MonotonicMs;
+  readonly #room: RoomToSend;
+  readonly #hash: Hash = createHash("sha256");
+
+  constructor(call: Call, { member, clock, logger }: SnapshotModules) {
+    this.#storageVersion = member.storageVersion ?? "";
+    this.#call = call;
+    this.#clock = clock;
+    this.#logger = logger;
+    this.#startMs = clock.monotonicMs();
+    this.#room = new RoomToSend(call, clock);
+  }
+
+  async send(snapshot: ClientSnapshot): Promise<void> {
+    const totalBytes = await snapshot.prepare();
+    const facts = {
+      "total-bytes": totalBytes,
+      size: humanBytes(totalBytes),
+      "storage-version": this.#storageVersion,
+    };
+    this.#logger.info("sending database snapshot to client", facts);
+    let leftBytes = totalBytes;
+    for await (const chunk of snapshot.chunks()) {
+      this.#hash.update(chunk);
+      for (let at = 0; at < chunk.length; at += snapshotPieceBytes) {
+        const blob = chunk.subarray(at, at + snapshotPieceBytes);
+        leftBytes -= blob.length;
+        this.#sendPiece(blob, leftBytes);
+      }
+      // Otherwise garbage collection pauses everything for some milliseconds every 16 MB.
+      this.#call.responses.onceWritten(() => freeMemory(chunk.buffer));
+      await this.#room.there();
+      if (this.#call.caller.isCancelled) {
+        this.#logger.warn("database snapshot was not sent to its end", {
+          ...facts,
+          "left-bytes": leftBytes,
+          took: this.#took,
+        });
+        return;
+      }
+    }
+    this.#sendSum(totalBytes);
+    this.#logger.info("successfully sent database snapshot to client", {
+      ...facts,
+      took: this.#took,
+    });
+    this.#call.responses.end();
+  }
+
+  get #took(): string {
+    return `${Math.round(this.#clock.monotonicMs() - this.#startMs)}ms`;
+  }
+
+  #sendSum(totalBytes: number): void {
+    const sum = this.#hash.digest();
+    this.#logger.info("sending database sha256 checksum to client", {
+      "total-bytes": totalBytes,
+      "checksum-size": sum.length,
+    });
+    this.#sendPiece(sum, 0);
+  }
+
+  #sendPiece(blob: Buffer, remainingBytes: number): void {
+    const head = SnapshotResponse.encode(
+      SnapshotResponse.create({ remainingBytes, version: this.#storageVersion }),
+    );
+    this.#room.sent(this.#call.responses.sendEncoded([head, blobField(blob.length), blob]));
+  }
+}
+
+/** Tag and length of the field `blob`, whose bytes follow. */
+function blobField(length: number): Buffer {
+  const bytes = [0x1a];
+  for (; length > 0x7f; length >>>= 7) bytes.push((length & 0x7f) | 0x80);
+  bytes.push(length);
+  return Buffer.from(bytes);
+}
+
+/** Waits for the client, which has `snapshotStallMs` to read half of the largest queue. */
+class RoomToSend {
+  readonly #call: Call;
+  readonly #clock: Clock;
+  #isFull = false;
+  #waiting: PromiseWithResolvers<void> | undefined;
+
+  constructor(call: Call, clock: Clock) {
+    this.#call = call;
+    this.#clock = clock;
+    const go = (): void => {
+      this.#isFull = false;
+      this.#waiting?.resolve();
+    };
+    call.responses.onDrain(go);
+    call.caller.onOver(go);
+  }
+
+  sent(hasRoom: boolean): void {
+    this.#isFull = !hasRoom;
+  }
+
+  /** Resolves when there is room, or the call is over. */
+  async there(): Promise<void> {
+    if (!this.#isFull) return;
+    this.#waiting = Promise.withResolvers<void>();
+    const timer: Timer = this.#clock.after(snapshotStallMs, () =>
+      this.#call.caller.abort(stalled()),
+    );
+    await this.#waiting.promise;
+    timer.cancel();
+  }
+}
+
+function tooMany(): StatusError {
+  return new StatusError(
+    StatusCode.resourceExhausted,
+    `etcdserver: too many snapshots are being sent: ${clientSnapshotsMax} at a time are allowed`,
+  );
+}
+
+function stalled(): StatusError {
+  return new StatusError(
+    StatusCode.unavailable,
+    `etcdserver: the snapshot is given up: its client did not go on for ${snapshotStallMs / 1_000} s`,
+  );
+}

@@ -1,0 +1,147 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
+import { LargeMessage } from "../../../wire/grpc/index.ts";
+import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
+import { type Caller, unary } from "../method.ts";
+import { openCall } from "../testing/caller.ts";
+import type { Limits, PrefixLimits } from "./limits-table.ts";
+import { UserLimits } from "./user-limits.ts";
+
+const { PutRequest, RangeRequest } = etcdserverpb;
+const KV = services["etcdserverpb.KV"];
+const Lease = services["etcdserverpb.Lease"];
+
+const none: Limits = {
+  ...{ requestsPerSecond: undefined, bytesInFlight: undefined, watches: undefined },
+  prefixes: new Map(),
+};
+
+function setUp(limits: Partial<Limits>, stored: ReadonlyMap<string, number> = new Map()) {
+  const clock = new ManualClock();
+  const sum = (sizes: readonly number[]) => sizes.reduce((all, one) => all + one, 0);
+  const sizeBelow = () => ({
+    keys: stored.size,
+    bytes: sum([...stored.values()]),
+    stop() {},
+    async counted() {},
+    async sizeOf(keys: Iterable<string>) {
+      const sizes = [...keys].flatMap((key) => stored.get(key) ?? []);
+      return { keys: sizes.length, bytes: sum(sizes) };
+    },
+  });
+  const member = { users: { areAsked: true }, sizeBelow } as unknown as ConstructorParameters<
+    typeof UserLimits
+  >[0]["member"];
+  const table = { default: { ...none, ...limits }, users: new Map() };
+  const userLimits = new UserLimits({ member, clock }, table);
+  const callerNamed = (user: string, requestBytes = 10): Caller & { giveUp(): void } =>
+    Object.assign(openCall(), { who: { user, revision: 1 }, requestBytes });
+  const ask = async (
+    user: string,
+    {
+      shape = KV.Range,
+      request = RangeRequest.create(),
+      bytes = 10,
+      answer = "answer",
+      caller = callerNamed(user, bytes),
+    }: Asked = {},
+  ): Promise<unknown> => {
+    const response = { size: () => 1, writeBefore: () => 0 };
+    const method = userLimits.over(
+      unary({ ...(shape as typeof KV.Range), response }, () => answer as never),
+    );
+    assert.equal(method.kind, "unary");
+    try {
+      return await (method.kind === "unary" && method.handle(request, caller));
+    } catch (error) {
+      return (error as Error).message;
+    }
+  };
+  return { clock, userLimits, callerNamed, ask };
+}
+
+interface Asked {
+  readonly shape?: { readonly path: string };
+  readonly request?: unknown;
+  readonly bytes?: number;
+  readonly answer?: unknown;
+  readonly caller?: Caller;
+}
+
+test("requests per second are limited for each user, except for root and for changes of leases", async () => {
+  const { clock, ask } = setUp({ requestsPerSecond: 2 });
+  const refused = 'etcdserver: limit of user "ann" exceeded: requests-per-second, at most 2';
+  const asked = async (user: string) => [await ask(user), await ask(user), await ask(user)];
+  assert.deepEqual(await asked("ann"), ["answer", "answer", refused]);
+  assert.deepEqual(await asked("bob"), ["answer", "answer", refused.replace("ann", "bob")]);
+  assert.deepEqual(await asked("root"), ["answer", "answer", "answer"]);
+  assert.equal(await ask("ann", { shape: Lease.LeaseRevoke }), "answer");
+  assert.equal(await ask("ann", { shape: KV.Compact }), "answer");
+  assert.equal(await ask("ann", { shape: Lease.LeaseLeases }), refused);
+  assert.equal(await ask("ann", { shape: Lease.LeaseTimeToLive }), refused);
+  await clock.advance(500);
+  assert.deepEqual([await ask("ann"), await ask("ann")], ["answer", refused]);
+});
+
+test("bytes are in flight until the request is answered and a large response is read", async () => {
+  const { ask, callerNamed } = setUp({ bytesInFlight: 1_000_000 });
+  const refused = 'etcdserver: limit of user "ann" exceeded: bytes-in-flight, at most 1000000';
+  assert.equal(await ask("ann", { bytes: 1_000_001 }), refused);
+  const large = () => new LargeMessage({ length: 600_000, pull: () => undefined });
+  const caller = callerNamed("ann");
+  assert.ok((await ask("ann", { answer: large(), caller })) instanceof LargeMessage);
+  assert.equal(await ask("ann", { answer: large() }), refused);
+  assert.equal(await ask("ann", { bytes: 400_001 }), refused);
+  caller.giveUp();
+  assert.ok((await ask("ann", { answer: large() })) instanceof LargeMessage);
+});
+
+test("watches of all open streams of a user are counted", () => {
+  const { userLimits, callerNamed } = setUp({ watches: 3 });
+  const [one, two] = [callerNamed("ann"), callerNamed("ann")];
+  const refusal = (caller: Caller, stream: { readonly size: number }) =>
+    userLimits.refusalOfWatch(caller, stream)?.message;
+  const first = { size: 0 };
+  assert.equal(refusal(one, first), undefined);
+  first.size = 2;
+  assert.equal(refusal(two, { size: 0 }), undefined);
+  first.size = 3;
+  assert.match(refusal(two, { size: 0 })!, /"ann" exceeded: watches, at most 3$/);
+  assert.equal(refusal(callerNamed("bob"), { size: 0 }), undefined);
+  one.giveUp();
+  assert.equal(refusal(two, { size: 0 }), undefined);
+});
+
+test("a full prefix accepts no further keys or bytes, but replacements of the same size", async () => {
+  const stored = new Map([
+    ["a/1", 50],
+    ["a/2", 50],
+  ]);
+  const put = (key: string, size: number) => ({
+    shape: KV.Put,
+    request: PutRequest.create({ key: Buffer.from(key), value: Buffer.alloc(size - key.length) }),
+  });
+  const below = (limits: PrefixLimits) => setUp({ prefixes: new Map([["a/", limits]]) }, stored);
+  const keys = below({ keys: 2, bytes: undefined });
+  const refused = 'etcdserver: limit of user "ann" exceeded: ';
+  assert.equal(await keys.ask("ann", put("a/3", 9)), `${refused}keys below "a/", at most 2`);
+  assert.equal(await keys.ask("ann", put("a/1", 999)), "answer");
+  assert.equal(await keys.ask("ann", put("b", 9)), "answer");
+  const bytes = below({ keys: undefined, bytes: 100 });
+  assert.equal(await bytes.ask("ann", put("a/1", 50)), "answer");
+  assert.equal(await bytes.ask("ann", put("a/1", 51)), `${refused}bytes below "a/", at most 100`);
+  const overfull = below({ keys: 1, bytes: 10 });
+  assert.equal(await overfull.ask("ann", put("a/1", 20)), "answer");
+});
+
+test("without authentication, a gateway's mark does not shed the limits of a certificate's name", async () => {
+  const member = { users: { areAsked: false }, sizeBelow: () => assert.fail() };
+  const users = new Map([["ann", { ...none, requestsPerSecond: 1 }]]);
+  const limits = new UserLimits({ member, clock: new ManualClock() }, { default: none, users });
+  const marked = openCall({ "grpcgateway-accept": "" });
+  const certificate = () => ({ subject: { CN: "ann" } }) as never;
+  const caller = { ...marked, peer: { ...marked.peer, certificate } };
+  assert.equal(limits.refusalOfWatch(caller, { size: 0 }), undefined);
+  assert.match(limits.refusalOfWatch(caller, { size: 0 })!.message, /"ann" exceeded: requests/);
+});

@@ -1,0 +1,229 @@
+import { type Clock, EtcdError } from "../../../platform/base/index.ts";
+import { LargeMessage, StatusError } from "../../../wire/grpc/index.ts";
+import { services } from "../../../wire/protobuf/index.ts";
+import type { Member } from "../../core/index.ts";
+import { largeAnswerBytes } from "../answer-source.ts";
+import { putsIn } from "../asked-puts.ts";
+import { type Caller, type Method, serverStreaming, unary } from "../method.ts";
+import { commonNameOf, shownBy } from "../shown-identity.ts";
+import { limitResponses } from "./limited-responses.ts";
+import type { Limits, LimitsTable } from "./limits-table.ts";
+import { PrefixQuota } from "./prefix-quota.ts";
+import {
+  checkWatches,
+  countRequest,
+  holdBytes,
+  holdWatch,
+  type User,
+  UserLoad,
+} from "./user-load.ts";
+
+const { Compact } = services["etcdserverpb.KV"];
+const { LeaseGrant, LeaseRevoke, LeaseKeepAlive } = services["etcdserverpb.Lease"];
+const { Authenticate, AuthStatus } = services["etcdserverpb.Auth"];
+const { Observe } = services["v3electionpb.Election"];
+
+/** Methods without limits. A lease that cannot be renewed would expire, and its keys with it. Before a login there is no user. */
+const exemptMethods: ReadonlySet<string> = new Set(
+  [
+    ...[Compact, Authenticate, AuthStatus, LeaseGrant, LeaseRevoke, LeaseKeepAlive],
+    ...Object.values(services["grpc.health.v1.Health"]),
+  ].map(({ path }) => path),
+);
+
+const unlimited: Limits = {
+  requestsPerSecond: undefined,
+  bytesInFlight: undefined,
+  watches: undefined,
+  prefixes: new Map(),
+};
+
+/** Above this many users, idle ones are forgotten. */
+const usersMin = 1_000;
+
+interface LimitModules {
+  readonly member: Pick<Member, "sizeBelow"> & {
+    readonly users: Pick<Member["users"], "areAsked">;
+  };
+  readonly clock: Clock;
+}
+
+/** `--limits-file`: refuses requests that exceed a limit of their user, and names the limit. Other users are not affected. */
+export class UserLimits {
+  readonly #modules: LimitModules;
+  readonly #loads = new Map<string, UserLoad>();
+  #loadsMax = usersMin;
+  #table: LimitsTable = { default: unlimited, users: new Map() };
+  /** For all prefixes with limits. */
+  #quotas = new Map<string, PrefixQuota>();
+
+  constructor(modules: LimitModules, table: LimitsTable) {
+    this.#modules = modules;
+    this.use(table);
+  }
+
+  /** Replaces all limits. */
+  use(table: LimitsTable): void {
+    this.#table = table;
+    const before = this.#quotas;
+    this.#quotas = new Map();
+    for (const { prefixes } of [table.default, ...table.users.values()]) {
+      for (const prefix of prefixes.keys()) {
+        const quota = before.get(prefix) ?? this.#quotas.get(prefix);
+        this.#quotas.set(
+          prefix,
+          quota ?? new PrefixQuota(prefix, this.#modules.member.sizeBelow(prefix)),
+        );
+        before.delete(prefix);
+      }
+    }
+    for (const quota of before.values()) quota.stop();
+  }
+
+  /** Adds limits to a method. For watches see `refusalOfWatch`. */
+  over(method: Method): Method {
+    const { shape } = method;
+    if (method.kind === "streaming" || exemptMethods.has(shape.path)) return method;
+    if (method.kind === "server streaming") {
+      return serverStreaming(shape, (request, responses, caller) => {
+        const user = this.#userNamed(this.#nameOf(caller));
+        countRequest(user);
+        caller.onOver(holdBytes(user, caller.requestBytes));
+        if (shape.path === Observe.path) caller.onOver(holdWatch(user));
+        const hasLimit = user.limits.bytesInFlight !== undefined;
+        return method.handle(
+          request,
+          hasLimit ? limitResponses(responses, { user, caller, shape }) : responses,
+          caller,
+        );
+      });
+    }
+    return unary(shape, async (request, caller) => {
+      const user = this.#userNamed(this.#nameOf(caller));
+      countRequest(user);
+      const releaseRequest = holdBytes(user, caller.requestBytes);
+      const reservations: (() => void)[] = [];
+      const releasePuts = (): void => {
+        for (const release of reservations.splice(0)) release();
+      };
+      try {
+        if (user.limits.prefixes.size > 0) {
+          await this.#reservePuts(user, { path: shape.path, request, reservations });
+          // A lock or a campaign goes on waiting after its key is stored.
+          caller.onWrite(releasePuts);
+        }
+        const response = await method.handle(request, caller);
+        if (user.limits.bytesInFlight !== undefined)
+          holdResponse(user, { shape, response, caller });
+        return response;
+      } finally {
+        releasePuts();
+        releaseRequest();
+      }
+    });
+  }
+
+  /** Checks a request for a new watch on this stream. @returns why it is refused; undefined if it is allowed */
+  refusalOfWatch(caller: Caller, stream: { readonly size: number }): StatusError | undefined {
+    const user = this.#userNamed(this.#nameOf(caller));
+    const { streams } = user.load;
+    if (!streams.has(stream)) {
+      streams.add(stream);
+      caller.onOver(() => streams.delete(stream));
+    }
+    try {
+      countRequest(user);
+      checkWatches(user);
+    } catch (error) {
+      if (error instanceof StatusError) return error;
+      throw error;
+    }
+    return undefined;
+  }
+
+  /**
+   * Counts a request for keys of the v2 API.
+   * @returns a function to call once, when its response is sent
+   * @throws {StatusError}
+   */
+  admitV2(
+    name: string,
+    { bytes, isWatch }: { readonly bytes: number; readonly isWatch: boolean },
+  ): () => void {
+    const user = this.#userNamed(name);
+    countRequest(user);
+    return isWatch ? holdWatch(user) : holdBytes(user, bytes);
+  }
+
+  #userNamed(name: string): User {
+    const isFree = name === "root" && !this.#table.users.has(name);
+    const limits = isFree ? unlimited : (this.#table.users.get(name) ?? this.#table.default);
+    let load = this.#loads.get(name);
+    if (load === undefined) {
+      load = new UserLoad(this.#modules.clock);
+      if (this.#loads.size >= this.#loadsMax) this.#forgetIdle();
+      this.#loads.set(name, load);
+    }
+    return { name, limits, load };
+  }
+
+  /** Empty without a user. While authentication is disabled, the name in the certificate counts. */
+  #nameOf(caller: Caller): string {
+    if (!this.#modules.member.users.areAsked) {
+      // A gateway or proxy hides the name, and so can any client. That must not shed the limits that the file gives this name.
+      const name = commonNameOf(caller.peer) ?? "";
+      return this.#table.users.has(name) ? name : (shownBy(caller).commonName() ?? "");
+    }
+    try {
+      return caller.who.user;
+    } catch (error) {
+      // An invalid token: the handler returns this error.
+      if (error instanceof EtcdError) return "";
+      throw error;
+    }
+  }
+
+  #forgetIdle(): void {
+    for (const [name, load] of this.#loads) if (load.isIdle) this.#loads.delete(name);
+    this.#loadsMax = Math.max(usersMin, 2 * this.#loads.size);
+  }
+
+  /** Adds a function to `reservations` for each prefix in which it has reserved room. @throws {StatusError} */
+  async #reservePuts(
+    { name, limits }: User,
+    {
+      path,
+      request,
+      reservations,
+    }: { path: string; request: unknown; reservations: (() => void)[] },
+  ): Promise<void> {
+    const all = [...putsIn(path, request)];
+    if (all.length === 0) return;
+    // The table may be replaced meanwhile.
+    const quotas = this.#quotas;
+    for (const [prefix, prefixLimits] of limits.prefixes) {
+      const puts = new Map<string, number>();
+      for (const { key, bytes } of all) {
+        if (key.startsWith(prefix)) puts.set(key, Math.max(bytes, puts.get(key) ?? 0));
+      }
+      if (puts.size === 0) continue;
+      reservations.push(await quotas.get(prefix)!.reserve({ name, limits: prefixLimits, puts }));
+    }
+  }
+}
+
+/** Counts a large response until the client has read it. It is not encoded yet. @throws {StatusError} */
+function holdResponse(
+  user: User,
+  { shape, response, caller }: { shape: Method["shape"]; response: unknown; caller: Caller },
+): void {
+  const source = response instanceof LargeMessage ? response.source : undefined;
+  const bytes = source?.length ?? shape.response.size(response);
+  if (bytes <= largeAnswerBytes) return;
+  try {
+    caller.onClosed(holdBytes(user, bytes));
+  } catch (error) {
+    source?.close?.();
+    throw error;
+  }
+}

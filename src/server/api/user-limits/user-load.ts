@@ -1,0 +1,95 @@
+// What one user is using, and the checks against that user's limits.
+import type { Clock, MonotonicMs } from "../../../platform/base/index.ts";
+import { StatusCode, StatusError } from "../../../wire/grpc/index.ts";
+import type { Limits } from "./limits-table.ts";
+
+/** A user with limits and current use. */
+export interface User {
+  readonly name: string;
+  readonly limits: Limits;
+  readonly load: UserLoad;
+}
+
+/** @throws {StatusError} */
+export function countRequest({ name, limits, load }: User): void {
+  const { requestsPerSecond } = limits;
+  if (requestsPerSecond === undefined || load.takesRequest(requestsPerSecond)) return;
+  throw limitExceeded(name, "requests-per-second", requestsPerSecond);
+}
+
+/** Counts bytes in flight. @returns a function that releases them @throws {StatusError} */
+export function holdBytes(user: User, bytes: number): () => void {
+  const { limits, load } = user;
+  const wanted = load.bytesInFlight + bytes;
+  checkLimit(user, { limit: "bytes-in-flight", max: limits.bytesInFlight, wanted });
+  load.bytesInFlight += bytes;
+  return () => {
+    load.bytesInFlight -= bytes;
+  };
+}
+
+/** Checks that there is room for one more watch. @throws {StatusError} */
+export function checkWatches(user: User): void {
+  const { watches: max } = user.limits;
+  if (max !== undefined) checkLimit(user, { limit: "watches", max, wanted: user.load.watches + 1 });
+}
+
+/** Counts a request that is a single watch. @returns a function that releases it @throws {StatusError} */
+export function holdWatch(user: User): () => void {
+  checkWatches(user);
+  const stream = { size: 1 };
+  user.load.streams.add(stream);
+  return () => void user.load.streams.delete(stream);
+}
+
+/** @throws {StatusError} */
+export function checkLimit(
+  { name }: Pick<User, "name">,
+  { limit, max = Infinity, wanted }: { limit: string; max: number | undefined; wanted: number },
+): void {
+  if (wanted > max) throw limitExceeded(name, limit, max);
+}
+
+export function limitExceeded(name: string, limit: string, max: number): StatusError {
+  const who = name === "" ? "clients without a user" : `user ${JSON.stringify(name)}`;
+  const text = `etcdserver: limit of ${who} exceeded: ${limit}, at most ${max}`;
+  return new StatusError(StatusCode.resourceExhausted, text);
+}
+
+/** Current use by one user. */
+export class UserLoad {
+  readonly #clock: Pick<Clock, "monotonicMs">;
+  /** Open watch streams. */
+  readonly streams = new Set<{ readonly size: number }>();
+  bytesInFlight = 0;
+  /** A token bucket that holds the requests of one second. */
+  #left = Number.POSITIVE_INFINITY;
+  #countedMs: MonotonicMs = 0;
+
+  constructor(clock: Pick<Clock, "monotonicMs">) {
+    this.#clock = clock;
+  }
+
+  get watches(): number {
+    let watches = 0;
+    for (const { size } of this.streams) watches += size;
+    return watches;
+  }
+
+  /** Counts a request. False if it exceeds the limit. */
+  takesRequest(perSecond: number): boolean {
+    const nowMs = this.#clock.monotonicMs();
+    const since = ((nowMs - this.#countedMs) * perSecond) / 1_000;
+    this.#left = Math.min(perSecond, this.#left + since);
+    this.#countedMs = nowMs;
+    if (this.#left < 1) return false;
+    this.#left--;
+    return true;
+  }
+
+  /** Nothing is in use, and the bucket is full again. */
+  get isIdle(): boolean {
+    const isQuiet = this.#clock.monotonicMs() - this.#countedMs > 1_000;
+    return isQuiet && this.bytesInFlight === 0 && this.streams.size === 0;
+  }
+}

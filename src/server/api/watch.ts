@@ -1,0 +1,72 @@
+import { EtcdError, type EtcdErrorKind, statusNames } from "../../platform/base/index.ts";
+import type { StatusError } from "../../wire/grpc/index.ts";
+import { type etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { type Member, watchedRange } from "../core/index.ts";
+import { type Caller, type Method, streaming } from "./method.ts";
+import type { UserLimits } from "./user-limits/user-limits.ts";
+
+/**
+ * etcdserverpb.Watch. Many watchers share a stream. A slow client delays only its own stream: the hub stops pushing to it, and no further
+ * requests are read until there is room again.
+ */
+export function watchService(
+  member: Member,
+  limits?: Pick<UserLimits, "refusalOfWatch">,
+): readonly Method[] {
+  return [
+    streaming(services["etcdserverpb.Watch"].Watch, (exchange, caller) => {
+      const stream = member.openWatchStream({
+        send(pieces) {
+          const hasRoom = exchange.sendEncoded(pieces);
+          if (!hasRoom) exchange.pause();
+          return hasRoom;
+        },
+      });
+      exchange.sendHead();
+      exchange.onMessage(({ createRequest, cancelRequest, progressRequest }) => {
+        if (createRequest !== undefined) {
+          const refusal =
+            refusalOf(createRequest, { member, caller }) ??
+            goErrorOf(limits?.refusalOfWatch(caller, stream));
+          if (refusal === undefined) stream.create(createRequest);
+          else stream.refuse(refusal);
+        } else if (cancelRequest !== undefined) stream.cancel(cancelRequest.watchId);
+        else if (progressRequest !== undefined) stream.requestProgress();
+      });
+      exchange.onDrain(() => {
+        exchange.resume();
+        stream.drained();
+      });
+      caller.onOver(() => stream.close());
+      // A client that ends its requests keeps watching until it cancels the call.
+      exchange.onEnd(() => undefined);
+    }),
+  ];
+}
+
+/** Why a watch lacks permission, in the form in which grpc-go prints an error. */
+function refusalOf(
+  request: etcdserverpb.WatchCreateRequest,
+  { member, caller }: { readonly member: Member; readonly caller: Caller },
+): string | undefined {
+  // Refused later, whatever the permissions.
+  if (request.startRevision < 0n) return undefined;
+  try {
+    member.users.check(caller.who, { to: "read", ...watchedRange(request) });
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof EtcdError)) throw error;
+    return `rpc error: code = ${codeNames[error.kind] ?? "Unknown"} desc = ${error.message}`;
+  }
+}
+
+function goErrorOf(error: StatusError | undefined): string | undefined {
+  return error && `rpc error: code = ${statusNames[error.code]} desc = ${error.message}`;
+}
+
+const codeNames: Readonly<Partial<Record<EtcdErrorKind, string>>> = {
+  InvalidAuthToken: "Unauthenticated",
+  AuthOldRevision: "InvalidArgument",
+  UserEmpty: "InvalidArgument",
+  PermissionDenied: "PermissionDenied",
+};

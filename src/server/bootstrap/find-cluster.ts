@@ -1,0 +1,136 @@
+// How a member without data finds its cluster: in --initial-cluster, in the DNS or at a discovery service; and whether that cluster is new
+// or already runs. A member with data knows its cluster.
+import {
+  bootstrapError,
+  type InitialMember,
+  parseInitialCluster,
+  type Resolved,
+  type Settings,
+  unsupported,
+} from "../../platform/config/index.ts";
+import { initialMembers, type Sha1 } from "../../store/membership/index.ts";
+import { BootstrapError, reasonOf } from "./bootstrap-error.ts";
+import { type DiscoveryService, discoverCluster } from "./discover-cluster.ts";
+import { type Joined, type JoinWorld, joinExisting, otherUrls } from "./join-existing.ts";
+import type { ListedMember } from "./match-members.ts";
+import { openDiscovery } from "./open-discovery.ts";
+import { refuseBootstrapped } from "./refuse-bootstrapped.ts";
+import { type LookupSrv, srvCluster } from "./srv-cluster.ts";
+
+export interface BootstrapWorld extends JoinWorld {
+  readonly lookupSrv: LookupSrv;
+  readonly sha1: Sha1;
+  /** Peer URLs of members that this one knew before it lost its data. */
+  readonly knownPeerUrls?: readonly string[];
+}
+
+export interface FoundCluster {
+  readonly initialCluster: readonly ListedMember[];
+  readonly initialClusterToken: string;
+  /** The cluster runs already, and this member joins it. */
+  readonly join?: Joined;
+}
+
+/**
+ * @throws {ConfigError} for settings that contradict what was found
+ * @throws {BootstrapError} if no cluster is found, or this member has no place in it
+ */
+export async function findCluster(
+  resolved: Resolved,
+  world: BootstrapWorld,
+): Promise<FoundCluster> {
+  const { settings } = resolved;
+  if (settings.discovery !== "" || settings.discoveryEndpoints.length > 0) {
+    const missing = unsupported(resolved, "discovery")[0];
+    if (missing !== undefined) throw missing;
+  }
+  const discovery = await openDiscovery(settings);
+  try {
+    const initialCluster = await listedCluster(settings, world, discovery !== undefined);
+    const listedSettings = { ...resolved, settings: { ...settings, initialCluster } };
+    const mistake = await bootstrapError(listedSettings, world.lookupHost);
+    if (mistake !== undefined) throw mistake;
+    const listed = initialCluster.map(asListed);
+    if (settings.initialClusterState === "existing") {
+      const { initialClusterToken } = settings;
+      const join = await joinExisting(listed, settings.name, world);
+      return { initialCluster: listed, initialClusterToken, join };
+    }
+    const initialClusterToken = discovery?.token ?? settings.initialClusterToken;
+    return await newCluster({ listed, initialClusterToken, discovery, own: settings.name }, world);
+  } finally {
+    discovery?.close();
+  }
+}
+
+/** The members known before a discovery service is asked: with one, only this member. */
+async function listedCluster(
+  settings: Settings,
+  world: BootstrapWorld,
+  isDiscovered: boolean,
+): Promise<readonly InitialMember[]> {
+  const { name, initialAdvertisePeerUrls, discoverySrv, discoverySrvName } = settings;
+  if (isDiscovered) return [{ name, peerUrls: initialAdvertisePeerUrls }];
+  if (discoverySrv === "") return settings.initialCluster;
+  const found = await srvCluster(
+    {
+      domain: discoverySrv,
+      serviceName: discoverySrvName,
+      ownName: name,
+      ownUrls: initialAdvertisePeerUrls.map(({ href }) => href),
+    },
+    world,
+  );
+  return parseFound(clusterText(found));
+}
+
+interface NewCluster {
+  readonly listed: readonly ListedMember[];
+  readonly initialClusterToken: string;
+  readonly discovery: DiscoveryService | undefined;
+  /** This member's name. */
+  readonly own: string;
+}
+
+async function newCluster(
+  { listed, initialClusterToken, discovery, own }: NewCluster,
+  world: BootstrapWorld,
+): Promise<FoundCluster> {
+  const members = initialMembers(listed, { token: initialClusterToken, sha1: world.sha1 });
+  const memberId = members.find(({ name }) => name === own)!.id;
+  const ownPeerUrls = listed.find(({ name }) => name === own)!.peerUrls;
+  const newcomer = { memberId, ownPeerUrls };
+  const peerUrls = [...new Set([...otherUrls(listed, own), ...(world.knownPeerUrls ?? [])])];
+  await refuseBootstrapped({ ...newcomer, peerUrls }, world);
+  if (discovery === undefined) return { initialCluster: listed, initialClusterToken };
+  const text = await discoverCluster(
+    { memberId, registration: clusterText(listed) },
+    { ...world, service: discovery },
+  );
+  const found = parseFound(text).map(asListed);
+  await refuseBootstrapped({ ...newcomer, peerUrls: otherUrls(found, own) }, world);
+  return { initialCluster: found, initialClusterToken };
+}
+
+/** In the form of --initial-cluster: "name=url,name=url". */
+function clusterText(members: readonly ListedMember[]): string {
+  return members.flatMap(({ name, peerUrls }) => peerUrls.map((url) => `${name}=${url}`)).join(",");
+}
+
+function parseFound(text: string): readonly InitialMember[] {
+  let members: readonly InitialMember[];
+  try {
+    members = parseInitialCluster(text);
+  } catch (error) {
+    throw new BootstrapError(`Cannot use the discovered cluster ${text}: ${reasonOf(error)}`);
+  }
+  const hrefs = members.flatMap(({ peerUrls }) => peerUrls.map(({ href }) => href));
+  if (new Set(hrefs).size < hrefs.length) {
+    throw new BootstrapError(`Cannot use the discovered cluster ${text}: it has duplicate url`);
+  }
+  return members;
+}
+
+function asListed({ name, peerUrls }: InitialMember): ListedMember {
+  return { name, peerUrls: peerUrls.map(({ href }) => href) };
+}

@@ -1,0 +1,67 @@
+import { idText } from "../../platform/base/index.ts";
+import type { ClusterMember } from "../../store/membership/index.ts";
+import { BootstrapError, reasonOf } from "./bootstrap-error.ts";
+import { type AddressBook, areEqual } from "./same-urls.ts";
+
+/** An entry of --initial-cluster, with its URLs as written. */
+export interface ListedMember {
+  readonly name: string;
+  readonly peerUrls: readonly string[];
+}
+
+/**
+ * Matches each listed member with one of the running cluster, by peer URLs: first those written identically, then the rest by the addresses
+ * of their hosts (etcd: ValidateClusterAndAssignIDs).
+ * @throws {BootstrapError} if a member of either side is left over.
+ */
+export async function matchMembers(
+  listed: readonly ListedMember[],
+  existing: readonly ClusterMember[],
+  addresses: AddressBook,
+): Promise<ReadonlyMap<string, ClusterMember>> {
+  if (listed.length !== existing.length) {
+    throw mismatch(
+      `member count is unequal: --initial-cluster has ${listed.length}, the cluster has ${existing.length} (${existing.map(shown).join("; ")}); it must list every one, each under a name of its own`,
+    );
+  }
+  const matched = new Map<string, ClusterMember>();
+  const left: ClusterMember[] = [];
+  for (const member of existing) {
+    const twin = listed.find(
+      ({ name, peerUrls }) => !matched.has(name) && areEqual(peerUrls, member.peerUrls),
+    );
+    if (twin === undefined) left.push(member);
+    else matched.set(twin.name, member);
+  }
+  for (const member of left) {
+    const candidates = listed.filter(({ name }) => !matched.has(name));
+    matched.set(await findTwin(member, candidates, addresses), member);
+  }
+  return matched;
+}
+
+async function findTwin(
+  member: ClusterMember,
+  candidates: readonly ListedMember[],
+  addresses: AddressBook,
+): Promise<string> {
+  let resolverError = "";
+  for (const { name, peerUrls } of candidates) {
+    try {
+      if (await addresses.areSame(member.peerUrls, peerUrls)) return name;
+    } catch (error) {
+      resolverError = `, last resolver error: ${reasonOf(error)}`;
+    }
+  }
+  throw mismatch(
+    `PeerURLs: no match found for existing member (${shown(member)})${resolverError}; --initial-cluster must list every member of the cluster with its peer URLs`,
+  );
+}
+
+function shown({ id, peerUrls }: ClusterMember): string {
+  return `${idText(id)}, [${peerUrls.join(" ")}]`;
+}
+
+function mismatch(reason: string): Error {
+  return new BootstrapError(`Cannot join the cluster: ${reason}`);
+}

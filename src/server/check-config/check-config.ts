@@ -1,0 +1,142 @@
+// `etcd --check-config`: runs every check of the settings that does not need a running server. Leaves nothing behind.
+import { lookup } from "node:dns/promises";
+import { stat } from "node:fs/promises";
+import { join } from "node:path";
+import { type Finding, findingText, found, worstFirst } from "../../platform/base/index.ts";
+import {
+  checkSettings,
+  decodeFileText,
+  type RunResolution,
+  readServiceSettings,
+  type ServiceFile,
+  type SettingsCheck,
+  type SettingsInput,
+  serviceFiles,
+} from "../../platform/config/index.ts";
+import { accountOf } from "../../platform/host/index.ts";
+import { readLimits } from "../limits-file/index.ts";
+import { otherMember } from "../service/index.ts";
+import { examineBootstrap } from "./examine-bootstrap.ts";
+import { examineClock } from "./examine-clock.ts";
+import { examineDataDir } from "./examine-data-dir.ts";
+import { examineListeners } from "./examine-listeners.ts";
+import { examineSandbox } from "./examine-sandbox.ts";
+import { examineTlsFiles } from "./examine-tls-files.ts";
+import { findingOfMistake, findingOfWarning } from "./setting-findings.ts";
+
+/** Timeout for resolving a name, in milliseconds. */
+const lookupMs = 5_000;
+
+/**
+ * Prints the findings.
+ * @returns the exit code: 0 if the settings would not stop a start
+ */
+export async function checkConfig(form: "text" | "json", input: SettingsInput): Promise<number> {
+  const { files, unreadable } = isByItself(input)
+    ? await readServiceFiles(input)
+    : { files: [], unreadable: [] };
+  const isService = files.length > 0;
+  const service = isService ? readServiceSettings(files) : undefined;
+  const check =
+    service === undefined
+      ? await checkSettings(input)
+      : await checkSettings({ ...input, argv: service.argv }, service.environment);
+  const findings = worstFirst([
+    ...unreadable,
+    ...check.mistakes.map(findingOfMistake),
+    ...check.warnings.map(findingOfWarning),
+    ...(check.resolution === undefined ? [] : await examineMachine(check.resolution, { files })),
+  ]);
+  const problems = findings.filter(({ severity }) => severity === "problem").length;
+  const checked = isService
+    ? `the settings of the etcd service in ${files.map(({ path }) => path).join(" and ")}`
+    : "the settings of this command line and environment";
+  const lines =
+    form === "json"
+      ? [JSON.stringify({ checked, startable: problems === 0, findings })]
+      : [`Looking at ${checked}:`, ...findings.map(findingText), conclusion(problems)];
+  process.stdout.write(`${lines.join("\n")}\n`);
+  return problems === 0 ? 0 : exitCodeOf(check);
+}
+
+function conclusion(problems: number): string {
+  if (problems === 0) return "A member can start with these settings.";
+  return `No member can start with these settings: ${problems} ${problems === 1 ? "problem" : "problems"}.`;
+}
+
+/** The exit code of a start, which reports the first mistake. */
+function exitCodeOf({ mistakes }: SettingsCheck): number {
+  return mistakes[0]?.exitCode ?? 1;
+}
+
+/** Without flags and variables, the service's settings are checked. */
+function isByItself({ argv, env }: SettingsInput): boolean {
+  const isAlone = argv.every((argument) => /^--?check-config(=|$)/.test(argument));
+  return isAlone && !Object.keys(env).some((name) => name.startsWith("ETCD_"));
+}
+
+interface ServiceFiles {
+  readonly files: readonly ServiceFile[];
+  readonly unreadable: readonly Finding[];
+}
+
+async function readServiceFiles({ readFile }: SettingsInput): Promise<ServiceFiles> {
+  const files: ServiceFile[] = [];
+  const unreadable: Finding[] = [];
+  for (const path of serviceFiles) {
+    try {
+      files.push({ path, text: decodeFileText(await readFile(path)).text });
+    } catch (error) {
+      const { code, message } = error as NodeJS.ErrnoException;
+      if (code === "ENOENT") continue;
+      const remedy = "run the check as root, or name other settings: etcd --check-config <flags>";
+      unreadable.push(found("problem", path, { text: message, remedy }));
+    }
+  }
+  return { files, unreadable };
+}
+
+async function examineMachine(
+  resolution: RunResolution,
+  { files }: { readonly files: readonly ServiceFile[] },
+): Promise<Finding[]> {
+  const { settings } = resolution;
+  const account = await accountOf({ isService: files.length > 0 });
+  const now = new Date();
+  const data = await examineDataDir(settings, account);
+  const written = await stat(join(settings.dataDir, "member")).catch(() => undefined);
+  const other = data.holds === "empty" ? await otherMember(resolution, files) : undefined;
+  return [
+    ...(other === undefined ? [] : [found("problem", "--data-dir", other)]),
+    ...(await examineListeners(settings, { account, isRunning: data.isRunning })),
+    ...(await examineTlsFiles(resolution, { account, now })),
+    ...(await examineLimits(settings.limitsFile)),
+    ...data.findings,
+    ...(files.length > 0 ? await examineSandbox(settings) : []),
+    ...(await examineBootstrap(resolution, data.holds, lookupHost)),
+    examineClock(now, written?.mtime),
+  ];
+}
+
+async function examineLimits(path: string): Promise<Finding[]> {
+  if (path === "") return [];
+  try {
+    await readLimits(path);
+    return [];
+  } catch (error) {
+    const { message, cause } = error as Error;
+    const text = cause instanceof Error ? cause.message : message;
+    return [found("problem", "--limits-file", { text, remedy: "correct the file" })];
+  }
+}
+
+async function lookupHost(host: string): Promise<string[]> {
+  const { promise, reject } = Promise.withResolvers<never>();
+  const timer = setTimeout(() => reject(new Error(`${host} was not found in time`)), lookupMs);
+  try {
+    const addresses = await Promise.race([lookup(host, { all: true }), promise]);
+    return addresses.map(({ address }) => address);
+  } finally {
+    clearTimeout(timer);
+  }
+}

@@ -1,0 +1,71 @@
+// Whether the unit lets the service write where its settings want it to. The check itself runs outside of the unit.
+import { execFile } from "node:child_process";
+import { resolve } from "node:path";
+import { promisify } from "node:util";
+import { type Finding, found } from "../../platform/base/index.ts";
+import type { Settings } from "../../platform/config/index.ts";
+
+const execute = promisify(execFile);
+const properties = [
+  "ProtectSystem",
+  "ReadWritePaths",
+  "StateDirectory",
+  "LogsDirectory",
+  "PrivateTmp",
+];
+
+/** Names of the unit's properties and their values; undefined without systemd. */
+type UnitProperties = ReadonlyMap<string, string>;
+
+async function propertiesOf(unit: string): Promise<UnitProperties | undefined> {
+  try {
+    const { stdout } = await execute("systemctl", [
+      "show",
+      unit,
+      `--property=${properties.join(",")}`,
+    ]);
+    const lines = stdout.split("\n").filter((line) => line.includes("="));
+    return new Map(lines.map((line) => [line.slice(0, line.indexOf("=")), afterSign(line)]));
+  } catch {
+    return undefined;
+  }
+}
+
+const afterSign = (line: string) => line.slice(line.indexOf("=") + 1);
+
+export async function examineSandbox(settings: Settings): Promise<Finding[]> {
+  const unit = await propertiesOf("etcd.service");
+  return unit === undefined ? [] : examineWritable(settings, unit);
+}
+
+/** Pure. */
+export function examineWritable(
+  settings: Pick<Settings, "dataDir" | "walDir" | "logOutputs">,
+  unit: UnitProperties,
+): Finding[] {
+  if (unit.get("ProtectSystem") !== "strict") return [];
+  const words = (name: string) => (unit.get(name) ?? "").split(" ").filter((word) => word !== "");
+  const writable = [
+    ...words("ReadWritePaths").map((path) => path.replace(/^[-+]+/, "")),
+    ...words("StateDirectory").map((name) => `/var/lib/${name}`),
+    ...words("LogsDirectory").map((name) => `/var/log/${name}`),
+  ];
+  const wanted: (readonly [string, string])[] = [
+    ["--data-dir", settings.dataDir],
+    ["--wal-dir", settings.walDir],
+    ...settings.logOutputs.map((path) => ["--log-outputs", path] as const),
+  ];
+  return wanted
+    .filter(([, path]) => path.startsWith("/") && !writable.some((folder) => isIn(path, folder)))
+    .map(([about, path]) =>
+      found("problem", about, {
+        text: `the unit does not let the service write to ${path}`,
+        remedy: `systemctl edit etcd, and add: [Service] ReadWritePaths=${path}; or use a folder below ${writable.join(", ")}`,
+      }),
+    );
+}
+
+function isIn(path: string, folder: string): boolean {
+  const absolute = resolve(path);
+  return absolute === folder || absolute.startsWith(`${folder}/`);
+}

@@ -1,0 +1,178 @@
+// Certificates and keys in the settings: readable, matching, valid now, and for the advertised names.
+import type { X509Certificate } from "node:crypto";
+import { readFile, stat } from "node:fs/promises";
+import { examineEnd, type Finding, found } from "../../platform/base/index.ts";
+import {
+  type EtcdUrl,
+  type RunResolution,
+  type Settings,
+  tlsPairs,
+} from "../../platform/config/index.ts";
+import { type Account, refusalOf } from "../../platform/host/index.ts";
+import {
+  isFor,
+  readCertificates,
+  readKey,
+  readRevocationList,
+  type TlsFile,
+  TlsFileError,
+} from "../../platform/tls/index.ts";
+
+interface Surroundings {
+  readonly account: Account;
+  readonly now: Date;
+}
+
+/** A file and its contents. */
+interface ReadFile {
+  readonly file: TlsFile;
+  readonly bytes: Buffer;
+}
+
+export async function examineTlsFiles(
+  { settings, provenance }: RunResolution,
+  surroundings: Surroundings,
+): Promise<Finding[]> {
+  const findings: Finding[] = [];
+  const read = async (name: keyof typeof provenance & keyof Settings) => {
+    const file = { setting: `--${provenance[name].flag}`, path: String(settings[name]) };
+    return readOne(file, surroundings, findings);
+  };
+  for (const { cert, key } of tlsPairs) {
+    const pair = { cert: await read(cert), key: await read(key) };
+    if (pair.key !== undefined) findings.push(...(await examineKeyMode(pair.key.file)));
+    const advertised = advertisedWith(settings, cert);
+    findings.push(...examinePair({ ...pair, advertised }, surroundings.now));
+  }
+  for (const name of ["trustedCaFile", "peerTrustedCaFile"] as const) {
+    const authorities = await read(name);
+    const all = authorities && orFound(findings, authorities, certificatesIn);
+    for (const certificate of all ?? []) {
+      findings.push(...examineValidity(authorities!.file.setting, certificate, surroundings.now));
+    }
+  }
+  for (const name of ["clientCrlFile", "peerCrlFile"] as const) {
+    const list = await read(name);
+    if (list === undefined) continue;
+    try {
+      await readRevocationList(list.file, list.bytes, async () => {});
+    } catch (error) {
+      findings.push(unusable(list, error));
+    }
+  }
+  return findings;
+}
+
+/** Listeners' certificates must be for the advertised names. */
+function advertisedWith(settings: Settings, cert: string): readonly EtcdUrl[] {
+  const urls =
+    cert === "certFile"
+      ? settings.advertiseClientUrls
+      : cert === "peerCertFile"
+        ? settings.initialAdvertisePeerUrls
+        : [];
+  return urls.filter(({ scheme }) => scheme === "https");
+}
+
+async function readOne(
+  file: TlsFile,
+  { account }: Surroundings,
+  findings: Finding[],
+): Promise<ReadFile | undefined> {
+  if (file.path === "") return undefined;
+  const refusal = await refusalOf(account, file.path, ["read"]);
+  try {
+    if (refusal === undefined) return { file, bytes: await readFile(file.path) };
+    findings.push(unreadable(file.setting, refusal));
+  } catch (error) {
+    findings.push(unreadable(file.setting, (error as Error).message));
+  }
+  return undefined;
+}
+
+/** At a start, `guard-keys.ts` corrects the mode if it can. */
+async function examineKeyMode({ path, setting }: TlsFile): Promise<Finding[]> {
+  const { mode } = await stat(path);
+  if ((mode & 0o007) === 0) return [];
+  const text = `all users of this machine can read the private key ${path} (mode ${(mode & 0o777).toString(8)})`;
+  return [found("warning", setting, { text, remedy: `chmod 600 ${path}` })];
+}
+
+function unreadable(about: string, reason: string): Finding {
+  return found("problem", about, {
+    text: `the file cannot be read: ${reason}`,
+    remedy: "a PEM file that the member's user may read",
+  });
+}
+
+interface PemPair {
+  /** undefined if not given or unreadable */
+  readonly cert: ReadFile | undefined;
+  readonly key: ReadFile | undefined;
+  readonly advertised: readonly EtcdUrl[];
+}
+
+/** Reads no file and no clock. */
+export function examinePair({ cert, key, advertised }: PemPair, now: Date): Finding[] {
+  const findings: Finding[] = [];
+  const certificates = cert && orFound(findings, cert, certificatesIn);
+  const privateKey = key && orFound(findings, key, ({ file, bytes }) => readKey(file, bytes));
+  if (cert === undefined || certificates === undefined) return findings;
+  const own = privateKey && certificates.find((one) => one.checkPrivateKey(privateKey));
+  const certificate = own ?? certificates[0]!;
+  findings.push(...examineValidity(cert.file.setting, certificate, now));
+  for (const { host, href } of advertised.flatMap((url) => (url.kind === "tcp" ? [url] : []))) {
+    if (isFor(certificate, host)) continue;
+    findings.push(
+      found("warning", cert.file.setting, {
+        text: `the certificate is not for ${host}, which is advertised as ${href}`,
+        remedy: "a certificate whose subject alternative names have every advertised host",
+      }),
+    );
+  }
+  if (key !== undefined && privateKey !== undefined && own === undefined) {
+    findings.push(
+      found("problem", key.file.setting, {
+        text: `this is not the key of the certificate in ${cert.file.setting}`,
+        remedy: "the key that the certificate was requested with",
+      }),
+    );
+  }
+  return findings;
+}
+
+function certificatesIn({ file, bytes }: ReadFile): X509Certificate[] {
+  return readCertificates(file, bytes);
+}
+
+function examineValidity(about: string, certificate: X509Certificate, now: Date): Finding[] {
+  const { validFromDate: from, validToDate: end } = certificate;
+  if (from <= now) return [examineEnd(about, { what: "the certificate", end, now })];
+  return [
+    found("problem", about, {
+      text: `the certificate is valid only from ${from.toISOString()}`,
+      remedy: "wait until then, or set this machine's clock if it is wrong (date -u)",
+    }),
+  ];
+}
+
+function orFound<T>(
+  findings: Finding[],
+  read: ReadFile,
+  parse: (read: ReadFile) => T,
+): T | undefined {
+  try {
+    return parse(read);
+  } catch (error) {
+    findings.push(unusable(read, error));
+    return undefined;
+  }
+}
+
+function unusable({ file }: ReadFile, error: unknown): Finding {
+  if (!(error instanceof TlsFileError)) throw error;
+  return found("problem", file.setting, {
+    text: `${file.path} cannot be used: ${error.reason}`,
+    remedy: "PEM: -----BEGIN CERTIFICATE----- or an unencrypted -----BEGIN PRIVATE KEY-----",
+  });
+}

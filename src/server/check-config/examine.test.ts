@@ -1,0 +1,233 @@
+// Findings about settings and the machine. Files and listeners are real, in the test's own directory.
+import assert from "node:assert/strict";
+import { chmod, mkdtemp, readdir, readFile, rm } from "node:fs/promises";
+import { createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { TestAuthority } from "../../client/core/testing/certificates.ts";
+import type { Finding } from "../../platform/base/index.ts";
+import { parseEtcdUrl, type RunResolution, resolveSettings } from "../../platform/config/index.ts";
+import { TestAuthority as TlsAuthority } from "../../platform/tls/testing/test-authority.ts";
+import { examineBootstrap } from "./examine-bootstrap.ts";
+import { examineClock } from "./examine-clock.ts";
+import { examineContent, examineDataDir, examineRoom } from "./examine-data-dir.ts";
+import { examineListeners, examineReach } from "./examine-listeners.ts";
+import { examineWritable } from "./examine-sandbox.ts";
+import { examinePair, examineTlsFiles } from "./examine-tls-files.ts";
+import { findingOfWarning } from "./setting-findings.ts";
+
+const root = { name: "root", uid: 0, gids: [0] };
+
+async function folder(t: TestContext): Promise<string> {
+  const path = await mkdtemp(join(tmpdir(), "check-config-"));
+  t.after(() => rm(path, { recursive: true, force: true }));
+  return path;
+}
+
+async function resolve(...argv: string[]): Promise<RunResolution> {
+  const resolution = await resolveSettings({ argv, env: {}, readFile });
+  assert.ok(resolution.kind === "run");
+  return resolution;
+}
+
+const told = (findings: readonly Finding[]) =>
+  findings.map(({ severity, about, text }) => `${severity} ${about} ${text}`);
+const severitiesOf = (findings: readonly Finding[]) => findings.map(({ severity }) => severity);
+
+test("a private key that all users can read causes a warning", async (t) => {
+  const authority = await TlsAuthority.create(t);
+  const { cert, key } = await authority.issue("server");
+  const listening = ["--listen-client-urls=https://localhost:0", `--cert-file=${cert}`];
+  const advertising = "--advertise-client-urls=https://localhost:2379";
+  const resolution = await resolve(...listening, advertising, `--key-file=${key}`);
+  const examine = async () =>
+    told(await examineTlsFiles(resolution, { account: root, now: new Date() })).join("\n");
+  assert.doesNotMatch(await examine(), /all users/);
+  await chmod(key, 0o644);
+  assert.match(
+    await examine(),
+    /^warning --key-file all users of this machine can read .* 644\)$/m,
+  );
+});
+
+test("addresses are bound together and released", async (t) => {
+  const path = await folder(t);
+  const other = createServer().listen(0, "127.0.0.1");
+  await new Promise((listening) => other.once("listening", listening));
+  const { port } = other.address() as { port: number };
+  t.after(() => other.close());
+  const taken = `http://127.0.0.1:${port}`;
+  const { settings } = await resolve(
+    `--listen-client-urls=${taken},http://192.0.2.1:0,unix://${path}/socket,unix://${path}/none/socket`,
+    ...["--advertise-client-urls=http://localhost:2379", "--listen-peer-urls=http://127.0.0.1:0"],
+  );
+  const findings = await examineListeners(settings, { account: root, isRunning: false });
+  const byText = (part: string) => findings.find(({ text }) => text.includes(part))?.severity;
+  assert.equal(byText("address already in use"), "problem");
+  assert.equal(byText("cannot assign requested address"), "problem");
+  assert.equal(byText(`unix://${path}/socket can`), "fine");
+  assert.equal(byText("cannot be made"), "problem");
+  assert.equal(byText("http://127.0.0.1:0 can"), "fine");
+  assert.deepEqual(await readdir(path), []);
+  const running = await examineListeners(settings, { account: root, isRunning: true });
+  assert.match(
+    told(running).join("\n"),
+    /fine --listen-client-urls .* is in use, as a member runs/,
+  );
+});
+
+test("advertised URLs are checked, and plain HTTP that others can reach", async () => {
+  const { settings } = await resolve(
+    ...["--name=a", "--listen-client-urls=http://0.0.0.0:2379"],
+    ...["--advertise-client-urls=http://0.0.0.0:2379", "--listen-peer-urls=http://127.0.0.1:2380"],
+    "--initial-cluster=a=http://localhost:2380,b=http://10.0.0.2:2380",
+  );
+  assert.deepEqual(
+    examineReach(settings).map(({ about }) => about),
+    ["--listen-client-urls", "--initial-advertise-peer-urls", "--advertise-client-urls"],
+  );
+});
+
+test("a certificate and its key are checked together", async (t) => {
+  const path = await folder(t);
+  const authority = new TestAuthority(path);
+  const issue = async (name: string, fromSeconds: number, toSeconds: number) => {
+    const names = { dns: ["m1.example"], ip: ["10.0.0.1"], validity: { fromSeconds, toSeconds } };
+    const { cert, key } = await authority.issue(name, names);
+    return { certPem: await readFile(cert, "utf8"), keyPem: await readFile(key, "utf8") };
+  };
+  const dayS = 86_400;
+  const good = await issue("good", -dayS, 100 * dayS);
+  const old = await issue("old", -20 * dayS, -10 * dayS);
+  const early = await issue("early", dayS, 100 * dayS);
+  const advertised = ["https://m1.example:2379", "https://10.0.0.1:2379"].map(parseEtcdUrl);
+  const read = (setting: string, pem: string | undefined) =>
+    pem === undefined ? undefined : { file: { setting, path: "f" }, bytes: Buffer.from(pem) };
+  const look = (
+    { certPem, keyPem }: { certPem?: string | undefined; keyPem?: string | undefined },
+    urls = advertised,
+  ) => {
+    const pair = { cert: read("--cert-file", certPem), key: read("--key-file", keyPem) };
+    return examinePair({ ...pair, advertised: urls }, new Date());
+  };
+  assert.deepEqual(severitiesOf(look(good)), ["fine"]);
+  assert.match(told(look(old)).join(), /problem --cert-file the certificate ended on/);
+  assert.match(told(look(early)).join(), /problem --cert-file the certificate is valid only from/);
+  const mixed = look({ certPem: good.certPem, keyPem: old.keyPem });
+  assert.match(told(mixed).join(), /problem --key-file this is not the key/);
+  assert.match(
+    told(look({ certPem: "none" })).join(),
+    /problem --cert-file f cannot be used: .*not PEM/,
+  );
+  assert.match(
+    told(look({ keyPem: good.certPem })).join(),
+    /problem --key-file f cannot be used: there is no private key in it, but CERTIFICATE/,
+  );
+  const elsewhere = [parseEtcdUrl("https://m2.example:2379"), parseEtcdUrl("https://10.0.0.2:1")];
+  const foreign = look(good, elsewhere);
+  assert.deepEqual(severitiesOf(foreign), ["fine", "warning", "warning"]);
+  assert.deepEqual(look({}), []);
+});
+
+test("a data directory is checked and not created", async (t) => {
+  const path = await folder(t);
+  const missing = await resolve(`--data-dir=${path}/none`);
+  const data = await examineDataDir(missing.settings, root);
+  assert.equal(data.holds, "empty");
+  assert.equal(data.isRunning, false);
+  assert.deepEqual(await readdir(path), []);
+  const stranger = { name: "user etcd", uid: 64_123, gids: [64_123] };
+  const closed = await examineDataDir(missing.settings, stranger);
+  assert.equal(severitiesOf(closed.findings)[0], "problem");
+  const found = { existed: true, looseMode: undefined, foreignNames: [], notice: undefined };
+  const options = { isRunning: false, importOn: false };
+  const severities = (["empty", "member", "official", "proxy"] as const).map(
+    (holds) => examineContent("/d", { ...found, holds }, options)[0]?.severity,
+  );
+  assert.deepEqual(severities, ["fine", "fine", "problem", "note"]);
+  const importing = examineContent(
+    "/d",
+    { ...found, holds: "official" },
+    { ...options, importOn: true },
+  );
+  assert.deepEqual(severitiesOf(importing), ["fine"]);
+  const messy = {
+    ...found,
+    holds: "empty",
+    looseMode: "755",
+    foreignNames: ["lost+found"],
+  } as const;
+  assert.deepEqual(severitiesOf(examineContent("/d", messy, options)), [
+    "warning",
+    "warning",
+    "fine",
+  ]);
+});
+
+test("the disk should be larger than the quota", () => {
+  const gib = 1024 ** 3;
+  const room = { usedBytes: 0, quotaBytes: 2 * gib };
+  assert.equal(examineRoom({ ...room, freeBytes: 3 * gib }).severity, "fine");
+  assert.equal(examineRoom({ ...room, freeBytes: 2 * gib }).severity, "warning");
+  assert.equal(examineRoom({ ...room, freeBytes: 2 * gib, usedBytes: gib }).severity, "fine");
+  const unlimited = { ...room, quotaBytes: Number.MAX_SAFE_INTEGER };
+  assert.equal(examineRoom({ ...unlimited, freeBytes: gib }).severity, "fine");
+});
+
+test("a clock that went back causes a warning", () => {
+  const now = new Date("2027-03-01T12:00:00Z");
+  assert.equal(examineClock(now, undefined).severity, "fine");
+  assert.equal(examineClock(now, new Date("2027-03-01T12:00:30Z")).severity, "fine");
+  assert.equal(examineClock(now, new Date("2027-03-01T12:02:00Z")).severity, "warning");
+  assert.equal(examineClock(new Date("1970-01-01T00:03:00Z"), undefined).severity, "warning");
+});
+
+test("how a member without data finds its cluster", async () => {
+  const lookup = async (host: string) => (host === "unknown" ? [] : [host]);
+  const look = async (holds: string, ...argv: string[]) =>
+    told(await examineBootstrap(await resolve("--name=a", ...argv), holds, lookup)).join("\n");
+  const own = "a=http://localhost:2380";
+  assert.match(await look("member"), /^fine .* is not looked at/);
+  assert.match(await look("proxy"), /^fine .* asks for its members/);
+  assert.match(await look("empty", "--proxy=on"), /^fine .* asks for its members/);
+  assert.match(await look("empty"), /^fine .* this member alone/);
+  assert.match(await look("empty", "--initial-cluster=b=http://b:1"), /^problem .*local name "a"/);
+  assert.match(await look("empty", "--initial-cluster=a=http://a:1"), /^problem .*a=http:\/\/a:1/);
+  const two = `--initial-cluster=${own},b=http://unknown:2380`;
+  assert.match(await look("empty", two), /^warning .*the host unknown\nwarning .*2 members/);
+  const joining = "--initial-cluster-state=existing";
+  assert.match(await look("empty", two, joining), /note .* joins a running cluster of 1 others/);
+  assert.match(await look("empty", "--discovery-srv=example.com"), /^note .* discovery/);
+});
+
+test("a warning includes its fields", () => {
+  const { text } = findingOfWarning({
+    message: "given twice",
+    fields: { used: "a", none: undefined },
+  });
+  assert.equal(text, "given twice: used a");
+});
+
+test("a folder that the unit does not let the service write to is a problem", () => {
+  const unit = new Map([
+    ["ProtectSystem", "strict"],
+    ["ReadWritePaths", "-/srv -/mnt"],
+    ["StateDirectory", "etcd"],
+    ["LogsDirectory", "etcd"],
+  ]);
+  const check = (dataDir: string, logOutputs = ["default"]) =>
+    told(examineWritable({ dataDir, walDir: "", logOutputs }, unit));
+  assert.deepEqual(check("/var/lib/etcd/default"), []);
+  assert.deepEqual(check("/srv/etcd", ["/var/log/etcd/one.log"]), []);
+  assert.deepEqual(check("/srvother/etcd"), [
+    "problem --data-dir the unit does not let the service write to /srvother/etcd",
+  ]);
+  assert.deepEqual(check("/srv/etcd", ["stderr", "/opt/etcd.log"]), [
+    "problem --log-outputs the unit does not let the service write to /opt/etcd.log",
+  ]);
+  assert.deepEqual(
+    told(examineWritable({ dataDir: "/x", walDir: "", logOutputs: [] }, new Map())),
+    [],
+  );
+});

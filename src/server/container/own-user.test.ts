@@ -1,0 +1,51 @@
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { chownSync, lchownSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, test } from "node:test";
+import { needsRoot, SharedTree } from "../../../test/support/other-user.ts";
+import { ownUser } from "./own-user.ts";
+
+/** In another process, since it cannot become root again. @returns the user that the server would run as, or the error */
+function becomeIn(directory: string): string {
+  const script = `
+    import { becomeOwnUser } from ${JSON.stringify(new URL("own-user.ts", import.meta.url))};
+    const paths = { folders: [${JSON.stringify(directory)}], files: [], async check() {} };
+    console.log(await becomeOwnUser(paths).then(() => process.getuid(), (error) => error.message));
+  `;
+  const args = ["--input-type=module", "--eval", script];
+  return spawnSync(process.execPath, args, { encoding: "utf8" }).stdout.trim();
+}
+
+function plantLink(path: string, target: string): void {
+  symlinkSync(target, path);
+  lchownSync(path, ownUser.uid, ownUser.gid);
+}
+
+describe("the container's user gains nothing from what it leaves in a volume", {
+  skip: needsRoot,
+}, () => {
+  test("a link to a directory of root ends the start", async (t) => {
+    const tree = await SharedTree.make(t);
+    const [roots, data] = [tree.directory("roots", "root"), tree.directory("data", "root")];
+    plantLink(join(tree.path, "linked"), roots);
+    assert.match(becomeIn(join(tree.path, "linked")), /root does not follow it/);
+    plantLink(join(data, "member"), roots);
+    assert.match(becomeIn(data), /root does not follow it/);
+    assert.equal(statSync(roots).uid, 0);
+  });
+
+  test("links among unrelated files are ignored", async (t) => {
+    const data = (await SharedTree.make(t)).directory("data", "root", 0o777);
+    plantLink(join(data, "notes"), "/missing");
+    assert.equal(becomeIn(data), `${ownUser.uid}`);
+  });
+
+  test("locking itself out does not make the server run as root", async (t) => {
+    const tree = await SharedTree.make(t);
+    const [own, roots] = [tree.directory("own", "root", 0o500), tree.directory("roots", "root")];
+    for (const directory of [own, roots]) writeFileSync(join(directory, "unrelated"), "");
+    chownSync(own, ownUser.uid, ownUser.gid);
+    assert.deepEqual([becomeIn(own), becomeIn(roots)], [`${ownUser.uid}`, "0"]);
+  });
+});

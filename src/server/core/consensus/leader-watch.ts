@@ -1,0 +1,56 @@
+import { type Clock, etcdError, type Timer } from "../../../platform/base/index.ts";
+
+interface Waiter {
+  look(): void;
+  stop(): void;
+}
+
+/** The current leader, for code that must wait until there is one. */
+export class LeaderWatch {
+  readonly #leader: () => bigint;
+  readonly #clock: Clock;
+  readonly #waiting = new Set<Waiter>();
+  #stopped = false;
+
+  constructor(leader: () => bigint, clock: Clock) {
+    this.#leader = leader;
+    this.#clock = clock;
+  }
+
+  /** 0n: unknown. */
+  get leader(): bigint {
+    return this.#leader();
+  }
+
+  /** Call this when the leader may have changed or been lost. */
+  changed(): void {
+    for (const waiter of [...this.#waiting]) waiter.look();
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    for (const waiter of [...this.#waiting]) waiter.stop();
+  }
+
+  /** True once there is a suitable leader, false after a timeout. @throws {EtcdError} Stopped */
+  until(isWanted: (leader: bigint) => boolean, withinMs: number): Promise<boolean> {
+    if (this.#stopped) return Promise.reject(etcdError("Stopped"));
+    if (isWanted(this.leader)) return Promise.resolve(true);
+    return new Promise((resolve, reject) => {
+      let timer: Timer;
+      const end = (then: () => void): void => {
+        timer.cancel();
+        this.#waiting.delete(waiter);
+        then();
+      };
+      const waiter: Waiter = {
+        look: () => {
+          if (isWanted(this.leader)) end(() => resolve(true));
+        },
+        stop: () => end(() => reject(etcdError("Stopped"))),
+      };
+      timer = this.#clock.after(withinMs, () => end(() => resolve(false)));
+      this.#waiting.add(waiter);
+    });
+  }
+}

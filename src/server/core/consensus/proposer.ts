@@ -1,0 +1,193 @@
+import { type Clock, type EtcdError, etcdError } from "../../../platform/base/index.ts";
+import type { DropReason, RaftNode } from "../../../raft/index.ts";
+import type { RequestKind, ResultOf } from "../../../store/apply/index.ts";
+import { type Identity, nobody } from "../../../store/auth/index.ts";
+import { encodeEntry, etcdserverpb, ProtobufError, raftpb } from "../../../wire/protobuf/index.ts";
+import { applyLagEntriesMax } from "../options/limits.ts";
+import { guardRaft } from "./guard-raft.ts";
+import type { Proposal, Proposals } from "./proposals.ts";
+import type { RaftLoop } from "./raft-loop.ts";
+import type { RequestIds } from "./request-id.ts";
+
+const { InternalRaftRequest, Request, RequestHeader } = etcdserverpb;
+const { ConfChange } = raftpb;
+type Fields = Partial<etcdserverpb.InternalRaftRequest>;
+
+interface ProposerModules {
+  readonly raft: RaftNode;
+  readonly loop: RaftLoop;
+  readonly proposals: Proposals;
+  readonly ids: RequestIds;
+  readonly clock: Clock;
+  readonly requestBytesMax: number;
+  readonly timeoutMs: number;
+  /** Why nothing can be made durable at the moment: then nothing is proposed. */
+  diskTrouble(): string | undefined;
+  /** Whether all members of the cluster can apply such a request. */
+  isKnownToAll(fields: Fields): boolean;
+  applied(): number;
+  /** See `guardRaft`. */
+  failed(error: unknown): void;
+}
+
+/** Proposes requests, through the leader if necessary, and waits for the result of applying them locally. */
+export class Proposer {
+  readonly #modules: ProposerModules;
+  #stopped = false;
+
+  constructor(modules: ProposerModules) {
+    this.#modules = modules;
+  }
+
+  /**
+   * @param who - the identity whose permissions are checked when the request is applied
+   * @throws {EtcdError} the client's error if the request is not accepted, refused when applied, or times out.
+   */
+  request<Asked extends Fields>(
+    fields: Asked,
+    who: Identity = nobody,
+  ): Promise<ResultOf<keyof Asked & RequestKind>> {
+    return this.#request(fields, { asLeader: false, who });
+  }
+
+  /**
+   * A request that a leader makes as leader: it may only enter this member's own log. A deposed leader's entry there is never committed,
+   * while another leader would accept it like a client's request.
+   * @throws {EtcdError} also NotLeader
+   */
+  requestAsLeader<Asked extends Fields>(
+    fields: Asked,
+    who: Identity = nobody,
+  ): Promise<ResultOf<keyof Asked & RequestKind>> {
+    return this.#request(fields, { asLeader: true, who });
+  }
+
+  #request<Asked extends Fields>(
+    fields: Asked,
+    { asLeader, who }: Pick<Proposal, "asLeader"> & { readonly who: Identity },
+  ): Promise<ResultOf<keyof Asked & RequestKind>> {
+    const { ids, requestBytesMax } = this.#modules;
+    if (!this.#modules.isKnownToAll(fields)) return Promise.reject(etcdError("NotCapable"));
+    const id = ids.next();
+    const header = RequestHeader.create({ id, username: who.user, authRevision: who.revision });
+    let data: Buffer;
+    try {
+      data = encodeEntry(InternalRaftRequest.create({ ...fields, header }));
+    } catch (cause) {
+      if (!(cause instanceof ProtobufError)) throw cause;
+      return Promise.reject(etcdError("RequestTooLarge", { cause }));
+    }
+    if (data.length > requestBytesMax) return Promise.reject(etcdError("RequestTooLarge"));
+    const propose = (raft: RaftNode) => raft.propose(data);
+    // Resolves with the result of `applyRequest` for this request.
+    return this.#start({ id, data, asLeader, propose }) as Promise<
+      ResultOf<keyof Asked & RequestKind>
+    >;
+  }
+
+  /** Proposes a request in the v2 encoding; its id is generated here. */
+  v2Request(request: etcdserverpb.Request): Promise<unknown> {
+    const id = this.#modules.ids.next();
+    const data = Request.encode({ ...request, id });
+    const propose = (raft: RaftNode) => raft.propose(data);
+    return this.#start({ id, data, asLeader: false, propose });
+  }
+
+  /** Proposes the configuration change that `changeWith` creates with the request's id. */
+  confChange(changeWith: (id: bigint) => raftpb.ConfChange): Promise<unknown> {
+    const id = this.#modules.ids.next();
+    const change = changeWith(id);
+    const data = ConfChange.encode(change);
+    const propose = (raft: RaftNode) => raft.proposeConfChange(change, data);
+    return this.#start({ id, data, asLeader: false, propose });
+  }
+
+  /** Retries the requests that wait for a leader. */
+  retryLeaderless(): void {
+    for (const proposal of this.#modules.proposals.takeLeaderless()) this.#propose(proposal);
+  }
+
+  /** Another entry was committed in place of the proposal's: it had no effect, and never will. */
+  lost(proposal: Proposal): void {
+    this.#modules.clock.soon(() => {
+      if (this.#stopped) proposal.reject(etcdError("Stopped"));
+      else if (proposal.asLeader) proposal.reject(etcdError("NotLeader"));
+      else this.#propose(proposal);
+    });
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#modules.proposals.failAll(() => etcdError("Stopped"));
+  }
+
+  #start(fields: Pick<Proposal, "id" | "data" | "asLeader" | "propose">): Promise<unknown> {
+    const { clock, timeoutMs } = this.#modules;
+    return new Promise((resolve, reject) => {
+      const refusal = this.#refusal(fields.data);
+      if (refusal !== undefined) {
+        reject(refusal);
+        return;
+      }
+      const startedMs = clock.monotonicMs();
+      this.#propose({ ...fields, startedMs, deadlineMs: startedMs + timeoutMs, resolve, reject });
+    });
+  }
+
+  #propose(proposal: Proposal): void {
+    const { raft, loop, proposals, failed } = this.#modules;
+    if (proposal.asLeader && raft.role !== "leader") {
+      proposal.reject(etcdError("NotLeader"));
+      return;
+    }
+    const result = guardRaft(() => proposal.propose(raft), failed);
+    switch (result.kind) {
+      case "accepted":
+        proposals.logged(proposal, result);
+        loop.poke();
+        return;
+      case "forwarded":
+        proposals.forwarded(proposal);
+        loop.poke();
+        return;
+      case "dropped":
+        this.#dropped(proposal, result.reason);
+        return;
+    }
+  }
+
+  #refusal(data: Buffer): EtcdError | undefined {
+    const { raft, proposals } = this.#modules;
+    if (this.#stopped) return etcdError("Stopped");
+    if (this.#modules.diskTrouble() !== undefined) return etcdError("NoSpace");
+    const lag = raft.committedIndex - this.#modules.applied();
+    if (raft.role === "leader" && lag > applyLagEntriesMax) {
+      return etcdError("RequestTooManyRequests");
+    }
+    return proposals.hasRoomFor(data.length) ? undefined : etcdError("RequestTooManyRequests");
+  }
+
+  #dropped(proposal: Proposal, reason: DropReason): void {
+    // Do not retry: by then the proposal might be a stale decision from an earlier term as leader.
+    if (proposal.asLeader) {
+      proposal.reject(etcdError("NotLeader"));
+      return;
+    }
+    switch (reason) {
+      case "uncommittedBytes":
+        proposal.reject(etcdError("RequestTooManyRequests"));
+        return;
+      case "notJoint":
+        proposal.reject(etcdError("Unhealthy"));
+        return;
+      // Only one configuration change at a time.
+      case "confChangePending":
+      case "joint":
+      case "noLeader":
+      case "transferring":
+      case "removed":
+        this.#modules.proposals.leaderless(proposal);
+        return;
+    }
+  }
+}

@@ -1,0 +1,255 @@
+import type { Clock, Logger, MonotonicMs, Timer } from "../../../platform/base/index.ts";
+import {
+  type Entry,
+  type Message,
+  MessageType,
+  type RaftNode,
+  type Ready,
+  type Snapshot,
+  type SoftState,
+} from "../../../raft/index.ts";
+import type { Wal } from "../../../store/wal/index.ts";
+import { commitNewsMaxMs } from "../options/limits.ts";
+import { isNoSpace } from "./full-disk.ts";
+
+/** The loop's outputs. */
+interface RaftLoopOutputs {
+  /** Sends messages to other members; may drop them. */
+  send(messages: readonly Message[]): void;
+  /** Sends a message with a snapshot. The result must be reported to the core in any case. */
+  sendSnapshot(message: Message): void;
+  /**
+   * Makes a snapshot from the leader durable, and its mark in the log; the commit index that covers it follows. Called again, like
+   * `restoreSnapshot`, if the disk was full.
+   */
+  saveSnapshot(snapshot: Snapshot): Promise<void>;
+  /** Replaces the state by a durable snapshot; no later entry is committed before. */
+  restoreSnapshot(snapshot: Snapshot): Promise<void>;
+  /** Entries to apply, in order, without gaps or repeats. */
+  commit(entries: readonly Entry[]): void;
+  /** A linearizable read may be answered once `index` is applied. */
+  readAt(index: number, context: Buffer): void;
+  roleChanged(state: SoftState): void;
+  /** The disk is full, or (undefined) has room again. Nothing is acknowledged meanwhile; earlier entries are safe. */
+  diskFull(error: Error | undefined): void;
+  /** The log cannot be trusted any more: nothing will be acknowledged until a restart. */
+  diskFailed(error: unknown): void;
+}
+
+interface RaftLoopModules {
+  readonly raft: RaftNode;
+  readonly wal: Wal;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Interval at which a full disk is tried again. */
+const diskRetryMs = 1_000;
+
+type State =
+  | { readonly kind: "running" }
+  /** The write in flight met a full disk and will be retried. */
+  | { readonly kind: "full"; readonly retry: Timer }
+  | { readonly kind: "failed" }
+  | { readonly kind: "stopped" };
+
+/**
+ * Carries out the decisions of the consensus core. One write to the log is in flight at a time; everything proposed meanwhile goes
+ * into the next one (group commit), while messages to followers are sent without waiting for the local disk.
+ */
+export class RaftLoop {
+  readonly #modules: RaftLoopModules;
+  #outputs!: RaftLoopOutputs;
+  #turnDue = false;
+  #state: State = { kind: "running" };
+  #writing: Promise<void> | undefined;
+  #writingSinceMs: MonotonicMs | undefined;
+  #writesBegun = 0;
+  #isWriting = false;
+  /** Runs while some followers have not been told the commit index. */
+  #commitTimer: Timer | undefined;
+  /** All followers were told that the log is committed up to here. */
+  #toldIndex = 0;
+
+  constructor(modules: RaftLoopModules) {
+    this.#modules = modules;
+  }
+
+  /** Call this before the first turn: the outputs themselves need the loop. */
+  connect(outputs: RaftLoopOutputs): void {
+    this.#outputs = outputs;
+  }
+
+  /** When the write in flight began; undefined if there is none. */
+  get writingSinceMs(): MonotonicMs | undefined {
+    return this.#writingSinceMs;
+  }
+
+  /**
+   * Number of the write in flight, which stays the same for retries; undefined if there is none. Everything that reached the core before
+   * it began is in it, or in an earlier one.
+   */
+  get writeUnderWay(): number | undefined {
+    return this.#isWriting ? this.#writesBegun : undefined;
+  }
+
+  /** Call this after any input to the core. All input of one turn of the event loop is handled together. */
+  poke(): void {
+    if (this.#turnDue || !this.#isAlive()) return;
+    this.#turnDue = true;
+    this.#modules.clock.soon(() => {
+      this.#turnDue = false;
+      this.#turn();
+    });
+  }
+
+  /** Like `poke`, but within this call: for input that a reader in the same turn of the event loop must not miss. */
+  run(): void {
+    if (this.#isAlive()) this.#turn();
+  }
+
+  /** Runs no more turns; resolves once the write in flight is done. */
+  async stop(): Promise<void> {
+    if (this.#state.kind === "full") this.#state.retry.cancel();
+    this.#state = { kind: "stopped" };
+    this.#mindCommit();
+    await this.#writing;
+  }
+
+  #isAlive(): boolean {
+    return this.#state.kind === "running" || this.#state.kind === "full";
+  }
+
+  #turn(): void {
+    const { raft } = this.#modules;
+    const { committedIndex } = raft;
+    // If nothing more is in progress there may be no append for long, and followers' readers would miss the last write. All followers are
+    // told at once: a client that gets its response from one member may then read from another.
+    if (committedIndex === raft.lastIndex && committedIndex > this.#toldIndex) {
+      this.#toldIndex = committedIndex;
+      raft.tellCommit();
+    }
+    this.#handleAll();
+    if (raft.owesCommit && raft.committedIndex === raft.lastIndex) {
+      raft.tellCommit();
+      this.#handleAll();
+    }
+    this.#mindCommit();
+  }
+
+  #handleAll(): void {
+    const { raft } = this.#modules;
+    while (this.#isAlive() && raft.hasReady()) this.#handle(raft.ready());
+  }
+
+  /** Sends the commit index soon to followers that were not told, unless an append carries it before. */
+  #mindCommit(): void {
+    const { raft, clock } = this.#modules;
+    const isOwed = this.#isAlive() && raft.owesCommit;
+    if (isOwed === (this.#commitTimer !== undefined)) return;
+    this.#commitTimer?.cancel();
+    this.#commitTimer = isOwed ? clock.after(commitNewsMaxMs, () => this.#tellCommit()) : undefined;
+  }
+
+  #tellCommit(): void {
+    this.#commitTimer = undefined;
+    this.#modules.raft.tellCommit();
+    this.#turn();
+  }
+
+  #handle(ready: Ready): void {
+    const outputs = this.#outputs;
+    if (ready.softState !== undefined) outputs.roleChanged(ready.softState);
+    this.#send(ready.messagesBeforeSync);
+    for (const { index, context } of ready.readStates) outputs.readAt(index, context);
+    if (ready.hardState !== undefined || ready.entries.length > 0 || ready.snapshot !== undefined) {
+      this.#writesBegun++;
+      this.#isWriting = true;
+      this.#writing = this.#write(ready);
+    } else {
+      this.#send(ready.messages);
+    }
+    if (ready.committed.length > 0) outputs.commit(ready.committed);
+  }
+
+  #send(messages: readonly Message[]): void {
+    if (messages.length === 0) return;
+    if (messages.every(isSmall)) {
+      this.#outputs.send(messages);
+      return;
+    }
+    const small = messages.filter(isSmall);
+    if (small.length > 0) this.#outputs.send(small);
+    for (const message of messages) if (!isSmall(message)) this.#outputs.sendSnapshot(message);
+  }
+
+  async #write(ready: Ready): Promise<void> {
+    try {
+      await this.#append(ready);
+    } catch (error) {
+      this.#writeFailed(ready, error);
+      return;
+    }
+    this.#written(ready);
+  }
+
+  /** After a crash before the last step the log begins with the snapshot: the next start completes that step. */
+  async #append({ entries, hardState, snapshot }: Ready): Promise<void> {
+    const { wal, clock } = this.#modules;
+    if (snapshot !== undefined) await this.#outputs.saveSnapshot(snapshot);
+    this.#writingSinceMs = clock.monotonicMs();
+    try {
+      await wal.append({ entries, hardState });
+    } finally {
+      this.#writingSinceMs = undefined;
+    }
+    if (snapshot === undefined) return;
+    // The snapshot's mark only counts up to the commit index. Otherwise the next start would find a store whose voters are not in the
+    // log.
+    await wal.sync();
+    await this.#outputs.restoreSnapshot(snapshot);
+  }
+
+  #writeFailed(ready: Ready, error: unknown): void {
+    if (this.#state.kind === "stopped") return;
+    if (isNoSpace(error)) {
+      if (this.#state.kind === "running") this.#outputs.diskFull(error);
+      const retry = this.#modules.clock.after(diskRetryMs, () => {
+        this.#writing = this.#retry(ready);
+      });
+      this.#state = { kind: "full", retry };
+      return;
+    }
+    this.#state = { kind: "failed" };
+    this.#outputs.diskFailed(error);
+  }
+
+  /** After a full disk the core still expects the same data to be written: the same Ready is appended again. */
+  async #retry(ready: Ready): Promise<void> {
+    try {
+      await this.#modules.wal.recover();
+      await this.#append(ready);
+    } catch (error) {
+      this.#writeFailed(ready, error);
+      return;
+    }
+    if (this.#state.kind === "full") {
+      this.#state = { kind: "running" };
+      this.#outputs.diskFull(undefined);
+    }
+    this.#written(ready);
+  }
+
+  #written(ready: Ready): void {
+    const { raft } = this.#modules;
+    this.#isWriting = false;
+    raft.persisted(ready);
+    this.#send(ready.messages);
+    // Continue in the turn in which the write completed: waiting for another one would only add latency.
+    this.#turn();
+  }
+}
+
+function isSmall({ type }: Message): boolean {
+  return type !== MessageType.snap;
+}

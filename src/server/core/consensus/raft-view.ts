@@ -1,0 +1,118 @@
+import type { Logger, Random } from "../../../platform/base/index.ts";
+import { type ConfState, RaftNode } from "../../../raft/index.ts";
+import type { WorkInProgress } from "../health/liveness.ts";
+import type { MemberOptions } from "../options/member-options.ts";
+import { guardRaft } from "./guard-raft.ts";
+import type { OpenedLog } from "./opened-log.ts";
+import type { RaftLoop } from "./raft-loop.ts";
+import type { ReadIndexSource } from "./read-barrier.ts";
+
+/** A member's consensus core as seen from outside. */
+export interface RaftView {
+  readonly term: number;
+  readonly leader: bigint;
+  readonly isLeader: boolean;
+  readonly lastIndex: number;
+  readonly lastTerm: number;
+  readonly committedIndex: number;
+  readonly appliedIndex: number;
+  /** The current configuration: that of the last applied change. */
+  readonly confState: ConfState;
+}
+
+/** The consensus core, started from the log. A tick is one heartbeat interval. */
+export function createRaft(
+  options: MemberOptions,
+  {
+    log,
+    random,
+    logger,
+  }: { readonly log: OpenedLog; readonly random: Random; readonly logger: Logger },
+): RaftNode {
+  const { preVote, messageBytesMax } = options;
+  const electionTicks = electionTicksOf(options);
+  const id = log.identity.memberId;
+  const settings = { id, random, logger, preVote, electionTicks, heartbeatTicks: 1 };
+  const limits = messageBytesMax === undefined ? {} : { messageBytesMax };
+  return new RaftNode({ ...settings, ...limits, lazyCommit: true }, log.persisted);
+}
+
+export function electionTicksOf({ electionTimeoutMs, heartbeatIntervalMs }: MemberOptions): number {
+  return Math.max(2, Math.floor(electionTimeoutMs / heartbeatIntervalMs));
+}
+
+/** This member is the only voter. */
+export function isLoneVoter(raft: RaftNode): boolean {
+  const { voters, votersOutgoing } = raft.confState();
+  return voters.length === 1 && votersOutgoing.length === 0 && voters[0] === raft.id;
+}
+
+export function raftView(raft: RaftNode, applier: { readonly applied: number }): RaftView {
+  return {
+    get term() {
+      return raft.term;
+    },
+    get leader() {
+      return raft.leader;
+    },
+    get isLeader() {
+      return raft.role === "leader";
+    },
+    get lastIndex() {
+      return raft.lastIndex;
+    },
+    get lastTerm() {
+      return raft.termOf(raft.lastIndex) ?? 0;
+    },
+    get committedIndex() {
+      return raft.committedIndex;
+    },
+    get appliedIndex() {
+      return applier.applied;
+    },
+    get confState() {
+      return raft.confState();
+    },
+  };
+}
+
+/** The state that the watchdog checks. */
+export function workInProgress(
+  view: RaftView,
+  { loop, applier }: { readonly loop: RaftLoop; readonly applier: { readonly steps: number } },
+): WorkInProgress {
+  return {
+    get committedIndex() {
+      return view.committedIndex;
+    },
+    get appliedIndex() {
+      return view.appliedIndex;
+    },
+    get appliedSteps() {
+      return applier.steps;
+    },
+    get writingSinceMs() {
+      return loop.writingSinceMs;
+    },
+  };
+}
+
+export function readIndexSource(
+  raft: RaftNode,
+  parts: { readonly loop: RaftLoop; isAlone(): boolean; failed(error: unknown): void },
+): ReadIndexSource {
+  return {
+    get leadsAlone() {
+      if (raft.role !== "leader" || !parts.isAlone()) return false;
+      return raft.termOf(raft.committedIndex) === raft.term;
+    },
+    get committed() {
+      return raft.committedIndex;
+    },
+    readIndex(context) {
+      const result = guardRaft(() => raft.readIndex(context), parts.failed);
+      parts.loop.poke();
+      return result;
+    },
+  };
+}

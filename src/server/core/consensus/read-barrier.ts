@@ -1,0 +1,175 @@
+import { type Clock, etcdError, type Timer } from "../../../platform/base/index.ts";
+import type { ReadIndexResult } from "../../../raft/index.ts";
+
+/** The consensus core's functions for linearizable reads. */
+export interface ReadIndexSource {
+  /** True if the commit index can be used directly: the leader is the only voter, and has committed in its term. */
+  readonly leadsAlone: boolean;
+  readonly committed: number;
+  /** Requests a confirmed index; the answer is passed to `ReadBarrier.confirmed` with the same context. */
+  readIndex(context: Buffer): ReadIndexResult;
+}
+
+interface Waiter {
+  readonly deadlineMs: number;
+  resolve(): void;
+  reject(error: Error): void;
+}
+
+interface Round {
+  readonly context: Buffer;
+  readonly waiters: Waiter[];
+}
+
+/** Interval at which an unanswered round is repeated (etcd: readIndexRetryTime). */
+const retryMs = 500;
+/** Reads that may wait for a confirmation or for being applied; above it clients get "too many requests". */
+const waitersMax = 100_000;
+
+/**
+ * Makes reads linearizable: a read waits until this member has applied everything that was committed when the read arrived, as confirmed
+ * by a quorum (raft thesis 6.4). Concurrent readers share a round; readers that arrive during a round use the next one.
+ */
+export class ReadBarrier {
+  readonly #source: ReadIndexSource;
+  readonly #clock: Clock;
+  readonly #timeoutMs: number;
+  readonly #nextId: () => bigint;
+  #applied: number;
+  #round: Round | undefined;
+  #next: Waiter[] = [];
+  /** Confirmed readers by the index they wait for. */
+  #confirmed: { readonly index: number; readonly waiters: readonly Waiter[] }[] = [];
+  #waiting = 0;
+  #slowRounds = 0;
+  #failedReads = 0;
+  #timer: Timer | undefined;
+
+  constructor(
+    source: ReadIndexSource,
+    options: {
+      readonly clock: Clock;
+      readonly timeoutMs: number;
+      readonly applied: number;
+      /** Unique in the cluster: identifies the answer. */
+      nextId(): bigint;
+    },
+  ) {
+    this.#source = source;
+    this.#clock = options.clock;
+    this.#timeoutMs = options.timeoutMs;
+    this.#applied = options.applied;
+    this.#nextId = () => options.nextId();
+  }
+
+  /** Number of rounds that had to be repeated. */
+  get slowRounds(): number {
+    return this.#slowRounds;
+  }
+
+  /** Number of reads that timed out. */
+  get failedReads(): number {
+    return this.#failedReads;
+  }
+
+  /** undefined: read at once. Otherwise resolves when the local state is recent enough, or rejects with the client's error. */
+  wait(): Promise<void> | undefined {
+    const { leadsAlone, committed } = this.#source;
+    if (leadsAlone && this.#applied >= committed) return undefined;
+    if (this.#waiting >= waitersMax) return Promise.reject(etcdError("RequestTooManyRequests"));
+    this.#waiting++;
+    const answer = new Promise<void>((resolve, reject) => {
+      const deadlineMs = this.#clock.monotonicMs() + this.#timeoutMs;
+      const waiter = { deadlineMs, resolve, reject };
+      if (leadsAlone) this.#await(committed, [waiter]);
+      else this.#next.push(waiter);
+    });
+    if (this.#round === undefined && this.#next.length > 0) this.#ask();
+    this.#arm();
+    return answer.finally(() => {
+      this.#waiting--;
+    });
+  }
+
+  /** A quorum has confirmed: reads of this round may be answered once `index` is applied. */
+  confirmed(index: number, context: Buffer): void {
+    const round = this.#round;
+    if (round === undefined || !round.context.equals(context)) return;
+    this.#round = undefined;
+    this.#await(index, round.waiters);
+    if (this.#next.length > 0) this.#ask();
+  }
+
+  applied(index: number): void {
+    this.#applied = index;
+    if (this.#confirmed.length === 0) return;
+    const ready = this.#confirmed.filter((group) => group.index <= index);
+    this.#confirmed = this.#confirmed.filter((group) => group.index > index);
+    for (const group of ready) for (const waiter of group.waiters) waiter.resolve();
+  }
+
+  /**
+   * A round requested from an old leader will not be answered: its readers, which have not read anything yet, ask the new one. (etcd fails
+   * them with "leader changed"; asking again is just as safe.)
+   */
+  leaderChanged(): void {
+    this.#next = [...(this.#round?.waiters ?? []), ...this.#next];
+    this.#round = undefined;
+    if (this.#next.length > 0) this.#ask();
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    const groups = [
+      this.#round?.waiters ?? [],
+      this.#next,
+      ...this.#confirmed.map((g) => g.waiters),
+    ];
+    this.#round = undefined;
+    this.#next = [];
+    this.#confirmed = [];
+    for (const waiter of groups.flat()) waiter.reject(etcdError("Stopped"));
+  }
+
+  #await(index: number, waiters: readonly Waiter[]): void {
+    if (index > this.#applied) this.#confirmed.push({ index, waiters });
+    else for (const waiter of waiters) waiter.resolve();
+  }
+
+  #ask(): void {
+    const context = Buffer.alloc(8);
+    context.writeBigUInt64BE(this.#nextId());
+    this.#round = { context, waiters: this.#next };
+    this.#next = [];
+    this.#source.readIndex(context);
+  }
+
+  #arm(): void {
+    this.#timer ??= this.#clock.after(retryMs, () => {
+      this.#timer = undefined;
+      this.#dropOverdue();
+      if (this.#round !== undefined) {
+        this.#slowRounds++;
+        this.#source.readIndex(this.#round.context);
+      }
+      if (this.#waiting > 0) this.#arm();
+    });
+  }
+
+  #dropOverdue(): void {
+    const nowMs = this.#clock.monotonicMs();
+    const split = (waiters: readonly Waiter[], kind: "Timeout" | "TimeoutWaitAppliedIndex") => {
+      const late = waiters.filter((waiter) => waiter.deadlineMs <= nowMs);
+      for (const waiter of late) waiter.reject(etcdError(kind));
+      this.#failedReads += late.length;
+      return waiters.filter((waiter) => waiter.deadlineMs > nowMs);
+    };
+    if (this.#round !== undefined) {
+      this.#round = { ...this.#round, waiters: split(this.#round.waiters, "Timeout") };
+    }
+    this.#next = split(this.#next, "Timeout");
+    this.#confirmed = this.#confirmed
+      .map(({ index, waiters }) => ({ index, waiters: split(waiters, "TimeoutWaitAppliedIndex") }))
+      .filter((group) => group.waiters.length > 0);
+  }
+}

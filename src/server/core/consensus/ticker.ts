@@ -1,0 +1,39 @@
+import type { Clock, MonotonicMs, Timer } from "../../../platform/base/index.ts";
+
+/**
+ * Ticks at a steady rate. Ticks missed while the event loop or the machine was stalled are not made up for: after a pause a member
+ * would mistake it for silence of its leader, whose messages are still waiting in a socket.
+ */
+export class Ticker {
+  readonly #clock: Clock;
+  readonly #intervalMs: number;
+  readonly #tick: () => void;
+  #dueMs: MonotonicMs = 0;
+  #timer: Timer | undefined;
+
+  constructor(clock: Clock, options: { readonly intervalMs: number; tick(): void }) {
+    this.#clock = clock;
+    this.#intervalMs = options.intervalMs;
+    this.#tick = () => options.tick();
+  }
+
+  start(): void {
+    this.#dueMs = this.#clock.monotonicMs() + this.#intervalMs;
+    this.#arm();
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+  }
+
+  #arm(): void {
+    const nowMs = this.#clock.monotonicMs();
+    if (this.#dueMs <= nowMs) this.#dueMs = nowMs + this.#intervalMs;
+    this.#timer = this.#clock.after(this.#dueMs - nowMs, () => {
+      this.#dueMs += this.#intervalMs;
+      this.#arm();
+      this.#tick();
+    });
+  }
+}

@@ -1,0 +1,27 @@
+export {
+  type DeleteRangeResult,
+  decode as pairOf,
+  hasFilter,
+  type OperationResult,
+  type PutResult,
+  type RangeResult,
+  type TxnResult,
+} from "../../store/apply/index.ts";
+export type { Payload } from "../../store/mvcc/index.ts";
+export { watchedRange } from "../../store/watch/index.ts";
+export { Member } from "./member/member.ts";
+export type { ClusterMember } from "./membership/cluster.ts";
+export type { Credentials } from "./options/credentials.ts";
+export { clientSnapshotsMax, grpcOverheadBytes } from "./options/limits.ts";
+export type { JoinedCluster, MemberOptions } from "./options/member-options.ts";
+export type {
+  MemberIdentity,
+  MemberPlace,
+  MemberWorld,
+  StoreRenewal,
+} from "./options/member-world.ts";
+export { noPeers } from "./peers/no-peers.ts";
+export type { RunningMember } from "./runtime/member-runtime.ts";
+export type { ClientSnapshot } from "./snapshots/client-snapshots.ts";
+export { startMember } from "./start/start-member.ts";
+export { replayEntries } from "./state-machine/replay.ts";

@@ -1,0 +1,38 @@
+import type { Cancellable, Clock, Semaphore } from "../../../platform/base/index.ts";
+import { type RangeResult, rangeQuery, shapeRange } from "../../../store/apply/index.ts";
+import type { Found, Missing, Store } from "../../../store/mvcc/index.ts";
+import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
+import { OpenRange, sliceRecordsMax } from "./open-range.ts";
+
+/** Large ranges read concurrently: each may hold as many pairs as there are keys. */
+export const largeReadsMax = 8;
+export const largeReadsWaitingMax = 100_000;
+
+export interface ReadModules {
+  readonly store: Store;
+  readonly clock: Clock;
+  readonly largeReads: Semaphore;
+  readonly caller?: Cancellable;
+}
+
+/**
+ * Reads a range of the current state. Small ranges in memory are answered at once; large ones are read in slices at one revision, and
+ * pages that are not in memory are loaded, while other requests are served.
+ * @throws {EtcdError | CompactedError | FutureRevisionError}
+ */
+export function readRange(
+  { store, clock, largeReads, caller }: ReadModules,
+  request: etcdserverpb.RangeRequest,
+): RangeResult | Promise<RangeResult> {
+  const query = rangeQuery(request);
+  const wanted = query.limit > 0 ? query.limit : Number.MAX_SAFE_INTEGER;
+  const first = store.range({ ...query, limit: Math.min(wanted, sliceRecordsMax) });
+  if (isWhole(first, wanted)) return shapeRange(request, first);
+  return largeReads.run(() => new OpenRange(store, request).read(clock), caller);
+}
+
+function isWhole(answer: Found | Missing, wanted: number): answer is Found {
+  if (answer.kind === "missing") return false;
+  const all = Math.min(answer.count, wanted);
+  return answer.payloads.length === all || answer.payloads.length === 0;
+}

@@ -1,0 +1,51 @@
+import type { Clock, Timer } from "../../../platform/base/index.ts";
+
+interface FirstElectionModules {
+  readonly clock: Clock;
+  readonly electionTicks: number;
+  /** 0n: unknown. */
+  leader(): bigint;
+  /** Number of other members that are reachable. */
+  activePeers(): number;
+  tick(): void;
+}
+
+/** Interval and duration of the search for other members (etcd: adjustTicks). */
+const lookEveryMs = 50;
+const lookMaxMs = 5_000;
+/** Reachable members needed for an election. */
+const activePeersMin = 2;
+/** Ticks left for a leader to send a message. */
+const ticksLeft = 2;
+
+/**
+ * Shortens the first election timeout: a member that has just started and has reached others need not wait the full time, as a leader would
+ * have sent a message by then (etcd: --initial-election-tick-advance).
+ */
+export class FirstElection {
+  readonly #modules: FirstElectionModules;
+  #leftMs = lookMaxMs;
+  #timer: Timer | undefined;
+
+  constructor(modules: FirstElectionModules) {
+    this.#modules = modules;
+    this.#arm();
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  #arm(): void {
+    this.#timer = this.#modules.clock.after(lookEveryMs, () => {
+      const { leader, activePeers, electionTicks, tick } = this.#modules;
+      this.#leftMs -= lookEveryMs;
+      if (leader() !== 0n) return;
+      if (activePeers() >= activePeersMin) {
+        for (let n = 0; n < electionTicks - ticksLeft; n++) tick();
+      } else if (this.#leftMs > 0) {
+        this.#arm();
+      }
+    });
+  }
+}

@@ -1,0 +1,111 @@
+import type { Clock, Logger, Timer } from "../../../platform/base/index.ts";
+import type { RaftNode } from "../../../raft/index.ts";
+
+interface LeaderGoneModules {
+  readonly raft: Pick<
+    RaftNode,
+    "id" | "role" | "term" | "leader" | "confState" | "forgetLeader" | "campaign"
+  >;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly preVote: boolean;
+  readonly heartbeatIntervalMs: number;
+  readonly electionTimeoutMs: number;
+  /** The consensus core has something to do. */
+  poke(): void;
+}
+
+/** Attempts in a member's first turn, after pauses that double: the others may learn of the loss a little later. */
+const firstAsks = 4;
+/** The first pause as a fraction of a turn: all attempts are in its first half, so that the answers arrive before its end. */
+const firstPause = 1 / 16;
+
+interface Turns {
+  /** This member's position in the order of turns, from 0. */
+  readonly rank: number;
+  readonly members: number;
+  readonly turnMs: number;
+  readonly lastMs: number;
+}
+
+type Attempt = { readonly kind: "asked" } | { readonly kind: "waiting"; readonly untilMs: number };
+
+/**
+ * Elects a new leader when the process of the old one is known to have ended, without waiting for the election timeout. The remaining
+ * voters take turns in order of their ids, to avoid split votes: a turn is a heartbeat interval, which should be about a round trip.
+ * Pre-votes first check whether an election could be won: a leader that a quorum still hears is never disturbed. The election timeout keeps
+ * running, and decides if all this fails.
+ */
+export class LeaderGone {
+  readonly #modules: LeaderGoneModules;
+  #timer: Timer | undefined;
+  #attempt: Attempt = { kind: "waiting", untilMs: 0 };
+
+  constructor(modules: LeaderGoneModules) {
+    this.#modules = modules;
+  }
+
+  /** The process of this member has ended. */
+  gone(id: bigint): void {
+    const { raft, logger, preVote } = this.#modules;
+    // Without pre-votes, a mistake would depose a working leader.
+    if (!preVote || raft.role !== "follower" || raft.leader !== id) return;
+    // Members that remember a recently heard leader refuse all vote requests.
+    raft.forgetLeader();
+    this.#modules.poke();
+    const { voters, votersOutgoing } = raft.confState();
+    const left = [...new Set([...voters, ...votersOutgoing])].filter((voter) => voter !== id);
+    const rank = left.filter((voter) => voter < raft.id).length;
+    const fields = { leader: id.toString(16), term: raft.term };
+    if (!left.includes(raft.id)) {
+      logger.info("the leader is gone: the voters elect another one", fields);
+      return;
+    }
+    logger.info("the leader is gone: electing another one before the election timeout", {
+      ...fields,
+      rank,
+    });
+    const { heartbeatIntervalMs: turnMs, electionTimeoutMs } = this.#modules;
+    // By then a member that was not told has forgotten the leader, too, and every member has had a turn since.
+    const lastMs = electionTimeoutMs + left.length * turnMs;
+    this.stop();
+    this.#attempt = { kind: "waiting", untilMs: 0 };
+    this.#askNext(asksOf({ rank, members: left.length, turnMs, lastMs }), raft.term);
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  #askNext(asks: Iterator<number>, term: number, nowMs = 0): void {
+    const { value: nextMs, done } = asks.next();
+    if (done === true) return;
+    const { raft, clock } = this.#modules;
+    this.#timer = clock.after(nextMs - nowMs, () => {
+      const mayAsk = raft.role === "follower" || raft.role === "preCandidate";
+      if (!mayAsk || raft.leader !== 0n || raft.term !== term) return;
+      this.#ask(nextMs);
+      this.#askNext(asks, term, nextMs);
+    });
+  }
+
+  #ask(nowMs: number): void {
+    const { raft, poke, heartbeatIntervalMs: turnMs } = this.#modules;
+    // It has withdrawn for another member. Answers to its earlier requests may still arrive, and would make both of them candidates.
+    if (this.#attempt.kind === "asked" && raft.role === "follower") {
+      this.#attempt = { kind: "waiting", untilMs: nowMs + turnMs };
+    }
+    if (this.#attempt.kind === "waiting" && nowMs < this.#attempt.untilMs) return;
+    this.#attempt = { kind: "asked" };
+    raft.campaign();
+    poke();
+  }
+}
+
+/** When a member campaigns, in milliseconds after it learned of the loss. */
+function* asksOf({ rank, members, turnMs, lastMs }: Turns): Generator<number, undefined> {
+  const firstMs = rank * turnMs;
+  for (let ask = 0; ask < firstAsks; ask++) yield firstMs + (2 ** ask - 1) * firstPause * turnMs;
+  const roundMs = members * turnMs;
+  for (let ms = firstMs + roundMs; ms <= lastMs; ms += roundMs) yield ms;
+}

@@ -1,0 +1,261 @@
+import { type Clock, EtcdError, etcdError } from "../../../platform/base/index.ts";
+import type {
+  LeaseGranted,
+  ReplicatedState,
+  RequestKind,
+  ResultOf,
+} from "../../../store/apply/index.ts";
+import { type Identity, nobody } from "../../../store/auth/index.ts";
+import type { Checkpoint, LeaseLeft, Lessor } from "../../../store/lease/index.ts";
+import { Slicer } from "../../../store/mvcc/index.ts";
+import { etcdserverpb } from "../../../wire/protobuf/index.ts";
+import type { PeerLease, PeerQueries } from "../../peer/index.ts";
+import type { LeaderQuestions } from "../consensus/leader-questions.ts";
+import type { Proposer } from "../consensus/proposer.ts";
+import type { ReadBarrier } from "../consensus/read-barrier.ts";
+import type { RequestIds } from "../consensus/request-id.ts";
+import { sortInSlices } from "../kv/large-range.ts";
+import { sessionLeaseTtlSeconds } from "../options/limits.ts";
+import type { AppliedWait } from "../state-machine/applied-wait.ts";
+
+const { LeaseCheckpoint, LeaseCheckpointRequest, LeaseGrantRequest, LeaseRevokeRequest } =
+  etcdserverpb;
+
+/** How long a request of another member waits until everything committed is applied (etcd: applyTimeout). */
+const applyWaitMs = 1_000;
+
+/** Leases listed between two checks of the clock. */
+const leasesPerCheck = 100;
+
+/** The lease in question. */
+interface LeaseQuery {
+  readonly leaseId: bigint;
+  /** Whether to return its keys too. */
+  readonly keys: boolean;
+}
+
+interface LeaseModules {
+  readonly clock: Clock;
+  readonly state: Pick<ReplicatedState, "lessor" | "metrics" | "auth">;
+  readonly proposer: Proposer;
+  readonly barrier: ReadBarrier;
+  readonly ids: RequestIds;
+  readonly leaderQuestions: LeaderQuestions;
+  readonly queries: Pick<PeerQueries, "renewLease" | "leaseTimeToLive">;
+  readonly appliedWait: AppliedWait;
+  readonly raft: { readonly committedIndex: number; readonly term: number };
+  /** Proposes requests that grow the store, or refuses them. */
+  write<
+    Fields extends Partial<Pick<etcdserverpb.InternalRaftRequest, "leaseGrant" | "leaseRevoke">>,
+  >(fields: Fields, who: Identity): Promise<ResultOf<keyof Fields & RequestKind>>;
+}
+
+/**
+ * Leases as clients see them. Their existence is replicated; only the leader knows how much time they have left, and other members ask it.
+ * Rejections are `EtcdError`s.
+ */
+export class MemberLeases {
+  readonly #modules: LeaseModules;
+
+  constructor(modules: LeaseModules) {
+    this.#modules = modules;
+  }
+
+  async grant(
+    request: etcdserverpb.LeaseGrantRequest,
+    who: Identity = nobody,
+  ): Promise<LeaseGranted> {
+    this.#modules.state.auth.check(who, { to: "enter" });
+    const id = request.id === 0n ? this.#freshId() : request.id;
+    const ttlMin = BigInt(this.#modules.state.lessor.minTtlSeconds);
+    const ttl = request.ttl < ttlMin ? ttlMin : request.ttl;
+    const leaseGrant = LeaseGrantRequest.create({ id, ttl });
+    return this.#modules.write({ leaseGrant }, who);
+  }
+
+  #freshId(): bigint {
+    const { ids, state } = this.#modules;
+    for (;;) {
+      const id = ids.nextLease();
+      if (!state.lessor.has(id)) return id;
+    }
+  }
+
+  /** The given lease, or one of 60 s created for a client without one. */
+  async forSession(id: bigint, who?: Identity): Promise<bigint> {
+    if (id !== 0n) return id;
+    const request = LeaseGrantRequest.create({ ttl: sessionLeaseTtlSeconds });
+    return (await this.grant(request, who)).id;
+  }
+
+  /** Returns the revision at which the lease and its keys were deleted. */
+  async revoke(id: bigint, who: Identity = nobody): Promise<number> {
+    this.#modules.state.auth.check(who, { to: "enter" });
+    const leaseRevoke = LeaseRevokeRequest.create({ id });
+    return this.#modules.write({ leaseRevoke }, who);
+  }
+
+  /** Revokes an expired lease, which only the leader can detect. @throws {EtcdError} also NotLeader */
+  async revokeExpired(id: bigint): Promise<void> {
+    const leaseRevoke = LeaseRevokeRequest.create({ id });
+    const { proposer, state } = this.#modules;
+    await proposer.requestAsLeader({ leaseRevoke }, state.auth.itself);
+  }
+
+  /**
+   * Replicates the remaining times of leases; 0 for one that has its full time again.
+   * @throws {EtcdError} also NotLeader
+   */
+  async checkpoint(checkpoints: readonly Checkpoint[]): Promise<void> {
+    const leaseCheckpoint = LeaseCheckpointRequest.create({
+      checkpoints: checkpoints.map((checkpoint) => LeaseCheckpoint.create(checkpoint)),
+    });
+    await this.#modules.proposer.requestAsLeader({ leaseCheckpoint });
+  }
+
+  /** IDs of all leases. */
+  list(): bigint[] {
+    return this.#modules.state.lessor.list();
+  }
+
+  /** Like `list`, for a client. The client needs read permission on all attached keys. */
+  async listFor(who: Identity): Promise<bigint[]> {
+    const { state, clock } = this.#modules;
+    const { lessor } = state;
+    state.auth.check(who, { to: "enter" });
+    const slicer = new Slicer(clock);
+    const leases: LeaseLeft[] = [];
+    for (const lease of lessor.all()) {
+      state.auth.check(who, { to: "read all", keys: lessor.keysOf(lease.id) });
+      leases.push(lease);
+      if (leases.length % leasesPerCheck === 0 && slicer.isDue) await slicer.pause();
+    }
+    const sorted = await sortInSlices(leases, slicer, (a, b) => a.leftMs - b.leftMs);
+    const ids: bigint[] = [];
+    for (const { id } of sorted) {
+      ids.push(id);
+      if (ids.length % leasesPerCheck === 0 && slicer.isDue) await slicer.pause();
+    }
+    return ids;
+  }
+
+  /** The lease's full time in seconds; 0 if it does not exist. Renewing an expired lease waits for its revocation. */
+  async renew(id: bigint, who: Identity = nobody): Promise<bigint> {
+    const { leaderQuestions, queries, state } = this.#modules;
+    state.auth.check(who, { to: "enter" });
+    state.auth.check(who, { to: "write all", keys: state.lessor.keysOf(id) });
+    return leaderQuestions.ask({
+      what: "renewal of a lease",
+      here: () => this.#renewHere(id),
+      there: (member) => queries.renewLease(member, id).catch(zeroIfGone),
+      isFinal: () => false,
+    });
+  }
+
+  /** A renewal for another member. @throws {EtcdError} NotLeader, LeaseNotFound, Timeout */
+  async renewForPeer(id: bigint): Promise<bigint> {
+    await this.#catchUp();
+    const ttl = await this.#renewHere(id);
+    if (ttl === undefined) throw etcdError("NotLeader");
+    if (ttl === 0n) throw etcdError("LeaseNotFound");
+    return ttl;
+  }
+
+  async #renewHere(id: bigint): Promise<bigint | undefined> {
+    const { state } = this.#modules;
+    for (;;) {
+      const { lessor, metrics } = state;
+      const renewal = lessor.renew(id);
+      switch (renewal.kind) {
+        case "renewed":
+          if (!(await this.#isConfirmed(lessor))) return undefined;
+          metrics.etcd_debugging_lease_renewed_total.inc();
+          metrics.etcd_debugging_lease_ttl_total.observe(Number(renewal.ttl));
+          if (renewal.forgetCheckpoint) await this.checkpoint([{ id, remainingTtl: 0n }]);
+          return renewal.ttl;
+        case "not-found":
+          return 0n;
+        case "not-primary":
+          return undefined;
+        case "expired":
+          await new Promise<void>((resolve) => lessor.onSettled(id, resolve));
+      }
+    }
+  }
+
+  /**
+   * Whether this member was still the leader after the renewal: if so, any next leader gives the lease its full time again. A member that
+   * was paused may have been deposed without noticing, and the lease may be revoked (etcd: ensureLeadership).
+   */
+  async #isConfirmed(lessor: Lessor): Promise<boolean> {
+    const { raft, barrier, state } = this.#modules;
+    const { term } = raft;
+    await barrier.wait();
+    return raft.term === term && state.lessor === lessor && lessor.isPrimary;
+  }
+
+  /** Also works for a lease granted a moment ago: the leader first applies its log. */
+  async timeToLive(query: LeaseQuery, who: Identity = nobody): Promise<PeerLease> {
+    const { leaderQuestions, queries, barrier, state } = this.#modules;
+    state.auth.check(who, { to: "enter" });
+    const answer = await leaderQuestions.ask({
+      what: "time to live of a lease",
+      here: async () => {
+        if (!state.lessor.isPrimary) return undefined;
+        await barrier.wait();
+        return this.#timeToLiveHere(query);
+      },
+      there: (member) => queries.leaseTimeToLive(member, query),
+      isFinal: () => false,
+    });
+    if (query.keys) await this.#checkRead(who, answer.keys);
+    return answer;
+  }
+
+  /** Checks permissions for the keys in a response, which may be many, in any order. */
+  async #checkRead(who: Identity, keys: readonly string[]): Promise<void> {
+    const { state, clock } = this.#modules;
+    const { revision } = state.auth;
+    if (keys.length === 0 || state.auth.refusal(who, { to: "administer" }) === undefined) return;
+    const slicer = new Slicer(clock);
+    for (const key of keys) {
+      state.auth.check(who, { to: "read", key, end: "" });
+      if (slicer.isDue) await slicer.pause();
+    }
+    if (revision !== state.auth.revision) throw etcdError("AuthOldRevision");
+  }
+
+  /** `timeToLive` on behalf of another member. @throws {EtcdError} NotLeader, Timeout */
+  async timeToLiveForPeer(query: LeaseQuery): Promise<PeerLease> {
+    await this.#catchUp();
+    const answer = this.#timeToLiveHere(query);
+    if (answer === undefined) throw etcdError("NotLeader");
+    return answer;
+  }
+
+  #timeToLiveHere({ leaseId, keys }: LeaseQuery): PeerLease | undefined {
+    const answer = this.#modules.state.lessor.timeToLive(leaseId);
+    switch (answer.kind) {
+      case "not-primary":
+        return undefined;
+      case "not-found":
+        return { ttl: -1n, grantedTtl: 0n, keys: [] };
+      case "found": {
+        const { ttl, grantedTtl } = answer;
+        return { ttl, grantedTtl, keys: keys ? answer.keys.toArray() : [] };
+      }
+    }
+  }
+
+  /** Waits until this member knows everything that the asking member may know. */
+  async #catchUp(): Promise<void> {
+    const { appliedWait, raft } = this.#modules;
+    const isThere = await appliedWait.reach(raft.committedIndex, applyWaitMs);
+    if (!isThere) throw etcdError("Timeout");
+  }
+}
+
+function zeroIfGone(error: unknown): bigint {
+  if (error instanceof EtcdError && error.kind === "LeaseNotFound") return 0n;
+  throw error;
+}

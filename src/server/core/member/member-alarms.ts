@@ -1,0 +1,58 @@
+import { etcdError } from "../../../platform/base/index.ts";
+import { isNewer } from "../../../store/membership/index.ts";
+import { etcdserverpb } from "../../../wire/protobuf/index.ts";
+import type { Proposer } from "../consensus/proposer.ts";
+import type { LiveState } from "../state-machine/live-state.ts";
+
+const { AlarmAction, AlarmMember, AlarmRequest, AlarmType } = etcdserverpb;
+type Alarms = readonly etcdserverpb.AlarmMember[];
+
+interface AlarmModules {
+  /** This member's id. */
+  readonly id: bigint;
+  readonly state: { readonly alarms: Pick<LiveState["alarms"], "list"> };
+  readonly cluster: { readonly version: string | undefined };
+  readonly proposer: Pick<Proposer, "request">;
+  /** Why nothing can be made durable at the moment; undefined if it can. */
+  diskTrouble(): string | undefined;
+}
+
+/** Reads and raises the cluster's alarms. */
+export class MemberAlarms {
+  readonly #modules: AlarmModules;
+
+  constructor(modules: AlarmModules) {
+    this.#modules = modules;
+  }
+
+  /** Reads are answered locally while nothing can be written: an operator must be able to see why. @throws {EtcdError} */
+  async request(request: etcdserverpb.AlarmRequest): Promise<Alarms> {
+    const { cluster, diskTrouble, proposer } = this.#modules;
+    if (request.action === AlarmAction.GET && diskTrouble() !== undefined) {
+      return this.active().filter(
+        ({ alarm }) => request.alarm === AlarmType.NONE || alarm === request.alarm,
+      );
+    }
+    // Upstream 3.5 panics when it applies the activation of an unknown alarm.
+    const isKnown = Object.values<number>(AlarmType).includes(request.alarm);
+    const isSafe = isKnown || isNewer(cluster.version ?? "", "3.5.0");
+    if (request.action === AlarmAction.ACTIVATE && !isSafe) throw etcdError("NotCapable");
+    return proposer.request({ alarm: request });
+  }
+
+  /** The cluster's alarms, plus NOSPACE for this member while its disk is full, which no log entry can record. */
+  active(): Alarms {
+    const { state, id, diskTrouble } = this.#modules;
+    const alarms = state.alarms.list(AlarmType.NONE);
+    const told = alarms.some((a) => a.alarm === AlarmType.NOSPACE && a.memberId === id);
+    if (diskTrouble() === undefined || told) return alarms;
+    return [...alarms, AlarmMember.create({ memberId: id, alarm: AlarmType.NOSPACE })];
+  }
+
+  /** Does nothing if it is already raised. @param memberId - 0n: for the whole cluster. @throws {EtcdError} */
+  async raise(alarm: etcdserverpb.AlarmType, memberId = this.#modules.id): Promise<void> {
+    const raised = this.#modules.state.alarms.list(alarm);
+    if (raised.some((one) => one.memberId === memberId)) return;
+    await this.request(AlarmRequest.create({ action: AlarmAction.ACTIVATE, memberId, alarm }));
+  }
+}

@@ -1,0 +1,94 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
+import { applyRequest, Unfinished } from "../../../store/apply/index.ts";
+import { openState } from "../../../store/apply/testing/key-space.ts";
+import { etcdserverpb } from "../../../wire/protobuf/index.ts";
+import { sliceRecordsMax } from "../kv/open-range.ts";
+import { largeReadsMax } from "../kv/read.ts";
+import { Member, type MemberModules } from "./member.ts";
+
+const { DeleteRangeRequest, InternalRaftRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } =
+  etcdserverpb;
+
+test("a transaction that reads more than the page cache holds is answered for any cache content", async () => {
+  const state = await openState({ pageCacheBytesMax: 70_000 });
+  const clock = new ManualClock();
+  const keys = Array.from({ length: 40 }, (_, n) => Buffer.from(`k${100 + n}`));
+  for (const key of keys) {
+    const put = PutRequest.create({ key, value: Buffer.alloc(20_000, 1) });
+    applyRequest(state, InternalRaftRequest.create({ put }));
+    await state.backend.commit({ sync: true });
+  }
+  const member = new Member({ id: 1n, clusterId: 2n, state, clock } as unknown as MemberModules);
+  const read = (key: Buffer, rangeEnd = Buffer.alloc(0)) =>
+    member.txn(
+      TxnRequest.create({
+        success: [
+          RequestOp.create({
+            requestRange: RangeRequest.create({ key, rangeEnd, serializable: true }),
+          }),
+        ],
+      }),
+    );
+  // Each of these pages is in memory, alone or with a few others, when the whole transaction is read.
+  for (const key of [keys[0]!, keys[17]!, keys[38]!]) {
+    await read(key);
+    const { responses } = await read(Buffer.from("k"), Buffer.from("l"));
+    const [range] = responses;
+    assert.equal(range?.kind === "range" && range.count, keys.length);
+  }
+});
+
+test("a read-only transaction waits for the end of a delete in progress", async () => {
+  const state = await openState({ stepKeys: 1 });
+  for (const key of ["a", "b"]) {
+    const put = PutRequest.create({ key: Buffer.from(key), value: Buffer.from("1") });
+    applyRequest(state, InternalRaftRequest.create({ put }));
+  }
+  const clock = new ManualClock();
+  const member = new Member({ id: 1n, clusterId: 2n, state, clock } as unknown as MemberModules);
+  const range = { key: Buffer.from("a"), rangeEnd: Buffer.from("c") };
+  const deleteRange = DeleteRangeRequest.create(range);
+  const halfway = applyRequest(state, InternalRaftRequest.create({ deleteRange }));
+  assert.ok(halfway instanceof Unfinished);
+  assert.equal(member.keyState("a"), "changing");
+  const requestRange = RangeRequest.create({ ...range, serializable: true });
+  const answer = member.txn(TxnRequest.create({ success: [RequestOp.create({ requestRange })] }));
+  const alone = await member.range(requestRange);
+  assert.deepEqual([alone.count, alone.revision], [2, 3]);
+  await clock.yield();
+  assert.ok(!(halfway.step() instanceof Unfinished));
+  const { revision, responses } = await answer;
+  const [found] = responses;
+  assert.deepEqual([revision, found?.kind === "range" && found.count], [4, 0]);
+});
+
+test("an empty store reports the same size as upstream etcd's, and a larger one its own", async () => {
+  const state = await openState();
+  const member = new Member({ id: 1n, clusterId: 2n, state } as unknown as MemberModules);
+  assert.deepEqual([member.sizeBytes, member.sizeInUseBytes], [20_480, 16_384]);
+  const put = PutRequest.create({ key: Buffer.from("a"), value: Buffer.alloc(30_000) });
+  applyRequest(state, InternalRaftRequest.create({ put }));
+  assert.equal(member.sizeBytes, state.store.sizeBytes);
+  assert.ok(member.sizeInUseBytes > 30_000);
+});
+
+test("large reads that wait for their turn are dropped when their caller gives up", async () => {
+  const state = await openState();
+  for (let n = 0; n <= sliceRecordsMax; n++) {
+    const put = PutRequest.create({ key: Buffer.from(`k${n}`) });
+    applyRequest(state, InternalRaftRequest.create({ put }));
+  }
+  const clock = new ManualClock();
+  const metrics = { stages: { took() {} } };
+  const member = new Member({ state, clock, metrics } as unknown as MemberModules);
+  const keys = { key: Buffer.from("k"), rangeEnd: Buffer.from("l") };
+  const requestRange = RangeRequest.create({ ...keys, serializable: true });
+  const txn = TxnRequest.create({ success: [RequestOp.create({ requestRange })] });
+  const running = Array.from({ length: largeReadsMax }, async () => member.range(requestRange));
+  const gone = { onCancel: (listener: () => void) => listener() };
+  const reads = [member.range(requestRange, undefined, gone), member.txn(txn, undefined, gone)];
+  await Promise.all(reads.map((read) => assert.rejects(async () => read, /request canceled/)));
+  for (const { count } of await Promise.all(running)) assert.equal(count, sliceRecordsMax + 1);
+});

@@ -1,0 +1,470 @@
+import {
+  type Cancellable,
+  type Clock,
+  etcdError,
+  type Logger,
+  type MonotonicMs,
+  neverCancelled,
+  type Random,
+  Semaphore,
+} from "../../../platform/base/index.ts";
+import type { Histogram, Metrics } from "../../../platform/host/index.ts";
+import type { RaftStatus } from "../../../raft/index.ts";
+import {
+  checkComparedKeys,
+  clampToNumber,
+  clientError,
+  costOf,
+  type DeleteRangeResult,
+  needOfRange,
+  needsOfTxn,
+  type PutResult,
+  type RangeResult,
+  type RequestKind,
+  type ResultOf,
+  type TxnResult,
+} from "../../../store/apply/index.ts";
+import { type Identity, type Need, nobody } from "../../../store/auth/index.ts";
+import {
+  type Downgrade,
+  hasReachedTarget,
+  type Sha1,
+  storageVersionOf,
+} from "../../../store/membership/index.ts";
+import type { KeyState, KeyValueHash } from "../../../store/mvcc/index.ts";
+import type { WatchHub, WatchSink, WatchStream } from "../../../store/watch/index.ts";
+import { etcdserverpb, PlainPuts } from "../../../wire/protobuf/index.ts";
+import type { PeerHash, PeerQueries } from "../../peer/index.ts";
+import type { LeaderQuestions } from "../consensus/leader-questions.ts";
+import type { LeaderWatch } from "../consensus/leader-watch.ts";
+import type { Proposer } from "../consensus/proposer.ts";
+import type { RaftView } from "../consensus/raft-view.ts";
+import type { ReadBarrier } from "../consensus/read-barrier.ts";
+import type { RequestIds } from "../consensus/request-id.ts";
+import { RangeParts } from "../kv/range-parts.ts";
+import { largeReadsMax, largeReadsWaitingMax, readRange } from "../kv/read.ts";
+import { readTxn } from "../kv/read-txn.ts";
+import { withRevisionChecks } from "../kv/revision-checks.ts";
+import { moveLeader } from "../leadership/leader-transfer.ts";
+import { MemberLeases } from "../leases/member-leases.ts";
+import type { Cluster } from "../membership/cluster.ts";
+import { Downgrades } from "../membership/downgrades.ts";
+import { MemberChanges } from "../membership/member-changes.ts";
+import type { OldestVersion } from "../membership/member-versions.ts";
+import type { Credentials } from "../options/credentials.ts";
+import { emptyStoreBytes, emptyStoreInUseBytes } from "../options/limits.ts";
+import type { AppendStats } from "../peers/append-stats.ts";
+import { ClientSnapshots } from "../snapshots/client-snapshots.ts";
+import type { AppliedWait } from "../state-machine/applied-wait.ts";
+import type { ChangesListener, LiveState } from "../state-machine/live-state.ts";
+import { PrefixSize } from "../state-machine/prefix-size.ts";
+import { MemberUsers } from "../users/member-users.ts";
+import { PasswordQueue } from "../users/password-queue.ts";
+import { MemberV2 } from "../v2/member-v2.ts";
+import { MemberAlarms } from "./member-alarms.ts";
+
+type Header = etcdserverpb.ResponseHeader;
+const { AlarmType, DeleteRangeRequest, ResponseHeader } = etcdserverpb;
+
+export interface MemberModules {
+  readonly id: bigint;
+  readonly clusterId: bigint;
+  readonly state: LiveState;
+  readonly proposer: Proposer;
+  readonly barrier: ReadBarrier;
+  readonly ids: RequestIds;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly metrics: Pick<Metrics, "stages">;
+  readonly sha1: Sha1;
+  readonly random: Random;
+  readonly credentials: Credentials;
+  readonly raft: RaftView;
+  readonly leaderWatch: LeaderWatch;
+  readonly leaderQuestions: LeaderQuestions;
+  readonly queries: PeerQueries;
+  readonly appliedWait: AppliedWait;
+  /** Time limit for requests to the cluster. */
+  readonly timeoutMs: number;
+  readonly strictReconfigCheck: boolean;
+  readonly learnersMax: number;
+  /** The appliance's version: `3.5.17`. */
+  readonly ownVersion: string;
+  readonly txnOperationsMax: number;
+  readonly requestBytesMax: number;
+  readonly cluster: Cluster;
+  readonly oldestVersion: OldestVersion;
+  readonly hub: WatchHub;
+  raftStatus(): RaftStatus;
+  /** Asks the consensus core to transfer leadership to another member. */
+  transfer(target: bigint): void;
+  /** See `Member.onLeaderLoss`. */
+  onLeaderLoss(listener: () => void): () => void;
+  readonly appendStats: AppendStats;
+  /** Since when a member has been reachable; undefined if it is not. */
+  activeSinceMs(id: bigint): MonotonicMs | undefined;
+  /** Interval of progress notifications for a watch stream; different for each stream. */
+  progressIntervalMs(): number;
+  /** Why nothing can be made durable at the moment; undefined if it can. */
+  diskTrouble(): string | undefined;
+  /** See `Member.isAlive`. */
+  isAlive(): boolean;
+  /** Why this member should not lead at the moment; undefined for a healthy one. */
+  slowness(): string | undefined;
+}
+
+/**
+ * A running member as seen by its API: all requests of etcd's services, with plain results instead of messages. Rejections and throws
+ * are `EtcdError`s that may be sent to the client.
+ */
+export class Member {
+  readonly alarms: MemberAlarms;
+  readonly leases: MemberLeases;
+  readonly members: MemberChanges;
+  readonly downgrades: Downgrades;
+  readonly snapshots: ClientSnapshots;
+  readonly users: MemberUsers;
+  readonly v2: MemberV2;
+  readonly #modules: MemberModules;
+  readonly #largeReads = new Semaphore(largeReadsMax, largeReadsWaitingMax);
+
+  constructor(modules: MemberModules) {
+    this.#modules = modules;
+    const { id: ownId, state } = modules;
+    this.alarms = new MemberAlarms(modules);
+    const passwords = new PasswordQueue(modules.credentials);
+    this.users = new MemberUsers({ ...modules, passwords });
+    this.v2 = new MemberV2({ ...modules, passwords });
+    this.leases = new MemberLeases({
+      ...modules,
+      write: (fields, who) => this.#write(fields, who),
+    });
+    this.members = new MemberChanges({ ...modules, ownId, metrics: state.metrics });
+    this.downgrades = new Downgrades({ ...modules, ownId });
+    this.snapshots = new ClientSnapshots(modules);
+  }
+
+  get id(): bigint {
+    return this.#modules.id;
+  }
+
+  get clusterId(): bigint {
+    return this.#modules.clusterId;
+  }
+
+  get raft(): RaftView {
+    return this.#modules.raft;
+  }
+
+  /** Statistics of the appends between members. */
+  get appendStats(): AppendStats {
+    return this.#modules.appendStats;
+  }
+
+  get limits(): Pick<MemberModules, "txnOperationsMax" | "requestBytesMax"> {
+    return this.#modules;
+  }
+
+  /** Header of a response; without a revision, with the store's current one. */
+  header(revision = this.#modules.state.store.currentRevision): Header {
+    const { id, clusterId, raft } = this.#modules;
+    return ResponseHeader.create({ clusterId, memberId: id, revision, raftTerm: raft.term });
+  }
+
+  // Key space. The default identity, `nobody`, has no permissions while authentication is enabled. A large read that
+  // waits for its turn is dropped when its caller gives up.
+
+  /** Answers synchronously if possible, and returns a promise only if it must wait. */
+  range(
+    request: etcdserverpb.RangeRequest,
+    who: Identity = nobody,
+    caller: Cancellable = neverCancelled,
+  ): RangeResult | Promise<RangeResult> {
+    const ready = request.serializable ? undefined : this.#modules.barrier.wait();
+    return ready === undefined
+      ? this.#rangeNow(request, who, caller)
+      : ready.then(() => this.#rangeNow(request, who, caller));
+  }
+
+  #rangeNow(
+    request: etcdserverpb.RangeRequest,
+    who: Identity,
+    caller: Cancellable,
+  ): RangeResult | Promise<RangeResult> {
+    if (!this.#modules.state.auth.isEnabled) return this.#read(request, caller);
+    return this.#readFor(who, [needOfRange(request)], () => this.#read(request, caller));
+  }
+
+  /** Checks the caller's permissions, then reads. Fails if the auth revision has changed by the time the result is ready. */
+  #readFor<Result>(
+    who: Identity,
+    needs: readonly Need[],
+    read: () => Result | Promise<Result>,
+  ): Result | Promise<Result> {
+    const { state } = this.#modules;
+    const { revision } = who;
+    for (const need of needs) state.auth.check(who, need);
+    const isCurrent = (result: Result): Result => {
+      if (revision !== state.auth.revision) throw etcdError("AuthOldRevision");
+      return result;
+    };
+    const result = read();
+    return result instanceof Promise ? result.then(isCurrent) : isCurrent(result);
+  }
+
+  #read(
+    request: etcdserverpb.RangeRequest,
+    caller: Cancellable,
+  ): RangeResult | Promise<RangeResult> {
+    const { state, clock } = this.#modules;
+    state.metrics.etcd_mvcc_range_total.inc();
+    try {
+      const result = readRange(
+        { store: state.store, clock, largeReads: this.#largeReads, caller },
+        request,
+      );
+      return result instanceof Promise ? this.#timedRead(result).catch(rethrowForClient) : result;
+    } catch (error) {
+      throw clientError(error);
+    }
+  }
+
+  /** An asynchronous read involves many pages. */
+  async #timedRead<T>(read: Promise<T>): Promise<T> {
+    const { clock, metrics } = this.#modules;
+    const startMs = clock.monotonicMs();
+    const result = await read;
+    const nowMs = clock.monotonicMs();
+    metrics.stages.took("read", nowMs - startMs, nowMs);
+    return result;
+  }
+
+  /** The response in parts, for a request that neither sorts nor filters. The caller must release it. */
+  async rangeParts(
+    request: etcdserverpb.RangeRequest,
+    who: Identity = nobody,
+  ): Promise<RangeParts> {
+    const { barrier, state } = this.#modules;
+    if (!request.serializable) await barrier.wait();
+    const checkAccess = (): void => state.auth.check(who, needOfRange(request));
+    checkAccess();
+    state.metrics.etcd_mvcc_range_total.inc();
+    return new RangeParts(state.store, request, checkAccess);
+  }
+
+  put(request: etcdserverpb.PutRequest, who?: Identity): Promise<PutResult> {
+    return this.#write({ put: request }, who);
+  }
+
+  deleteRange(
+    request: etcdserverpb.DeleteRangeRequest,
+    who?: Identity,
+  ): Promise<DeleteRangeResult> {
+    return this.#write({ deleteRange: request }, who);
+  }
+
+  /** A transaction with only ranges does not need the log. */
+  async txn(
+    request: etcdserverpb.TxnRequest,
+    who: Identity = nobody,
+    caller: Cancellable = neverCancelled,
+  ): Promise<TxnResult> {
+    if (!isReadOnly(request))
+      return withRevisionChecks(request, (txn) => this.#write({ txn }, who));
+    if (!isSerializable(request)) await this.#modules.barrier.wait();
+    const { auth, lessor } = this.#modules.state;
+    if (!auth.isEnabled) return this.#readTxn(request, caller);
+    return this.#readFor(who, needsOfTxn(request, lessor), () => this.#readTxn(request, caller));
+  }
+
+  #readTxn(request: etcdserverpb.TxnRequest, caller: Cancellable): Promise<TxnResult> {
+    const { state, clock } = this.#modules;
+    return readTxn({ state, clock, largeReads: this.#largeReads, caller }, request).catch(
+      rethrowForClient,
+    );
+  }
+
+  /** With `physical`, resolves once the data is also removed from this member's disk. */
+  async compact(request: etcdserverpb.CompactionRequest): Promise<void> {
+    const { state, proposer } = this.#modules;
+    await proposer.request({ compaction: request });
+    if (!request.physical) return;
+    await state.store.runCompaction();
+    await state.backend.commit({ sync: true });
+  }
+
+  hashKv(revision: bigint): Promise<KeyValueHash> {
+    const { store, metrics } = this.#modules.state;
+    const hashing = store.hashKv(clampToNumber(revision)).catch(rethrowForClient);
+    return this.#timed(hashing, metrics.etcd_mvcc_hash_rev_duration_seconds);
+  }
+
+  /** For other members, which may request the hash from before a compaction. */
+  async hashForPeer(revision: number): Promise<PeerHash> {
+    const { store } = this.#modules.state;
+    const kept = store.compactionHashes.find((one) => one.hashRevision === revision);
+    const { hash, compactRevision } = kept ?? (await this.hashKv(BigInt(revision)));
+    return { hash, compactRevision, revision: store.currentRevision };
+  }
+
+  hash(): Promise<number> {
+    const { store, metrics } = this.#modules.state;
+    const hashing = store.hashAll().catch(rethrowForClient);
+    return this.#timed(hashing, metrics.etcd_mvcc_hash_duration_seconds);
+  }
+
+  /** Only completed work is measured. */
+  async #timed<Result>(work: Promise<Result>, histogram: Histogram): Promise<Result> {
+    const { clock } = this.#modules;
+    const startMs = clock.monotonicMs();
+    const result = await work;
+    histogram.observe((clock.monotonicMs() - startMs) / 1_000);
+    return result;
+  }
+
+  /** See `Store.state`. */
+  keyState(key: string): KeyState | "changing" | undefined {
+    return this.#modules.state.store.state(key);
+  }
+
+  /** See `LiveState.onChanges`. */
+  onChanges(listener: ChangesListener): () => void {
+    return this.#modules.state.onChanges(listener);
+  }
+
+  /** Refuses requests that would grow a full store before they cost anything, and raises the alarm. */
+  async #write<Fields extends Partial<etcdserverpb.InternalRaftRequest>>(
+    fields: Fields,
+    who: Identity = nobody,
+  ): Promise<ResultOf<keyof Fields & RequestKind>> {
+    const { state, proposer } = this.#modules;
+    const late = this.users.confirm(who, fields);
+    if (late !== undefined) await late;
+    if (fields.txn !== undefined) checkComparedKeys(state, fields.txn);
+    if (!state.quota.hasRoomFor(costOf(fields))) {
+      // The client gets this error even if the alarm could not be raised.
+      await this.alarms.raise(AlarmType.NOSPACE).catch(() => undefined);
+      throw etcdError("NoSpace");
+    }
+    return proposer.request(fields, who);
+  }
+
+  /** A client's watch stream. Its owner must call `drained` and `close`. */
+  openWatchStream(sink: WatchSink): WatchStream {
+    const { hub, progressIntervalMs } = this.#modules;
+    return hub.openStream(sink, { progressIntervalMs: progressIntervalMs() });
+  }
+
+  /** Tracks the size of a prefix. The caller must stop it. */
+  sizeBelow(prefix: string): PrefixSize {
+    return new PrefixSize(this.#modules.state, prefix);
+  }
+
+  // Cluster
+
+  get isLearner(): boolean {
+    return this.#modules.cluster.isLearner(this.id);
+  }
+
+  /** `not_decided` until the members have set one. */
+  get clusterVersion(): string {
+    return this.#modules.cluster.version ?? "not_decided";
+  }
+
+  /** The storage version reported by members from 3.6 on; undefined before the cluster has a version. */
+  get storageVersion(): string | undefined {
+    return storageVersionOf(this.#modules.cluster.version);
+  }
+
+  /**
+   * The version reported to other members: 3.7.4, but the cluster's own version after a downgrade. Upstream leaders consider a downgrade
+   * complete when all members report the target.
+   */
+  get apparentVersion(): string {
+    const { cluster, ownVersion } = this.#modules;
+    return hasReachedTarget(cluster.versions)
+      ? cluster.versions.downgrade.targetVersion
+      : ownVersion;
+  }
+
+  get downgrade(): Downgrade {
+    return this.#modules.cluster.versions.downgrade;
+  }
+
+  // Operation
+
+  get diskTrouble(): string | undefined {
+    return this.#modules.diskTrouble();
+  }
+
+  /** Both the apply loop and the disk make progress: the watchdog checks this every few seconds. */
+  get isAlive(): boolean {
+    return this.#modules.isAlive();
+  }
+
+  /** Why its disk or its event loop is too slow for a leader; undefined if they are not. */
+  get slowness(): string | undefined {
+    return this.#modules.slowness();
+  }
+
+  /** @throws {EtcdError} see `moveLeader` */
+  moveLeader(target: bigint): Promise<void> {
+    return moveLeader({ ...this.#modules, ownId: this.id }, target);
+  }
+
+  /** Never 0: etcdctl 3.6 divides by it. */
+  get sizeBytes(): number {
+    return Math.max(this.#modules.state.store.sizeBytes, emptyStoreBytes);
+  }
+
+  get sizeInUseBytes(): number {
+    return Math.max(this.#modules.state.store.sizeInUseBytes, emptyStoreInUseBytes);
+  }
+
+  /** The store's quota; negative: none. */
+  get quotaBytes(): number {
+    return this.#modules.state.quota.limitBytes;
+  }
+
+  /** Returns the space of removed data to the file system. */
+  async defragment(): Promise<void> {
+    const { state } = this.#modules;
+    const { etcd_disk_defrag_inflight, etcd_disk_backend_defrag_duration_seconds } = state.metrics;
+    etcd_disk_defrag_inflight.inc();
+    try {
+      await state.backend.commit();
+      await this.#timed(state.backend.defragment(), etcd_disk_backend_defrag_duration_seconds);
+    } finally {
+      etcd_disk_defrag_inflight.dec();
+    }
+  }
+
+  /** For health checks: resolves when a read is answered. */
+  async checkRead({ serializable }: { readonly serializable: boolean }): Promise<void> {
+    if (!serializable) await this.#modules.barrier.wait();
+    this.keyState("");
+  }
+
+  /** `listener` runs once, when there has been no leader for a while. Returns an unsubscribe function. */
+  onLeaderLoss(listener: () => void): () => void {
+    return this.#modules.onLeaderLoss(listener);
+  }
+
+  /** Deletes a key even if the call that requested it has ended. */
+  deleteKey(key: Buffer, who?: Identity): Promise<DeleteRangeResult> {
+    return this.deleteRange(DeleteRangeRequest.create({ key }), who);
+  }
+}
+
+function rethrowForClient(error: unknown): never {
+  throw clientError(error);
+}
+
+function isReadOnly(request: etcdserverpb.TxnRequest): boolean {
+  if (request instanceof PlainPuts) return false;
+  return [...request.success, ...request.failure].every((op) => op.requestRange !== undefined);
+}
+
+function isSerializable(request: etcdserverpb.TxnRequest): boolean {
+  return [...request.success, ...request.failure].every((op) => op.requestRange?.serializable);
+}

@@ -1,0 +1,66 @@
+import { etcdError, idText } from "../../../platform/base/index.ts";
+import { encodeMembers } from "../../../store/membership/index.ts";
+import { V2Error } from "../../../store/v2store/index.ts";
+import type { PeerCaller } from "../../peer/index.ts";
+import type { Cluster } from "../membership/cluster.ts";
+import type { PeerServices } from "../peers/peers.ts";
+import type { Member } from "./member.ts";
+
+/** `member` is called with the first request that needs it. */
+export function peerServices({
+  member,
+  cluster,
+}: {
+  member(): Member;
+  readonly cluster: Cluster;
+}): PeerServices {
+  return {
+    isRemoved: (id) => cluster.isRemoved(id),
+    membersJson: () => encodeMembers(cluster.members()),
+    clusterVersion: () => member().clusterVersion,
+    serverVersion: () => member().apparentVersion,
+    downgradeEnabled: () => member().downgrades.isAhead(),
+    storageVersion: () => member().storageVersion ?? "unknown",
+    renewLease: (leaseId) => member().leases.renewForPeer(leaseId),
+    leaseTimeToLive: (lease) => member().leases.timeToLiveForPeer(lease),
+    promote: async (learnerId, caller = { isMember: false, token: undefined }) => {
+      const { users } = member();
+      // The follower may have applied the login before this member.
+      if (users.areAsked) await users.whenKnown(caller.token);
+      requireAdministrator(member(), caller);
+      return encodeMembers(await member().members.promoteForPeer(learnerId));
+    },
+    hashKv: (revision) => member().hashForPeer(revision),
+    state: () => {
+      const { id, raft } = member();
+      const { leader, lastTerm, lastIndex } = raft;
+      const { revision } = member().header();
+      return { member: idText(id), leader: idText(leader), lastTerm, lastIndex, revision };
+    },
+    copyStore: (caller) => {
+      requireAdministrator(member(), caller);
+      // The store also has the keys and password hashes of the v2 API.
+      if (!caller.isMember && isV2AuthEnabled(member())) throw etcdError("PermissionDenied");
+      return member().snapshots.open({ withV2: true });
+    },
+  };
+}
+
+/**
+ * What needs the role root at the client port is not open at the peer port either. A peer with a member's certificate is trusted, since it
+ * may send any raft message.
+ * @throws {EtcdError} unless authentication is disabled, the caller is a member, or its token is that of an administrator
+ */
+function requireAdministrator({ users }: Member, { isMember, token }: PeerCaller): void {
+  if (isMember || !users.areAsked) return;
+  users.check(users.identify({ token, commonName: () => undefined }), { to: "administer" });
+}
+
+function isV2AuthEnabled({ v2 }: Member): boolean {
+  try {
+    return v2.read("/2/enabled", { isRecursive: false, isSorted: false }).value === "true";
+  } catch (error) {
+    if (error instanceof V2Error) return false;
+    throw error;
+  }
+}

@@ -1,0 +1,76 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Metrics } from "../../../platform/host/index.ts";
+import { createMemoryBackend } from "../../../store/backend/testing/memory-backend.ts";
+import {
+  encodeClusterChange,
+  loadMembership,
+  type MembershipStore,
+  versionRequest,
+} from "../../../store/membership/index.ts";
+import { etcdserverpb } from "../../../wire/protobuf/index.ts";
+import { Cluster } from "./cluster.ts";
+
+const { InternalRaftRequest } = etcdserverpb;
+const silent = () => undefined;
+const logger = { debug: silent, info: silent, warn: silent, error: silent };
+const ownId = 7n;
+const publication = { name: "seven", clientUrls: ["http://seven:2379"] };
+
+async function membershipWith(attributes: {
+  readonly name: string;
+  readonly clientUrls: readonly string[];
+}): Promise<MembershipStore> {
+  const membership = await loadMembership({ backend: await createMemoryBackend() });
+  const member = { id: ownId, peerUrls: ["http://seven:2380"], isLearner: false, ...attributes };
+  membership.applyConfiguration({ kind: "add", member });
+  return membership;
+}
+
+async function emptyCluster(): Promise<Cluster> {
+  return new Cluster({
+    membership: await membershipWith({ name: "", clientUrls: [] }),
+    identity: { memberId: ownId, clusterId: 1n },
+    expected: [],
+    ownVersion: "3.5.17",
+    logger,
+    metrics: new Metrics().etcd,
+  });
+}
+
+test("only a decreasing version is reported as lowered", async () => {
+  const cluster = await emptyCluster();
+  const heard: (string | undefined)[] = [];
+  cluster.onVersionLowered(() => heard.push(cluster.version));
+  for (const version of ["3.0.0", "3.5.0"]) cluster.applyV2(versionRequest(version));
+  assert.deepEqual(heard, []);
+  cluster.applyV2(versionRequest("3.4.0"));
+  assert.deepEqual(heard, ["3.4.0"]);
+});
+
+test("entries that 3.4 cannot apply are reported if they follow the version that admits it", async () => {
+  const cluster = await emptyCluster();
+  let cuts = 0;
+  cluster.onVersionLowered(() => {
+    cuts++;
+  });
+  for (const version of ["3.5.0", "3.4.0"]) cluster.applyV2(versionRequest(version));
+  assert.equal(cuts, 1);
+  const late = encodeClusterChange({ kind: "attributes", id: ownId, attributes: publication });
+  assert.ok(cluster.applyRequest(InternalRaftRequest.create(late)));
+  assert.equal(cuts, 2);
+});
+
+test("a member older than its cluster is refused, also when the cluster is upgraded later", async () => {
+  const cluster = await emptyCluster();
+  cluster.checkOwnVersion();
+  cluster.applyV2(versionRequest("3.5.0"));
+  cluster.checkOwnVersion();
+  const refusal = /server version is lower than determined cluster version/;
+  assert.throws(() => cluster.applyV2(versionRequest("3.6.0")), refusal);
+  assert.throws(() => cluster.checkOwnVersion(), refusal);
+  const outgrown = await membershipWith(publication);
+  outgrown.applyCluster({ kind: "version", version: "3.6.0" });
+  const other = await emptyCluster();
+  assert.throws(() => other.replaceMembership(outgrown), refusal);
+});

@@ -1,0 +1,253 @@
+import { idText, type Logger } from "../../../platform/base/index.ts";
+import type { EtcdMetrics } from "../../../platform/host/index.ts";
+import {
+  type ConfChange,
+  type ConfChangeV2,
+  type ConfState,
+  type Entry,
+  EntryType,
+  noMember,
+} from "../../../raft/index.ts";
+import { isKnownToAll, type V2Form } from "../../../store/apply/index.ts";
+import {
+  type ClusterChange,
+  type ClusterMember,
+  type DowngradeView,
+  decodeClusterRequest,
+  decodeConfChange,
+  decodeV2Request,
+  encodeV2Cluster,
+  encodeV2State,
+  isNewer,
+  type MembershipStore,
+  minorText,
+  refusalOfVersion,
+  type StatedChange,
+} from "../../../store/membership/index.ts";
+import { type etcdserverpb, raftpb } from "../../../wire/protobuf/index.ts";
+import type { MemberIdentity } from "../options/member-world.ts";
+import { wasMade } from "./replayed-change.ts";
+
+export type { ClusterMember };
+
+/** How a change is encoded in the log. "new": in the fields of InternalRaftRequest that 3.5 introduced. */
+export type ChangeForm = V2Form | "new";
+
+type StatementListener = (change: StatedChange, form: ChangeForm) => void;
+
+/** What has changed; "replaced": everything, by a snapshot. */
+export type ClusterEvent = "version" | "publication" | "downgrade" | "replaced";
+
+interface ClusterModules {
+  readonly membership: MembershipStore;
+  readonly identity: MemberIdentity;
+  /** The members as known before the log is read. */
+  readonly expected: readonly ClusterMember[];
+  /** The appliance's version: `3.5.17`. */
+  readonly ownVersion: string;
+  readonly logger: Logger;
+  readonly metrics: Pick<EtcdMetrics, "etcd_cluster_version">;
+}
+
+/** The replicated membership, as changed by the log. */
+export class Cluster {
+  #modules: ClusterModules;
+  #onVersionLowered: () => void = () => undefined;
+  #onStated: StatementListener = () => undefined;
+  readonly #listeners = new Set<(event: ClusterEvent) => void>();
+
+  constructor(modules: ClusterModules) {
+    this.#modules = modules;
+    this.#showVersion(undefined);
+  }
+
+  /** A leader's snapshot has replaced the membership. @throws {Error} if this program is too old for it */
+  replaceMembership(membership: MembershipStore): void {
+    const before = this.version;
+    this.#modules = { ...this.#modules, membership };
+    this.#showVersion(before);
+    this.#tell("replaced");
+    this.checkOwnVersion();
+  }
+
+  members(): readonly ClusterMember[] {
+    const { membership, expected } = this.#modules;
+    const members = membership.members();
+    return members.length > 0 ? members : expected;
+  }
+
+  /** Whether the member was removed. A removed ID can never rejoin. */
+  isRemoved(id: bigint): boolean {
+    return this.#modules.membership.isRemoved(id);
+  }
+
+  /** `3.5.0`, or undefined until the members have set one. */
+  get version(): string | undefined {
+    return this.#modules.membership.clusterVersion;
+  }
+
+  /** The version, and the current downgrade. */
+  get versions(): DowngradeView {
+    return this.#modules.membership;
+  }
+
+  /** Calls back when the cluster's version has decreased: members that cannot apply all earlier entries may now join. */
+  onVersionLowered(listener: () => void): void {
+    this.#onVersionLowered = listener;
+  }
+
+  /** Calls back after each published change. */
+  onStated(listener: StatementListener): void {
+    this.#onStated = listener;
+  }
+
+  /** Returns an unsubscribe function. */
+  onChange(listener: (event: ClusterEvent) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  member(id: bigint): ClusterMember | undefined {
+    return this.#modules.membership.member(id);
+  }
+
+  isLearner(id: bigint): boolean {
+    return this.#modules.membership.member(id)?.isLearner ?? false;
+  }
+
+  /** @throws {Error} if this program is too old for the cluster */
+  checkOwnVersion(): void {
+    const { membership, ownVersion } = this.#modules;
+    const refusal = refusalOfVersion(ownVersion, membership);
+    if (refusal !== undefined) throw new Error(refusal);
+  }
+
+  /**
+   * Applies a configuration change. One that does not fit the membership does not change the consensus core, and its proposer gets an
+   * error.
+   * @param isNew - false: the membership on disk already contains it, only the consensus core does not.
+   * @throws {EtcdError}
+   */
+  applyConfChange(
+    entry: Entry,
+    {
+      isNew,
+      learners,
+      apply,
+    }: {
+      readonly isNew: boolean;
+      /** The members in the consensus core's configuration. */
+      readonly learners: readonly bigint[];
+      apply(change: ConfChange | ConfChangeV2): ConfState;
+    },
+  ): readonly ClusterMember[] {
+    if (entry.type === EntryType.confChangeV2) {
+      const joint = raftpb.ConfChangeV2.decode(entry.data);
+      apply({ ...joint, context: joint.context ?? noContext });
+      return this.members();
+    }
+    const decoded = raftpb.ConfChange.decode(entry.data);
+    const change = { ...decoded, context: decoded.context ?? noContext };
+    try {
+      if (isNew) this.#applyToMembership(decoded);
+    } catch (error) {
+      apply({ ...change, nodeId: noMember });
+      throw error;
+    }
+    const isMade = isNew || this.wasMade(decoded, learners);
+    apply(isMade ? change : { ...change, nodeId: noMember });
+    return this.members();
+  }
+
+  /** Whether a change that the membership already contains was applied or refused. `learners`: those before it. */
+  wasMade(change: raftpb.ConfChange, learners: readonly bigint[]): boolean {
+    const { membership } = this.#modules;
+    return wasMade(decodeConfChange(change), { membership, learners });
+  }
+
+  #applyToMembership(decoded: raftpb.ConfChange): void {
+    const { membership, logger } = this.#modules;
+    const change = decodeConfChange(decoded);
+    membership.validate(change);
+    membership.applyConfiguration(change);
+    logger.info("applied a configuration change", {
+      kind: change.kind,
+      "member-id": idText(decoded.nodeId),
+    });
+  }
+
+  /** The form in which 3.4 and 3.5 members publish attributes and the cluster's version. Anything else is ignored. */
+  applyV2(request: etcdserverpb.Request, form: V2Form = "old"): void {
+    const change = decodeV2Request(request);
+    if (change !== undefined) this.#applyChange(change, form);
+  }
+
+  /** The form introduced by 3.5. Returns false if the request is about something else. */
+  applyRequest(request: etcdserverpb.InternalRaftRequest): boolean {
+    const change = decodeClusterRequest(request);
+    if (change === undefined) return false;
+    this.#applyChange(change, "new");
+    // The request was in flight when the version was lowered. Members that join now must not see it either.
+    if (change.kind === "attributes" && !isKnownToAll(request, this.version)) {
+      this.#onVersionLowered();
+    }
+    return true;
+  }
+
+  #applyChange(change: ClusterChange, form: ChangeForm): void {
+    const { membership } = this.#modules;
+    const before = membership.clusterVersion;
+    membership.applyCluster(change, { isHidden: form === "hidden" });
+    if (change.kind !== "downgrade") this.#onStated(change, form);
+    if (change.kind !== "version") {
+      this.#tell(change.kind === "attributes" ? "publication" : "downgrade");
+      return;
+    }
+    this.#showVersion(before);
+    this.#tell("version");
+    if (change.version !== before) this.#tellVersion(before, change.version);
+    this.checkOwnVersion();
+    if (before !== undefined && isNewer(before, change.version)) this.#onVersionLowered();
+  }
+
+  #tell(event: ClusterEvent): void {
+    for (const listener of this.#listeners) listener(event);
+  }
+
+  #showVersion(before: string | undefined): void {
+    const gauge = this.#modules.metrics.etcd_cluster_version;
+    const { version } = this;
+    if (before !== undefined) gauge.labels(minorText(before)).set(0);
+    if (version !== undefined) gauge.labels(minorText(version)).set(1);
+  }
+
+  #tellVersion(from: string | undefined, to: string): void {
+    const { identity, logger } = this.#modules;
+    const ids = {
+      "cluster-id": idText(identity.clusterId),
+      "local-member-id": idText(identity.memberId),
+    };
+    if (from === undefined) {
+      logger.info("set initial cluster version", { ...ids, "cluster-version": to });
+    } else {
+      logger.info("updated cluster version", { ...ids, from, to });
+    }
+    logger.info("enabled capabilities for version", { "cluster-version": to });
+  }
+
+  /** The cluster's part of a raft snapshot: the members as etcd's v2 tree. */
+  v2State(): Buffer {
+    return encodeV2State(this.#modules.membership);
+  }
+
+  /** The members as node /0 of a v2 store. undefined for upstream members from 3.6 on, which have no v2 store. */
+  v2Cluster({ isAppliance }: { readonly isAppliance: boolean }): string | undefined {
+    const { version } = this;
+    const isLate = version !== undefined && !isNewer(firstWithoutV2, version);
+    return isLate && !isAppliance ? undefined : encodeV2Cluster(this.#modules.membership);
+  }
+}
+
+/** Upstream members of this version refuse a snapshot with v2 keys. */
+const firstWithoutV2 = "3.6.0";
+const noContext = Buffer.alloc(0);

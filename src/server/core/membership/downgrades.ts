@@ -1,0 +1,108 @@
+import { etcdError, type Logger } from "../../../platform/base/index.ts";
+import { isKnownToAll } from "../../../store/apply/index.ts";
+import {
+  canAllFollow,
+  checkDowngrade,
+  checkDowngradeCancel,
+  type Downgrade,
+  hasReachedTarget,
+  minorText,
+  nextClusterVersion,
+} from "../../../store/membership/index.ts";
+import { membershippb } from "../../../wire/protobuf/index.ts";
+import type { ReadBarrier } from "../consensus/read-barrier.ts";
+import type { Cluster } from "./cluster.ts";
+import { type VersionSources, versionsOfMembers } from "./member-versions.ts";
+import { type ChangeProposer, proposeChange } from "./propose-change.ts";
+
+const { DowngradeInfoSetRequest } = membershippb;
+
+interface DowngradeModules extends VersionSources {
+  readonly cluster: Cluster;
+  readonly proposer: ChangeProposer;
+  readonly barrier: ReadBarrier;
+  readonly logger: Logger;
+}
+
+/**
+ * Prepares a cluster for members that are one minor version older. All methods resolve with the current cluster version: `3.7`.
+ *
+ * Once a downgrade is enabled the leader lowers the cluster's version to the target (`VersionMonitor`), and each member starts its log anew
+ * after that, so that older members never see an entry which they cannot apply; from then on they may join. As appliance members need
+ * not be replaced, the next downgrade may follow at once.
+ */
+export class Downgrades {
+  readonly #modules: DowngradeModules;
+
+  constructor(modules: DowngradeModules) {
+    this.#modules = modules;
+  }
+
+  async validate(target: string): Promise<string> {
+    await this.#check(target);
+    return this.#version();
+  }
+
+  /** Whether the cluster's version must still be lowered. (Joining members from 3.5 on would consider it above their own.) */
+  async isAhead(): Promise<boolean> {
+    const { barrier, cluster } = this.#modules;
+    await barrier.wait();
+    return cluster.versions.downgrade.enabled && !hasReachedTarget(cluster.versions);
+  }
+
+  /** Returns the version that the cluster will have. */
+  async #check(target: string): Promise<string> {
+    const { barrier, cluster } = this.#modules;
+    await barrier.wait();
+    const version = checkDowngrade(cluster.versions, target);
+    const isNext = cluster.versions.downgrade.enabled;
+    if (isNext && !canAllFollow(await versionsOfMembers(this.#modules), version)) {
+      throw etcdError("DowngradeInProcess");
+    }
+    return version;
+  }
+
+  async enable(target: string): Promise<string> {
+    const { proposer, logger } = this.#modules;
+    try {
+      const ver = await this.#check(target);
+      const downgradeInfoSet = DowngradeInfoSetRequest.create({ enabled: true, ver });
+      await proposer.request({ downgradeInfoSet });
+    } catch (error) {
+      const reason = error instanceof Error ? error.message : String(error);
+      logger.warn("reject downgrade request", { error: reason });
+      throw error;
+    }
+    return this.#version();
+  }
+
+  /** @throws {EtcdError} also NotCapable, while there is a member of the older version, or one that does not answer */
+  async cancel(): Promise<string> {
+    const { proposer, cluster } = this.#modules;
+    const { clusterVersion } = cluster.versions;
+    checkDowngradeCancel(cluster.versions);
+    const downgradeInfoSet = DowngradeInfoSetRequest.create();
+    if (!isKnownToAll({ downgradeInfoSet }, clusterVersion)) await this.#riseAgain();
+    await proposer.request({ downgradeInfoSet });
+    return this.#version();
+  }
+
+  /** The version was already lowered, so there may be older members: only raising it signals the cancellation to all of them. */
+  async #riseAgain(): Promise<void> {
+    const { cluster, proposer } = this.#modules;
+    const { clusterVersion } = cluster.versions;
+    const members = await versionsOfMembers(this.#modules);
+    const servers = members.map((member) => member?.server);
+    const next = nextClusterVersion({ clusterVersion, downgrade: notEnabled, servers });
+    if (next === undefined) throw etcdError("NotCapable");
+    await proposeChange(proposer, { kind: "version", version: next }, clusterVersion);
+  }
+
+  #version(): string {
+    const { version } = this.#modules.cluster;
+    if (version === undefined) throw etcdError("ClusterVersionUnavailable");
+    return minorText(version);
+  }
+}
+
+const notEnabled: Downgrade = { enabled: false, targetVersion: "" };

@@ -1,0 +1,197 @@
+import {
+  type Clock,
+  type EtcdError,
+  etcdError,
+  type MonotonicMs,
+} from "../../../platform/base/index.ts";
+import type { EtcdMetrics } from "../../../platform/host/index.ts";
+import type { RaftStatus } from "../../../raft/index.ts";
+import {
+  arePeerUrls,
+  type ConfigurationChange,
+  checkAddition,
+  checkNotLastVoter,
+  checkPromotion,
+  checkRemoval,
+  computeMemberId,
+  encodeConfChange,
+  healthIntervalMs,
+  isLearnerReady,
+  parsePeerUrls,
+  type ReachableMembers,
+  type Sha1,
+} from "../../../store/membership/index.ts";
+import type { PeerQueries } from "../../peer/index.ts";
+import type { LeaderQuestions } from "../consensus/leader-questions.ts";
+import type { LeaderWatch } from "../consensus/leader-watch.ts";
+import type { Proposer } from "../consensus/proposer.ts";
+import type { ReadBarrier } from "../consensus/read-barrier.ts";
+import type { Cluster, ClusterMember } from "./cluster.ts";
+import { longestConnected } from "./longest-connected.ts";
+
+interface ChangeModules {
+  readonly ownId: bigint;
+  readonly cluster: Cluster;
+  readonly proposer: Pick<Proposer, "confChange">;
+  readonly barrier: ReadBarrier;
+  readonly clock: Clock;
+  readonly sha1: Sha1;
+  readonly metrics: EtcdMetrics;
+  readonly leaderQuestions: LeaderQuestions;
+  readonly leaderWatch: LeaderWatch;
+  /** Asks the leader to transfer leadership to another member; may fail silently. */
+  transfer(target: bigint): void;
+  readonly queries: Pick<PeerQueries, "promote">;
+  /** Since when a member has been reachable; undefined if it is not. */
+  activeSinceMs(id: bigint): MonotonicMs | undefined;
+  raftStatus(): RaftStatus;
+  /** `--strict-reconfig-check`: refuse changes that would cost the cluster its quorum. */
+  readonly strictReconfigCheck: boolean;
+  readonly learnersMax: number;
+}
+
+/** After this time a leader is removed even if it has not transferred leadership. */
+const relieveMs = 1_000;
+
+type Members = readonly ClusterMember[];
+
+/**
+ * Changes of the members. Everything that can be checked locally is checked before a change is proposed; whether it fits the membership is
+ * decided when it is applied. All methods resolve with the members after the change, or reject with an `EtcdError`.
+ */
+export class MemberChanges {
+  readonly #modules: ChangeModules;
+
+  constructor(modules: ChangeModules) {
+    this.#modules = modules;
+  }
+
+  async list({ linearizable }: { readonly linearizable: boolean }): Promise<Members> {
+    if (linearizable) await this.#modules.barrier.wait();
+    return this.#modules.cluster.members();
+  }
+
+  /** See `Cluster.isRemoved`. */
+  wasRemoved(id: bigint): boolean {
+    return this.#modules.cluster.isRemoved(id);
+  }
+
+  async add(request: {
+    readonly peerUrls: readonly string[];
+    readonly isLearner: boolean;
+  }): Promise<{ readonly member: ClusterMember; readonly members: Members }> {
+    const { cluster, clock, sha1, strictReconfigCheck, learnersMax } = this.#modules;
+    const { isLearner } = request;
+    const peerUrls = parsePeerUrls(request.peerUrls);
+    if (strictReconfigCheck) checkAddition(cluster.members(), { isLearner, reach: this.#reach() });
+    const unixSeconds = Math.floor(clock.wallMs() / 1_000);
+    const id = computeMemberId({ peerUrls, unixSeconds }, sha1);
+    const member = { id, name: "", peerUrls, clientUrls: [], isLearner };
+    const change = { kind: "add", member, ...(isLearner && { learnersMax }) } as const;
+    return { member, members: await this.#propose(change) };
+  }
+
+  async remove(id: bigint): Promise<Members> {
+    const { cluster, strictReconfigCheck } = this.#modules;
+    if (strictReconfigCheck) checkRemoval(cluster.members(), { id, reach: this.#reach() });
+    checkNotLastVoter(cluster.members(), id);
+    await this.#relieve(id);
+    return this.#propose({ kind: "remove", id });
+  }
+
+  /** A leader transfers leadership before it is removed: otherwise the others would wait for an election timeout. */
+  async #relieve(id: bigint): Promise<void> {
+    const { ownId, cluster, leaderWatch, transfer, activeSinceMs } = this.#modules;
+    if (leaderWatch.leader !== id) return;
+    const members = (): Members => cluster.members().filter((member) => member.id !== id);
+    const isOwnFit = members().some((member) => member.id === ownId && !member.isLearner);
+    const successor = isOwnFit ? ownId : longestConnected({ ownId, members, activeSinceMs });
+    if (successor === undefined) return;
+    transfer(successor);
+    await leaderWatch.until((leader) => leader !== id && leader !== 0n, relieveMs);
+  }
+
+  /** The URLs are kept in the given order. (etcd does not check them, and crashes on an invalid one.) */
+  async update(id: bigint, peerUrls: readonly string[]): Promise<Members> {
+    const member = this.#modules.cluster.members().find((one) => one.id === id);
+    const urls = peerUrls.map((url) => url.trim());
+    if (!arePeerUrls(urls)) throw etcdError(member ? "MemberBadURLs" : "MemberNotFound");
+    const isLearner = member?.isLearner ?? false;
+    return this.#propose({ kind: "update", id, peerUrls: urls, isLearner });
+  }
+
+  /** Only the leader knows the progress of a learner: others forward the promotion to it, with the client's token. */
+  promote(id: bigint, token?: string): Promise<Members> {
+    const { leaderQuestions, queries, barrier } = this.#modules;
+    return leaderQuestions.ask({
+      what: "promotion of a learner",
+      here: () => this.#promoteHere(id),
+      there: async (member) => {
+        await queries.promote(member, id, token);
+        await barrier.wait();
+        return this.#modules.cluster.members();
+      },
+      isFinal: (error) => isFinalOnPromotion(error),
+    });
+  }
+
+  /** `promote` on behalf of another member. @throws {EtcdError} also NotLeader */
+  async promoteForPeer(id: bigint): Promise<Members> {
+    const members = await this.#promoteHere(id);
+    if (members === undefined) throw etcdError("NotLeader");
+    return members;
+  }
+
+  /** undefined if this member is not the leader. */
+  async #promoteHere(id: bigint): Promise<Members | undefined> {
+    const { metrics } = this.#modules;
+    try {
+      if (!this.#mayPromote(id)) return undefined;
+      const members = await this.#propose({ kind: "promote", id });
+      metrics.etcd_server_learner_promote_successes.inc();
+      return members;
+    } catch (error) {
+      const reason = error instanceof Error ? error.message : String(error);
+      metrics.etcd_server_learner_promote_failures.labels(reason).inc();
+      throw error;
+    }
+  }
+
+  /** False if only the leader can decide. @throws {EtcdError} MemberNotFound, LearnerNotReady, MemberNotEnoughStarted */
+  #mayPromote(id: bigint): boolean {
+    const { raftStatus, cluster, ownId, strictReconfigCheck } = this.#modules;
+    const { role, followers } = raftStatus();
+    if (role !== "leader") return false;
+    const learner = followers.find((follower) => follower.id === id);
+    if (learner === undefined) throw etcdError("MemberNotFound");
+    const leader = followers.find((follower) => follower.id === ownId);
+    const match = { learner: learner.match, leader: leader?.match ?? 0 };
+    if (!isLearnerReady(match)) throw etcdError("LearnerNotReady");
+    if (strictReconfigCheck) checkPromotion(cluster.members());
+    return true;
+  }
+
+  #reach(): ReachableMembers {
+    const { cluster, clock, ownId, activeSinceMs } = this.#modules;
+    const nowMs = clock.monotonicMs();
+    const active = new Set<bigint>();
+    const connected = new Set<bigint>();
+    for (const { id } of cluster.members()) {
+      const sinceMs = activeSinceMs(id);
+      if (sinceMs === undefined) continue;
+      active.add(id);
+      if (nowMs - sinceMs >= healthIntervalMs) connected.add(id);
+    }
+    return { ownId, active, connected };
+  }
+
+  async #propose(change: ConfigurationChange): Promise<Members> {
+    const members = await this.#modules.proposer.confChange((id) => encodeConfChange(change, id));
+    return members as Members;
+  }
+}
+
+/** The error is the leader's decision, not a failure to reach it. */
+function isFinalOnPromotion({ kind }: EtcdError): boolean {
+  return kind !== "NotLeader" && kind !== "NoLeader" && kind !== "Stopped";
+}

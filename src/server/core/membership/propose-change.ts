@@ -1,0 +1,40 @@
+import {
+  encodeClusterChange,
+  encodeV2Change,
+  has34,
+  isDecided,
+  type StatedChange,
+} from "../../../store/membership/index.ts";
+import { proposeHidden, type V2Proposer } from "../consensus/hidden-v2.ts";
+import type { ChangeForm } from "./cluster.ts";
+
+export type ChangeProposer = V2Proposer;
+
+/**
+ * Upstream 3.4 panics on the new form and 3.7.1 on the old one. While the version is undecided, a member that has not started yet may be
+ * either, so only appliances are told; `Restating` tells the others later. A new version is judged by itself: all members run at least that.
+ */
+export function formFor(change: StatedChange, clusterVersion: string | undefined): ChangeForm {
+  const version = change.kind === "version" ? change.version : clusterVersion;
+  if (!isDecided(version)) return "hidden";
+  return has34(version) ? "old" : "new";
+}
+
+/**
+ * Proposes a member's attributes, or the cluster's version, in a form that no member fails on.
+ * @param clusterVersion - must be current: a member that is still catching up knows an earlier one
+ */
+export function proposeChange(
+  proposer: ChangeProposer,
+  change: StatedChange,
+  clusterVersion: string | undefined,
+): Promise<unknown> {
+  switch (formFor(change, clusterVersion)) {
+    case "new":
+      return proposer.request(encodeClusterChange(change));
+    case "old":
+      return proposer.v2Request(encodeV2Change(change));
+    case "hidden":
+      return proposeHidden(proposer, encodeV2Change(change));
+  }
+}

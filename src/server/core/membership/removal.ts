@@ -1,0 +1,36 @@
+import type { Clock, Logger, Timer } from "../../../platform/base/index.ts";
+
+/** Time for the others to learn of the removal before the member stops (etcd: stopWithDelay). */
+const delayMs = 1_000;
+
+export const removedText = "the member has been permanently removed from the cluster";
+
+/** Ends a member that was removed from the cluster. */
+export class Removal {
+  readonly #clock: Clock;
+  readonly #logger: Logger;
+  readonly #due = Promise.withResolvers<void>();
+  #timer: Timer | undefined;
+
+  constructor(clock: Clock, logger: Logger) {
+    this.#clock = clock;
+    this.#logger = logger;
+  }
+
+  /** Resolves when the member must stop. */
+  get due(): Promise<void> {
+    return this.#due.promise;
+  }
+
+  /** This member has applied its removal, or another one has reported it. */
+  begin(): void {
+    if (this.#timer !== undefined) return;
+    this.#logger.error(removedText, { "stops-in-ms": delayMs });
+    this.#logger.warn("data-dir used by this member must be removed");
+    this.#timer = this.#clock.after(delayMs, () => this.#due.resolve());
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+}

@@ -1,0 +1,118 @@
+import type { Clock, Logger, Timer } from "../../../platform/base/index.ts";
+import { isKnownToAll } from "../../../store/apply/index.ts";
+import {
+  isDowngraded,
+  type MemberVersion,
+  nextClusterVersion,
+} from "../../../store/membership/index.ts";
+import { membershippb } from "../../../wire/protobuf/index.ts";
+import type { ReadBarrier } from "../consensus/read-barrier.ts";
+import type { Cluster } from "./cluster.ts";
+import type { Downgrades } from "./downgrades.ts";
+import { type VersionSources, versionsOfMembers } from "./member-versions.ts";
+import { type ChangeProposer, proposeChange } from "./propose-change.ts";
+
+const { DowngradeInfoSetRequest } = membershippb;
+
+interface MonitorModules extends VersionSources {
+  readonly cluster: Cluster;
+  readonly raft: { readonly isLeader: boolean; readonly term: number };
+  readonly proposer: ChangeProposer;
+  readonly barrier: Pick<ReadBarrier, "wait">;
+  readonly downgrades: Pick<Downgrades, "cancel">;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Interval for checking the members' versions (etcd: monitorVersionInterval). */
+export const versionIntervalMs = 4_000;
+
+/** The leader monitors the members' versions: it sets the cluster's version, and ends a completed downgrade. */
+export class VersionMonitor {
+  readonly #modules: MonitorModules;
+  #timer: Timer | undefined;
+  #looking = false;
+  #checkedTerm = 0;
+  #isNewsSince = false;
+  #stopped = false;
+
+  constructor(modules: MonitorModules) {
+    this.#modules = modules;
+    // A member may have started another version, or is about to.
+    modules.cluster.onChange((event) => {
+      const isNews = event === "publication" || event === "downgrade";
+      if (isNews && modules.raft.isLeader) this.lookNow();
+    });
+  }
+
+  /** Call this when this member becomes the leader. */
+  lookNow(): void {
+    this.#timer?.cancel();
+    void this.#look().then(() => this.#arm());
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#timer?.cancel();
+  }
+
+  #arm(): void {
+    this.#timer?.cancel();
+    if (this.#stopped || !this.#modules.raft.isLeader) return;
+    this.#timer = this.#modules.clock.after(versionIntervalMs, () => this.lookNow());
+  }
+
+  async #look(): Promise<void> {
+    this.#isNewsSince = this.#looking;
+    if (this.#looking) return;
+    this.#looking = true;
+    try {
+      await this.#catchUp();
+      const members = await versionsOfMembers(this.#modules);
+      const servers = members.map((member) => member?.server);
+      if (this.#stopped || !this.#modules.raft.isLeader) return;
+      await this.#setVersion(servers);
+      await this.#endDowngrade(members);
+    } catch (error) {
+      if (this.#stopped) return;
+      const reason = error instanceof Error ? error.message : String(error);
+      this.#modules.logger.warn("failed to update cluster version", { error: reason });
+    } finally {
+      this.#looking = false;
+    }
+    if (this.#isNewsSince && !this.#stopped) await this.#look();
+  }
+
+  /** A new leader may not have applied the entries that set the version or added a member. */
+  async #catchUp(): Promise<void> {
+    const { barrier, raft } = this.#modules;
+    const { term } = raft;
+    if (term !== this.#checkedTerm) await barrier.wait();
+    this.#checkedTerm = term;
+  }
+
+  async #setVersion(servers: readonly (string | undefined)[]): Promise<void> {
+    const { cluster, proposer, logger } = this.#modules;
+    const { clusterVersion, downgrade } = cluster.versions;
+    const next = nextClusterVersion({ clusterVersion, downgrade, servers });
+    if (next === undefined) return;
+    if (clusterVersion === undefined) {
+      logger.info("setting up initial cluster version", { "cluster-version": next });
+    } else {
+      logger.info("updating cluster version", { from: clusterVersion, to: next });
+    }
+    await proposeChange(proposer, { kind: "version", version: next }, clusterVersion);
+    logger.info("cluster version is updated", { "cluster-version": next });
+  }
+
+  async #endDowngrade(members: readonly (MemberVersion | undefined)[]): Promise<void> {
+    const { cluster, downgrades, logger } = this.#modules;
+    const { clusterVersion, downgrade } = cluster.versions;
+    const downgradeInfoSet = DowngradeInfoSetRequest.create();
+    // Members of 3.4 do not support downgrades, and cannot be told that one has ended.
+    if (!isKnownToAll({ downgradeInfoSet }, clusterVersion)) return;
+    if (!isDowngraded(downgrade, members)) return;
+    logger.info("the cluster has been downgraded", { "cluster-version": clusterVersion });
+    await downgrades.cancel();
+  }
+}

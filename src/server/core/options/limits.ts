@@ -1,0 +1,85 @@
+import { assert } from "../../../platform/base/index.ts";
+
+/** Time limit for a request's entry to be applied, in addition to two election timeouts (etcd: 5 s). */
+export const requestTimeoutBaseMs = 5_000;
+
+/**
+ * Entries that may be committed but not yet applied before a leader refuses new proposals (etcd: maxGapBetweenApplyAndCommitIndex, on
+ * every member). A follower is often that far behind, whenever its disk was a moment slower than the others'. Its proposals wait at the
+ * leader, so its clients are served a little later, not refused.
+ */
+export const applyLagEntriesMax = 5_000;
+
+/** Proposals waiting for their result. etcd has no such limit; above it clients get "too many requests". */
+export const pendingProposalsMax = 200_000;
+/** Bytes of proposals waiting for their result, so that many large requests cannot fill the memory. */
+export const pendingProposalBytesMax = 256 * 1024 * 1024;
+
+/** Requests that may wait for a leader; each holds its bytes meanwhile. */
+export const leaderlessRequestsMax = 1_000;
+
+/** How long one turn of the apply loop may hold the event loop. */
+export const applySliceMs = 5;
+
+/** Keys that a request deletes before the event loop gets its turn: less than a millisecond. */
+export const stepKeysDefault = 1_000;
+
+/** An entry that is still being applied after this time is logged. */
+export const longEntryMs = 2_000;
+
+/** If no committed entry, or step of one, was applied for this long, the member is stuck, and the watchdog may restart it. */
+export const applyStallMaxMs = 60_000;
+/** A log write that takes longer is considered stuck. Slow disks take seconds at worst. */
+export const walWriteMaxMs = 60_000;
+
+/** Forwarded requests of other members held while there is no leader to take them: bytes and time. */
+export const heldProposalBytesMax = 32 * 1024 * 1024;
+export const heldProposalMaxMs = 5_000;
+
+/** gRPC's overhead in addition to the request limit (etcd: grpcOverheadBytes). */
+export const grpcOverheadBytes = 512 * 1024;
+
+/**
+ * Bytes of entries that a follower accepts while one write of its log is in progress; more are dropped, and the leader sends them again.
+ * Otherwise a full or slow disk would fill the memory: a leader sends up to 512 MiB ahead.
+ */
+export const unwrittenBytesMax = 64 * 1024 * 1024;
+
+/**
+ * Bytes of raft log entries in memory, whatever their number, before the older half is dropped and a snapshot taken. etcd has no such
+ * limit: its 105,000 entries may have 1.5 MB each.
+ */
+export const logBytesMax = 256 * 1024 * 1024;
+/** The same while a member that receives a snapshot still needs the entries after it. */
+export const heldLogBytesMax = 512 * 1024 * 1024;
+
+/**
+ * Concurrent snapshots for clients; etcd has no such limit. Each keeps a view of the store open, and uses some 8 MB of memory
+ * including data in transit.
+ */
+export const clientSnapshotsMax = 4;
+/** How long preparing a client's snapshot may hold the event loop at a time. */
+export const clientSnapshotSliceMs = 1;
+/** Pause between two chunks while there are writes: 1 GB then takes some 27 s, and 4 s without writes. */
+export const clientSnapshotRestMs = 4;
+
+/**
+ * Under load, a follower whose own clients do not wait for a commit index learns it at the latest after this time, if no append carries
+ * it before. Its watchers and serializable readers may be behind by as much.
+ */
+export const commitNewsMaxMs = 2;
+
+/** Interval for checking leases, and maximum number revoked per pass (etcd: lessor). */
+export const leaseExpiryIntervalMs = 500;
+export const leaseRevokesPerPassMax = 500;
+export const leaseRevokesInFlightMax = 16;
+
+/** TTL of a lock or election session created for a client without a lease (etcd: 60 s). */
+export const sessionLeaseTtlSeconds = 60n;
+
+assert(leaseRevokesInFlightMax <= leaseRevokesPerPassMax, "a pass fills the revoke window");
+assert(logBytesMax < heldLogBytesMax, "a log that is held may grow further");
+
+/** Size of upstream etcd's file without keys: five pages, one of them free. Smaller stores report the same size. */
+export const emptyStoreBytes = 5 * 4096;
+export const emptyStoreInUseBytes = 4 * 4096;

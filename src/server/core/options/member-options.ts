@@ -1,0 +1,73 @@
+import type { ClusterMember } from "../../../store/membership/index.ts";
+
+/** The options of a member; see the settings of the same names. Sizes are bytes, times milliseconds. */
+export interface MemberOptions {
+  readonly name: string;
+  readonly initialCluster: readonly InitialMember[];
+  readonly initialClusterToken: string;
+  /** The running cluster, for a member without data that joins it. Otherwise the member starts a new cluster. */
+  readonly join?: JoinedCluster;
+  /** The other members are lost: this one continues alone. Its peer URLs are only used if its own log does not contain it. */
+  readonly forceNewCluster?: { readonly peerUrls: readonly string[] };
+  readonly advertiseClientUrls: readonly string[];
+  readonly heartbeatIntervalMs: number;
+  readonly electionTimeoutMs: number;
+  readonly preVote: boolean;
+  /** The first election after a restart need not wait for a full timeout. */
+  readonly initialElectionTickAdvance: boolean;
+  readonly snapshotEntries: number;
+  /** Size of the entries in one message between members. @default 1 MiB, as in etcd */
+  readonly messageBytesMax?: number;
+  /** Entries kept in memory after a snapshot, for slow followers. */
+  readonly catchUpEntries: number;
+  readonly snapshotsKept: number;
+  readonly walsKept: number;
+  readonly quotaBytes: number;
+  readonly requestBytesMax: number;
+  readonly txnOperationsMax: number;
+  readonly backendBatchIntervalMs: number;
+  readonly backendBatchEntries: number;
+  readonly autoCompaction: CompactionPolicy;
+  /** Keys that a request deletes before other work gets its turn. @default 1,000 */
+  readonly stepKeys?: number;
+  readonly compactionBatchRecords: number;
+  readonly compactionPauseMs: number;
+  readonly watchProgressNotifyMs: number;
+  readonly warnApplyMs: number;
+  readonly pageCacheBytesMax: number;
+  readonly leaseCheckpoint: boolean;
+  readonly leaseCheckpointPersist: boolean;
+  /** Refuses changes of membership that would cost the cluster its quorum. */
+  readonly strictReconfigCheck: boolean;
+  /** Must be the same on all members: each decides whether one more fits. */
+  readonly learnersMax: number;
+  /** Compares this member's data with the others' before it serves clients. */
+  readonly initialCorruptCheck: boolean;
+  /** Interval at which the leader compares the data, and the hashes of compactions; 0: never. */
+  readonly corruptCheckMs: number;
+  readonly compactHashCheckMs: number;
+  readonly version: string;
+}
+
+interface InitialMember {
+  readonly name: string;
+  readonly peerUrls: readonly string[];
+}
+
+/** A running cluster as its members see it, including the joining member. */
+export interface JoinedCluster {
+  readonly clusterId: bigint;
+  /** The identifier that the cluster gave to the joining member. */
+  readonly memberId: bigint;
+  readonly members: readonly ClusterMember[];
+}
+
+/**
+ * Automatic compaction (`--auto-compaction-mode`, `--auto-compaction-retention`).
+ * - periodic: keep the last `periodMs` of history.
+ * - revision: keep the last `revisions` revisions.
+ */
+export type CompactionPolicy =
+  | { readonly kind: "off" }
+  | { readonly kind: "periodic"; readonly periodMs: number }
+  | { readonly kind: "revision"; readonly revisions: number };

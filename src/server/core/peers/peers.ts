@@ -1,0 +1,127 @@
+import type { Clock, MonotonicMs } from "../../../platform/base/index.ts";
+import type { Message, RaftError, RaftNode, ReceivedMessage } from "../../../raft/index.ts";
+import type { PeerHandler, PeerQueries, PeerTransport, SnapshotBody } from "../../peer/index.ts";
+import type { RaftLoop } from "../consensus/raft-loop.ts";
+import type { Cluster } from "../membership/cluster.ts";
+import type { MemberIdentity } from "../options/member-world.ts";
+import { AppendStats } from "./append-stats.ts";
+import { Inbox } from "./inbox.ts";
+import { Roster } from "./roster.ts";
+
+/** Requests of other members besides consensus messages. */
+export type PeerServices = Pick<
+  PeerHandler,
+  | "isRemoved"
+  | "membersJson"
+  | "clusterVersion"
+  | "serverVersion"
+  | "storageVersion"
+  | "downgradeEnabled"
+  | "renewLease"
+  | "leaseTimeToLive"
+  | "promote"
+  | "hashKv"
+  | "state"
+  | "copyStore"
+>;
+
+interface PeersModules {
+  readonly identity: MemberIdentity;
+  readonly raft: RaftNode;
+  readonly loop: RaftLoop;
+  readonly cluster: Cluster;
+  readonly clock: Clock;
+  readonly services: PeerServices;
+  connect(own: MemberIdentity, handler: PeerHandler): PeerTransport;
+  receiveSnapshot: PeerHandler["receiveSnapshot"];
+  gone: PeerHandler["gone"];
+  /** The cluster has removed this member. */
+  removed(): void;
+  failed(error: RaftError): void;
+}
+
+/** A member's connection to the others, between the transport and the consensus core. */
+export class Peers {
+  readonly stats: AppendStats;
+  readonly #modules: PeersModules;
+  readonly #inbox: Inbox;
+  readonly #transport: PeerTransport;
+  readonly #roster: Roster;
+
+  constructor(modules: PeersModules) {
+    this.#modules = modules;
+    this.stats = new AppendStats(modules.clock);
+    const { identity, cluster } = modules;
+    this.#inbox = new Inbox(modules);
+    this.#transport = modules.connect(identity, this.#handler());
+    this.#roster = new Roster({
+      transport: this.#transport,
+      cluster,
+      ownId: identity.memberId,
+    });
+  }
+
+  get queries(): PeerQueries {
+    return this.#transport.queries;
+  }
+
+  activeSinceMs(id: bigint): MonotonicMs | undefined {
+    return this.#transport.activeSinceMs(id);
+  }
+
+  send(messages: readonly Message[]): void {
+    this.stats.send(messages);
+    this.#transport.send(messages);
+  }
+
+  takesFiles(id: bigint): boolean {
+    return this.#transport.takesFiles(id);
+  }
+
+  sendSnapshot(message: Message, body: SnapshotBody): void {
+    this.#transport.sendSnapshot(message, body);
+  }
+
+  /** Handles a message that did not arrive through the transport's `receive`. */
+  deliver(message: ReceivedMessage): void {
+    this.#inbox.receive(message);
+  }
+
+  /** Call this when there may be a leader that accepts proposals. */
+  retryHeld(): void {
+    this.#inbox.retryHeld();
+  }
+
+  /** Call this at the start and whenever the configuration may have changed. */
+  membersChanged(): void {
+    this.#roster.update();
+  }
+
+  async stop(): Promise<void> {
+    this.#inbox.stop();
+    await this.#transport.stop();
+  }
+
+  #handler(): PeerHandler {
+    const { raft, loop, services, receiveSnapshot, gone, removed } = this.#modules;
+    return {
+      ...services,
+      receive: (message) => {
+        this.stats.receive(message);
+        this.#inbox.receive(message);
+      },
+      receiveSnapshot,
+      unreachable: (id) => {
+        this.stats.unreachable(id);
+        raft.reportUnreachable(id);
+        loop.poke();
+      },
+      gone,
+      snapshotSent: (id, ok) => {
+        raft.reportSnapshot(id, ok);
+        loop.poke();
+      },
+      removed,
+    };
+  }
+}

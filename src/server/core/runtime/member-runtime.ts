@@ -1,0 +1,394 @@
+import { etcdError } from "../../../platform/base/index.ts";
+import { noMember, type RaftNode } from "../../../raft/index.ts";
+import { mayPropose } from "../../../store/apply/index.ts";
+import { createWatchHub, type WatchHub } from "../../../store/watch/index.ts";
+import { Proposals } from "../consensus/proposals.ts";
+import { Proposer } from "../consensus/proposer.ts";
+import { RaftLoop } from "../consensus/raft-loop.ts";
+import { createRaft, raftView, readIndexSource } from "../consensus/raft-view.ts";
+import { ReadBarrier } from "../consensus/read-barrier.ts";
+import { RequestIds } from "../consensus/request-id.ts";
+import { Ticker } from "../consensus/ticker.ts";
+import { DiskState } from "../health/disk-state.ts";
+import { Leadership } from "../leadership/leadership.ts";
+import type { Member } from "../member/member.ts";
+import { peerServices } from "../member/peer-services.ts";
+import { findOldestVersion } from "../membership/member-versions.ts";
+import { Publishing } from "../membership/publishing.ts";
+import { Removal } from "../membership/removal.ts";
+import { requestTimeoutBaseMs } from "../options/limits.ts";
+import type { MemberOptions } from "../options/member-options.ts";
+import { Peers } from "../peers/peers.ts";
+import { SnapshotTraffic } from "../snapshots/snapshot-traffic.ts";
+import { AppliedWait } from "../state-machine/applied-wait.ts";
+import { ApplyMeter } from "../state-machine/apply-meter.ts";
+import { EntryApplier } from "../state-machine/entry-applier.ts";
+import { Upkeep } from "../upkeep/upkeep.ts";
+import { hashForStore } from "../users/member-users.ts";
+import { V2Expiry } from "../v2/expiry.ts";
+import { ClusterCare } from "./cluster-care.ts";
+import { Consequences } from "./consequences.ts";
+import { createMember } from "./create-member.ts";
+import { registerMemberMetrics } from "./member-metrics.ts";
+import type { RuntimeModules } from "./runtime-modules.ts";
+
+export interface RunningMember {
+  readonly member: Member;
+  /** Resolves once the member is published and can serve clients. */
+  readonly ready: Promise<void>;
+  /** Resolves if the member must stop because it was removed from the cluster. */
+  readonly removed: Promise<void>;
+  /** Acknowledges nothing from now on; everything acknowledged before is on disk when it resolves. */
+  stop(): Promise<void>;
+}
+
+/** Connects a member's parts and takes them down again. The work is in their own files. */
+export class MemberRuntime {
+  readonly #options: MemberOptions;
+  readonly #modules: RuntimeModules;
+  readonly #consequences = new Consequences();
+  readonly #timeoutMs: number;
+  readonly #ids: RequestIds;
+  readonly #disk: DiskState;
+  readonly #raft: RaftNode;
+  readonly #loop: RaftLoop;
+  readonly #applier: EntryApplier;
+  readonly #barrier: ReadBarrier;
+  readonly #proposer: Proposer;
+  readonly #proposals: Proposals;
+  readonly #snapshots: SnapshotTraffic;
+  readonly #hub: WatchHub;
+  readonly #upkeep: Upkeep;
+  readonly #leadership: Leadership;
+  readonly #member: Member;
+  readonly #peers: Peers;
+  readonly #appliedWait: AppliedWait;
+  readonly #care: ClusterCare;
+  readonly #ticker: Ticker;
+  readonly #removal: Removal;
+  readonly #v2Expiry: V2Expiry;
+  #stopping: Promise<void> | undefined;
+  #stopped = false;
+
+  /** Each part is created after those it needs. Events go through `#consequences`. */
+  constructor(options: MemberOptions, modules: RuntimeModules) {
+    const { clock, log, logger, state, metrics } = modules;
+    const { memberId: ownId } = log.identity;
+    this.#options = options;
+    this.#modules = modules;
+    this.#timeoutMs = requestTimeoutBaseMs + 2 * options.electionTimeoutMs;
+    this.#ids = new RequestIds(ownId, clock.wallMs());
+    this.#disk = new DiskState(logger);
+    state.backend.onDiskFull((error) => this.#disk.full("store", error));
+    this.#removal = new Removal(clock, logger);
+    this.#appliedWait = new AppliedWait(clock, log.persisted.applied);
+    this.#raft = createRaft(options, modules);
+    this.#loop = new RaftLoop({ raft: this.#raft, wal: log.wal, clock, logger });
+    this.#barrier = this.#createBarrier();
+    this.#peers = this.#createPeers();
+    this.#leadership = this.#createLeadership();
+    this.#proposals = new Proposals({
+      clock,
+      timeoutError: (startedMs) => this.#leadership.timeoutError(startedMs),
+      lost: (proposal) => this.#consequences.proposalLost(proposal),
+    });
+    this.#applier = this.#createApplier();
+    this.#proposer = this.#createProposer();
+    this.#snapshots = this.#createSnapshots();
+    this.#hub = this.#createHub();
+    this.#member = createMember(options, {
+      ...modules,
+      raft: this.#raft,
+      view: raftView(this.#raft, this.#applier),
+      loop: this.#loop,
+      applier: this.#applier,
+      failed: this.#fail,
+      proposer: this.#proposer,
+      barrier: this.#barrier,
+      ids: this.#ids,
+      leadership: this.#leadership,
+      peers: this.#peers,
+      oldestVersion: this.#oldestVersion,
+      appliedWait: this.#appliedWait,
+      hub: this.#hub,
+      disk: this.#disk,
+      timeoutMs: this.#timeoutMs,
+    });
+    this.#upkeep = new Upkeep(options, {
+      state,
+      hub: this.#hub,
+      clock,
+      logger,
+      metrics: metrics.etcd,
+      member: this.#member,
+      failed: this.#fail,
+    });
+    this.#care = new ClusterCare(options, {
+      ...modules,
+      ownId,
+      member: this.#member,
+      proposer: this.#proposer,
+      barrier: this.#barrier,
+      queries: this.#peers.queries,
+    });
+    this.#v2Expiry = new V2Expiry({
+      ...modules,
+      raft: this.#member.raft,
+      proposer: this.#proposer,
+      oldestVersion: this.#oldestVersion,
+    });
+    this.#ticker = new Ticker(clock, {
+      intervalMs: options.heartbeatIntervalMs,
+      tick: () => this.#tick(),
+    });
+    this.#connect(ownId);
+    registerMemberMetrics(metrics.etcd, {
+      member: this.#member,
+      hub: this.#hub,
+      proposals: this.#proposals,
+      barrier: this.#barrier,
+      state,
+      version: options.version,
+    });
+  }
+
+  /** Connects raft's decisions to the parts that carry them out. */
+  #connect(ownId: bigint): void {
+    this.#loop.connect({
+      send: (messages) => this.#peers.send(messages),
+      sendSnapshot: (message) => this.#snapshots.send(message),
+      saveSnapshot: (snapshot) => this.#snapshots.save(snapshot),
+      restoreSnapshot: (snapshot) => this.#snapshots.restore(snapshot),
+      commit: (entries) => this.#applier.enqueue(entries),
+      readAt: (index, context) => this.#barrier.confirmed(index, context),
+      roleChanged: (role) => this.#consequences.roleChanged(role),
+      diskFull: (error) => this.#disk.full("log", error),
+      diskFailed: this.#fail,
+    });
+    this.#consequences.connect({
+      ownId,
+      raft: this.#raft,
+      loop: this.#loop,
+      state: this.#modules.state,
+      cluster: this.#modules.cluster,
+      applier: this.#applier,
+      barrier: this.#barrier,
+      proposals: this.#proposals,
+      proposer: this.#proposer,
+      snapshots: this.#snapshots,
+      upkeep: this.#upkeep,
+      leadership: this.#leadership,
+      appliedWait: this.#appliedWait,
+      peers: this.#peers,
+      care: this.#care,
+      removal: this.#removal,
+      v2Expiry: this.#v2Expiry,
+    });
+  }
+
+  #tick(): void {
+    this.#raft.tick();
+    this.#leadership.tick();
+    // After a failed transfer the leader accepts proposals again without an election.
+    if (this.#raft.canPropose) this.#consequences.retryProposals();
+    this.#loop.poke();
+  }
+
+  #createBarrier(): ReadBarrier {
+    const { clock, log } = this.#modules;
+    const isAlone = (): boolean => this.#consequences.isLoneVoter;
+    const source = readIndexSource(this.#raft, { loop: this.#loop, isAlone, failed: this.#fail });
+    return new ReadBarrier(source, {
+      clock,
+      timeoutMs: this.#timeoutMs,
+      applied: log.persisted.applied,
+      nextId: () => this.#ids.next(),
+    });
+  }
+
+  /** Other members reach this one only once it has started: the services for them are created after the link. */
+  #createPeers(): Peers {
+    const { cluster, log, clock, connect } = this.#modules;
+    return new Peers({
+      identity: log.identity,
+      raft: this.#raft,
+      loop: this.#loop,
+      clock,
+      cluster,
+      services: peerServices({ member: () => this.#member, cluster }),
+      connect,
+      receiveSnapshot: (message, body) => this.#snapshots.receive(message, body),
+      gone: (id) => this.#consequences.memberGone(id),
+      removed: () => this.#removal.begin(),
+      failed: this.#fail,
+    });
+  }
+
+  #createLeadership(): Leadership {
+    const { log, state, cluster, clock, logger, metrics } = this.#modules;
+    return new Leadership(this.#options, {
+      ownId: log.identity.memberId,
+      raft: this.#raft,
+      state,
+      cluster,
+      clock,
+      logger,
+      metrics: metrics.etcd,
+      peers: this.#peers,
+      writingSinceMs: () => this.#loop.writingSinceMs,
+      diskTrouble: () => this.#disk.trouble,
+      poke: () => this.#loop.poke(),
+    });
+  }
+
+  #createApplier(): EntryApplier {
+    const { state, log, clock, logger, metrics, credentials } = this.#modules;
+    const { warnApplyMs } = this.#options;
+    const meter = new ApplyMeter({ metrics, clock, logger, warnApplyMs });
+    return new EntryApplier({
+      state,
+      proposals: this.#proposals,
+      clock,
+      logger,
+      hashPassword: (password) => hashForStore(credentials.passwords, password),
+      consistentIndex: state.backend.consistentIndex.index,
+      appliedIndex: log.persisted.applied,
+      hooks: {
+        confChange: (entry, isNew) => this.#consequences.confChange(entry, isNew),
+        applied: (index) => this.#consequences.applied(index),
+        spaceExhausted: () => this.#consequences.spaceExhausted(),
+        compacted: () => this.#consequences.compacted(),
+        failed: this.#fail,
+        took: (request, durationMs, refusal) => meter.took(request, durationMs, refusal),
+      },
+    });
+  }
+
+  #createProposer(): Proposer {
+    return new Proposer({
+      raft: this.#raft,
+      loop: this.#loop,
+      proposals: this.#proposals,
+      ids: this.#ids,
+      clock: this.#modules.clock,
+      requestBytesMax: this.#options.requestBytesMax,
+      timeoutMs: this.#timeoutMs,
+      diskTrouble: () => this.#disk.trouble,
+      isKnownToAll: (fields) => mayPropose(fields, this.#modules.cluster.version),
+      applied: () => this.#applier.applied,
+      failed: this.#fail,
+    });
+  }
+
+  #createSnapshots(): SnapshotTraffic {
+    return new SnapshotTraffic(this.#options, {
+      ...this.#modules,
+      raft: this.#raft,
+      applier: this.#applier,
+      peers: this.#peers,
+      replaceState: (loaded) => this.#consequences.stateReplaced(loaded),
+      poke: () => this.#loop.poke(),
+      failed: this.#fail,
+    });
+  }
+
+  #createHub(): WatchHub {
+    const { state, log } = this.#modules;
+    const hub = createWatchHub({
+      store: state.store,
+      identity: () => ({ ...log.identity, raftTerm: this.#raft.term }),
+      requestBytesMax: this.#options.requestBytesMax,
+      onLag: () => this.#consequences.watchersLag(),
+    });
+    state.onChanges((_revision, written) => {
+      if (written === undefined) hub.replaceStore(state.store);
+      else hub.notify(written);
+    });
+    return hub;
+  }
+
+  /** Call this before `start`. @throws {Error} if another member has different data */
+  async checkData(): Promise<void> {
+    this.#peers.membersChanged();
+    await this.#care.checkData();
+  }
+
+  start(): RunningMember {
+    const { cluster, log, clock, logger } = this.#modules;
+    this.#consequences.started();
+    this.#ticker.start();
+    this.#leadership.start();
+    this.#consequences.checkReplayed();
+    this.#loop.poke();
+    this.#upkeep.start();
+    this.#care.start();
+    const { name, advertiseClientUrls: clientUrls } = this.#options;
+    const { identity } = log;
+    const catchUp = async (): Promise<void> => {
+      // A read without a leader would count as slow or failed in the metrics.
+      const hasLeader = await this.#leadership.watch.until(
+        (id) => id !== noMember,
+        this.#timeoutMs,
+      );
+      if (!hasLeader) throw etcdError("NoLeader");
+      await this.#barrier.wait();
+    };
+    const modules = { cluster, identity, proposer: this.#proposer, catchUp, clock, logger };
+    const publishing = new Publishing(modules, { name, clientUrls });
+    const ready = this.#consequences.replayed.then(() => publishing.publish());
+    const { due: removed } = this.#removal;
+    return { member: this.#member, ready, removed, stop: () => this.#stop() };
+  }
+
+  #stop(): Promise<void> {
+    this.#stopping ??= this.#stopOnce();
+    return this.#stopping;
+  }
+
+  async #stopOnce(): Promise<void> {
+    await this.#leadership.stepDown();
+    this.#stopped = true;
+    const { log, state, indexFile } = this.#modules;
+    this.#ticker.stop();
+    this.#removal.stop();
+    this.#upkeep.stop();
+    this.#care.stop();
+    this.#v2Expiry.stop();
+    this.#leadership.stop();
+    this.#proposer.stop();
+    this.#barrier.stop();
+    this.#snapshots.stopSending();
+    const applied = this.#applier.stop();
+    await this.#loop.stop();
+    await this.#peers.stop();
+    await applied;
+    await this.#snapshots.stopReceiving();
+    this.#upkeep.stopCommits();
+    const { backend, store } = state;
+    // Otherwise this would wait forever for room on a full disk. The log has everything that the store lacks.
+    const wasFull = this.#disk.trouble !== undefined;
+    if (wasFull) await backend.close();
+    await this.#snapshots.settled();
+    await store.close();
+    if (!wasFull && this.#disk.trouble === undefined) {
+      await backend.commit({ sync: true });
+      await indexFile.save(store, backend.consistentIndex);
+    }
+    await backend.close();
+    await log.wal.close();
+  }
+
+  readonly #oldestVersion = (): Promise<string | undefined> =>
+    findOldestVersion({
+      cluster: this.#modules.cluster,
+      queries: this.#peers.queries,
+      activeSinceMs: (id) => this.#peers.activeSinceMs(id),
+    });
+
+  /** State or disk cannot be trusted: nothing more is acknowledged, and the process ends. */
+  readonly #fail = (error: unknown): void => {
+    if (this.#stopped) return;
+    this.#disk.failed(error);
+    this.#modules.fatal(error);
+  };
+}

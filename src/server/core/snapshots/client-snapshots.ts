@@ -1,0 +1,157 @@
+import type { Clock, MonotonicMs } from "../../../platform/base/index.ts";
+import type { ConfState } from "../../../raft/index.ts";
+import { clientError } from "../../../store/apply/index.ts";
+import type { BackendSnapshot, BucketEntry } from "../../../store/backend/index.ts";
+import { planStoreImage, type StoreImage } from "../../../store/snapshot/index.ts";
+import {
+  clientSnapshotRestMs,
+  clientSnapshotSliceMs,
+  clientSnapshotsMax,
+} from "../options/limits.ts";
+import type { LiveState } from "../state-machine/live-state.ts";
+
+interface ClientSnapshotsModules {
+  readonly state: LiveState;
+  readonly raft: { readonly confState: ConfState; readonly lastIndex: number };
+  readonly clock: Clock;
+}
+
+interface ClientSnapshotOptions {
+  /** Include the v2 store even if it has no keys. */
+  readonly withV2?: boolean;
+}
+
+/** A consistent copy of the store as a bbolt file, for a client. The caller must close it in any case. */
+export interface ClientSnapshot {
+  /**
+   * Opens a view of the store and plans the file. Resolves with its size in bytes.
+   * @throws {EtcdError | CorruptPageError | BackendError | BoltError} or AbandonedError when closed meanwhile
+   */
+  prepare(): Promise<number>;
+  /** The file, after `prepare`. Each chunk with its memory belongs to the caller. Yields in between. Rejects like `prepare`. */
+  chunks(): AsyncIterable<Buffer>;
+  /** Releases the view, also in the middle of `prepare` or `chunks`. */
+  close(): void;
+}
+
+/** Snapshots that clients download from this member. */
+export class ClientSnapshots {
+  readonly #modules: ClientSnapshotsModules;
+  #open = 0;
+
+  constructor(modules: ClientSnapshotsModules) {
+    this.#modules = modules;
+  }
+
+  /** Number of snapshots that are not closed yet. */
+  get openCount(): number {
+    return this.#open;
+  }
+
+  /** undefined: `clientSnapshotsMax` are open. */
+  open({ withV2 = false }: ClientSnapshotOptions = {}): ClientSnapshot | undefined {
+    if (this.#open === clientSnapshotsMax) return undefined;
+    this.#open++;
+    return new OpenSnapshot(this.#modules, withV2, () => {
+      this.#open--;
+    });
+  }
+}
+
+class AbandonedError extends Error {
+  override readonly name = "AbandonedError";
+}
+
+class OpenSnapshot implements ClientSnapshot {
+  readonly #modules: ClientSnapshotsModules;
+  readonly #closed: () => void;
+  readonly #withV2: boolean;
+  readonly #startMs: MonotonicMs;
+  #lastIndex: number;
+  #isClosed = false;
+  #image: StoreImage | undefined;
+
+  constructor(modules: ClientSnapshotsModules, withV2: boolean, closed: () => void) {
+    this.#modules = modules;
+    this.#withV2 = withV2;
+    this.#closed = closed;
+    this.#startMs = modules.clock.monotonicMs();
+    this.#lastIndex = modules.raft.lastIndex;
+  }
+
+  async prepare(): Promise<number> {
+    const { state, raft, clock } = this.#modules;
+    let confState = raft.confState;
+    try {
+      const store = await state.backend.snapshot(() => {
+        confState = raft.confState;
+      });
+      const snapshot = this.#whileOpen(store);
+      const image = await planStoreImage({
+        snapshot,
+        confState,
+        clock,
+        sliceMs: clientSnapshotSliceMs,
+        v2Store: this.#withV2 ? "always" : "with keys",
+      });
+      if (this.#isClosed) {
+        image.close();
+        throw new AbandonedError();
+      }
+      this.#image = image;
+      return image.sizeBytes;
+    } catch (error) {
+      throw clientError(error);
+    }
+  }
+
+  async *chunks(): AsyncGenerator<Buffer, void> {
+    try {
+      for await (const chunk of this.#image!.chunks()) {
+        yield chunk;
+        await this.#pause();
+      }
+    } catch (error) {
+      throw clientError(error);
+    }
+  }
+
+  /** If entries were applied since the last pause there are writes, which take precedence for a while. */
+  async #pause(): Promise<void> {
+    const { raft, clock } = this.#modules;
+    await clock.yield();
+    if (raft.lastIndex === this.#lastIndex) return;
+    this.#lastIndex = raft.lastIndex;
+    await new Promise<void>((resolve) => clock.after(clientSnapshotRestMs, resolve));
+  }
+
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#image?.close();
+    this.#closed();
+    const { state, clock } = this.#modules;
+    const seconds = (clock.monotonicMs() - this.#startMs) / 1_000;
+    state.metrics.etcd_disk_backend_snapshot_duration_seconds.observe(seconds);
+  }
+
+  /** Reading a large store takes seconds: clients that have disconnected are noticed meanwhile. */
+  #whileOpen(store: BackendSnapshot): BackendSnapshot {
+    const isClosed = (): boolean => this.#isClosed;
+    const pause = (): Promise<void> => this.#pause();
+    async function* watched(
+      entries: AsyncIterable<readonly BucketEntry[]>,
+    ): AsyncGenerator<readonly BucketEntry[], void> {
+      for await (const chunk of entries) {
+        if (isClosed()) throw new AbandonedError();
+        yield chunk;
+        await pause();
+      }
+    }
+    return {
+      consistentIndex: store.consistentIndex,
+      entries: (bucket) => watched(store.entries(bucket)),
+      close: () => store.close(),
+    };
+  }
+}

@@ -1,0 +1,142 @@
+// Creates a backend from a snapshot, to replace the running one.
+
+import type { Clock, Logger } from "../../../platform/base/index.ts";
+import type { Snapshot } from "../../../raft/index.ts";
+import type { Backend, BackendSuccessor } from "../../../store/backend/index.ts";
+import { decodeV2State, loadMembership } from "../../../store/membership/index.ts";
+import {
+  adoptMembers,
+  adoptV2,
+  importStore,
+  readPlace,
+  SnapshotRefusedError,
+} from "../../../store/snapshot/index.ts";
+import { hasV2Keys, loadV2Store, unixNs, v2IndexOf } from "../../../store/v2store/index.ts";
+import { type FileStreamRead, readFileStream } from "./read-file-stream.ts";
+import type { StoreFiles } from "./store-files.ts";
+
+interface SuccessorParts {
+  readonly snapshot: Snapshot;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/**
+ * Creates a successor from a store received as a bbolt file.
+ * @throws {SnapshotRefusedError | BoltError | RevisionPairError | MembershipFormatError} if it is damaged or not the
+ *   snapshot's, with nothing left of the successor
+ */
+export async function successorOfStoreFile(
+  backend: Backend,
+  parts: SuccessorParts & { readonly storeFiles: StoreFiles },
+): Promise<BackendSuccessor> {
+  const { snapshot, storeFiles, clock, logger } = parts;
+  return finished(await backend.successor(), parts, async (successor) => {
+    const { metadata } = snapshot;
+    const { file, close } = await storeFiles.open(metadata.index);
+    try {
+      // The v2 store is in the snapshot itself.
+      const leftOut = ["v2store"] as const;
+      await importStore({ file, metadata, backend: successor, clock, logger, leftOut });
+      await takeV2Store({ from: backend, to: successor }, { snapshot, clock, logger });
+    } finally {
+      await close();
+    }
+  });
+}
+
+/**
+ * Fills the v2 store from the snapshot. Upstream members from 3.6 on have none, and send one that only names the members: this member then
+ * keeps its own keys. In that case its v2 index is the higher one, as it also counts writes to keys.
+ */
+async function takeV2Store(
+  { from, to }: { readonly from: Backend; readonly to: Backend },
+  { snapshot, clock, logger }: SuccessorParts,
+): Promise<void> {
+  const nowNs = (): bigint => unixNs(clock);
+  const old = (await hasV2Keys(from)) ? await loadV2Store({ backend: from, nowNs }) : undefined;
+  const isWithoutKeys = snapshot.data.length > 0 && !decodeV2State(snapshot.data).hasCustomContent;
+  if (old !== undefined && isWithoutKeys && v2IndexOf(snapshot.data) < old.index) {
+    logger.warn("the leader has no v2 store: this member keeps its v2 keys");
+    for await (const pairs of from.entries("v2store")) {
+      for (const { key, value } of pairs) to.put("v2store", key, value);
+    }
+    return;
+  }
+  adoptV2(await loadV2Store({ backend: to, nowNs }), snapshot, logger);
+}
+
+/**
+ * Creates a successor from a store received as files of a database, with the snapshot that they belong to.
+ * @throws {SnapshotRefusedError | BackendError | MembershipFormatError} if it is damaged or not the snapshot's, with nothing
+ *   left of the successor
+ */
+export async function successorOfFiles(
+  backend: Backend,
+  { chunks, logger }: Pick<SuccessorParts, "logger"> & { readonly chunks: AsyncIterable<Buffer> },
+): Promise<FileStreamRead & { readonly successor: BackendSuccessor }> {
+  let read: FileStreamRead | undefined;
+  const successor = await backend.successor(async (files) => {
+    read = await readFileStream(chunks, files);
+  });
+  const { snapshot } = read!;
+  return {
+    ...read!,
+    successor: await finished(successor, { snapshot, logger }, async (received) => {
+      const { consistentIndex } = received;
+      const { index, term } = snapshot.metadata;
+      if (consistentIndex.index !== index || consistentIndex.term !== term) {
+        throw new SnapshotRefusedError(
+          `its store is at index ${consistentIndex.index} of term ${consistentIndex.term}, the snapshot at ${index} of ${term}`,
+        );
+      }
+    }),
+  };
+}
+
+/**
+ * Creates a successor from another member's store, received as a bbolt file without a snapshot. The file contains its log position.
+ * @throws {SnapshotRefusedError | BoltError | RevisionPairError | MembershipFormatError} if it is damaged or ends before `begin`,
+ *   with nothing left of the successor
+ */
+export async function successorOfOtherMember(
+  backend: Backend,
+  parts: Omit<SuccessorParts, "snapshot"> & {
+    readonly begin: number;
+    readonly storeFiles: StoreFiles;
+  },
+): Promise<BackendSuccessor> {
+  const { begin, storeFiles, clock, logger } = parts;
+  const successor = await backend.successor();
+  const { file, close } = await storeFiles.open(begin);
+  try {
+    const metadata = await readPlace(file);
+    if (metadata.index < begin) {
+      throw new SnapshotRefusedError(`its store ends at index ${metadata.index}, before ${begin}`);
+    }
+    await importStore({ file, metadata, backend: successor.backend, clock, logger });
+    return successor;
+  } catch (error) {
+    await successor.abandon().catch(() => undefined);
+    throw error;
+  } finally {
+    await close();
+  }
+}
+
+async function finished(
+  successor: BackendSuccessor,
+  { snapshot, logger }: Pick<SuccessorParts, "snapshot" | "logger">,
+  fill: (backend: Backend) => Promise<void>,
+): Promise<BackendSuccessor> {
+  const { backend } = successor;
+  try {
+    await fill(backend);
+    const membership = await loadMembership({ backend });
+    adoptMembers(membership, snapshot, logger);
+    return successor;
+  } catch (error) {
+    await successor.abandon().catch(() => undefined);
+    throw error;
+  }
+}

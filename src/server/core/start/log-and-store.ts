@@ -1,0 +1,118 @@
+// Checks that the log and the store of a data directory fit together before the member starts. The store is written after the log, so it
+// ends inside the log: after the snapshot that the log begins with, and not after the log's end.
+
+import type { Logger } from "../../../platform/base/index.ts";
+import {
+  asConfChangeV2,
+  type ConfState,
+  changeMembership,
+  confStateOf,
+  EntryType,
+  emptyConfState,
+  membershipFrom,
+  type PersistedState,
+} from "../../../raft/index.ts";
+import type { ConsistentIndex } from "../../../store/backend/index.ts";
+import { raftpb } from "../../../wire/protobuf/index.ts";
+import type { OpenedLog } from "../consensus/opened-log.ts";
+import { StartError } from "./start-error.ts";
+
+interface StoreSide {
+  /** The last log entry in the store. */
+  readonly consistentIndex: ConsistentIndex;
+  readonly storePath: string;
+  readonly logger: Logger;
+  /** The content of a snapshot besides the key space. */
+  v2State(): Buffer;
+  members(): StoreMembers;
+}
+
+/** The cluster's members according to the store. */
+type StoreMembers = readonly { readonly id: bigint; readonly isLearner: boolean }[];
+
+/**
+ * Makes sure that the log can bring the store up to date, and that the log can be continued.
+ *
+ * If a damaged tail was cut off, the store may already contain some of its entries. The log then continues after the store: a snapshot mark
+ * says that everything up to the store's index is in the store. Otherwise new entries would get indexes that count as applied. The lost
+ * entries may include changes of members, so the store determines the voters.
+ *
+ * @throws {StartError} If entries between the store's end and the log's beginning are missing.
+ */
+export async function reconcile(log: OpenedLog, store: StoreSide): Promise<OpenedLog> {
+  const { persisted } = log;
+  const { index } = store.consistentIndex;
+  const begin = persisted.snapshot?.metadata.index ?? 0;
+  if (index < begin) {
+    throw new StartError(
+      `Cannot start: the store at ${store.storePath} ends at the log's index ${index}, but the log begins behind index ${begin}; put the store back, or restore a snapshot into an empty directory`,
+    );
+  }
+  const end = begin + persisted.entries.length;
+  return index <= end ? withCommitOf(log, store.consistentIndex) : continueBehindStore(log, store);
+}
+
+/**
+ * Everything in the store was committed, even if a power cut lost the commit index. Otherwise a leader would have to commit it again before
+ * it could send its store to a member that is far behind, and might need that member for it.
+ */
+function withCommitOf(log: OpenedLog, { index, term }: ConsistentIndex): OpenedLog {
+  const { persisted } = log;
+  const { hardState, entries } = persisted;
+  const isOfLog = entries.some((entry) => entry.index === index && entry.term === term);
+  if (index <= hardState.commit || !isOfLog) return log;
+  return { ...log, persisted: { ...persisted, hardState: { ...hardState, commit: index } } };
+}
+
+async function continueBehindStore(log: OpenedLog, store: StoreSide): Promise<OpenedLog> {
+  const { wal, files, persisted } = log;
+  const { index, term } = store.consistentIndex;
+  store.logger.warn("the log ends before the store; continuing it after the store", {
+    "log-index": wal.lastIndex,
+    "store-index": index,
+  });
+  const confState = configurationOf(store.members());
+  const snapshot = { data: store.v2State(), metadata: { index, term, confState } };
+  const before = persisted.hardState;
+  // This member's vote in a term that is not in the log is unknown; but that election is over, as the term has entries.
+  const vote = term > before.term ? 0n : before.vote;
+  const hardState = { term: Math.max(term, before.term), vote, commit: index };
+  await files.save(snapshot);
+  await wal.saveSnapshot({ index, term, confState });
+  await wal.append({ entries: [], hardState });
+  // Without the commit index the mark would not count after a power cut.
+  await wal.sync();
+  return { ...log, persisted: { hardState, confState, snapshot, entries: [], applied: index } };
+}
+
+/** The configuration with the members of a store. */
+function configurationOf(members: StoreMembers): ConfState {
+  const idsOf = (areLearners: boolean): bigint[] =>
+    members.filter(({ isLearner }) => isLearner === areLearners).map(({ id }) => id);
+  const confState = { ...emptyConfState, voters: idsOf(false), learners: idsOf(true) };
+  return confStateOf(membershipFrom(confState));
+}
+
+/** Whether a change was applied or refused; `learners` are those before it. */
+type WasMade = (
+  change: raftpb.ConfChange,
+  of: { readonly index: number; readonly learners: readonly bigint[] },
+) => boolean;
+
+/** The configuration after all changes that are still in the log. */
+export function lastConfState({ confState, entries }: PersistedState, wasMade: WasMade): ConfState {
+  let membership = membershipFrom(confState);
+  for (const { type, data, index } of entries) {
+    if (type === EntryType.normal) continue;
+    if (type === EntryType.confChangeV2) {
+      const change = raftpb.ConfChangeV2.decode(data);
+      membership = changeMembership(membership, asConfChangeV2(change));
+      continue;
+    }
+    const change = raftpb.ConfChange.decode(data);
+    if (wasMade(change, { index, learners: [...membership.learners] })) {
+      membership = changeMembership(membership, asConfChangeV2(change));
+    }
+  }
+  return confStateOf(membership);
+}

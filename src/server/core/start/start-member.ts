@@ -1,0 +1,120 @@
+import { idText } from "../../../platform/base/index.ts";
+import { SimpleTokens } from "../../../store/auth/index.ts";
+import { rebuildV2 } from "../../../store/snapshot/index.ts";
+import { Cluster } from "../membership/cluster.ts";
+import type { MemberOptions } from "../options/member-options.ts";
+import type { MemberDirs, MemberWorld } from "../options/member-world.ts";
+import { MemberRuntime, type RunningMember } from "../runtime/member-runtime.ts";
+import type { RuntimeModules } from "../runtime/runtime-modules.ts";
+import { StoreFiles } from "../snapshots/store-files.ts";
+import { IndexFile } from "../state-machine/index-file.ts";
+import { LiveState } from "../state-machine/live-state.ts";
+import { loadState } from "../state-machine/load-state.ts";
+import { forceNewCluster } from "./force-new-cluster.ts";
+import { reconcile } from "./log-and-store.ts";
+import { expectedMembers, openMemberLog } from "./open-log.ts";
+import { openState } from "./open-state.ts";
+import { StartError } from "./start-error.ts";
+
+/**
+ * Starts a member from its data directory, or creates a new one: opens the log, loads the state, and applies the entries that the state
+ * does not include yet.
+ * @throws {WalCorruptionError | WalError | StartError | BackendError | CorruptPageError} naming what is damaged, with nothing changed
+ */
+export async function startMember(
+  options: MemberOptions,
+  world: MemberWorld,
+  dirs: MemberDirs,
+): Promise<RunningMember> {
+  const { clock, logger, disk } = world;
+  const metrics = world.metrics.etcd;
+  const found = await openMemberLog(options, world, dirs);
+  const storeFiles = new StoreFiles(disk, {
+    dir: dirs.snap,
+    clock,
+    onSync: (tookMs) => metrics.etcd_snap_db_fsync_duration_seconds.observe(tookMs / 1_000),
+  });
+  const load: RuntimeModules["load"] = (from, how) =>
+    loadState(from, { ...options, ...how, clock });
+  const indexFile = new IndexFile(disk, dirs.store, logger);
+  const loaded = await openState(found, {
+    backend: world.backend,
+    renewal: world.renewal,
+    storeFiles,
+    clock,
+    logger,
+    load: async (from) => {
+      const { pageCacheBytesMax } = options;
+      const savedIndex = await indexFile.take(from.consistentIndex);
+      const onIndexImageRefused = (reason: Error): void =>
+        logger.warn("the saved key index cannot be used", { reason: String(reason) });
+      return load(from, { pageCacheBytesMax, savedIndex, onIndexImageRefused });
+    },
+  });
+  const { backend } = loaded;
+  const { identity } = found;
+  const cluster = new Cluster({
+    membership: loaded.membership,
+    identity,
+    expected: expectedMembers(identity, options, world.sha1),
+    ownVersion: options.version,
+    logger,
+    metrics,
+  });
+  cluster.checkOwnVersion();
+  if (options.forceNewCluster === undefined) refuseRemoved(cluster, identity.memberId);
+  const { consistentIndex } = backend;
+  const reconciled = await reconcile(found, {
+    consistentIndex,
+    storePath: dirs.store,
+    logger,
+    v2State: () => cluster.v2State(),
+    members: () => loaded.membership.members(),
+  });
+  const log =
+    options.forceNewCluster === undefined
+      ? reconciled
+      : await forceNewCluster(reconciled, {
+          storeIndex: consistentIndex.index,
+          peerUrls: options.forceNewCluster.peerUrls,
+          isRemoved: (id) => cluster.isRemoved(id),
+          wasMade: (change, learners) => cluster.wasMade(change, learners),
+          logger,
+        });
+  // Earlier versions had no v2 store, but their logs and snapshots may contain requests to it.
+  if (loaded.v2.index === 0 && consistentIndex.index > 0) {
+    const { snapshot, entries } = reconciled.persisted;
+    const applied = entries.filter(({ index }) => index <= consistentIndex.index);
+    rebuildV2(loaded.v2, { snapshot, entries: applied, logger });
+  }
+  const { quotaBytes, stepKeys } = options;
+  const { tokenTtlMs: ttlMs } = world.credentials;
+  const state = new LiveState(loaded, {
+    quotaBytes,
+    cluster,
+    tokens: new SimpleTokens({ clock, ttlMs }),
+    metrics,
+    logger,
+    stepKeys,
+  });
+  metrics.etcd_server_quota_backend_bytes.readFrom(() => state.quota.limitBytes);
+  const runtime = new MemberRuntime(options, {
+    ...world,
+    log,
+    cluster,
+    state,
+    load,
+    storeFiles,
+    indexFile,
+  });
+  // A new member has no data to compare.
+  if (options.initialCorruptCheck && state.store.currentRevision > 1) await runtime.checkData();
+  return runtime.start();
+}
+
+function refuseRemoved(cluster: Cluster, id: bigint): void {
+  if (!cluster.isRemoved(id)) return;
+  throw new StartError(
+    `Cannot start: member ${idText(id)} has been permanently removed from its cluster; remove its data directory, and add it as a new member`,
+  );
+}

@@ -1,0 +1,71 @@
+import type { Clock, EtcdError, Logger } from "../../../platform/base/index.ts";
+import { type Histogram, type Metrics, RepeatGuard } from "../../../platform/host/index.ts";
+import { kindOf, type RequestKind } from "../../../store/apply/index.ts";
+import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
+
+type InternalRaftRequest = etcdserverpb.InternalRaftRequest;
+
+interface MeterModules {
+  readonly metrics: Pick<Metrics, "etcd" | "stages">;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** `--experimental-warning-apply-duration`: longer requests are slow. */
+  readonly warnApplyMs: number;
+}
+
+/** Measures how long requests take to apply, and logs slow ones, once per burst. */
+export class ApplyMeter {
+  readonly #modules: MeterModules;
+  readonly #complaints: RepeatGuard;
+  readonly #succeeded = new Map<RequestKind | undefined, Histogram>();
+  readonly #failed = new Map<RequestKind | undefined, Histogram>();
+
+  constructor(modules: MeterModules) {
+    this.#modules = modules;
+    this.#complaints = new RepeatGuard(modules.clock);
+  }
+
+  took(request: InternalRaftRequest, durationMs: number, refusal: EtcdError | undefined): void {
+    const { metrics, clock } = this.#modules;
+    metrics.stages.took("apply", durationMs, clock.monotonicMs());
+    const kind = kindOf(request);
+    // As in etcd: a repeated compaction counts as a success.
+    const isSuccess = refusal === undefined || refusal.kind === "Compacted";
+    this.#histogram(kind, isSuccess).observe(durationMs / 1_000);
+    if (durationMs > this.#modules.warnApplyMs) this.#complain(kind, { durationMs, refusal });
+  }
+
+  #histogram(kind: RequestKind | undefined, isSuccess: boolean): Histogram {
+    const known = (isSuccess ? this.#succeeded : this.#failed).get(kind);
+    if (known !== undefined) return known;
+    const family = this.#modules.metrics.etcd.etcd_server_apply_duration_seconds;
+    const made = family.labels("v3", nameOf(kind), String(isSuccess));
+    (isSuccess ? this.#succeeded : this.#failed).set(kind, made);
+    return made;
+  }
+
+  #complain(
+    kind: RequestKind | undefined,
+    {
+      durationMs,
+      refusal,
+    }: { readonly durationMs: number; readonly refusal: EtcdError | undefined },
+  ): void {
+    const { metrics, logger, warnApplyMs } = this.#modules;
+    metrics.etcd.etcd_server_slow_apply_total.inc();
+    const heldBack = this.#complaints.admit("slow apply");
+    if (heldBack === undefined) return;
+    logger.warn("apply request took too long", {
+      took: `${Math.round(durationMs)}ms`,
+      "expected-duration": `${warnApplyMs}ms`,
+      request: nameOf(kind),
+      ...(refusal !== undefined && { error: refusal.message }),
+      "held-back": heldBack,
+    });
+  }
+}
+
+/** The name in etcd's metric: `DeleteRange`. */
+function nameOf(kind: RequestKind | undefined): string {
+  return kind === undefined ? "unknown" : kind[0]!.toUpperCase() + kind.slice(1);
+}

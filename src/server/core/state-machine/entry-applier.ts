@@ -1,0 +1,380 @@
+import {
+  assert,
+  type Clock,
+  EtcdError,
+  etcdError,
+  type Logger,
+} from "../../../platform/base/index.ts";
+import { type Entry, EntryType } from "../../../raft/index.ts";
+import {
+  applyRequest,
+  applyV2,
+  clearPasswordOf,
+  type ReplicatedState,
+  Unfinished,
+  withPasswordHash,
+} from "../../../store/apply/index.ts";
+import type { PageLease } from "../../../store/mvcc/index.ts";
+import {
+  decodeEntry,
+  type EntryContent,
+  etcdserverpb,
+  raftpb,
+} from "../../../wire/protobuf/index.ts";
+import type { Proposal, Proposals } from "../consensus/proposals.ts";
+import { applySliceMs, longEntryMs } from "../options/limits.ts";
+import { ApplyError, describeEntry } from "./apply-error.ts";
+
+type InternalRaftRequest = etcdserverpb.InternalRaftRequest;
+const { ConfChange } = raftpb;
+const { AlarmType } = etcdserverpb;
+
+/** Handles configuration changes and the effects of applied entries. */
+interface ApplierHooks {
+  /**
+   * A ConfChange or ConfChangeV2; `isNew` is false if the backend already contains its effect. Returns the result for the proposer;
+   * throws an EtcdError to refuse it.
+   */
+  confChange(entry: Entry, isNew: boolean): unknown;
+  /** Everything up to `index` is applied; called once per slice. */
+  applied(index: number): void;
+  /** A request was refused because the store is full. */
+  spaceExhausted(): void;
+  /** A compaction was applied: its data must be removed. */
+  compacted(): void;
+  /** State may be damaged: the member must stop. */
+  failed(error: unknown): void;
+  /** One request was applied in this time. */
+  took(request: InternalRaftRequest, durationMs: number, refusal: EtcdError | undefined): void;
+}
+
+interface ApplierModules {
+  readonly state: ReplicatedState;
+  readonly proposals: Proposals;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly hooks: ApplierHooks;
+  /** Hashes a password for storage. */
+  hashPassword(password: string): Promise<string>;
+  /** Entries up to here are already in the backend: only configuration changes are applied again. */
+  readonly consistentIndex: number;
+  /** Entries up to here are never passed in. */
+  readonly appliedIndex: number;
+}
+
+/** An entry that is being applied. */
+interface Taken {
+  readonly entry: Entry;
+  /** undefined for a configuration change, an empty entry, and one that the store already contains. */
+  readonly content: EntryContent | undefined;
+  /** Of the client that waits for it at this member. */
+  readonly proposal: Proposal | undefined;
+}
+
+/** A complete state that replaces the entries up to an index. */
+interface Replacement {
+  readonly index: number;
+  readonly term: number;
+  replace(): Promise<void>;
+  readonly done: PromiseWithResolvers<void>;
+}
+
+/**
+ * Applies committed entries in order, in slices that leave the event loop free in between, and answers their proposals. The only writer
+ * of replicated state.
+ */
+export class EntryApplier {
+  readonly #modules: ApplierModules;
+  #skipUntil: number;
+  #replacement: Replacement | undefined;
+  #queue: Entry[] = [];
+  #at = 0;
+  #running = false;
+  #stopped = false;
+  #applied: number;
+  #appliedTerm = 0;
+  #nowMs = 0;
+  #steps = 0;
+  /** Settles when the current run ends. */
+  #idle: Promise<void> = Promise.resolve();
+  #isInEntry = false;
+
+  constructor(modules: ApplierModules) {
+    this.#modules = modules;
+    this.#skipUntil = modules.consistentIndex;
+    this.#applied = modules.appliedIndex;
+  }
+
+  /** Index of the last entry applied. */
+  get applied(): number {
+    return this.#applied;
+  }
+
+  get appliedTerm(): number {
+    return this.#appliedTerm;
+  }
+
+  /** Increases while a long entry makes progress. */
+  get steps(): number {
+    return this.#steps;
+  }
+
+  enqueue(entries: readonly Entry[]): void {
+    for (const entry of entries) this.#queue.push(entry);
+    if (!this.#running) this.#run();
+  }
+
+  /**
+   * Calls `replace` while no entry is being applied, to replace the current state by the one after the entry at `index`. Waiting entries up
+   * to it are dropped. Rejects like `replace`, or if the applier stops before.
+   */
+  replaceState(
+    { index, term }: { readonly index: number; readonly term: number },
+    replace: () => Promise<void>,
+  ): Promise<void> {
+    if (this.#stopped) return Promise.reject(etcdError("Stopped"));
+    assert(this.#replacement === undefined, "one state is replaced at a time");
+    assert(index > this.#applied, "a state is replaced by a newer one");
+    const done = Promise.withResolvers<void>();
+    this.#replacement = { index, term, replace, done };
+    if (!this.#running) this.#run();
+    return done.promise;
+  }
+
+  /** Starts no further entry. Resolves when none is partly applied: everything applied so far may go to disk, but half an entry must not. */
+  stop(): Promise<void> {
+    this.#stopped = true;
+    this.#replacement?.done.reject(etcdError("Stopped"));
+    this.#replacement = undefined;
+    return this.#isInEntry ? this.#idle : Promise.resolve();
+  }
+
+  #run(): void {
+    this.#running = true;
+    this.#idle = this.#slices().catch((error: unknown) => this.#fail(error));
+  }
+
+  #fail(error: unknown): void {
+    void this.stop();
+    this.#modules.hooks.failed(error);
+  }
+
+  /** Runs synchronously up to the first wait, which is rarely necessary. */
+  async #slices(): Promise<void> {
+    const { clock, state } = this.#modules;
+    let sliceStartMs = clock.monotonicMs();
+    this.#nowMs = sliceStartMs;
+    while (this.#hasWork() && !this.#stopped) {
+      if (this.#replacement !== undefined) {
+        await this.#replace(this.#replacement);
+        continue;
+      }
+      const entry = this.#queue[this.#at]!;
+      let content: EntryContent | undefined;
+      try {
+        content = this.#decode(entry);
+        const hashing = this.#hashPassword(content);
+        if (hashing !== undefined) {
+          content = await hashing;
+          if (this.#stopped) break;
+        }
+        const rest = this.#apply(entry, content);
+        if (rest !== undefined) await rest;
+      } catch (cause) {
+        // At once: no commit may start with a part of the entry.
+        this.#fail(new ApplyError(describeEntry(entry, content), cause));
+        return;
+      }
+      if (this.#stopped) break;
+      const backlogged = state.backend.pendingBytes > pendingBytesMax;
+      if (backlogged || this.#nowMs - sliceStartMs > applySliceMs) {
+        this.#endSlice();
+        await (backlogged ? state.backend.commit() : clock.yield());
+        sliceStartMs = clock.monotonicMs();
+        this.#nowMs = sliceStartMs;
+      }
+    }
+    this.#endSlice();
+    // In the same turn as the check of the queue: entries that arrive from now on start a new run.
+    this.#running = false;
+  }
+
+  #hasWork(): boolean {
+    return this.#replacement !== undefined || this.#at < this.#queue.length;
+  }
+
+  async #replace(replacement: Replacement): Promise<void> {
+    const { index, term, replace, done } = replacement;
+    this.#endSlice();
+    try {
+      await replace();
+    } catch (error) {
+      this.#replacement = undefined;
+      done.reject(error);
+      return;
+    }
+    this.#replacement = undefined;
+    this.#queue = this.#queue.filter((entry) => entry.index > index);
+    this.#applied = index;
+    this.#appliedTerm = term;
+    this.#skipUntil = index;
+    this.#tellApplied();
+    done.resolve();
+  }
+
+  /** Members of 3.4 send passwords in the clear. @returns undefined if the entry has none */
+  #hashPassword(content: EntryContent | undefined): Promise<EntryContent> | undefined {
+    if (content?.kind !== "v3") return undefined;
+    const password = clearPasswordOf(content.request);
+    if (password === undefined) return undefined;
+    this.#endSlice();
+    return this.#modules
+      .hashPassword(password)
+      .then((hash) => ({ kind: "v3", request: withPasswordHash(content.request, hash) }));
+  }
+
+  /** @returns a promise if the entry takes more than one step */
+  #apply(entry: Entry, content: EntryContent | undefined): Promise<void> | undefined {
+    assert(entry.index === this.#applied + 1, "entries are applied in order");
+    const proposal = this.#modules.proposals.take(entry) ?? this.#forwardedProposal(entry, content);
+    const taken = { entry, content, proposal };
+    const result = this.#resultOf(taken);
+    if (result instanceof Unfinished) return this.#applyRest(taken, result);
+    this.#settle(taken, result);
+    return undefined;
+  }
+
+  /** The backend is held until the last step. If a step fails it stays held: the partial entry must not reach the disk. */
+  async #applyRest(taken: Taken, unfinished: Unfinished): Promise<void> {
+    const { clock, logger, state } = this.#modules;
+    const release = state.backend.hold();
+    this.#isInEntry = true;
+    // Report the earlier entries as applied.
+    this.#endSlice();
+    let warnAtMs = clock.monotonicMs() + longEntryMs;
+    // Pinned until the read succeeds: otherwise each load could evict the pages of the one before, forever.
+    const pages: PageLease[] = [];
+    let result: unknown = unfinished;
+    while (result instanceof Unfinished) {
+      if (result.missing === undefined) await clock.yield();
+      else pages.push(await state.store.load(result.missing.pages));
+      result = stepOf(result);
+      this.#steps++;
+      const isReading = result instanceof Unfinished && result.missing !== undefined;
+      if (!isReading) for (const lease of pages.splice(0)) lease.release();
+      if (clock.monotonicMs() < warnAtMs) continue;
+      // If the process is killed, this is the only record of the entry.
+      logger.warn("still applying a log entry", { ...describeEntry(taken.entry, taken.content) });
+      warnAtMs = Number.POSITIVE_INFINITY;
+    }
+    this.#settle(taken, result);
+    this.#endSlice();
+    this.#isInEntry = false;
+    release();
+  }
+
+  /** Completes an entry. @param result its result, or the refusal */
+  #settle({ entry, content, proposal }: Taken, result: unknown): void {
+    const { hooks, state } = this.#modules;
+    const request = content?.kind === "v3" ? content.request : undefined;
+    this.#applied = entry.index;
+    this.#appliedTerm = entry.term;
+    this.#at++;
+    if (!(result instanceof EtcdError)) {
+      this.#countTime(request, undefined);
+      proposal?.resolve(result);
+      return;
+    }
+    this.#countTime(request, result);
+    // An alarm that is already raised is the reason for the refusal, and raises no other.
+    const isNews = !state.alarms.isActive(AlarmType.NOSPACE);
+    if (result.kind === "NoSpace" && isNews) hooks.spaceExhausted();
+    proposal?.reject(result);
+  }
+
+  /** Whenever the event loop runs, the changes in the backend belong to entries <= applied, unless it is held. */
+  #endSlice(): void {
+    if (this.#at === 0) return;
+    const { state } = this.#modules;
+    if (this.#applied > this.#skipUntil) {
+      state.backend.setConsistentIndex({ index: this.#applied, term: this.#appliedTerm });
+    }
+    this.#queue = this.#queue.slice(this.#at);
+    this.#at = 0;
+    this.#tellApplied();
+  }
+
+  #tellApplied(): void {
+    const { proposals, hooks } = this.#modules;
+    proposals.appliedTerm(this.#appliedTerm);
+    hooks.applied(this.#applied);
+  }
+
+  /** The request of an entry that is not in the store yet. The proposer decodes it too, like every other member. @throws {ProtobufError} */
+  #decode(entry: Entry): EntryContent | undefined {
+    if (entry.type !== EntryType.normal || entry.data.length === 0) return undefined;
+    if (entry.index <= this.#skipUntil) return undefined;
+    return decodeEntry(entry.data);
+  }
+
+  /** This member's proposal, if it was sent through another leader. */
+  #forwardedProposal(entry: Entry, content: EntryContent | undefined): Proposal | undefined {
+    const { proposals } = this.#modules;
+    if (!proposals.hasForwarded || entry.data.length === 0) return undefined;
+    return entry.index > this.#skipUntil
+      ? proposals.takeForwarded(requestIdOf(entry, content))
+      : undefined;
+  }
+
+  /** The result of an entry, or the refusal. */
+  #resultOf(taken: Taken): unknown {
+    try {
+      return this.#effectOf(taken);
+    } catch (error) {
+      return refusalOf(error);
+    }
+  }
+
+  #effectOf({ entry, content, proposal }: Taken): unknown {
+    const { hooks, state } = this.#modules;
+    const { index } = entry;
+    if (entry.type !== EntryType.normal) return hooks.confChange(entry, index > this.#skipUntil);
+    if (content === undefined) return undefined;
+    if (content.kind === "v2") return applyV2(state, content.request);
+    const { request } = content;
+    const result = applyRequest(state, request, { index, hasClient: proposal !== undefined });
+    if (request.compaction !== undefined) hooks.compacted();
+    return result;
+  }
+
+  /** Reads the clock once per entry: the end of this one is the start of the next one. */
+  #countTime(request: InternalRaftRequest | undefined, refusal: EtcdError | undefined): void {
+    const startMs = this.#nowMs;
+    this.#nowMs = this.#modules.clock.monotonicMs();
+    if (request !== undefined) this.#modules.hooks.took(request, this.#nowMs - startMs, refusal);
+  }
+}
+
+function stepOf(unfinished: Unfinished): unknown {
+  try {
+    return unfinished.step();
+  } catch (error) {
+    return refusalOf(error);
+  }
+}
+
+function refusalOf(error: unknown): EtcdError {
+  if (error instanceof EtcdError) return error;
+  throw error;
+}
+
+/** The id from the entry's proposer; 0n for a joint change, which nobody waits for. */
+function requestIdOf({ type, data }: Entry, content: EntryContent | undefined): bigint {
+  if (type === EntryType.confChange) return ConfChange.decode(data).id;
+  if (content === undefined) return 0n;
+  if (content.kind === "v2" || content.request.id !== 0n) return content.request.id;
+  return content.request.header?.id ?? content.request.v2?.id ?? 0n;
+}
+
+/** Maximum size of unwritten changes; above it applying waits for the disk. */
+const pendingBytesMax = 64 * 1024 * 1024;

@@ -1,0 +1,112 @@
+import type { Logger } from "../../../platform/base/index.ts";
+import type { EtcdMetrics } from "../../../platform/host/index.ts";
+import type { Alarms } from "../../../store/alarm/index.ts";
+import {
+  Quota,
+  type ReadLimits,
+  type ReplicatedCluster,
+  type ReplicatedState,
+  readLimitsDefault,
+} from "../../../store/apply/index.ts";
+import type { AuthStore, SimpleTokens } from "../../../store/auth/index.ts";
+import type { Backend } from "../../../store/backend/index.ts";
+import type { Lessor } from "../../../store/lease/index.ts";
+import type { Store, WriteResult } from "../../../store/mvcc/index.ts";
+import type { V2Store } from "../../../store/v2store/index.ts";
+import { stepKeysDefault } from "../options/limits.ts";
+import type { LoadedState } from "./load-state.ts";
+
+/** @param written undefined: the key space was replaced, and anything may have changed */
+export type ChangesListener = (revision: number, written: WriteResult | undefined) => void;
+
+interface LiveStateModules {
+  readonly cluster: ReplicatedCluster;
+  /** See `Quota`. */
+  readonly quotaBytes: number;
+  readonly tokens: SimpleTokens;
+  readonly metrics: EtcdMetrics;
+  readonly logger: Logger;
+  /** @default 1,000 */
+  readonly stepKeys?: number | undefined;
+  readonly readLimits?: ReadLimits | undefined;
+}
+
+/**
+ * The replicated state of a running member. A leader's snapshot may replace it at any await: do not keep a part of it across one, or
+ * check afterwards that it is still the same. Reads of an old part return an older state; if they need the disk, they fail with a
+ * BackendError "superseded".
+ */
+export class LiveState implements ReplicatedState {
+  readonly quota: Quota;
+  readonly cluster: ReplicatedCluster;
+  readonly tokens: SimpleTokens;
+  readonly metrics: EtcdMetrics;
+  readonly logger: Logger;
+  readonly stepKeys: number;
+  readonly readLimits: ReadLimits;
+  backend: Backend;
+  store: Store;
+  lessor: Lessor;
+  alarms: Alarms;
+  auth: AuthStore;
+  v2: V2Store;
+  readonly #listeners = new Set<ChangesListener>();
+
+  constructor(
+    loaded: LoadedState,
+    {
+      quotaBytes,
+      cluster,
+      tokens,
+      metrics,
+      logger,
+      stepKeys = stepKeysDefault,
+      readLimits = readLimitsDefault,
+    }: LiveStateModules,
+  ) {
+    this.cluster = cluster;
+    this.tokens = tokens;
+    this.metrics = metrics;
+    this.logger = logger;
+    this.stepKeys = stepKeys;
+    this.readLimits = readLimits;
+    this.backend = loaded.backend;
+    this.store = loaded.store;
+    this.lessor = loaded.lessor;
+    this.alarms = loaded.alarms;
+    this.auth = loaded.auth;
+    this.v2 = loaded.v2;
+    this.quota = new Quota(quotaBytes, () => this.store.sizeBytes);
+    this.#listen();
+  }
+
+  /** Calls the listener for every transaction that wrote, in revision order. Returns an unsubscribe function. */
+  onChanges(listener: ChangesListener): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /** Replaces everything at once, between two entries. Waits for leases of the old state are settled. */
+  replace(loaded: LoadedState): void {
+    const { store, lessor } = this;
+    this.backend = loaded.backend;
+    this.store = loaded.store;
+    this.lessor = loaded.lessor;
+    this.alarms = loaded.alarms;
+    this.auth = loaded.auth;
+    loaded.v2.replace(this.v2);
+    this.v2 = loaded.v2;
+    if (!this.auth.isEnabled) this.tokens.clear();
+    this.#listen();
+    // The old store may be in the middle of a compaction. That compaction fails, but is no longer needed.
+    store.close().catch(() => undefined);
+    lessor.demote();
+    for (const listener of this.#listeners) listener(this.store.currentRevision, undefined);
+  }
+
+  #listen(): void {
+    this.store.onChanges((written) => {
+      for (const listener of this.#listeners) listener(written.revision, written);
+    });
+  }
+}

@@ -1,0 +1,79 @@
+import type { Clock, Timer } from "../../../platform/base/index.ts";
+import type { Backend } from "../../../store/backend/index.ts";
+
+interface BackendCommitterOptions {
+  /** `--backend-batch-interval`: maximum time between two commits. */
+  readonly intervalMs: number;
+  /** `--backend-batch-limit`: maximum number of applied entries between them. */
+  readonly entriesMax: number;
+}
+
+interface BackendCommitterModules {
+  readonly state: { readonly backend: Pick<Backend, "commit" | "pendingBytes"> };
+  readonly clock: Clock;
+  committed(durationMs: number): void;
+  failed(error: unknown): void;
+}
+
+/**
+ * Maximum number of bytes between them. LevelDB copies a batch into one growing piece of memory, on the event loop: less than 1 ms for this
+ * size, and up to 10 ms for four times as much.
+ */
+const bytesMax = 1024 * 1024;
+
+/**
+ * Writes the store regularly, after the log. Nothing waits for it: the log has everything that a crash loses.
+ */
+export class BackendCommitter {
+  readonly #options: BackendCommitterOptions;
+  readonly #modules: BackendCommitterModules;
+  #lastIndex = 0;
+  #committedIndex = 0;
+  #running = false;
+  #timer: Timer | undefined;
+  #stopped = false;
+
+  constructor(modules: BackendCommitterModules, options: BackendCommitterOptions) {
+    this.#options = options;
+    this.#modules = modules;
+  }
+
+  /** Entries up to `index` are applied. */
+  applied(index: number): void {
+    this.#lastIndex = index;
+    const { backend } = this.#modules.state;
+    const isMuch =
+      index - this.#committedIndex >= this.#options.entriesMax || backend.pendingBytes >= bytesMax;
+    if (isMuch) this.#commit();
+    else this.#arm();
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#timer?.cancel();
+  }
+
+  #arm(): void {
+    if (this.#stopped) return;
+    this.#timer ??= this.#modules.clock.after(this.#options.intervalMs, () => {
+      this.#timer = undefined;
+      this.#commit();
+    });
+  }
+
+  #commit(): void {
+    if (this.#running || this.#stopped) return;
+    this.#running = true;
+    this.#committedIndex = this.#lastIndex;
+    const { state, clock, committed, failed } = this.#modules;
+    const startMs = clock.monotonicMs();
+    state.backend.commit().then(
+      () => {
+        this.#running = false;
+        committed(clock.monotonicMs() - startMs);
+        if (this.#lastIndex > this.#committedIndex) this.applied(this.#lastIndex);
+      },
+      (error: unknown) => failed(error),
+    );
+  }
+}

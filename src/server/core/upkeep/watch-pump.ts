@@ -1,0 +1,88 @@
+import type { Clock, Random, Timer } from "../../../platform/base/index.ts";
+import type { PageLease, Store } from "../../../store/mvcc/index.ts";
+import type { WatchHub } from "../../../store/watch/index.ts";
+import { applySliceMs } from "../options/limits.ts";
+
+interface WatchPumpModules {
+  readonly hub: WatchHub;
+  readonly state: { readonly store: Store };
+  readonly clock: Clock;
+  /** `--watch-progress-notify-interval` */
+  readonly progressNotifyMs: number;
+  failed(error: unknown): void;
+}
+
+/** How often idle watchers are checked for a progress notification: ten times per interval, within these bounds. */
+const tickMsMin = 10;
+const tickMsMax = 100;
+
+/** Lets lagging watchers catch up, in slices between other work, and passes the time to the hub while it has streams. */
+export class WatchPump {
+  readonly #modules: WatchPumpModules;
+  #running = false;
+  #stopped = false;
+  #timer: Timer | undefined;
+
+  constructor(modules: WatchPumpModules) {
+    this.#modules = modules;
+  }
+
+  /** Some watcher is behind and can continue, or the first stream has been opened. */
+  wake(): void {
+    if (this.#running || this.#stopped) return;
+    this.#running = true;
+    this.#run().catch((error: unknown) => this.#modules.failed(error));
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#timer?.cancel();
+  }
+
+  #keepTime(): void {
+    const { hub, clock, progressNotifyMs } = this.#modules;
+    if (this.#timer !== undefined || this.#stopped || hub.metrics.streams === 0) return;
+    const tickMs = Math.min(tickMsMax, Math.max(tickMsMin, Math.floor(progressNotifyMs / 10)));
+    this.#timer = clock.after(tickMs, () => {
+      this.#timer = undefined;
+      hub.tick(clock.monotonicMs());
+      this.#keepTime();
+    });
+  }
+
+  async #run(): Promise<void> {
+    const { hub, state, clock } = this.#modules;
+    let lease: PageLease | undefined;
+    // Not in the current turn: the apply or request that caused it goes first.
+    await clock.yield();
+    let sliceStartMs = clock.monotonicMs();
+    while (!this.#stopped) {
+      const result = hub.catchUp();
+      if (result.kind === "idle") break;
+      if (result.kind === "missing") {
+        const { store } = state;
+        try {
+          const next = await store.load(result.pages);
+          lease?.release();
+          lease = next;
+        } catch (error) {
+          // Another store has replaced it meanwhile, and the hub uses that now.
+          if (state.store === store) throw error;
+        }
+        continue;
+      }
+      if (clock.monotonicMs() - sliceStartMs < applySliceMs) continue;
+      await clock.yield();
+      sliceStartMs = clock.monotonicMs();
+    }
+    // In the same turn as the hub's "idle": a watcher that lags from now on wakes the pump again.
+    this.#running = false;
+    lease?.release();
+    this.#keepTime();
+  }
+}
+
+/** Progress notifications come at this interval plus up to a tenth at random, so that streams do not get them all at once (etcd). */
+export function progressIntervalMs(intervalMs: number, random: Random): number {
+  return intervalMs + random.below(Math.max(1, Math.floor(intervalMs / 10)));
+}

@@ -1,0 +1,296 @@
+import {
+  type Cancellable,
+  etcdError,
+  type Logger,
+  type Random,
+} from "../../../platform/base/index.ts";
+import { needsOf, type RequestKind } from "../../../store/apply/index.ts";
+import {
+  type AuthStore,
+  type Identity,
+  mistakeIn,
+  type Need,
+  nobody,
+  parseSimpleToken,
+} from "../../../store/auth/index.ts";
+import { has34, isDecided } from "../../../store/membership/index.ts";
+import { etcdserverpb } from "../../../wire/protobuf/index.ts";
+import type { Proposer } from "../consensus/proposer.ts";
+import type { ReadBarrier } from "../consensus/read-barrier.ts";
+import type { Cluster } from "../membership/cluster.ts";
+import type { OldestVersion } from "../membership/member-versions.ts";
+import type { Credentials, Passwords } from "../options/credentials.ts";
+import type { AppliedWait } from "../state-machine/applied-wait.ts";
+import type { LiveState } from "../state-machine/live-state.ts";
+import type { PasswordQueue } from "./password-queue.ts";
+
+const { AuthUserAddRequest, AuthUserChangePasswordRequest, InternalAuthenticateRequest } =
+  etcdserverpb;
+
+/** As upstream etcd: about 91 random bits. */
+const tokenLetters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
+const tokenLettersCount = 16;
+
+/** How long to wait for the log entry of a token that another member has just issued. */
+const newTokenWaitMs = 1_000;
+/** Clients that wait for that at a time; further ones have to authenticate again. */
+const newTokenWaitsMax = 1_000;
+
+/** Simple tokens that are kept in parsed form. At this number, all are dropped. */
+const parsedTokensMax = 10_000;
+
+type SimpleToken = NonNullable<ReturnType<typeof parseSimpleToken>>;
+
+/** The credentials that a caller presents. */
+interface Shown {
+  readonly token: string | undefined;
+  /** The CN of the caller's verified certificate, if there is one. */
+  commonName(): string | undefined;
+}
+
+/** bcrypt ignores further bytes. */
+const passwordBytesMax = 72;
+
+type UserChanges = Pick<
+  etcdserverpb.InternalRaftRequest,
+  Exclude<Extract<RequestKind, `auth${string}`>, "authenticate">
+>;
+
+interface UserModules {
+  readonly state: Pick<LiveState, "auth" | "tokens" | "lessor">;
+  readonly credentials: Omit<Credentials, "passwords">;
+  readonly passwords: PasswordQueue;
+  readonly proposer: Pick<Proposer, "request">;
+  readonly barrier: Pick<ReadBarrier, "wait">;
+  readonly appliedWait: Pick<AppliedWait, "reach">;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly raft: { readonly appliedIndex: number };
+  readonly cluster: Pick<Cluster, "version">;
+  readonly oldestVersion: OldestVersion;
+}
+
+/** A user with a certificate or a simple token. Unlike a JWT, neither is tied to the auth revision of a login. */
+class CurrentUser implements Identity {
+  readonly #state: UserModules["state"];
+  readonly user: string;
+  /** Of the simple token, if there is one. */
+  readonly letters: string | undefined;
+
+  constructor(state: UserModules["state"], user: string, letters?: string) {
+    this.#state = state;
+    this.user = user;
+    this.letters = letters;
+  }
+
+  /** @throws {EtcdError} InvalidAuthToken, if the token has ended while its request waited */
+  get revision(): number {
+    if (this.letters !== undefined) known(this.#state.tokens.userOf(this.letters));
+    return this.#state.auth.revision;
+  }
+}
+
+/** Identifies callers, logs users in, and changes users and roles. Rejections are `EtcdError`s. */
+export class MemberUsers {
+  readonly #modules: UserModules;
+  /** By simple tokens that were valid once. It saves parsing them; each use still checks that they are valid. */
+  readonly #owners = new Map<string, CurrentUser>();
+  #newTokenWaits = 0;
+
+  constructor(modules: UserModules) {
+    this.#modules = modules;
+  }
+
+  /** Whether authentication is enabled. */
+  get areAsked(): boolean {
+    return this.#modules.state.auth.isEnabled;
+  }
+
+  /** Identifies a caller while authentication is enabled. @throws {EtcdError} InvalidAuthToken */
+  identify({ token, commonName }: Shown): Identity {
+    if (token !== undefined) return this.#ownerOf(token);
+    if (!this.#modules.credentials.areCertificatesUsers) return nobody;
+    const name = commonName();
+    return name === undefined ? nobody : new CurrentUser(this.#modules.state, name);
+  }
+
+  /**
+   * Waits for the log entry of a token that another member has just issued.
+   * @returns undefined if there is nothing to wait for
+   */
+  whenKnown(token: string | undefined): Promise<void> | undefined {
+    const { credentials, raft } = this.#modules;
+    if (token === undefined || credentials.tokens !== "simple") return undefined;
+    if (this.#owners.has(token)) return undefined;
+    const parsed = parseSimpleToken(token);
+    if (parsed === undefined || parsed.index < raft.appliedIndex) return undefined;
+    if (this.#newTokenWaits === newTokenWaitsMax) return undefined;
+    return this.#expect(parsed);
+  }
+
+  /** A token comes with the entry at its index, or with the next one: see `authenticate`. */
+  async #expect({ letters, index }: SimpleToken): Promise<void> {
+    const { state, appliedWait } = this.#modules;
+    this.#newTokenWaits++;
+    try {
+      for (const last of [index, index + 1]) {
+        const isReached = await appliedWait.reach(last, newTokenWaitMs);
+        if (!isReached || state.tokens.userOf(letters) !== undefined) return;
+      }
+    } finally {
+      this.#newTokenWaits--;
+    }
+  }
+
+  /**
+   * The clear text that goes into the log beside the hash. Members of 3.4 read only this field, and would take an empty one for an empty
+   * password. One that has not started yet gets random text: it must reject logins, and the password is not exposed for its sake.
+   */
+  async #clearPart(password: string, hashedPassword: string): Promise<string> {
+    const { cluster, oldestVersion } = this.#modules;
+    if (hashedPassword === "") return "";
+    if (has34(await oldestVersion())) return password;
+    return isDecided(cluster.version) ? "" : this.#randomLetters();
+  }
+
+  /** While authentication is enabled. @throws {EtcdError} why it is refused */
+  check(who: Identity, need: Need): void {
+    this.#modules.state.auth.check(who, need);
+  }
+
+  #ownerOf(token: string): Identity {
+    const { credentials, state } = this.#modules;
+    if (credentials.tokens === "none") throw etcdError("InvalidAuthToken");
+    if (credentials.tokens !== "simple") {
+      const { user, revision } = known(credentials.tokens.verify(token));
+      return { user, revision, expiresWithRevision: true };
+    }
+    const seen = this.#owners.get(token);
+    const letters = seen?.letters ?? parseSimpleToken(token)?.letters ?? "";
+    const user = known(state.tokens.userOf(letters));
+    if (seen?.user === user) return seen;
+    if (this.#owners.size === parsedTokensMax) this.#owners.clear();
+    const owner = new CurrentUser(state, user, letters);
+    this.#owners.set(token, owner);
+    return owner;
+  }
+
+  /** Checks a user's password and returns a token. */
+  async authenticate(name: string, password: string, caller?: Cancellable): Promise<string> {
+    const { state, credentials, passwords, proposer, barrier, cluster } = this.#modules;
+    await barrier.wait();
+    for (;;) {
+      const { auth } = state;
+      if (!auth.isEnabled) throw etcdError("AuthNotEnabled");
+      if (auth.hasNoPassword(name)) throw etcdError("NoPasswordUser");
+      const { revision } = auth;
+      const hash = auth.passwordHash(name);
+      if (!(await passwords.matches(password, hash, caller))) {
+        this.#modules.logger.warn("invalid authentication was requested", { user: name });
+        throw etcdError("AuthFailed");
+      }
+      const simpleToken = credentials.tokens === "simple" ? this.#randomLetters() : "";
+      const authenticate = InternalAuthenticateRequest.create({ name, simpleToken });
+      const index = await proposer.request({ authenticate });
+      // The password may have changed meanwhile.
+      if (revision !== state.auth.revision) continue;
+      if (credentials.tokens === "simple") {
+        // Members of 3.4 know it by the index of its entry, later ones by that of the entry before.
+        return `${simpleToken}.${has34(cluster.version) ? index : index - 1}`;
+      }
+      return credentials.tokens === "none" ? "" : credentials.tokens.sign({ user: name, revision });
+    }
+  }
+
+  #randomLetters(): string {
+    const { random } = this.#modules;
+    const letters = Array.from(
+      { length: tokenLettersCount },
+      () => tokenLetters[random.below(tokenLetters.length)],
+    );
+    return letters.join("");
+  }
+
+  async add(request: etcdserverpb.AuthUserAddRequest, who: Identity): Promise<void> {
+    await this.confirm(who, { authUserAdd: request });
+    const isWanted = !request.options?.noPassword;
+    const hashedPassword = isWanted ? await this.#hash(request.password) : "";
+    const password = await this.#clearPart(request.password, hashedPassword);
+    const authUserAdd = AuthUserAddRequest.create({ ...request, password, hashedPassword });
+    await this.change({ authUserAdd }, who);
+  }
+
+  async changePassword(
+    request: etcdserverpb.AuthUserChangePasswordRequest,
+    who: Identity,
+  ): Promise<void> {
+    await this.confirm(who, { authUserChangePassword: request });
+    const { name, password: given } = request;
+    const hashedPassword = given === "" ? request.hashedPassword : await this.#hash(given);
+    const password = await this.#clearPart(given, hashedPassword);
+    const authUserChangePassword = AuthUserChangePasswordRequest.create({
+      name,
+      password,
+      hashedPassword,
+    });
+    await this.change({ authUserChangePassword }, who);
+  }
+
+  #hash(password: string): Promise<string> {
+    if (Buffer.byteLength(password) > passwordBytesMax) throw etcdError("PasswordTooLong");
+    return hashForStore(this.#modules.passwords, password);
+  }
+
+  /**
+   * Checks permissions before costly work or a proposal, because older upstream members check less when they apply it.
+   * This member may be behind, so it catches up with the leader before it refuses.
+   * @throws {EtcdError} why it is refused
+   */
+  confirm(who: Identity, fields: Partial<etcdserverpb.InternalRaftRequest>): void | Promise<void> {
+    const { state, barrier } = this.#modules;
+    const isRefused = (need: Need): boolean => state.auth.refusal(who, need) !== undefined;
+    if (!state.auth.isEnabled || !needsOf(fields, state.lessor).some(isRefused)) return;
+    return Promise.resolve(barrier.wait()).then(() => {
+      for (const need of needsOf(fields, state.lessor)) state.auth.check(who, need);
+    });
+  }
+
+  /** Any other change. */
+  async change(fields: Partial<UserChanges>, who: Identity): Promise<void> {
+    // Applying the entry does not reject an expired JWT, and this member may not have applied the change that made it expire.
+    if (who.expiresWithRevision) await this.#modules.barrier.wait();
+    await this.confirm(who, fields);
+    const mistake = mistakeIn(fields);
+    if (mistake !== undefined) throw etcdError(mistake);
+    await this.#modules.proposer.request(fields, who);
+  }
+
+  /** Whether authentication is enabled, and its revision. Needs no token, but an invalid one is refused. */
+  async status(_who: Identity): Promise<Pick<AuthStore, "isEnabled" | "revision">> {
+    await this.#modules.barrier.wait();
+    return this.#modules.state.auth;
+  }
+
+  /** A linearizable read of users and roles, if the caller has the permission `need`. */
+  async ask<Answer>(
+    who: Identity,
+    need: Need,
+    answer: (auth: AuthStore) => Answer,
+  ): Promise<Answer> {
+    const { state, barrier } = this.#modules;
+    await barrier.wait();
+    state.auth.check(who, need);
+    return answer(state.auth);
+  }
+}
+
+/** A password's hash as requests of the log have it: Base64. */
+export async function hashForStore(passwords: Passwords, password: string): Promise<string> {
+  return Buffer.from(await passwords.hash(password), "latin1").toString("base64");
+}
+
+/** @throws {EtcdError} InvalidAuthToken */
+function known<Owner>(owner: Owner | undefined): Owner {
+  if (owner === undefined) throw etcdError("InvalidAuthToken");
+  return owner;
+}

@@ -1,0 +1,77 @@
+import type { Clock, Logger, Timer } from "../../../platform/base/index.ts";
+import { unixNs, type V2Store } from "../../../store/v2store/index.ts";
+import { etcdserverpb } from "../../../wire/protobuf/index.ts";
+import type { RaftView } from "../consensus/raft-view.ts";
+import { proposeV2, type V2ProposalModules } from "./propose-v2.ts";
+
+const { Request } = etcdserverpb;
+
+interface ExpiryModules extends V2ProposalModules {
+  readonly state: { readonly v2: Pick<V2Store, "nextExpirationNs"> };
+  readonly raft: Pick<RaftView, "isLeader">;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Minimum time between two requests of a member (etcd: the same). */
+const intervalMs = 500;
+/** Upstream members from 3.6 on have no v2 store: if one leads, a follower proposes the expiry after this delay. */
+const followerPatienceMs = 3_000;
+const nsPerMs = 1_000_000n;
+
+/** Removes expired nodes from the v2 store. The removal goes through the log, so that all members apply it at the same point. */
+export class V2Expiry {
+  readonly #modules: ExpiryModules;
+  #timer: Timer | undefined;
+  /** The expiration that the timer is for. */
+  #nextNs: bigint | undefined;
+  #isAsking = false;
+  #stopped = false;
+
+  constructor(modules: ExpiryModules) {
+    this.#modules = modules;
+  }
+
+  /** Call this when entries were applied. */
+  applied(): void {
+    const next = this.#modules.state.v2.nextExpirationNs;
+    if (next === this.#nextNs || this.#isAsking || this.#stopped) return;
+    this.#arm(0);
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#timer?.cancel();
+  }
+
+  #arm(atLeastMs: number): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    const { state, clock } = this.#modules;
+    this.#nextNs = state.v2.nextExpirationNs;
+    if (this.#nextNs === undefined || this.#stopped) return;
+    const leftMs = Number((this.#nextNs - unixNs(clock)) / nsPerMs) + 1;
+    const delayMs = Math.min(Math.max(leftMs, atLeastMs), timerMsMax);
+    this.#timer = clock.after(delayMs, () => void this.#look());
+  }
+
+  async #look(): Promise<void> {
+    const { state, raft, clock, logger } = this.#modules;
+    const next = state.v2.nextExpirationNs;
+    const time = unixNs(clock);
+    const patienceNs = raft.isLeader ? 0n : BigInt(followerPatienceMs) * nsPerMs;
+    if (next !== undefined && next + patienceNs <= time) {
+      this.#isAsking = true;
+      try {
+        await proposeV2(this.#modules, Request.create({ method: "SYNC", time }));
+      } catch (error) {
+        logger.warn("failed to expire keys of the v2 store", { error: String(error) });
+      }
+      this.#isAsking = false;
+    }
+    this.#arm(intervalMs);
+  }
+}
+
+/** Timer delays are limited to 31 bits. */
+const timerMsMax = 2 ** 31 - 1;

@@ -1,0 +1,85 @@
+import type { Clock } from "../../../platform/base/index.ts";
+import {
+  Reading,
+  unixNs,
+  V2Error,
+  type V2Event,
+  type V2Store,
+  type V2Watcher,
+} from "../../../store/v2store/index.ts";
+import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
+import type { PasswordQueue } from "../users/password-queue.ts";
+import { proposeV2, type V2ProposalModules } from "./propose-v2.ts";
+
+interface V2Modules extends V2ProposalModules {
+  readonly state: { readonly v2: V2Store };
+  readonly clock: Clock;
+  readonly passwords: PasswordQueue;
+}
+
+/** The v2 store as the API sees it. */
+export class MemberV2 {
+  readonly #modules: V2Modules;
+  /** The last expiration that was given to a node. */
+  #lastNs = 0n;
+
+  constructor(modules: V2Modules) {
+    this.#modules = modules;
+  }
+
+  get index(): number {
+    return this.#modules.state.v2.index;
+  }
+
+  get counts(): V2Store["counts"] {
+    return this.#modules.state.v2.counts;
+  }
+
+  get passwords(): PasswordQueue {
+    return this.#modules.passwords;
+  }
+
+  /** Reads from this member's local state. @throws {V2Error} */
+  read(...args: Parameters<V2Store["read"]>): Reading {
+    return this.#modules.state.v2.read(...args);
+  }
+
+  /** Reads through the log. @throws {V2Error | EtcdError} */
+  async readAgreed(request: etcdserverpb.Request): Promise<Reading> {
+    const result = await this.#propose({ ...request, method: "QGET" });
+    if (result instanceof Reading) return result;
+    throw new Error("Cannot read the v2 store: the entry was of another kind");
+  }
+
+  /** @throws {V2Error | EtcdError} */
+  async write(request: etcdserverpb.Request): Promise<V2Event> {
+    const result = await this.#propose(request);
+    if (result !== undefined && !(result instanceof Reading)) return result;
+    throw new Error("Cannot write to the v2 store: the entry was of another kind");
+  }
+
+  async #propose(request: etcdserverpb.Request): Promise<V2Event | Reading | undefined> {
+    const result = await proposeV2(this.#modules, request);
+    if (result instanceof V2Error) throw result;
+    return result;
+  }
+
+  /** @throws {V2Error} */
+  watch(watcher: V2Watcher): void {
+    this.#modules.state.v2.watch(watcher);
+  }
+
+  unwatch(watcher: V2Watcher): void {
+    this.#modules.state.v2.unwatch(watcher);
+  }
+
+  /**
+   * When a node with this TTL expires. No two nodes get the same moment from one member, as their order would depend on the program that
+   * removes them. Very long TTLs overflow as in upstream etcd.
+   */
+  expirationAfter(ttlSeconds: bigint): bigint {
+    const nowNs = unixNs(this.#modules.clock);
+    this.#lastNs = nowNs > this.#lastNs ? nowNs : this.#lastNs + 1n;
+    return BigInt.asIntN(64, this.#lastNs + BigInt.asIntN(64, ttlSeconds * 1_000_000_000n));
+  }
+}

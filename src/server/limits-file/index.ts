@@ -1,0 +1,1 @@
+export { type KeptLimits, keepLimits, readLimits } from "./keep-limits.ts";

@@ -1,0 +1,177 @@
+// The file of `--limits-file`:
+//
+//   default:
+//     requests-per-second: 1000
+//     bytes-in-flight: 64MiB
+//     watches: 1000
+//   users:
+//     ann:
+//       requests-per-second: none
+//       prefixes:
+//         app/: { keys: 10000, bytes: 100MiB }
+//
+// A user without a limit of its own has the default. `none` means no limit.
+import {
+  isMap,
+  isScalar,
+  LineCounter,
+  type Pair,
+  parseDocument,
+  type Scalar,
+  type YAMLMap,
+} from "yaml";
+import type { Limits, LimitsTable, PrefixLimits } from "../api/index.ts";
+
+/** Prefixes with limits, of all users together: the size of each is tracked. */
+const prefixesMax = 1_000;
+
+const unitBytes: Readonly<Record<string, number>> = {
+  "": 1,
+  KiB: 2 ** 10,
+  MiB: 2 ** 20,
+  GiB: 2 ** 30,
+};
+
+const noLimits: Limits = {
+  requestsPerSecond: undefined,
+  bytesInFlight: undefined,
+  watches: undefined,
+  prefixes: new Map(),
+};
+
+/** The allowed keys of a map, with functions that read their values. */
+type Fields<Found> = Readonly<Record<string, (reader: Reader, pair: Pair, found: Found) => Found>>;
+
+const count = (reader: Reader, pair: Pair) => reader.number(pair, { unit: /^$/, want: "a number" });
+const bytes = (reader: Reader, pair: Pair) =>
+  reader.number(pair, { unit: /^(?:[KMG]iB)?$/, want: "a number of bytes such as 64MiB" });
+
+const prefixFields: Fields<PrefixLimits> = {
+  keys: (reader, pair, found) => ({ ...found, keys: count(reader, pair) }),
+  bytes: (reader, pair, found) => ({ ...found, bytes: bytes(reader, pair) }),
+};
+
+const limitFields: Fields<Limits> = {
+  "requests-per-second": (reader, pair, found) => ({
+    ...found,
+    requestsPerSecond: count(reader, pair),
+  }),
+  "bytes-in-flight": (reader, pair, found) => ({ ...found, bytesInFlight: bytes(reader, pair) }),
+  watches: (reader, pair, found) => ({ ...found, watches: count(reader, pair) }),
+  prefixes: (reader, pair, found) => {
+    const prefixes = new Map(found.prefixes);
+    for (const below of reader.pairs(pair, "prefixes, each with keys or bytes")) {
+      const prefix = Buffer.from(reader.name(below)).toString("latin1");
+      const nothing = { keys: undefined, bytes: undefined };
+      prefixes.set(prefix, reader.fields(below, prefixFields, nothing));
+    }
+    return { ...found, prefixes };
+  },
+};
+
+/** @throws {Error} one line with file, line number, and what is allowed */
+export function readLimitsFile(text: string, path: string): LimitsTable {
+  const reader = new Reader(text, path);
+  const users = new Map<string, Limits>();
+  let all = noLimits;
+  const top = reader.top();
+  for (const pair of top) {
+    const name = reader.name(pair);
+    if (name === "default") all = reader.fields(pair, limitFields, noLimits);
+    else if (name !== "users") throw reader.mistake(pair, `${quoted(name)}`, "default or users");
+  }
+  for (const pair of top.filter((one) => reader.name(one) === "users")) {
+    for (const user of reader.pairs(pair, "names of users, each with limits")) {
+      users.set(reader.name(user), reader.fields(user, limitFields, all));
+    }
+  }
+  const prefixes = [all, ...users.values()].flatMap((limits) => [...limits.prefixes.keys()]);
+  if (new Set(prefixes).size > prefixesMax) {
+    throw new Error(`${path}: ${new Set(prefixes).size} prefixes, want at most ${prefixesMax}`);
+  }
+  return { default: all, users };
+}
+
+class Reader {
+  readonly #path: string;
+  readonly #lines = new LineCounter();
+  readonly #document: ReturnType<typeof parseDocument>;
+
+  constructor(text: string, path: string) {
+    this.#path = path;
+    // The parser compares each key with all others, which takes minutes for a hundred thousand users: see `#unique`.
+    const options = { lineCounter: this.#lines, logLevel: "error", uniqueKeys: false } as const;
+    this.#document = parseDocument(text, options);
+    const [error] = this.#document.errors;
+    if (error === undefined) return;
+    const [reason] = error.message.split(/ at line \d|\n/);
+    throw this.#mistakeAt(error.pos[0], reason!, "YAML");
+  }
+
+  top(): readonly Pair[] {
+    const { contents } = this.#document;
+    if (contents === null || (isScalar(contents) && contents.value === null)) return [];
+    if (isMap(contents)) return this.#unique((contents as YAMLMap).items);
+    throw this.#mistakeAt(0, "the file is no map", "default and users");
+  }
+
+  name({ key }: Pair): string {
+    const { source, value } = key as Scalar;
+    return isScalar(key) ? (typeof value === "string" ? value : (source ?? String(value))) : "";
+  }
+
+  /** The entries of the map in a value. */
+  pairs(pair: Pair, want: string): readonly Pair[] {
+    if (isMap(pair.value)) return this.#unique((pair.value as YAMLMap).items);
+    if (pair.value === null || (isScalar(pair.value) && pair.value.value === null)) return [];
+    throw this.mistake(pair, quoted(this.name(pair)), want);
+  }
+
+  #unique(pairs: readonly Pair[]): readonly Pair[] {
+    const names = new Set<string>();
+    for (const pair of pairs) {
+      const name = this.name(pair);
+      if (names.has(name)) throw this.mistake(pair, "Map keys must be unique", "YAML");
+      names.add(name);
+    }
+    return pairs;
+  }
+
+  fields<Found>(pair: Pair, fields: Fields<Found>, initial: Found): Found {
+    const names = Object.keys(fields).join(", ");
+    return this.pairs(pair, names).reduce((found, field) => {
+      const name = this.name(field);
+      const read = Object.hasOwn(fields, name) ? fields[name] : undefined;
+      if (read === undefined) throw this.mistake(field, quoted(name), `one of ${names}`);
+      return read(this, field, found);
+    }, initial);
+  }
+
+  /** undefined for `none` */
+  number(
+    pair: Pair,
+    { unit, want }: { readonly unit: RegExp; readonly want: string },
+  ): number | undefined {
+    const given = isScalar(pair.value) ? String(pair.value.source ?? pair.value.value) : "";
+    if (given === "none") return undefined;
+    const [, digits = "", suffix = ""] = /^(\d+) ?([A-Za-z]*)$/.exec(given) ?? [];
+    const value = Number(digits) * (unitBytes[suffix] ?? Number.NaN);
+    if (digits !== "" && unit.test(suffix) && value >= 1 && Number.isSafeInteger(value)) {
+      return value;
+    }
+    throw this.mistake(pair, `${this.name(pair)} is ${quoted(given)}`, `${want}, from 1, or none`);
+  }
+
+  mistake({ key }: Pair, what: string, want: string): Error {
+    return this.#mistakeAt((key as Scalar | null)?.range?.[0] ?? 0, what, want);
+  }
+
+  #mistakeAt(offset: number, what: string, want: string): Error {
+    const line = Math.max(1, this.#lines.linePos(offset).line);
+    return new Error(`${this.#path}:${line}: ${what}, want ${want}`);
+  }
+}
+
+function quoted(text: string): string {
+  return JSON.stringify(text.length > 100 ? `${text.slice(0, 100)}…` : text);
+}

@@ -1,0 +1,222 @@
+import {
+  Agent,
+  type AgentOptions,
+  type ClientRequest,
+  type IncomingMessage,
+  type OutgoingHttpHeaders,
+  type RequestOptions,
+  request,
+} from "node:http";
+import type { Clock } from "../../../platform/base/index.ts";
+import {
+  connectionsPerAddressMax,
+  pooledIdleMaxMs,
+  queryAnswerBytesMax,
+  queryTimeoutMs,
+} from "../limits.ts";
+
+/**
+ * Opens an HTTP request to a member.
+ * `pooled`: over a shared connection; otherwise over its own.
+ * @throws {Error} If it does not support the URL's scheme.
+ */
+export type PeerDialer = (
+  url: URL,
+  options: {
+    readonly method: "GET" | "POST";
+    readonly headers: OutgoingHttpHeaders;
+    readonly pooled: boolean;
+  },
+) => ClientRequest;
+
+/** Creates an agent for TLS, like those of node:https. */
+export type SecureAgentMaker = (options: AgentOptions) => Agent;
+
+/**
+ * Dials HTTP over TCP or, for `unix://name`, over the unix socket of that name; `https` and `unixs` if there are agents for them. It has
+ * its own connection pools; `close` ends idle connections.
+ */
+export function peerDialer(makeSecureAgent?: SecureAgentMaker): {
+  readonly dial: PeerDialer;
+  close(): void;
+} {
+  const pooling = {
+    keepAlive: true,
+    maxSockets: connectionsPerAddressMax,
+    timeout: pooledIdleMaxMs,
+  };
+  const pool = new Agent(pooling);
+  const securePool = makeSecureAgent?.(pooling);
+  const secureSingle = makeSecureAgent?.({});
+  const dial: PeerDialer = (url, { pooled, ...options }) => {
+    const isSecure = url.protocol === "https:" || url.protocol === "unixs:";
+    const secureAgent = pooled ? securePool : secureSingle;
+    const agent = isSecure && secureAgent !== undefined ? secureAgent : pooled && pool;
+    const all: RequestOptions = { ...options, agent };
+    const socketPath = socketPathOf(url);
+    if (socketPath === undefined) return request(url, all);
+    const place = { socketPath, path: url.pathname, host: hostOf(socketPath) };
+    return request({ ...all, ...place, protocol: isSecure ? "https:" : "http:" });
+  };
+  const close = (): void => {
+    for (const agent of [pool, securePool, secureSingle]) agent?.destroy();
+  };
+  return { dial, close };
+}
+
+/** For `unixs://m1:2380`, the certificate must be for m1. */
+function hostOf(socketPath: string): string {
+  return /^([^/:]+):\d+$/.exec(socketPath)?.[1] ?? "unix";
+}
+
+interface ExchangeOptions {
+  readonly method: "GET" | "POST";
+  readonly headers: OutgoingHttpHeaders;
+  readonly body?: Buffer;
+  readonly timeoutMs: number;
+  /** A longer response is an error. */
+  readonly answerBytesMax: number;
+}
+
+export interface PeerResponse {
+  readonly status: number;
+  readonly headers: IncomingMessage["headers"];
+  readonly body: Buffer;
+}
+
+/** Sends one request, with limits for the size and time of the response. Rejects with an Error that names the URL. */
+export function exchange(
+  { dial, clock }: { readonly dial: PeerDialer; readonly clock: Clock },
+  url: URL,
+  options: ExchangeOptions,
+): Promise<PeerResponse> {
+  return new Promise((resolve, reject) => {
+    const { method, body, timeoutMs, answerBytesMax } = options;
+    const headers = { ...options.headers, "Content-Length": body?.length ?? 0 };
+    const outgoing = dial(url, { method, headers, pooled: true });
+    const timer = clock.after(timeoutMs, () => {
+      outgoing.destroy(new Error(`no answer within ${timeoutMs} ms`));
+    });
+    const fail = (error: Error): void => {
+      timer.cancel();
+      reject(new Error(`${method} ${url.href}: ${error.message}`, { cause: error }));
+    };
+    outgoing.on("error", fail);
+    outgoing.on("response", (incoming) => {
+      const chunks: Buffer[] = [];
+      let size = 0;
+      incoming.on("error", fail);
+      incoming.on("data", (chunk: Buffer) => {
+        size += chunk.length;
+        if (size <= answerBytesMax) {
+          chunks.push(chunk);
+          return;
+        }
+        fail(new Error(`the answer is over ${answerBytesMax} bytes`));
+        outgoing.destroy();
+      });
+      incoming.on("end", () => {
+        timer.cancel();
+        const status = incoming.statusCode ?? 0;
+        resolve({ status, headers: incoming.headers, body: Buffer.concat(chunks) });
+      });
+    });
+    outgoing.end(body);
+  });
+}
+
+/**
+ * The URL of a path at a member's peer URL. For `unix://name`, everything after the slashes is the name of the socket, which becomes the
+ * URL's host, percent-encoded.
+ * @throws {TypeError} If `base` is not a URL.
+ */
+export function peerUrl(base: string, path: string): URL {
+  const unix = /^(unixs?):\/\/(.+)$/.exec(base);
+  if (unix === null) return new URL(path, base);
+  return new URL(`${unix[1]}://${encodeURIComponent(unix[2]!)}${path}`);
+}
+
+/** The unix socket of a URL from `peerUrl`; undefined for TCP. */
+function socketPathOf(url: URL): string | undefined {
+  return url.protocol.startsWith("unix") ? decodeURIComponent(url.host) : undefined;
+}
+
+/** The addresses of one member: one is used until it fails, then the next. */
+export class UrlPicker {
+  #urls: readonly string[];
+  #picked = 0;
+
+  constructor(urls: readonly string[]) {
+    this.#urls = urls;
+  }
+
+  get all(): readonly string[] {
+    return this.#urls;
+  }
+
+  /** undefined if the member has no address */
+  pick(): string | undefined {
+    return this.#urls[this.#picked];
+  }
+
+  update(urls: readonly string[]): void {
+    this.#urls = urls;
+    this.#picked = 0;
+  }
+
+  /** Moves on to the next address, unless that has already happened. */
+  failed(url: string | undefined): void {
+    if (url !== this.#urls[this.#picked]) return;
+    this.#picked = this.#urls.length === 0 ? 0 : (this.#picked + 1) % this.#urls.length;
+  }
+}
+
+export interface AskOptions extends Omit<ExchangeOptions, "answerBytesMax"> {
+  readonly path: string;
+  /** The member's name in errors. */
+  readonly name: string;
+}
+
+export interface AskModules {
+  readonly clock: Clock;
+  readonly dial: PeerDialer;
+}
+
+/** Asks one URL after another until one responds, whatever the response. */
+export async function askAny(
+  modules: AskModules,
+  urls: readonly string[],
+  options: Partial<AskOptions> & Pick<AskOptions, "path" | "name">,
+): Promise<PeerResponse> {
+  const { path, name, method = "GET", headers = {}, timeoutMs = queryTimeoutMs, body } = options;
+  let cause: unknown;
+  for (const url of urls) {
+    try {
+      return await exchange(modules, peerUrl(url, path), {
+        method,
+        headers,
+        timeoutMs,
+        answerBytesMax: queryAnswerBytesMax,
+        ...(body === undefined ? {} : { body }),
+      });
+    } catch (error) {
+      cause = error;
+    }
+  }
+  const reason = cause instanceof Error ? cause.message : "it has no peer URL";
+  throw new Error(`Cannot ask ${name}: ${reason}`, { cause });
+}
+
+/** Parses a response with `read`. @throws {Error} that names its sender, whatever `read` throws */
+export async function readAnswer<T>(
+  name: string,
+  { body }: PeerResponse,
+  read: (body: Buffer) => T | Promise<T>,
+): Promise<T> {
+  try {
+    return await read(body);
+  } catch (cause) {
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    throw new Error(`Cannot read what ${name} answered: ${reason}`, { cause });
+  }
+}

@@ -1,0 +1,111 @@
+// The headers that members send with every request to one another, and how they are checked.
+//
+//   X-Server-From          sender's id, hex             X-Server-Version        sender's version
+//   X-Etcd-Cluster-ID      cluster id, hex              X-Min-Cluster-Version   oldest version it works with
+//   X-PeerURLs             sender's URLs, by commas     X-Raft-To               receiver's id, hex (streams only)
+import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
+import { idText } from "../../../platform/base/index.ts";
+import { strangerUrlsMax } from "../limits.ts";
+import type { SnapshotFormat } from "../port.ts";
+
+/** This member, as the others see it. */
+export interface PeerIdentity {
+  readonly memberId: bigint;
+  readonly clusterId: bigint;
+  /** May change while the member runs. */
+  readonly peerUrls: () => readonly string[];
+  /** `3.5.17` */
+  readonly serverVersion: string;
+}
+
+export const clusterIdHeader = "X-Etcd-Cluster-ID";
+export const serverVersionHeader = "X-Server-Version";
+
+/** The oldest etcd that is supported. */
+const minClusterVersion = "3.0.0";
+/** Assumed if a request has no version headers. */
+const unknownVersion = "2.0.0";
+
+export const refusals = {
+  incompatibleVersion: "incompatible version",
+  clusterIdMismatch: "cluster ID mismatch",
+} as const;
+type Refusal = (typeof refusals)[keyof typeof refusals];
+
+export function requestHeaders(own: PeerIdentity): OutgoingHttpHeaders {
+  return {
+    "X-Server-From": idText(own.memberId),
+    [serverVersionHeader]: own.serverVersion,
+    "X-Min-Cluster-Version": minClusterVersion,
+    [clusterIdHeader]: idText(own.clusterId),
+    "X-PeerURLs": own.peerUrls().join(","),
+  };
+}
+
+export function headerOf(headers: IncomingHttpHeaders, name: string): string | undefined {
+  const value = headers[name.toLowerCase()];
+  return Array.isArray(value) ? value[0] : value;
+}
+
+/** The sender's own URLs. */
+export function senderUrls(headers: IncomingHttpHeaders): readonly string[] {
+  const text = headerOf(headers, "X-PeerURLs") ?? "";
+  const urls = text.split(",", strangerUrlsMax);
+  return urls.filter((url) => URL.canParse(url));
+}
+
+/** Major and minor as one comparable number; undefined if it is not a version. */
+function minorOf(version: string): number | undefined {
+  const parts = /^(\d{1,4})\.(\d{1,4})\.\d+/.exec(version);
+  return parts === null ? undefined : Number(parts[1]) * 10_000 + Number(parts[2]);
+}
+
+/** Whether two members are compatible: neither is older than the oldest version that the other accepts. */
+function isCompatible(headers: IncomingHttpHeaders, serverVersion: string): boolean {
+  const remote = minorOf(headerOf(headers, serverVersionHeader) || unknownVersion);
+  const remoteMin = minorOf(headerOf(headers, "X-Min-Cluster-Version") || unknownVersion);
+  const local = minorOf(serverVersion);
+  const localMin = minorOf(minClusterVersion);
+  if (remote === undefined || remoteMin === undefined) return false;
+  return local !== undefined && localMin !== undefined && remote >= localMin && remoteMin <= local;
+}
+
+/** Why a request does not belong to this cluster; undefined if it does. */
+export function refusalOf(headers: IncomingHttpHeaders, own: PeerIdentity): Refusal | undefined {
+  if (!isCompatible(headers, own.serverVersion)) return refusals.incompatibleVersion;
+  const isOurs = headerOf(headers, clusterIdHeader) === idText(own.clusterId);
+  return isOurs ? undefined : refusals.clusterIdMismatch;
+}
+
+/** Only a member of the same cluster can say that this one was removed from it. */
+export function speaksForCluster(headers: IncomingHttpHeaders, own: PeerIdentity): boolean {
+  return headerOf(headers, clusterIdHeader) === idText(own.clusterId);
+}
+
+// The appliance's own header says that a member accepts a store as the files of its database. It is sent with requests for streams, on the
+// streams themselves and with single messages, so that it is known after any contact with the member. On `POST /raft/snapshot` it says that
+// the store has this form. Upstream members ignore it.
+
+export const snapshotFormatHeader = "X-Etcd-Appliance-Snapshot";
+
+/** Increase it if the format of the files, or the meaning of the pairs in them, changes. */
+const filesVersion = "leveldb-files/4";
+
+/** Sent by a member that accepts files. */
+export const takesFilesHeader = { [snapshotFormatHeader]: filesVersion } as const;
+
+export function takesFiles(headers: IncomingHttpHeaders): boolean {
+  return headerOf(headers, snapshotFormatHeader) === filesVersion;
+}
+
+/** Sent with a snapshot. */
+export function formatHeader(format: SnapshotFormat): Readonly<Record<string, string>> {
+  return format === "files" ? takesFilesHeader : {};
+}
+
+/** undefined for an unknown format */
+export function formatOf(headers: IncomingHttpHeaders): SnapshotFormat | undefined {
+  const text = headerOf(headers, snapshotFormatHeader);
+  if (text === undefined) return "bolt";
+  return text === filesVersion ? "files" : undefined;
+}

@@ -1,0 +1,272 @@
+import type { ServerResponse } from "node:http";
+import {
+  assert,
+  type Clock,
+  idText,
+  type LogFields,
+  type Logger,
+  type MonotonicMs,
+} from "../../../platform/base/index.ts";
+import { type Message, MessageType, type ReceivedMessage } from "../../../raft/index.ts";
+import { encodeMessage } from "../codec/message.ts";
+import { MessageStreamDecoder, messageStreamEncoder } from "../codec/message-stream.ts";
+import {
+  type EntryFrames,
+  MsgAppDecoder,
+  MsgAppEncoder,
+  type StreamDecoder,
+  type StreamEncoder,
+} from "../codec/msgapp.ts";
+import { exchange, type PeerDialer, peerUrl, UrlPicker } from "../http/client.ts";
+import {
+  type PeerIdentity,
+  requestHeaders,
+  speaksForCluster,
+  takesFilesHeader,
+} from "../http/identity.ts";
+import type { Complaints } from "../http/server.ts";
+import { pipelineInFlightMax, pipelineQueueMessagesMax, pipelineTimeoutMs } from "../limits.ts";
+import type { PeerMetrics } from "../port.ts";
+import { Reachability } from "./reachability.ts";
+import { type StreamKind, StreamReader } from "./stream-reader.ts";
+import { StreamWriter } from "./stream-writer.ts";
+
+export interface LinkModules {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly dial: PeerDialer;
+  readonly metrics: PeerMetrics;
+  readonly complaints: Complaints;
+}
+
+interface LinkOptions {
+  readonly own: PeerIdentity;
+  readonly peerId: bigint;
+  readonly frames: EntryFrames;
+  readonly receive: (message: ReceivedMessage) => void;
+  /** Messages were dropped. */
+  readonly onUnreachable: () => void;
+  /** The member has no running process. */
+  readonly onGone: () => void;
+  readonly onRemoved: () => void;
+  readonly modules: LinkModules;
+}
+
+/** All connections with one member: two streams that it reads, two that this member reads, and the pipeline. */
+export class PeerLink {
+  readonly picker: UrlPicker;
+  readonly #options: LinkOptions;
+  readonly #reachability: Reachability;
+  readonly #writers: Readonly<Record<StreamKind, StreamWriter>>;
+  readonly #pipeline: Pipeline;
+  #isStopping = false;
+  readonly #readers: readonly StreamReader[];
+  /** Whether the member last reported that it accepts files: see `PeerTransport`. */
+  takesFiles = false;
+  /** When it last asked for a vote, and where its log ended. */
+  asked: { readonly atMs: MonotonicMs; readonly index: number; readonly term: number } | undefined;
+
+  constructor(urls: readonly string[], options: LinkOptions) {
+    const { modules, own, peerId, frames, onGone, onRemoved } = options;
+    const hex = idText(peerId);
+    this.#options = options;
+    this.picker = new UrlPicker(urls);
+    this.#reachability = new Reachability(hex, { ...modules, picker: this.picker, onGone });
+    this.#writers = {
+      msgapp: this.#writer("msgapp", () => new MsgAppEncoder(frames)),
+      message: this.#writer("message", () => messageStreamEncoder),
+    };
+    this.#pipeline = new Pipeline({
+      own,
+      picker: this.picker,
+      modules,
+      onRemoved,
+      onSent: (bytes) => modules.metrics.sentBytes(hex, bytes),
+      onFailed: () => this.#dropped(),
+    });
+    const ends = { from: peerId, to: own.memberId };
+    this.#readers = [
+      this.#reader("msgapp", () => new MsgAppDecoder(ends)),
+      this.#reader("message", () => new MessageStreamDecoder()),
+    ];
+  }
+
+  get activeSinceMs(): MonotonicMs | undefined {
+    return this.#reachability.sinceMs;
+  }
+
+  /** Queues a message for the next `flush`, or for the pipeline. */
+  add(message: Message): void {
+    if (!this.#add(message)) this.#dropped();
+  }
+
+  flush(): void {
+    this.#writers.msgapp.flush();
+    this.#writers.message.flush();
+  }
+
+  /** The member reads a stream; the head of `response` has been sent. */
+  attach(kind: StreamKind, response: ServerResponse): void {
+    this.#writers[kind].attach(response);
+    const { modules, peerId } = this.#options;
+    modules.complaints.info(
+      "established TCP streaming connection with remote peer",
+      `${kind} ${idText(peerId)}`,
+      this.#writerFields(kind),
+    );
+  }
+
+  stop(): void {
+    this.#isStopping = true;
+    for (const reader of this.#readers) reader.stop();
+    this.#writers.msgapp.close("stopped");
+    this.#writers.message.close("stopped");
+    this.#pipeline.stop();
+  }
+
+  /** Appends have their own stream. Messages for a stream that is not being read are sent as single requests. */
+  #add(message: Message): boolean {
+    assert(message.type !== MessageType.snap, "a snapshot is not sent as a message");
+    const { msgapp, message: other } = this.#writers;
+    if (message.type === MessageType.app && msgapp.isOpen) return msgapp.add(message);
+    return other.isOpen ? other.add(message) : this.#pipeline.add(message);
+  }
+
+  #dropped(): void {
+    this.#options.modules.metrics.sendFailed(idText(this.#options.peerId));
+    this.#options.onUnreachable();
+  }
+
+  #writer(kind: StreamKind, encoder: () => StreamEncoder): StreamWriter {
+    const { modules, peerId } = this.#options;
+    return new StreamWriter({
+      encoder,
+      clock: modules.clock,
+      onSent: (bytes) => modules.metrics.sentBytes(idText(peerId), bytes),
+      onClosed: (reason, lost) => {
+        // A close by this member is not a loss.
+        modules.complaints[this.#isStopping ? "info" : "warn"](
+          "lost TCP streaming connection with remote peer",
+          `${kind} ${idText(peerId)}`,
+          { ...this.#writerFields(kind), error: reason },
+        );
+        if (lost) this.#dropped();
+      },
+    });
+  }
+
+  #writerFields(kind: StreamKind): LogFields {
+    return {
+      "stream-writer-type": kind,
+      "local-member-id": idText(this.#options.own.memberId),
+      "remote-peer-id": idText(this.#options.peerId),
+    };
+  }
+
+  #reader(kind: StreamKind, decoder: () => StreamDecoder): StreamReader {
+    const { modules, own, peerId, receive, onRemoved } = this.#options;
+    return new StreamReader({
+      kind,
+      own,
+      peerId,
+      picker: this.picker,
+      reachability: this.#reachability,
+      decoder,
+      deliver: receive,
+      onTakesFiles: (takes) => {
+        this.takesFiles = takes;
+      },
+      onReceived: (bytes) => modules.metrics.receivedBytes(idText(peerId), bytes),
+      onRemoved,
+      modules,
+    });
+  }
+}
+
+/** A response has at most a reason. */
+const answerBytesMax = 64 * 1024;
+
+interface PipelineOptions {
+  readonly own: PeerIdentity;
+  readonly picker: UrlPicker;
+  readonly onSent: (bytes: number) => void;
+  readonly onFailed: (reason: string) => void;
+  /** The member says that this one was removed from the cluster. */
+  readonly onRemoved: () => void;
+  readonly modules: { readonly clock: Clock; readonly dial: PeerDialer };
+}
+
+/** Later versions of 3.5 also respond with 403 to a message for another member. */
+export function isRemoval(status: number, reason: string): boolean {
+  return status === 403 && reason.includes("removed member");
+}
+
+/** Messages as single requests, a few at a time, for a member that does not read a stream yet. Their order is not kept. */
+export class Pipeline {
+  readonly #options: PipelineOptions;
+  #waiting: Message[] = [];
+  #inFlight = 0;
+  #stopped = false;
+
+  constructor(options: PipelineOptions) {
+    this.#options = options;
+  }
+
+  /** False if the queue is full: the message is dropped. */
+  add(message: Message): boolean {
+    if (this.#inFlight < pipelineInFlightMax) void this.#send(message);
+    else if (this.#waiting.length < pipelineQueueMessagesMax) this.#waiting.push(message);
+    else return false;
+    return true;
+  }
+
+  /** Running requests finish, but their results are ignored. */
+  stop(): void {
+    this.#stopped = true;
+    this.#waiting = [];
+  }
+
+  async #send(first: Message): Promise<void> {
+    this.#inFlight++;
+    for (
+      let message: Message | undefined = first;
+      message !== undefined && !this.#stopped;
+      message = this.#waiting.shift()
+    ) {
+      const body = encodeMessage(message);
+      const failure = await this.#post(body);
+      if (this.#stopped) break;
+      if (failure === undefined) this.#options.onSent(body.length);
+      else this.#options.onFailed(failure);
+    }
+    this.#inFlight--;
+  }
+
+  /** @returns what went wrong */
+  async #post(body: Buffer): Promise<string | undefined> {
+    const { own, picker, modules, onRemoved } = this.#options;
+    const url = picker.pick();
+    if (url === undefined) return "the member has no peer URL";
+    try {
+      const answer = await exchange(modules, peerUrl(url, "/raft"), {
+        method: "POST",
+        headers: {
+          ...requestHeaders(own),
+          ...takesFilesHeader,
+          "Content-Type": "application/protobuf",
+        },
+        body,
+        timeoutMs: pipelineTimeoutMs,
+        answerBytesMax,
+      });
+      if (answer.status === 204) return undefined;
+      picker.failed(url);
+      const reason = answer.body.toString("latin1").trim();
+      if (isRemoval(answer.status, reason) && speaksForCluster(answer.headers, own)) onRemoved();
+      return `answered ${answer.status}: ${reason}`;
+    } catch (error) {
+      picker.failed(url);
+      return error instanceof Error ? error.message : String(error);
+    }
+  }
+}

@@ -1,0 +1,89 @@
+import type { Clock, Logger, MonotonicMs } from "../../../platform/base/index.ts";
+import type { UrlPicker } from "../http/client.ts";
+import type { PeerMetrics } from "../port.ts";
+
+/** Both streams that this member reads. */
+const streamsWhenReachable = 2;
+
+interface ReachabilityModules {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly metrics: PeerMetrics;
+  readonly picker: UrlPicker;
+  /** The member has no running process. */
+  readonly onGone: () => void;
+}
+
+/**
+ * Whether a member is reachable, that is, whether both streams from it are open. And whether it is gone: it was there, its streams broke,
+ * and nobody listens at any of its URLs. Each change is logged once.
+ */
+export class Reachability {
+  readonly #peerId: string;
+  readonly #modules: ReachabilityModules;
+  #openStreams = 0;
+  #sinceMs: MonotonicMs | undefined;
+  /**
+   * URLs that have refused a connection since the streams broke. undefined while refusals are not tracked: a stream is open, or none has
+   * opened since the member was reported gone.
+   */
+  #refusing: Set<string> | undefined;
+
+  constructor(peerId: string, modules: ReachabilityModules) {
+    this.#peerId = peerId;
+    this.#modules = modules;
+  }
+
+  get sinceMs(): MonotonicMs | undefined {
+    return this.#sinceMs;
+  }
+
+  streamOpened(): void {
+    this.#refusing = undefined;
+    if (++this.#openStreams < streamsWhenReachable) return;
+    const { clock, metrics, logger } = this.#modules;
+    this.#sinceMs = clock.monotonicMs();
+    metrics.active(this.#peerId, true);
+    logger.info("peer became active", { "peer-id": this.#peerId });
+  }
+
+  /** No `reason` means that this member closed the stream deliberately. */
+  streamClosed(reason?: string): void {
+    if (--this.#openStreams === 0 && reason !== undefined) this.#refusing = new Set();
+    if (this.#sinceMs === undefined) return;
+    const { metrics, logger } = this.#modules;
+    this.#sinceMs = undefined;
+    metrics.active(this.#peerId, false);
+    if (reason === undefined) return;
+    logger.warn("peer became inactive (message send to peer failed)", {
+      "peer-id": this.#peerId,
+      error: reason,
+    });
+  }
+
+  /** No stream could be opened at `url`. */
+  dialFailed(url: string, cause: unknown): void {
+    const refusing = this.#refusing;
+    if (refusing === undefined) return;
+    if (!isRefusal(cause)) {
+      refusing.delete(url);
+      return;
+    }
+    refusing.add(url);
+    const { picker, logger, onGone } = this.#modules;
+    if (!picker.all.every((one) => refusing.has(one))) return;
+    this.#refusing = undefined;
+    logger.warn("peer is gone: nobody listens at any of its URLs", { "peer-id": this.#peerId });
+    onGone();
+  }
+}
+
+/**
+ * True if the other machine said that nobody listens there. A name with several addresses counts only if all of them refuse; Node then
+ * returns an AggregateError with an error for each.
+ */
+export function isRefusal(cause: unknown): boolean {
+  if (cause instanceof AggregateError)
+    return cause.errors.length > 0 && cause.errors.every(isRefusal);
+  return cause instanceof Error && "code" in cause && cause.code === "ECONNREFUSED";
+}

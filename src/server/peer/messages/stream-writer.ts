@@ -1,0 +1,193 @@
+import type { ServerResponse } from "node:http";
+import type { Socket } from "node:net";
+import type { Clock, MonotonicMs, Timer } from "../../../platform/base/index.ts";
+import type { Message } from "../../../raft/index.ts";
+import { estimatedBytes } from "../codec/message.ts";
+import type { StreamEncoder } from "../codec/msgapp.ts";
+import {
+  joinedChunkBytesMax,
+  linkHeartbeatMs,
+  silenceMaxMs,
+  socketBacklogBytesMax,
+  streamQueueBytesMax,
+  streamQueueMessagesMax,
+} from "../limits.ts";
+
+interface StreamWriterOptions {
+  /** A new connection starts with a new encoder. */
+  readonly encoder: () => StreamEncoder;
+  readonly clock: Clock;
+  readonly onSent: (bytes: number) => void;
+  /** The connection is closed; `lost`: while messages were waiting for it. */
+  readonly onClosed: (reason: string, lost: boolean) => void;
+}
+
+interface Connection {
+  readonly response: ServerResponse;
+  readonly socket: Socket;
+  readonly encoder: StreamEncoder;
+  timer: Timer;
+  /** Since when the socket has accepted no more bytes; undefined while it does. */
+  stuckSinceMs: MonotonicMs | undefined;
+}
+
+/**
+ * This member's end of a stream that another one reads: an endless HTTP response. `flush` sends as many messages as the socket accepts; the
+ * others wait in a queue with a limit for messages and for bytes.
+ */
+export class StreamWriter {
+  readonly #options: StreamWriterOptions;
+  #connection: Connection | undefined;
+  #queue: Message[] = [];
+  #queueBytes = 0;
+
+  constructor(options: StreamWriterOptions) {
+    this.#options = options;
+  }
+
+  /** There is a reader, so messages may be added. */
+  get isOpen(): boolean {
+    return this.#connection !== undefined;
+  }
+
+  /** Uses a response whose head has been sent; the previous one is closed. */
+  attach(response: ServerResponse): void {
+    this.close("replaced by a newer stream");
+    const { socket, chunkedEncoding } = response;
+    // The reader has already gone, or uses HTTP/1.0, which has no chunks.
+    if (socket === null || !chunkedEncoding) {
+      response.destroy();
+      return;
+    }
+    const connection: Connection = {
+      response,
+      socket,
+      encoder: this.#options.encoder(),
+      timer: this.#heartbeatTimer(),
+      stuckSinceMs: undefined,
+    };
+    this.#connection = connection;
+    response.on("error", (error) => this.#lost(response, error.message));
+    response.on("close", () => this.#lost(response, "closed by the reader"));
+    socket.on("drain", () => {
+      if (this.#connection !== connection) return;
+      connection.stuckSinceMs = undefined;
+      this.flush();
+    });
+  }
+
+  /** False if the queue is full: the message is dropped. Only while the stream is open. */
+  add(message: Message): boolean {
+    const bytes = estimatedBytes(message);
+    if (
+      this.#queue.length >= streamQueueMessagesMax ||
+      this.#queueBytes + bytes > streamQueueBytesMax
+    ) {
+      return false;
+    }
+    this.#queue.push(message);
+    this.#queueBytes += bytes;
+    return true;
+  }
+
+  /** Writes waiting messages, as far as the socket accepts them. */
+  flush(): void {
+    const connection = this.#connection;
+    if (connection === undefined || connection.stuckSinceMs !== undefined) return;
+    while (this.#queue.length > 0) {
+      const room = socketBacklogBytesMax - connection.socket.writableLength;
+      if (room <= 0) {
+        connection.stuckSinceMs = this.#options.clock.monotonicMs();
+        return;
+      }
+      this.#writeSome(connection, room);
+    }
+  }
+
+  /** Writes one chunk of at least `room` bytes, or everything. */
+  #writeSome({ socket, encoder }: Connection, room: number): void {
+    let sent = 0;
+    let written = 0;
+    const pieces: Buffer[] = [];
+    while (written < this.#queue.length && sent < room) {
+      const message = this.#queue[written++]!;
+      this.#queueBytes -= estimatedBytes(message);
+      for (const piece of encoder.encode(message)) {
+        pieces.push(piece);
+        sent += piece.length;
+      }
+    }
+    writeChunk(socket, pieces, sent);
+    this.#queue = written === this.#queue.length ? [] : this.#queue.slice(written);
+    this.#options.onSent(sent);
+  }
+
+  /** Ends the stream like any response, as far as the socket accepts this at once. */
+  close(reason: string): void {
+    const response = this.#connection?.response;
+    if (response === undefined) return;
+    response.end();
+    this.#lost(response, reason);
+  }
+
+  #heartbeatTimer(): Timer {
+    return this.#options.clock.after(linkHeartbeatMs, () => this.#tick());
+  }
+
+  #tick(): void {
+    const connection = this.#connection;
+    if (connection === undefined) return;
+    const { stuckSinceMs, response, socket, encoder } = connection;
+    if (stuckSinceMs === undefined) {
+      writeChunk(socket, [encoder.heartbeat], encoder.heartbeat.length);
+    } else if (this.#options.clock.monotonicMs() - stuckSinceMs >= silenceMaxMs) {
+      this.#lost(response, `the reader took nothing for ${silenceMaxMs} ms`);
+      return;
+    }
+    connection.timer = this.#heartbeatTimer();
+  }
+
+  #lost(response: ServerResponse, reason: string): void {
+    const connection = this.#connection;
+    if (connection?.response !== response) return;
+    this.#connection = undefined;
+    connection.timer.cancel();
+    const lost = this.#queue.length > 0;
+    this.#queue = [];
+    this.#queueBytes = 0;
+    response.destroy();
+    this.#options.onClosed(reason, lost);
+  }
+}
+
+// A chunk of a body in chunked coding (RFC 9112, 7.1): its size in hexadecimal digits, CRLF, the bytes, CRLF.
+
+/**
+ * Writes the `bytes` of all pieces as one chunk of an HTTP response whose head has been sent. The response's own `write` does the same in
+ * several pieces and at several times the cost: for every request of a single client, a leader writes one chunk to each follower. Small
+ * pieces are joined into one buffer; the others must not be changed.
+ */
+export function writeChunk(socket: Socket, pieces: readonly Buffer[], bytes: number): void {
+  const size = `${bytes.toString(16)}\r\n`;
+  if (bytes <= joinedChunkBytesMax) {
+    socket.write(joined(size, pieces, bytes));
+    return;
+  }
+  socket.cork();
+  socket.write(size, "latin1");
+  for (const piece of pieces) socket.write(piece);
+  socket.write("\r\n", "latin1");
+  socket.uncork();
+}
+
+function joined(size: string, pieces: readonly Buffer[], bytes: number): Buffer {
+  const chunk = Buffer.allocUnsafe(size.length + bytes + 2);
+  let at = chunk.write(size, "latin1");
+  for (const piece of pieces) {
+    chunk.set(piece, at);
+    at += piece.length;
+  }
+  chunk[at] = 0x0d;
+  chunk[at + 1] = 0x0a;
+  return chunk;
+}

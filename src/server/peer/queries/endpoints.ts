@@ -1,0 +1,248 @@
+// Plain requests of members, and of those that want to join. Statuses and texts are those of etcd 3.7 (packages etcdhttp, leasehttp and
+// etcdserver).
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { EtcdError, type EtcdErrorKind, idText } from "../../../platform/base/index.ts";
+import {
+  encodeInParts,
+  etcdserverpb,
+  leasepb,
+  ProtobufError,
+  sizeVarint,
+  writeVarint,
+} from "../../../wire/protobuf/index.ts";
+import { identifyCaller } from "../http/caller.ts";
+import { clusterIdHeader } from "../http/identity.ts";
+import {
+  answer,
+  answerJson,
+  notFound,
+  RequestError,
+  readBody,
+  requireMethod,
+} from "../http/server.ts";
+import { queryRequestBytesMax } from "../limits.ts";
+import type { RaftEndpointOptions } from "../messages/endpoints.ts";
+import type { PeerLease } from "../port.ts";
+import { leaseAnswerTag, queryTexts } from "./queries.ts";
+
+type Options = Pick<RaftEndpointOptions, "own" | "handler" | "directory" | "clock" | "bodies">;
+
+const protobufType = "application/protobuf";
+
+export function serveVersion(
+  { own, handler }: Options,
+  request: IncomingMessage,
+  response: ServerResponse,
+): void {
+  requireMethod(request, response, "GET");
+  const versions = {
+    etcdserver: handler.serverVersion(),
+    etcdcluster: handler.clusterVersion(),
+    storage: handler.storageVersion(),
+    // The actual version, for members of the appliance.
+    appliance: own.serverVersion,
+  };
+  answer(response, "application/json", JSON.stringify(versions));
+}
+
+type Endpoint = (
+  options: Options,
+  request: IncomingMessage,
+  response: ServerResponse,
+) => Promise<void>;
+
+/** A GET endpoint without parameters. The response carries the cluster ID. */
+function told(
+  contentType: string,
+  answerOf: (options: Options) => string | Promise<string>,
+): Endpoint {
+  return async (options, request, response) => {
+    requireMethod(request, response, "GET");
+    response.setHeader(clusterIdHeader, idText(options.own.clusterId));
+    answer(response, contentType, await answerOf(options));
+  };
+}
+
+/** `GET /members` */
+export const serveMembers = told("application/json", ({ handler }) => `${handler.membersJson()}\n`);
+
+/** Served only by appliance members. */
+export const statePath = "/appliance/state";
+
+/** `GET /appliance/state`: for operators who compare members that cannot serve clients. */
+export const serveState = told("application/json", async ({ directory, handler }) => {
+  const restored = await handler.restoredFrom?.();
+  const note = restored === undefined ? {} : { restored: JSON.parse(restored) as unknown };
+  return JSON.stringify({ ...handler.state(), candidates: directory.candidates(), ...note });
+});
+
+/** `GET /downgrade/enabled`: `true` or `false`, as text. */
+export const serveDowngradeEnabled = told("text/plain", async ({ handler }) => {
+  const enabled = await answered({}, () => handler.downgradeEnabled?.());
+  if (enabled === undefined) throw notFound();
+  return String(enabled);
+});
+
+/** `POST /members/promote/<decimal id>` */
+export async function servePromotion(
+  { own, handler }: Options,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  requireMethod(request, response, "POST");
+  response.setHeader(clusterIdHeader, idText(own.clusterId));
+  const text = pathOf(request).slice("/members/promote/".length);
+  const isId = /^\d{1,20}$/.test(text) && BigInt(text) <= 0xffff_ffff_ffff_ffffn;
+  if (!isId) throw new RequestError(404, `member ${text} not found in cluster`);
+  const members = await answered(promotionFailures, () =>
+    handler.promote(BigInt(text), identifyCaller(request)),
+  );
+  answerJson(response, members);
+}
+
+const promotionFailures: FailureTable = {
+  MemberNotFound: { status: 404, message: queryTexts.memberNotFound },
+  MemberNotLearner: { status: 412, message: queryTexts.memberNotLearner },
+  LearnerNotReady: { status: 412, message: queryTexts.learnerNotReady },
+  Timeout: { status: 408, message: queryTexts.timeout },
+};
+
+/** `GET /members/hashkv` with `{"revision":N}` as its body. */
+export async function serveHash(
+  options: Options,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  const { own, handler } = options;
+  requireMethod(request, response, "GET");
+  // If the address belonged to a member of another cluster before, that cluster still sends requests to it.
+  const asked = request.headers[clusterIdHeader.toLowerCase()];
+  if (asked !== undefined && asked !== idText(own.clusterId)) {
+    throw new RequestError(412, "cluster ID mismatch");
+  }
+  const revision = revisionOf(await questionIn(request, options));
+  if (revision === undefined) throw new RequestError(400, "error unmarshalling request");
+  const hash = await answered(hashFailures, () => handler.hashKv(revision));
+  response.setHeader(clusterIdHeader, idText(own.clusterId));
+  const header = { revision: hash.revision };
+  const json = { header, hash: hash.hash, compact_revision: hash.compactRevision };
+  answer(response, "application/json", JSON.stringify(json));
+}
+
+const hashFailures: FailureTable = {
+  Compacted: { status: 400, message: queryTexts.compacted },
+  FutureRev: { status: 400, message: queryTexts.futureRevision },
+};
+
+/** An absent revision is 0, as in Go's decoder. */
+function revisionOf(body: Buffer): number | undefined {
+  try {
+    const parsed: unknown = JSON.parse(body.toString());
+    if (typeof parsed !== "object" || parsed === null) return undefined;
+    const revision: unknown = Reflect.get(parsed, "revision") ?? 0;
+    return typeof revision === "number" && Number.isSafeInteger(revision) ? revision : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** `POST /leases`: renews a lease. */
+export async function serveLeaseRenewal(
+  options: Options,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  requireMethod(request, response, "POST");
+  const body = await questionIn(request, options);
+  const { id } = decoded(() => etcdserverpb.LeaseKeepAliveRequest.decode(body));
+  const ttl = await answered(leaseFailures, () => options.handler.renewLease(id));
+  const { LeaseKeepAliveResponse } = etcdserverpb;
+  const renewed = LeaseKeepAliveResponse.encode(LeaseKeepAliveResponse.create({ id, ttl }));
+  answer(response, protobufType, renewed);
+}
+
+const leaseFailures: FailureTable = {
+  LeaseNotFound: { status: 404, message: queryTexts.leaseNotFound },
+  NotPrimaryLessor: { status: 400, message: queryTexts.notPrimary },
+  Timeout: { status: 408, message: queryTexts.leaseTimeout },
+};
+
+/** `POST /leases/internal`: the remaining time of a lease. */
+export async function serveLeaseTimeToLive(
+  options: Options,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  requireMethod(request, response, "POST");
+  const body = await questionIn(request, options);
+  const { leaseTimeToLiveRequest } = decoded(() => leasepb.LeaseInternalRequest.decode(body));
+  const { id, keys } = leaseTimeToLiveRequest ?? etcdserverpb.LeaseTimeToLiveRequest.create();
+  const asked = { leaseId: id, keys };
+  const lease = await answered(leaseFailures, () => options.handler.leaseTimeToLive(asked));
+  if (lease.ttl < 0n) throw new RequestError(404, queryTexts.leaseNotFound);
+  const parts = await leaseParts(id, lease, () => options.clock.yield());
+  const length = parts.reduce((sum, part) => sum + part.length, 0);
+  response.writeHead(200, { "Content-Type": protobufType, "Content-Length": length });
+  for (const part of parts) response.write(part);
+  response.end();
+}
+
+/** A LeaseInternalResponse. */
+async function leaseParts(
+  id: bigint,
+  { ttl, grantedTtl, keys }: PeerLease,
+  pause: () => Promise<void>,
+): Promise<readonly Buffer[]> {
+  const { LeaseTimeToLiveResponse, ResponseHeader } = etcdserverpb;
+  const header = ResponseHeader.create();
+  const fixed = LeaseTimeToLiveResponse.create({ header, id, ttl, grantedTtl });
+  const list = await encodeInParts(LeaseTimeToLiveResponse, keys, {
+    message: (some) => LeaseTimeToLiveResponse.create({ keys: buffersOf(some) }),
+    pause,
+  });
+  const parts = [LeaseTimeToLiveResponse.encode(fixed), ...list];
+  const length = parts.reduce((sum, part) => sum + part.length, 0);
+  const tag = Buffer.alloc(1 + sizeVarint(length), leaseAnswerTag);
+  writeVarint(length, tag, 1);
+  return [tag, ...parts];
+}
+
+function buffersOf(keys: readonly string[]): Buffer[] {
+  return keys.map((key) => Buffer.from(key, "latin1"));
+}
+
+export function pathOf({ url = "/" }: IncomingMessage): string {
+  const mark = url.indexOf("?");
+  return mark < 0 ? url : url.slice(0, mark);
+}
+
+function questionIn(request: IncomingMessage, { clock, bodies }: Options): Promise<Buffer> {
+  return readBody(request, { clock, bodies, bytesMax: queryRequestBytesMax });
+}
+
+function decoded<T>(decode: () => T): T {
+  try {
+    return decode();
+  } catch (cause) {
+    if (!(cause instanceof ProtobufError)) throw cause;
+    throw new RequestError(400, "error unmarshalling request", { cause });
+  }
+}
+
+type FailureTable = Partial<
+  Record<EtcdErrorKind, { readonly status: number; readonly message: string }>
+>;
+
+/**
+ * The result of `ask`. Errors that are not in the table keep their text, as another member may understand it.
+ * @throws {RequestError} for a refusal
+ */
+async function answered<T>(table: FailureTable, ask: () => T | Promise<T>): Promise<T> {
+  try {
+    return await ask();
+  } catch (error) {
+    if (!(error instanceof EtcdError)) throw error;
+    const { status, message } = table[error.kind] ?? { status: 500, message: error.message };
+    throw new RequestError(status, message, { cause: error });
+  }
+}

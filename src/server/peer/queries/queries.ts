@@ -1,0 +1,291 @@
+import {
+  type Clock,
+  EtcdError,
+  type EtcdErrorKind,
+  etcdError,
+  etcdErrors,
+  idFromText,
+  idText,
+  type Timer,
+} from "../../../platform/base/index.ts";
+import { decodeInParts, etcdserverpb, leasepb, Reader } from "../../../wire/protobuf/index.ts";
+import {
+  type AskModules,
+  type AskOptions,
+  askAny,
+  exchange,
+  type PeerDialer,
+  type PeerResponse,
+  peerUrl,
+  readAnswer,
+  type UrlPicker,
+} from "../http/client.ts";
+import { clusterIdHeader, headerOf, type PeerIdentity, requestHeaders } from "../http/identity.ts";
+import { hashTimeoutMs, probeIntervalMs, promotionTimeoutMs, versionTimeoutMs } from "../limits.ts";
+import type { PeerHash, PeerLease, PeerMetrics, PeerQueries, PeerVersions } from "../port.ts";
+
+type ToMember = Omit<ProberOptions, "metrics">;
+
+const protobuf = { "Content-Type": "application/protobuf" };
+const json = { "Content-Type": "application/json" };
+
+/** Tag of the only field of a LeaseInternalResponse. */
+export const leaseAnswerTag = 0x0a;
+
+const noLease: PeerLease = { ttl: -1n, grantedTtl: 0n, keys: [] };
+
+export function createQueries(toMember: ToMember): PeerQueries {
+  const ask = (id: bigint, options: Partial<AskOptions> & { readonly path: string }) =>
+    askMember(toMember, id, options);
+  return {
+    async version(id) {
+      const answer = await ask(id, { path: "/version", timeoutMs: versionTimeoutMs });
+      return readAnswer(nameOf(id), answer, versionsFrom);
+    },
+    async renewLease(id, leaseId) {
+      const { LeaseKeepAliveRequest, LeaseKeepAliveResponse } = etcdserverpb;
+      const body = LeaseKeepAliveRequest.encode(LeaseKeepAliveRequest.create({ id: leaseId }));
+      const sent = { path: "/leases", method: "POST", headers: protobuf, body } as const;
+      return readAnswer(nameOf(id), await ask(id, sent), (answer) => {
+        const renewed = LeaseKeepAliveResponse.decode(answer);
+        if (renewed.id !== leaseId) throw new Error("lease: renew id mismatch");
+        return renewed.ttl;
+      });
+    },
+    async leaseTimeToLive(id, { leaseId, keys }) {
+      const body = timeToLiveRequest(leaseId, keys);
+      const sent = { path: "/leases/internal", method: "POST", headers: protobuf, body } as const;
+      try {
+        const answer = await ask(id, sent);
+        const pause = (): Promise<void> => toMember.clock.yield();
+        return await readAnswer(nameOf(id), answer, (bytes) => leaseFrom(bytes, leaseId, pause));
+      } catch (error) {
+        if (error instanceof EtcdError && error.kind === "LeaseNotFound") return noLease;
+        throw error;
+      }
+    },
+    async promote(id, learnerId, token) {
+      await ask(id, {
+        path: `/members/promote/${learnerId}`,
+        method: "POST",
+        headers: token === undefined ? {} : { Authorization: token },
+        timeoutMs: promotionTimeoutMs,
+      });
+    },
+    async hashKv(id, revision) {
+      const body = Buffer.from(JSON.stringify({ revision }));
+      const sent = { path: "/members/hashkv", headers: json, body, timeoutMs: hashTimeoutMs };
+      return readAnswer(nameOf(id), await ask(id, sent), hashFrom);
+    },
+  };
+}
+
+function nameOf(id: bigint): string {
+  return `member ${idText(id)}`;
+}
+
+/** @throws {EtcdError} The member's own error, if it is one. */
+async function askMember(
+  { own, urlsOf, ...modules }: ToMember,
+  id: bigint,
+  options: Partial<AskOptions> & { readonly path: string },
+): Promise<PeerResponse> {
+  const urls = urlsOf(id)?.all ?? [];
+  const headers = { ...requestHeaders(own), ...options.headers };
+  const name = nameOf(id);
+  const answer = await askAny(modules, urls, { ...options, headers, name });
+  if (answer.status === 200) return answer;
+  const text = answer.body.toString("utf8").trim();
+  throw (
+    errorFromText(text) ??
+    new Error(`${name} answered ${options.path} with ${answer.status}: ${text.slice(0, 256)}`)
+  );
+}
+
+function timeToLiveRequest(id: bigint, keys: boolean): Buffer {
+  const { LeaseInternalRequest } = leasepb;
+  const leaseTimeToLiveRequest = etcdserverpb.LeaseTimeToLiveRequest.create({ id, keys });
+  return LeaseInternalRequest.encode(LeaseInternalRequest.create({ leaseTimeToLiveRequest }));
+}
+
+async function leaseFrom(
+  body: Buffer,
+  leaseId: bigint,
+  pause: () => Promise<void>,
+): Promise<PeerLease> {
+  const { LeaseInternalResponse } = leasepb;
+  const reader = new Reader(body);
+  const isLease = body.length > 0 && reader.tag(LeaseInternalResponse.name) === leaseAnswerTag;
+  const encoded = isLease ? reader.bytes(LeaseInternalResponse.name) : body;
+  const found = { id: 0n, ttl: 0n, grantedTtl: 0n };
+  const keys: string[] = [];
+  await decodeInParts(etcdserverpb.LeaseTimeToLiveResponse, encoded, {
+    take(part) {
+      found.id ||= part.id;
+      found.ttl ||= part.ttl;
+      found.grantedTtl ||= part.grantedTtl;
+      for (const key of part.keys) keys.push(key.toString("latin1"));
+    },
+    pause,
+  });
+  if (found.id !== leaseId) throw new Error("lease: TTL id mismatch");
+  return { ttl: found.ttl, grantedTtl: found.grantedTtl, keys };
+}
+
+/** Go omits zeros. */
+function hashFrom(body: Buffer): PeerHash {
+  const parsed: unknown = JSON.parse(body.toString());
+  return {
+    hash: numberIn(parsed, "hash"),
+    compactRevision: numberIn(parsed, "compact_revision"),
+    revision: numberIn(fieldOf(parsed, "header"), "revision"),
+  };
+}
+
+function fieldOf(value: unknown, name: string): unknown {
+  return typeof value === "object" && value !== null ? Reflect.get(value, name) : undefined;
+}
+
+function numberIn(value: unknown, name: string): number {
+  const found = fieldOf(value, name) ?? 0;
+  if (typeof found === "number" && Number.isSafeInteger(found)) return found;
+  throw new Error(`Cannot read ${name} in a member's answer: want a whole number`);
+}
+
+/** A probe response is little more than a timestamp. */
+const answerBytesMax = 4 * 1024;
+
+interface ProberOptions {
+  readonly own: PeerIdentity;
+  readonly clock: Clock;
+  readonly dial: PeerDialer;
+  readonly urlsOf: (id: bigint) => UrlPicker | undefined;
+  readonly metrics: PeerMetrics;
+}
+
+/** Measures how long members take to respond. Only metrics depend on it, so failures are ignored. */
+export class Prober {
+  readonly #options: ProberOptions;
+  readonly #timers = new Map<bigint, Timer>();
+
+  constructor(options: ProberOptions) {
+    this.#options = options;
+  }
+
+  add(id: bigint): void {
+    this.#timers.set(
+      id,
+      this.#options.clock.after(probeIntervalMs, () => {
+        void this.#probe(id).finally(() => {
+          if (this.#timers.has(id)) this.add(id);
+        });
+      }),
+    );
+  }
+
+  remove(id: bigint): void {
+    this.#timers.get(id)?.cancel();
+    this.#timers.delete(id);
+  }
+
+  stop(): void {
+    for (const id of this.#timers.keys()) this.remove(id);
+  }
+
+  async #probe(id: bigint): Promise<void> {
+    const { own, clock, urlsOf, metrics } = this.#options;
+    const url = urlsOf(id)?.pick();
+    if (url === undefined) return;
+    const startMs = clock.monotonicMs();
+    try {
+      const { status } = await exchange(this.#options, peerUrl(url, "/raft/probing"), {
+        method: "GET",
+        headers: requestHeaders(own),
+        timeoutMs: probeIntervalMs,
+        answerBytesMax,
+      });
+      if (status === 200) metrics.roundTrip(idText(id), (clock.monotonicMs() - startMs) / 1000);
+    } catch {
+      // The streams show whether the member is reachable.
+    }
+  }
+}
+
+/** Errors between etcd's members, whose words sometimes differ from those for clients. */
+export const queryTexts = {
+  memberNotFound: "membership: ID not found",
+  memberNotLearner: "membership: can only promote a learner member",
+  learnerNotReady: etcdErrors.LearnerNotReady.message,
+  timeout: etcdErrors.Timeout.message,
+  compacted: "mvcc: required revision has been compacted",
+  futureRevision: "mvcc: required revision is a future revision",
+  leaseNotFound: "lease not found",
+  notPrimary: etcdErrors.NotPrimaryLessor.message,
+  leaseTimeout: "waiting for node to catch up its applied index has timed out",
+} as const;
+
+const kinds: readonly (readonly [string, EtcdErrorKind])[] = [
+  [queryTexts.memberNotFound, "MemberNotFound"],
+  [queryTexts.memberNotLearner, "MemberNotLearner"],
+  [queryTexts.compacted, "Compacted"],
+  [queryTexts.futureRevision, "FutureRev"],
+  [queryTexts.leaseNotFound, "LeaseNotFound"],
+  [queryTexts.leaseTimeout, "Timeout"],
+  ...Object.entries(etcdErrors).map(
+    ([kind, { message }]) => [message, kind as EtcdErrorKind] as const,
+  ),
+];
+
+/** The client error for another member's response; undefined if it is unknown. */
+function errorFromText(text: string): EtcdError | undefined {
+  const known = kinds.find(([message]) => text === message);
+  return known === undefined ? undefined : etcdError(known[1]);
+}
+
+// Queries made before a member joins a cluster. They are addressed by URL, not by member ID.
+
+interface FetchOptions extends AskModules {
+  /** @default 2 s */
+  readonly timeoutMs?: number;
+}
+
+interface FetchedMembers {
+  readonly clusterId: bigint;
+  /** A list of members as JSON, which is not parsed here. */
+  readonly membersJson: string;
+}
+
+/** `GET /members` at a peer URL. Rejects with an Error that names the URL. */
+export async function fetchMembers(url: string, options: FetchOptions): Promise<FetchedMembers> {
+  const answer = await fetchOk(url, "/members", options);
+  const clusterId = idFromText(headerOf(answer.headers, clusterIdHeader));
+  if (clusterId === undefined) throw new Error(`${url}/members names no cluster ID`);
+  return { clusterId, membersJson: answer.body.toString() };
+}
+
+/** `GET /version` at a peer URL. Rejects with an Error that names the URL. */
+export async function fetchVersion(url: string, options: FetchOptions): Promise<PeerVersions> {
+  return readAnswer(url, await fetchOk(url, "/version", options), versionsFrom);
+}
+
+async function fetchOk(url: string, path: string, options: FetchOptions) {
+  const { timeoutMs = versionTimeoutMs, ...modules } = options;
+  const answer = await askAny(modules, [url], { path, name: url, timeoutMs });
+  if (answer.status === 200) return answer;
+  throw new Error(`${url}${path} answered ${answer.status}`);
+}
+
+/** @throws {Error} If the bytes are not a response of `/version`. */
+function versionsFrom(body: Buffer): PeerVersions {
+  const parsed: unknown = JSON.parse(body.toString());
+  if (typeof parsed === "object" && parsed !== null) {
+    const server: unknown = Reflect.get(parsed, "etcdserver");
+    const cluster: unknown = Reflect.get(parsed, "etcdcluster");
+    if (typeof server === "string" && typeof cluster === "string") {
+      const appliance: unknown = Reflect.get(parsed, "appliance");
+      const isFlexible = typeof appliance === "string";
+      return { server: isFlexible ? appliance : server, cluster, isFlexible };
+    }
+  }
+  throw new Error("the answer names no versions");
+}

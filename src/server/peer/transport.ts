@@ -1,0 +1,406 @@
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Socket } from "node:net";
+import {
+  type Clock,
+  idText,
+  type LogFields,
+  type Logger,
+  type MonotonicMs,
+} from "../../platform/base/index.ts";
+import { type Message, MessageType, noMember, type ReceivedMessage } from "../../raft/index.ts";
+import { logInternalErrors, type OnInternalError } from "../../wire/http2/index.ts";
+import { EntryFrames } from "./codec/msgapp.ts";
+import { type PeerDialer, peerDialer, type SecureAgentMaker, UrlPicker } from "./http/client.ts";
+import type { PeerIdentity } from "./http/identity.ts";
+import {
+  answerError,
+  Complaints,
+  HttpServer,
+  notFound,
+  RequestError,
+  type RequestListener,
+} from "./http/server.ts";
+import { strangersMax } from "./limits.ts";
+import {
+  isAddressed,
+  type PeerDirectory,
+  serveMessage,
+  serveProbe,
+  serveStream,
+} from "./messages/endpoints.ts";
+import { type LinkModules, PeerLink, Pipeline } from "./messages/peer-link.ts";
+import type { StreamKind } from "./messages/stream-reader.ts";
+import {
+  noPeerMetrics,
+  type PeerCandidate,
+  type PeerHandler,
+  type PeerMetrics,
+  type PeerQueries,
+  type PeerTransport,
+  type SnapshotBody,
+} from "./port.ts";
+import {
+  pathOf,
+  serveDowngradeEnabled,
+  serveHash,
+  serveLeaseRenewal,
+  serveLeaseTimeToLive,
+  serveMembers,
+  servePromotion,
+  serveState,
+  serveVersion,
+  statePath,
+} from "./queries/endpoints.ts";
+import { createQueries, Prober } from "./queries/queries.ts";
+import { SnapshotEndpoint, type SnapshotEndpointOptions } from "./snapshots/endpoint.ts";
+import { serveStore, storePath } from "./snapshots/lost-store.ts";
+import { SnapshotUploader } from "./snapshots/uploader.ts";
+
+interface TransportModules {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** @default nothing is counted */
+  readonly metrics?: PeerMetrics;
+  /** Receives unexpected exceptions of endpoints. @default logs the error */
+  readonly onInternalError?: OnInternalError;
+  /** @default over its own pools */
+  readonly dial?: PeerDialer;
+  /** For members at https URLs, with the default dialer. */
+  readonly makeSecureAgent?: SecureAgentMaker;
+  /** Where a member is, if its machine has moved since the cluster recorded its URLs. */
+  readonly movedUrls?: ((id: bigint, recorded: readonly string[]) => readonly string[]) | undefined;
+}
+
+/** A transport with its server side. */
+export interface ServedTransport extends PeerTransport {
+  /** Serves a connection accepted at a peer URL, and takes ownership of the socket. */
+  accept(socket: Socket): void;
+}
+
+/** etcd's rafthttp, byte for byte, over HTTP/1.1. Contacts nobody before `setMember`. */
+export function createTransport(
+  own: PeerIdentity,
+  handler: PeerHandler,
+  modules: TransportModules,
+): ServedTransport {
+  return new HttpTransport(own, handler, modules);
+}
+
+class HttpTransport implements ServedTransport, PeerDirectory {
+  readonly queries: PeerQueries;
+  readonly #own: PeerIdentity;
+  readonly #handler: PeerHandler;
+  readonly #modules: LinkModules;
+  readonly #complaints: Complaints;
+  readonly #frames = new EntryFrames();
+  readonly #server: HttpServer;
+  readonly #snapshots: SnapshotUploader;
+  readonly #prober: Prober;
+  readonly #closeDialer: () => void;
+  readonly #movedUrls: TransportModules["movedUrls"];
+  readonly #links = new Map<bigint, PeerLink>();
+  readonly #strangers = new Map<bigint, Pipeline>();
+  /** Members whose messages were dropped; reported once the handler has returned from its own calls. */
+  #unreachable = new Set<bigint>();
+  #stopped = false;
+  #wasRemoved = false;
+
+  constructor(own: PeerIdentity, handler: PeerHandler, modules: TransportModules) {
+    const { clock, logger, metrics = noPeerMetrics } = modules;
+    const complaints = new Complaints({ clock, logger });
+    const dialer =
+      modules.dial === undefined
+        ? peerDialer(modules.makeSecureAgent)
+        : { dial: modules.dial, close() {} };
+    const { dial } = dialer;
+    this.#own = own;
+    this.#handler = handler;
+    this.#modules = { clock, logger, metrics, dial, complaints };
+    this.#closeDialer = () => dialer.close();
+    this.#movedUrls = modules.movedUrls;
+    this.#complaints = complaints;
+    const toMember = { own, clock, dial, urlsOf: (id: bigint) => this.#links.get(id)?.picker };
+    this.queries = createQueries(toMember);
+    this.#prober = new Prober({ ...toMember, metrics });
+    this.#snapshots = new SnapshotUploader({
+      ...toMember,
+      modules: this.#modules,
+      onSent: (id, ok) => this.#reportSnapshot(id, ok),
+      onRemoved: () => this.#removed(),
+    });
+    const bodies = { bytes: 0 };
+    const served = { own, handler, directory: this, complaints, clock, bodies, logger, metrics };
+    const router = requestRouter(served, modules.onInternalError ?? logInternalErrors(logger));
+    this.#server = new HttpServer(router, { clock, complaints });
+  }
+
+  send(messages: readonly Message[]): void {
+    const touched = new Set<PeerLink>();
+    for (const message of withoutSupersededAcks(messages)) {
+      const link = this.#links.get(message.to);
+      if (link !== undefined) {
+        link.add(message);
+        touched.add(link);
+      } else {
+        this.#sendToStranger(message);
+      }
+    }
+    for (const link of touched) link.flush();
+    this.#frames.clear();
+  }
+
+  sendSnapshot(message: Message, body: SnapshotBody): void {
+    this.#snapshots.send(message, body);
+  }
+
+  setMember(id: bigint, recorded: readonly string[]): void {
+    if (this.#stopped || id === this.#own.memberId) return;
+    const peerUrls = this.#movedUrls?.(id, recorded) ?? recorded;
+    const known = this.#links.get(id);
+    if (known !== undefined) {
+      known.picker.update(peerUrls);
+      return;
+    }
+    this.#forgetStranger(id);
+    const link = new PeerLink(peerUrls, {
+      own: this.#own,
+      peerId: id,
+      frames: this.#frames,
+      receive: (message) => this.#receive(id, message),
+      onUnreachable: () => this.#reportUnreachable(id),
+      onGone: () => this.#handler.gone(id),
+      onRemoved: () => this.#removed(),
+      modules: this.#modules,
+    });
+    this.#links.set(id, link);
+    this.#prober.add(id);
+    this.#modules.metrics.known(idText(id), true);
+    this.#modules.logger.info("added remote peer", this.#fields(id, peerUrls));
+  }
+
+  removeMember(id: bigint): void {
+    this.#forgetStranger(id);
+    const link = this.#links.get(id);
+    if (link === undefined) return;
+    this.#links.delete(id);
+    link.stop();
+    this.#prober.remove(id);
+    this.#snapshots.abort(id);
+    this.#modules.metrics.known(idText(id), false);
+    this.#modules.logger.info("removed remote peer", this.#fields(id));
+  }
+
+  activeSinceMs(id: bigint): MonotonicMs | undefined {
+    return this.#links.get(id)?.activeSinceMs;
+  }
+
+  takesFiles(id: bigint): boolean {
+    return this.#links.get(id)?.takesFiles ?? false;
+  }
+
+  accept(socket: Socket): void {
+    if (this.#stopped) socket.destroy();
+    else this.#server.accept(socket);
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    for (const link of this.#links.values()) link.stop();
+    for (const id of this.#strangers.keys()) this.#forgetStranger(id);
+    this.#links.clear();
+    this.#prober.stop();
+    this.#server.close();
+    await this.#snapshots.stop();
+    this.#closeDialer();
+  }
+
+  isMember(id: bigint): boolean {
+    return this.#links.has(id);
+  }
+
+  attach(id: bigint, kind: StreamKind, response: ServerResponse): void {
+    this.#links.get(id)?.attach(kind, response);
+  }
+
+  saidTakesFiles(id: bigint, takes: boolean): void {
+    const link = this.#links.get(id);
+    if (link !== undefined) link.takesFiles = takes;
+  }
+
+  receive(message: ReceivedMessage): void {
+    const { from, index, logTerm, type } = message;
+    if (type === MessageType.preVote || type === MessageType.vote) {
+      const link = this.#links.get(from);
+      const atMs = this.#modules.clock.monotonicMs();
+      if (link !== undefined) link.asked = { atMs, index, term: logTerm };
+    }
+    this.#handler.receive(message);
+  }
+
+  candidates(): readonly PeerCandidate[] {
+    const nowMs = this.#modules.clock.monotonicMs();
+    return [...this.#links].flatMap(([id, { asked }]) => {
+      if (asked === undefined) return [];
+      const { atMs, index, term } = asked;
+      return [{ member: idText(id), lastTerm: term, lastIndex: index, agoMs: nowMs - atMs }];
+    });
+  }
+
+  addStranger(id: bigint, urls: readonly string[]): void {
+    if (this.#stopped || id === this.#own.memberId) return;
+    if (this.#links.has(id) || this.#strangers.has(id)) return;
+    for (const oldest of this.#strangers.keys()) {
+      if (this.#strangers.size < strangersMax) break;
+      this.#forgetStranger(oldest);
+    }
+    const pipeline = new Pipeline({
+      own: this.#own,
+      picker: new UrlPicker(urls),
+      modules: this.#modules,
+      onSent: (bytes) => this.#modules.metrics.sentBytes(idText(id), bytes),
+      onFailed: () => this.#reportUnreachable(id),
+      onRemoved: () => this.#removed(),
+    });
+    this.#strangers.set(id, pipeline);
+    this.#complaints.info("added new remote peer", "", this.#fields(id, urls));
+  }
+
+  #sendToStranger(message: Message): void {
+    const stranger = this.#strangers.get(message.to);
+    if (stranger !== undefined && !stranger.add(message)) this.#reportUnreachable(message.to);
+  }
+
+  #forgetStranger(id: bigint): void {
+    this.#strangers.get(id)?.stop();
+    this.#strangers.delete(id);
+  }
+
+  #receive(sender: bigint, message: ReceivedMessage): void {
+    if (isAddressed(message, { own: this.#own.memberId, sender })) {
+      this.receive(message);
+      return;
+    }
+    this.#modules.metrics.receiveFailed(idText(sender));
+    this.#complaints.warn(
+      "dropped a Raft message that is not between the ends of its stream",
+      idText(sender),
+      {
+        "remote-peer-id": idText(sender),
+        from: idText(message.from),
+        to: idText(message.to),
+        "message-type": message.type,
+      },
+    );
+  }
+
+  /** Deferred, as the handler may be in a call to `send`. */
+  #reportUnreachable(id: bigint): void {
+    if (this.#unreachable.size === 0) {
+      this.#modules.clock.soon(() => {
+        const ids = this.#unreachable;
+        this.#unreachable = new Set();
+        if (this.#stopped) return;
+        for (const unreachable of ids) this.#handler.unreachable(unreachable);
+      });
+    }
+    this.#unreachable.add(id);
+  }
+
+  #reportSnapshot(id: bigint, ok: boolean): void {
+    if (this.#stopped) return;
+    if (!ok) this.#handler.unreachable(id);
+    this.#handler.snapshotSent(id, ok);
+  }
+
+  /** Reported once, however many members say so. */
+  #removed(): void {
+    if (this.#stopped || this.#wasRemoved) return;
+    this.#wasRemoved = true;
+    this.#handler.removed();
+  }
+
+  #fields(id: bigint, urls?: readonly string[]): LogFields {
+    return {
+      "local-member-id": idText(this.#own.memberId),
+      "remote-peer-id": idText(id),
+      ...(urls === undefined ? {} : { "remote-peer-urls": urls }),
+    };
+  }
+}
+
+/**
+ * Of a batch of acknowledgements to one member, only the last accepting one is sent, as it includes those before it. Messages without a
+ * receiver are omitted.
+ */
+function withoutSupersededAcks(messages: readonly Message[]): readonly Message[] {
+  const isAck = (m: Message): boolean => m.type === MessageType.appResp && !m.reject;
+  if (messages.length < 2) return messages.filter((m) => m.to !== noMember);
+  const acknowledged = new Set<bigint>();
+  const kept: Message[] = [];
+  for (const message of messages.toReversed()) {
+    if (message.to === noMember) continue;
+    if (isAck(message)) {
+      if (acknowledged.has(message.to)) continue;
+      acknowledged.add(message.to);
+    }
+    kept.push(message);
+  }
+  return kept.reverse();
+}
+
+type Endpoint = (request: IncomingMessage, response: ServerResponse) => void | Promise<void>;
+
+/** All endpoints of a peer URL. */
+function requestRouter(
+  options: SnapshotEndpointOptions,
+  onInternalError: OnInternalError,
+): RequestListener {
+  const snapshots = new SnapshotEndpoint(options);
+  const exact: ReadonlyMap<string, Endpoint> = new Map<string, Endpoint>([
+    ["/raft", (request, response) => serveMessage(options, request, response)],
+    ["/raft/probing", (request, response) => serveProbe(options.clock, request, response)],
+    ["/raft/snapshot", (request, response) => snapshots.serve(request, response)],
+    ["/members", (request, response) => serveMembers(options, request, response)],
+    ["/members/hashkv", (request, response) => serveHash(options, request, response)],
+    ["/leases", (request, response) => serveLeaseRenewal(options, request, response)],
+    ["/leases/internal", (request, response) => serveLeaseTimeToLive(options, request, response)],
+    [
+      "/downgrade/enabled",
+      (request, response) => serveDowngradeEnabled(options, request, response),
+    ],
+    [statePath, (request, response) => serveState(options, request, response)],
+    [storePath, (request, response) => serveStore(options, request, response)],
+    ["/version", (request, response) => serveVersion(options, request, response)],
+  ]);
+  const endpointOf = (path: string): Endpoint | undefined => {
+    if (path.startsWith("/raft/stream/")) {
+      return (request, response) => serveStream(options, request, response);
+    }
+    if (path.startsWith("/members/promote/")) {
+      return (request, response) => servePromotion(options, request, response);
+    }
+    return exact.get(path);
+  };
+  return (request, response) => {
+    // A broken connection ends its request. Readers and writers detect that themselves.
+    request.on("error", () => {});
+    response.on("error", () => {});
+    void serve(endpointOf(pathOf(request)), request, response).catch((error: unknown) => {
+      if (error instanceof RequestError) {
+        answerError(request, response, error);
+        return;
+      }
+      onInternalError(error, pathOf(request));
+      answerError(request, response, { status: 500, message: "Internal Server Error" });
+    });
+  };
+}
+
+async function serve(
+  endpoint: Endpoint | undefined,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  if (endpoint === undefined) throw notFound();
+  await endpoint(request, response);
+}

@@ -1,0 +1,116 @@
+// Records a failed start for the next start and the service manager. The unit keeps RuntimeDirectory= between automatic restarts;
+// without it, nothing is remembered.
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Clock } from "../../platform/base/index.ts";
+import { ConfigError, type Settings } from "../../platform/config/index.ts";
+import {
+  dieOf,
+  keepAlive,
+  type Log,
+  onStopSignals,
+  RealClock,
+  SystemdNotify,
+} from "../../platform/host/index.ts";
+import { startFailure } from "./start-failure.ts";
+import { openLog } from "./start-log.ts";
+
+/** EX_CONFIG of sysexits(3). The unit does not restart on this code, since a retry cannot fix wrong settings. */
+export const wrongSettingsExitCode = 78;
+
+/**
+ * Backoff before the next start, indexed by the number of failures, in addition to RestartSec=. Short at first, for an address that comes
+ * up late. Then long, so that a disk that stays full for days does not flood the log.
+ */
+const pausesMs = [0, 0, 5_000, 10_000, 20_000, 40_000, 60_000] as const;
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+interface Start {
+  readonly settings: Settings;
+  readonly env: Environment;
+  /** The source file that the log names. */
+  readonly caller: string;
+}
+
+/**
+ * Starts a server, and keeps the process alive until it exits explicitly: no socket is open during the backoff, while waiting for a lock or
+ * for discovery, and late in a shutdown. If `serve` fails, one line of the log says why, and the process exits with code 1.
+ * @throws {ConfigError} for settings that contradict the disk or the network
+ */
+export async function startServer<Outcome>(
+  { settings, env, caller }: Start,
+  serve: (world: { readonly clock: Clock; readonly log: Log }) => Promise<Outcome>,
+): Promise<Outcome> {
+  const allowExit = keepAlive();
+  const clock = new RealClock();
+  const failedStarts = new FailedStarts({ clock, env });
+  await failedStarts.pause();
+  const log = openLog(settings, clock);
+  try {
+    const outcome = await serve({ clock, log });
+    failedStarts.forget();
+    return outcome;
+  } catch (error) {
+    if (error instanceof ConfigError) {
+      failedStarts.add(error.message);
+      allowExit();
+      throw error;
+    }
+    const reason = startFailure(error, settings.dataDir);
+    log.logger(caller).fatal("cannot start", { error: reason });
+    log.flushNow();
+    failedStarts.add(reason);
+    process.exit(1);
+  }
+}
+
+export class FailedStarts {
+  readonly #notify: SystemdNotify;
+  readonly #clock: Clock;
+  readonly #path: string | undefined;
+
+  constructor({ clock, env }: { readonly clock: Clock; readonly env: Environment }) {
+    this.#clock = clock;
+    this.#notify = new SystemdNotify({ clock, log: { warn() {} }, env, pid: process.pid });
+    const folder = env.RUNTIME_DIRECTORY;
+    this.#path = folder === undefined ? undefined : join(folder, "failed-starts");
+  }
+
+  /** Backs off according to the number of failed starts. A stop signal ends the wait and resets the backoff. */
+  async pause(): Promise<void> {
+    const reasons = this.#reasons();
+    const pauseMs = pausesMs[Math.min(reasons.length, pausesMs.length - 1)]!;
+    if (pauseMs === 0) return;
+    const again = `trying again in ${pauseMs / 1000} s`;
+    this.#notify.status(`${again}, as the last start failed: ${reasons.at(-1)}`);
+    const stop = onStopSignals({
+      graceful: (signal) => {
+        this.forget();
+        dieOf(signal);
+      },
+      forced: () => undefined,
+    });
+    await new Promise<void>((resolve) => this.#clock.after(pauseMs, resolve));
+    stop();
+  }
+
+  /** Call it before the process ends. */
+  add(reason: string): void {
+    const line = reason.replaceAll("\n", " ").replace(/^Cannot start: /, "");
+    this.#notify.status(`cannot start: ${line}`);
+    if (this.#path === undefined) return;
+    const reasons = [...this.#reasons(), line].slice(-pausesMs.length);
+    writeFileSync(this.#path, reasons.map((text) => `${text}\n`).join(""));
+  }
+
+  /** Call it when a start has succeeded. */
+  forget(): void {
+    if (this.#path !== undefined) rmSync(this.#path, { force: true });
+  }
+
+  #reasons(): string[] {
+    if (this.#path === undefined || !existsSync(this.#path)) return [];
+    return readFileSync(this.#path, "utf8").split("\n").filter(Boolean);
+  }
+}

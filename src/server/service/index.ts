@@ -1,0 +1,15 @@
+export { FailedStarts, startServer, wrongSettingsExitCode } from "./failed-starts.ts";
+export {
+  isTls,
+  type MemberTls,
+  openMemberTls,
+  openSide,
+  type Resolved,
+  type Side,
+  type TlsModules,
+  tlsAsClient,
+} from "./member-tls.ts";
+export { otherMember } from "./other-member.ts";
+export { readSettingsFiles, type Surroundings } from "./settings-files.ts";
+export { describeStart } from "./start-log.ts";
+export { storeDir } from "./store-dir.ts";

@@ -1,0 +1,213 @@
+// TLS of a member's listeners and of its connections to other members, from the settings.
+import { lookup, lookupService } from "node:dns/promises";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { TlsOptions } from "../../client/light/index.ts";
+import type { Clock, Logger, Timer } from "../../platform/base/index.ts";
+import type { EtcdUrl, RunResolution, Settings } from "../../platform/config/index.ts";
+import type { EtcdMetrics } from "../../platform/host/index.ts";
+import {
+  type AllowedNames,
+  CredentialsKeeper,
+  fingerprintOf,
+  guardKeys,
+  type NameService,
+  protocolOptions,
+  provideSelfSigned,
+  renewSelfSigned,
+  SecureAgent,
+  TlsAcceptor,
+  type TlsFiles,
+  watchValidity,
+} from "../../platform/tls/index.ts";
+import type { SecureAgentMaker } from "../peer/index.ts";
+
+export interface MemberTls {
+  /** For client and metrics listeners; undefined if none of them uses TLS. */
+  readonly clients: TlsAcceptor | undefined;
+  readonly peers: TlsAcceptor | undefined;
+  readonly makePeerAgent: SecureAgentMaker;
+  /** Reads all files now, changed or not. */
+  reload(): Promise<void>;
+  stop(): void;
+}
+
+export interface TlsModules {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly metrics: Pick<EtcdMetrics, "etcd_server_certificate_expiry_timestamp_seconds">;
+}
+
+export type Resolved = Pick<RunResolution, "settings" | "provenance">;
+
+/** The settings and files of one side. */
+export interface Side {
+  readonly side: "client" | "peer";
+  readonly keeper: CredentialsKeeper;
+  /** The member created its certificate itself. */
+  readonly isSelfSigned: boolean;
+  readonly asksForCertificate: boolean;
+  readonly allowed: AllowedNames;
+  /** Where the trusted authorities are, for messages. */
+  readonly authorities: string;
+  readonly timers: readonly Timer[];
+}
+
+/** @throws {Error} for a file that cannot be used, in one line that names it and its setting */
+export async function openMemberTls(resolved: Resolved, modules: TlsModules): Promise<MemberTls> {
+  const { clock, logger } = modules;
+  const { settings } = resolved;
+  const clients = listenersOf(settings).client.some(isTls)
+    ? await openSide("client", resolved, modules)
+    : undefined;
+  const peers = await openSide("peer", resolved, modules);
+  const names = settings.peerSkipClientSanVerification ? {} : { names: nameService };
+  // Members found by DNS discovery may have a certificate for the domain.
+  const isForDomain = settings.discoverySrv !== "" && settings.peerTrustedCaFile === "";
+  const sides = clients === undefined ? [peers] : [clients, peers];
+  return {
+    clients:
+      clients && new TlsAcceptor({ ...clients, protocols: ["h2", "http/1.1"], clock, logger }),
+    peers: listenersOf(settings).peer.some(isTls)
+      ? new TlsAcceptor({ ...peers, ...names, protocols: ["http/1.1"], clock, logger })
+      : undefined,
+    makePeerAgent: (options) =>
+      new SecureAgent(options, {
+        ...peers,
+        isUnverified: peers.isSelfSigned,
+        ...(isForDomain && { serverName: settings.discoverySrv }),
+        clock,
+      }),
+    async reload() {
+      await Promise.all(sides.map(({ keeper }) => keeper.reload()));
+    },
+    stop() {
+      for (const { keeper, timers } of sides) {
+        keeper.stop();
+        for (const timer of timers) timer.cancel();
+      }
+    },
+  };
+}
+
+/** For calls to the client ports of other members: with the client certificate, or else that of the listener. */
+export function tlsAsClient(settings: Settings): TlsOptions {
+  const { certFile, keyFile, clientCertFile, clientKeyFile, trustedCaFile, autoTls } = settings;
+  const [cert, key] = clientCertFile === "" ? [certFile, keyFile] : [clientCertFile, clientKeyFile];
+  return {
+    ...(cert !== "" && { certFile: cert, keyFile: key }),
+    ...(trustedCaFile !== "" && { caFile: trustedCaFile }),
+    // Members with self-signed certificates cannot know each other's.
+    insecureSkipVerify: autoTls && certFile === "",
+  };
+}
+
+/** The settings with the files of each side. */
+const fileSettings = {
+  client: {
+    cert: "certFile",
+    key: "keyFile",
+    clientCert: "clientCertFile",
+    clientKey: "clientKeyFile",
+    authorities: "trustedCaFile",
+    revoked: "clientCrlFile",
+  },
+  peer: {
+    cert: "peerCertFile",
+    key: "peerKeyFile",
+    clientCert: "peerClientCertFile",
+    clientKey: "peerClientKeyFile",
+    authorities: "peerTrustedCaFile",
+    revoked: "peerCrlFile",
+  },
+} as const satisfies Record<Side["side"], Record<keyof TlsFiles, keyof Settings>>;
+
+/** Upstream members do not request certificates from each other if these are self-signed. */
+export async function openSide(
+  side: Side["side"],
+  { settings, provenance }: Resolved,
+  modules: TlsModules,
+): Promise<Side> {
+  const { clock, logger, metrics } = modules;
+  const named = Object.entries(fileSettings[side]).flatMap(([role, name]) =>
+    settings[name] === ""
+      ? []
+      : [[role, { setting: `--${provenance[name].flag}`, path: settings[name] }] as const],
+  );
+  const given: TlsFiles = Object.fromEntries(named);
+  const isAuto = side === "client" ? settings.autoTls : settings.peerAutoTls;
+  const isSelfSigned = isAuto && given.cert === undefined;
+  const timers: Timer[] = [];
+  let files = given;
+  if (isSelfSigned) {
+    const making = {
+      folder: join(settings.dataDir, "fixtures", side),
+      hosts: hostsOf(listenersOf(settings)[side]),
+      validityYears: settings.selfSignedCertValidityYears,
+      ...{ clock, logger },
+    };
+    const { cert, key } = await provideSelfSigned(making);
+    timers.push(renewSelfSigned(making));
+    const setting = side === "client" ? "--auto-tls" : "--peer-auto-tls";
+    const own = { cert: { setting, path: cert }, key: { setting, path: key } };
+    files = side === "client" ? { ...given, ...own } : own;
+  }
+  await guardKeys(files, logger);
+  const asksForCertificate =
+    files.authorities !== undefined || (settings[askingSettings[side]] && !isSelfSigned);
+  const keeper = await CredentialsKeeper.open({
+    side,
+    files,
+    protocol: protocolOptions({
+      minVersion: settings.tlsMinVersion,
+      maxVersion: settings.tlsMaxVersion,
+      cipherSuites: settings.cipherSuites,
+    }),
+    asksForCertificate,
+    ...{ clock, logger, readFile, fingerprintOf },
+  });
+  keeper.onChange(() => {
+    guardKeys(files, logger).catch((error: Error) => logger.error(error.message, { side }));
+  });
+  const report = (setting: string, endSeconds: number) =>
+    metrics.etcd_server_certificate_expiry_timestamp_seconds.labels(setting).set(endSeconds);
+  timers.push(watchValidity(files, keeper, { isMember: side === "peer", clock, logger, report }));
+  const { authorities } = files;
+  return {
+    ...{ side, keeper, isSelfSigned, asksForCertificate, timers },
+    allowed: allowedIn(settings, side),
+    authorities:
+      authorities === undefined
+        ? "this machine's trust store"
+        : `${authorities.path} (${authorities.setting})`,
+  };
+}
+
+const askingSettings = { client: "clientCertAuth", peer: "peerClientCertAuth" } as const;
+
+function allowedIn(settings: Settings, side: Side["side"]): AllowedNames {
+  if (side === "client") return { commonNames: [], hostnames: settings.clientCertAllowedHostname };
+  return { commonNames: settings.peerCertAllowedCn, hostnames: settings.peerCertAllowedHostname };
+}
+
+function listenersOf(settings: Settings): Record<Side["side"], readonly EtcdUrl[]> {
+  const { listenClientUrls, listenClientHttpUrls, listenMetricsUrls, listenPeerUrls } = settings;
+  return {
+    client: [...listenClientUrls, ...listenClientHttpUrls, ...listenMetricsUrls],
+    peer: listenPeerUrls,
+  };
+}
+
+export function isTls({ scheme }: Pick<EtcdUrl, "scheme">): boolean {
+  return scheme === "https" || scheme === "unixs";
+}
+
+function hostsOf(urls: readonly EtcdUrl[]): string[] {
+  return urls.flatMap((url) => (url.kind === "tcp" ? [url.host] : []));
+}
+
+/** This machine's resolver, including its hosts file. */
+const nameService: NameService = {
+  addressesOf: async (name) => (await lookup(name, { all: true })).map(({ address }) => address),
+  nameOf: async (address) => (await lookupService(address, 0)).hostname,
+};

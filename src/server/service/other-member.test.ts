@@ -1,0 +1,69 @@
+import assert from "node:assert/strict";
+import { mkdir, mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { resolveSettings } from "../../platform/config/index.ts";
+import { otherMember } from "./other-member.ts";
+
+/** The report for a start with these settings when only `full` holds a member. */
+async function told(
+  given: (dirs: { full: string; empty: string }) => {
+    argv?: string[];
+    env?: Record<string, string>;
+    file?: string;
+    unitFile?: string;
+  },
+): Promise<string | undefined> {
+  const folder = await mkdtemp(join(tmpdir(), "other-member-"));
+  try {
+    const dirs = { full: join(folder, "full"), empty: join(folder, "empty") };
+    await mkdir(join(dirs.full, "member", "store"), { recursive: true });
+    const { argv = [], env = {}, file, unitFile } = given(dirs);
+    const resolution = await resolveSettings({
+      argv: [...(file === undefined ? [] : ["--config-file=f"]), ...argv],
+      env,
+      readFile: async () => Buffer.from(file ?? ""),
+    });
+    assert.ok(resolution.kind === "run");
+    const unitFiles =
+      unitFile === undefined ? [] : [{ path: "/etc/etcd/etcd.conf", text: unitFile }];
+    return (await otherMember(resolution, unitFiles))?.text.replaceAll(folder, "");
+  } finally {
+    await rm(folder, { recursive: true });
+  }
+}
+
+test("no member is created while another setting names a directory with one", async () => {
+  const inFile = await told(({ full, empty }) => ({
+    env: { ETCD_DATA_DIR: full },
+    file: `data-dir: ${empty}`,
+  }));
+  assert.equal(
+    inFile,
+    "/empty holds no member, and /full (from environment ETCD_DATA_DIR) holds one",
+  );
+  const byFlag = await told(({ full, empty }) => ({
+    argv: [`--data-dir=${empty}`],
+    file: `data-dir: ${full}`,
+  }));
+  assert.equal(byFlag, "/empty holds no member, and /full (from file f:1 (data-dir)) holds one");
+});
+
+test("a directory is also found in quotes, and in a line that systemd ignores", async () => {
+  const exported = await told(({ full, empty }) => ({
+    env: { ETCD_DATA_DIR: empty },
+    unitFile: `export ETCD_DATA_DIR=${full}`,
+  }));
+  assert.match(exported ?? "", /^\/empty holds no member, and \/full \(from file .*etcd.conf:1 /);
+  const quoted = await told(({ full }) => ({ env: { ETCD_DATA_DIR: `"${full}"` } }));
+  assert.match(quoted ?? "", /and \/full \(from environment ETCD_DATA_DIR\) holds one$/);
+});
+
+test("one directory in several places is fine, and so is an empty one", async () => {
+  assert.equal(
+    await told(({ empty }) => ({ env: { ETCD_DATA_DIR: empty }, file: `data-dir: ${empty}/` })),
+    undefined,
+  );
+  assert.equal(await told(({ empty }) => ({ argv: [`--data-dir=${empty}`] })), undefined);
+});

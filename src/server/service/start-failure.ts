@@ -1,0 +1,22 @@
+import { InvariantError, withoutCredentials } from "../../platform/base/index.ts";
+import { memberPaths } from "../../platform/host/index.ts";
+import { WalCorruptionError, WalMissingError } from "../../store/wal/index.ts";
+
+/**
+ * Why a member did not start, in one line: the problem, the system's error, and how to continue without a log. Bugs are reported with their
+ * stack.
+ */
+export function startFailure(error: unknown, dataDir: string): string {
+  const line = withoutCredentials(reasonOf(error));
+  if (!(error instanceof WalCorruptionError || error instanceof WalMissingError)) return line;
+  const { store } = memberPaths(dataDir);
+  return `${line}; put the log back; or, if other members run, remove this one and add it again; or make a new cluster of its store: etcdutl snapshot restore ${store} --data-dir <new directory>`;
+}
+
+function reasonOf(error: unknown): string {
+  if (!(error instanceof Error)) return String(error);
+  const isBug = error instanceof InvariantError || error instanceof TypeError;
+  if (isBug) return error.stack ?? error.message;
+  const line = error.message.replaceAll("\n", " ");
+  return error.cause === undefined ? line : `${line}: ${reasonOf(error.cause)}`;
+}

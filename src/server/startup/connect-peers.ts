@@ -1,0 +1,52 @@
+import { readFile } from "node:fs/promises";
+import type { Clock } from "../../platform/base/index.ts";
+import { etcdVersion, type Settings } from "../../platform/config/index.ts";
+import {
+  internalErrorReporter,
+  type Log,
+  type Metrics,
+  restoreNotePath,
+} from "../../platform/host/index.ts";
+import type { MemberWorld } from "../core/index.ts";
+import { createTransport } from "../peer/index.ts";
+import type { MemberTls } from "../service/index.ts";
+import type { Doors } from "./doors.ts";
+import type { MovedMembers } from "./moved-members.ts";
+import { peerMetrics } from "./peer-metrics.ts";
+
+interface PeerSurroundings {
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly metrics: Metrics;
+  readonly doors: Doors;
+  readonly tls: MemberTls;
+  readonly moved?: MovedMembers | undefined;
+}
+
+/** Connects a member with the others: etcd's protocol, served at the peer listeners. */
+export function connectPeers(
+  settings: Settings,
+  { clock, log, metrics, doors, tls, moved }: PeerSurroundings,
+): MemberWorld["connect"] {
+  const peerUrls = settings.initialAdvertisePeerUrls.map(({ href }) => href);
+  const logger = log.logger("peer");
+  return (own, handler) => {
+    const identity = { ...own, peerUrls: () => peerUrls, serverVersion: etcdVersion };
+    const restoredFrom = () =>
+      readFile(restoreNotePath(settings.dataDir), "utf8").catch(() => undefined);
+    const transport = createTransport(
+      identity,
+      { ...handler, restoredFrom },
+      {
+        clock,
+        logger,
+        metrics: peerMetrics(metrics.etcd, own.memberId.toString(16)),
+        onInternalError: internalErrorReporter({ clock, logger, metrics: metrics.etcd }),
+        makeSecureAgent: tls.makePeerAgent,
+        movedUrls: moved && ((id, recorded) => moved.urlsOf(id, recorded)),
+      },
+    );
+    doors.servePeers((socket) => transport.accept(socket), { logger, tls });
+    return transport;
+  };
+}

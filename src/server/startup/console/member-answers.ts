@@ -1,0 +1,219 @@
+// Data for a member's console: API responses with the caller's permissions, and the member's certificates, backups and audit log.
+import { X509Certificate } from "node:crypto";
+import { readFile } from "node:fs/promises";
+import { LightClient, type TlsOptions } from "../../../client/light/index.ts";
+import {
+  type ConsoleAnswers,
+  type ConsoleBackups,
+  type ConsoleCertificate,
+  type ConsoleCertificates,
+  type ConsoleFindings,
+  type ConsoleHost,
+  type ConsoleMembers,
+  type ConsoleWriters,
+  type ConsoleWritersRequest,
+  shownCertificate,
+  shownMembers,
+  type Visitor,
+} from "../../../console/index.ts";
+import { applianceVersion, type Clock } from "../../../platform/base/index.ts";
+import type { Settings } from "../../../platform/config/index.ts";
+import { namesOf } from "../../../platform/tls/index.ts";
+import { StatusCode, StatusError } from "../../../wire/grpc/index.ts";
+import type { HttpHandler } from "../../../wire/http/index.ts";
+import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
+import type { Member } from "../../core/index.ts";
+import { tlsAsClient } from "../../service/index.ts";
+import { askGateway } from "./gateway-calls.ts";
+
+const memberList = {
+  path: "cluster/member/list",
+  response: services["etcdserverpb.Cluster"].MemberList.response,
+};
+/** Only the role root may see all users. */
+const userList = {
+  path: "auth/user/list",
+  response: services["etcdserverpb.Auth"].UserList.response,
+};
+const status = {
+  path: "maintenance/status",
+  response: services["etcdserverpb.Maintenance"].Status.response,
+};
+
+export interface MemberConsoleModules {
+  readonly member: Member;
+  readonly settings: Settings;
+  readonly clock: Clock;
+}
+
+interface AnswersModules extends MemberConsoleModules {
+  readonly gateway: HttpHandler;
+  readonly reports: typeof import("../../../console/backend/reports.ts");
+  readonly env: Readonly<Record<string, string | undefined>>;
+}
+
+/** About 300,000 requests. Reading them is interleaved with the member's other work. */
+const auditBytesMax = 64 * 1024 * 1024;
+
+const elsewhere = "a member acts only for itself; etcdctl console reaches all members";
+
+/** The command that shows who changed a key. */
+function writersCommand({ auditLog }: Settings): string {
+  return auditLog === "journal"
+    ? "journalctl -u etcd ETCD_EVENT=audit -o cat | etcdctl history KEY --audit-log -"
+    : "etcdctl history KEY --audit-log FILE";
+}
+
+export class MemberAnswers implements ConsoleAnswers {
+  readonly #modules: AnswersModules;
+
+  constructor(modules: AnswersModules) {
+    this.#modules = modules;
+  }
+
+  async host(): Promise<ConsoleHost> {
+    const { member, settings } = this.#modules;
+    const endpoints = settings.advertiseClientUrls.map(({ href }) => href).join(",");
+    return {
+      servedBy: "member",
+      version: applianceVersion,
+      memberId: String(member.id),
+      needsLogin: member.users.areAsked,
+      command: `etcdctl --endpoints=${endpoints}`,
+      unanswered: {
+        otherMembers: elsewhere,
+        ...(!this.#hasAuditFile && { writers: writersCommand(settings) }),
+      },
+    };
+  }
+
+  async members(visitor: Visitor): Promise<ConsoleMembers> {
+    const { member, gateway, settings } = this.#modules;
+    const { members } = await askGateway(gateway, memberList, visitor);
+    const own = await askGateway(gateway, status, visitor);
+    const tls = tlsAsClient(settings);
+    const asked = await Promise.all(
+      members.map(async (each) => ({
+        ...(each.id === member.id ? { status: own } : await statusOf(each, tls)),
+        member: each,
+      })),
+    );
+    return shownMembers(asked);
+  }
+
+  /** Runs with the visitor's permissions. */
+  async doctor(visitor: Visitor): Promise<ConsoleFindings> {
+    const { gateway, settings, reports } = this.#modules;
+    const { members } = await askGateway(gateway, memberList, visitor);
+    const isAdmitted = await this.#admitRoot(visitor).then(
+      () => true,
+      () => false,
+    );
+    const findings = await reports.findingsFor({
+      endpoints: members.flatMap(({ clientUrls }) => clientUrls.slice(0, 1)),
+      tls: tlsAsClient(settings),
+      token: visitor.token,
+      backupDirectory: isAdmitted ? this.#backupDirectory : undefined,
+    });
+    return { findings };
+  }
+
+  /** Requires the root role, like taking a snapshot. */
+  async backups(visitor: Visitor): Promise<ConsoleBackups> {
+    await this.#admitRoot(visitor);
+    const { reports } = this.#modules;
+    return reports.backupsIn(this.#backupDirectory, { setting: reports.backupVariableName });
+  }
+
+  /** Requires the root role: the response reveals the names of other users. */
+  async writers(visitor: Visitor, request: ConsoleWritersRequest): Promise<ConsoleWriters> {
+    const { settings, reports } = this.#modules;
+    await this.#admitRoot(visitor);
+    if (!this.#hasAuditFile) {
+      throw new StatusError(StatusCode.unimplemented, writersCommand(settings));
+    }
+    return reports.findWriters([settings.auditLog], request, { bytesMax: auditBytesMax });
+  }
+
+  get #backupDirectory(): string {
+    const { settings, reports, env } = this.#modules;
+    return reports.backupDirectoryOf(settings.dataDir, env);
+  }
+
+  get #hasAuditFile(): boolean {
+    return this.#modules.settings.auditLog.includes("/");
+  }
+
+  /** @throws {StatusError} unless the visitor has the root role or authentication is disabled */
+  async #admitRoot(visitor: Visitor): Promise<void> {
+    const { member, gateway } = this.#modules;
+    const { users } = member;
+    // Every user's page sends this request. Check here first: a refusal by the gateway would be audited as an attempt by the user.
+    if (users.areAsked) {
+      const shown = { token: visitor.token, commonName: () => undefined };
+      users.check(users.identify(shown), { to: "administer" });
+    }
+    await askGateway(gateway, userList, visitor);
+  }
+
+  async member(id: bigint): Promise<HttpHandler> {
+    if (id === this.#modules.member.id) return this.#modules.gateway;
+    throw new StatusError(StatusCode.unimplemented, elsewhere);
+  }
+
+  /** Requires permission to list members, which every authenticated user has. */
+  async certificates(visitor: Visitor): Promise<ConsoleCertificates> {
+    const { gateway, settings } = this.#modules;
+    await askGateway(gateway, memberList, visitor);
+    const { certFile, peerCertFile, trustedCaFile, peerTrustedCaFile } = settings;
+    const wanted = new Map<string, ConsoleCertificate["kind"]>([
+      ...[trustedCaFile, peerTrustedCaFile].map((file) => [file, "authority"] as const),
+      [peerCertFile, "peer"],
+      [certFile, "server"],
+    ]);
+    wanted.delete("");
+    const failures: string[] = [];
+    const certificates: ConsoleCertificate[] = [];
+    for (const [file, kind] of wanted) {
+      try {
+        certificates.push(this.#certificate(await readFile(file), kind));
+      } catch (error) {
+        failures.push(`${kind}: ${(error as Error).message}`);
+      }
+    }
+    return { certificates, failures };
+  }
+
+  #certificate(bytes: Buffer, kind: ConsoleCertificate["kind"]): ConsoleCertificate {
+    const { clock, settings } = this.#modules;
+    const certificate = new X509Certificate(bytes);
+    const { dns, ip } = namesOf(certificate);
+    const subject = certificate.subject.replaceAll("\n", ", ");
+    const holder = kind === "authority" ? subject : settings.name;
+    const end = certificate.validToDate;
+    return shownCertificate({ holder, kind, hosts: [...dns, ...ip], end }, clock.wallMs());
+  }
+}
+
+const { Status } = services["etcdserverpb.Maintenance"];
+
+/** Status timeout. A member that exceeds it is shown without its state. */
+const answerMs = 3_000;
+
+/** The status of another member, which is available to any client that can connect. */
+async function statusOf(
+  member: etcdserverpb.Member,
+  tls: TlsOptions,
+): Promise<{ readonly status: etcdserverpb.StatusResponse } | { readonly failure: string }> {
+  if (member.clientUrls.length === 0) return { failure: "it has not started yet" };
+  const client = new LightClient({ endpoints: member.clientUrls, tls, whenUnreachable: "fail" });
+  try {
+    const request = etcdserverpb.StatusRequest.create();
+    return { status: await client.unary(Status, request, { timeoutMs: answerMs }) };
+  } catch (error) {
+    const { cause, message } = error as Error;
+    return { failure: cause instanceof Error ? cause.message : message };
+  } finally {
+    client.close();
+  }
+}

@@ -1,0 +1,56 @@
+// Finds the cluster of a member without data, over this machine's network.
+import { createHash } from "node:crypto";
+import { lookup, Resolver } from "node:dns/promises";
+import type { Clock, Logger } from "../../platform/base/index.ts";
+import type { RunResolution } from "../../platform/config/index.ts";
+import { decodeMembers } from "../../store/membership/index.ts";
+import { type FoundCluster, findCluster, type PeerQuestions } from "../bootstrap/index.ts";
+import { fetchMembers, fetchVersion, peerDialer, type SecureAgentMaker } from "../peer/index.ts";
+import { readPeersNote } from "./peers-note.ts";
+
+interface Network {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** For members at https URLs. */
+  readonly makeSecureAgent?: SecureAgentMaker;
+  /** Queries SRV records. @default the DNS servers of this machine */
+  readonly resolver?: Resolver;
+}
+
+/**
+ * @throws {ConfigError} for settings that contradict each other or the cluster found
+ */
+export async function findClusterFor(
+  resolution: RunResolution,
+  { clock, logger, makeSecureAgent, resolver = new Resolver() }: Network,
+): Promise<FoundCluster> {
+  const dialer = peerDialer(makeSecureAgent);
+  // The clock's timers do not keep the process alive, and between two attempts there is only a timer.
+  const alive = setInterval(() => {}, 60_000);
+  try {
+    return await findCluster(resolution, {
+      clock,
+      logger,
+      knownPeerUrls: await readPeersNote(resolution.settings.dataDir),
+      peers: peerQuestions({ clock, dial: dialer.dial }),
+      lookupHost: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
+      lookupSrv: (name) => resolver.resolveSrv(name),
+      sha1: (bytes) => createHash("sha1").update(bytes).digest(),
+    });
+  } finally {
+    clearInterval(alive);
+    dialer.close();
+  }
+}
+
+function peerQuestions(modules: Parameters<typeof fetchVersion>[1]): PeerQuestions {
+  return {
+    async members(peerUrl, timeoutMs) {
+      const { clusterId, membersJson } = await fetchMembers(peerUrl, { ...modules, timeoutMs });
+      return { clusterId, members: decodeMembers(membersJson) };
+    },
+    async clusterVersion(peerUrl, timeoutMs) {
+      return (await fetchVersion(peerUrl, { ...modules, timeoutMs })).cluster;
+    },
+  };
+}

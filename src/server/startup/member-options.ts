@@ -1,0 +1,62 @@
+import { etcdVersion, type Settings } from "../../platform/config/index.ts";
+import { memoryLimitBytes } from "../../platform/host/index.ts";
+import type { FoundCluster } from "../bootstrap/index.ts";
+import type { MemberOptions } from "../core/index.ts";
+
+/** Share of the memory that pages of the key space may use, but never more than the quota. */
+const pageCacheShare = 0.25;
+
+/**
+ * A member's options from the settings.
+ * @param found - The cluster of a member without data; a member with data knows its own.
+ */
+export function memberOptions(settings: Settings, found: FoundCluster | undefined): MemberOptions {
+  const cacheBytes = Math.floor(memoryLimitBytes() * pageCacheShare);
+  return {
+    name: settings.name,
+    initialCluster: found?.initialCluster ?? listedMembers(settings),
+    initialClusterToken: found?.initialClusterToken ?? settings.initialClusterToken,
+    ...(found?.join !== undefined && { join: found.join }),
+    ...(settings.forceNewCluster &&
+      found === undefined && {
+        forceNewCluster: {
+          peerUrls: settings.initialAdvertisePeerUrls.map(({ href }) => href),
+        },
+      }),
+    advertiseClientUrls: settings.advertiseClientUrls.map(({ href }) => href),
+    heartbeatIntervalMs: settings.heartbeatIntervalMs,
+    electionTimeoutMs: settings.electionTimeoutMs,
+    preVote: settings.preVote,
+    initialElectionTickAdvance: settings.initialElectionTickAdvance,
+    snapshotEntries: settings.snapshotCount,
+    catchUpEntries: settings.snapshotCatchupEntries,
+    snapshotsKept: settings.maxSnapshots,
+    walsKept: settings.maxWals,
+    quotaBytes: settings.quotaBackendBytes,
+    requestBytesMax: settings.maxRequestBytes,
+    txnOperationsMax: settings.maxTxnOps,
+    backendBatchIntervalMs: settings.backendBatchIntervalMs,
+    backendBatchEntries: settings.backendBatchLimit,
+    autoCompaction: settings.autoCompactionRetention,
+    compactionBatchRecords: settings.compactionBatchLimit,
+    compactionPauseMs: settings.compactionSleepIntervalMs,
+    watchProgressNotifyMs: settings.watchProgressNotifyIntervalMs,
+    warnApplyMs: settings.warningApplyDurationMs,
+    pageCacheBytesMax: Math.min(cacheBytes, settings.quotaBackendBytes),
+    leaseCheckpoint: settings.enableLeaseCheckpoint,
+    leaseCheckpointPersist: settings.enableLeaseCheckpointPersist,
+    strictReconfigCheck: settings.strictReconfigCheck,
+    learnersMax: settings.maxLearners,
+    initialCorruptCheck: settings.initialCorruptCheck,
+    corruptCheckMs: settings.corruptCheckTimeMs,
+    compactHashCheckMs: settings.compactHashCheckEnabled ? settings.compactHashCheckTimeMs : 0,
+    version: etcdVersion,
+  };
+}
+
+function listedMembers({ initialCluster }: Settings): FoundCluster["initialCluster"] {
+  return initialCluster.map(({ name, peerUrls }) => ({
+    name,
+    peerUrls: peerUrls.map(({ href }) => href),
+  }));
+}

@@ -1,0 +1,39 @@
+import type { Clock } from "../../platform/base/index.ts";
+import type { Settings } from "../../platform/config/index.ts";
+import { type Log, type LogSink, type Metrics, RepeatGuard } from "../../platform/host/index.ts";
+
+const setting = "--audit-log";
+
+interface AuditModules {
+  readonly log: Log;
+  readonly clock: Clock;
+  readonly metrics: Metrics;
+}
+
+/**
+ * Opens the output of the audit log; undefined if it is disabled. Dropped lines are counted, and the log warns of them.
+ * @throws {Error} if the output cannot be opened
+ */
+export function openAuditLog(
+  { auditLog }: Pick<Settings, "auditLog">,
+  { log, clock, metrics }: AuditModules,
+): Pick<LogSink, "write"> | undefined {
+  if (auditLog === "") return undefined;
+  const sink = log.openOutput(auditLog === "journal" ? "systemd/journal" : auditLog, setting);
+  const logger = log.logger("bin/open-audit-log.ts");
+  const complaints = new RepeatGuard(clock);
+  let toldLines = 0;
+  metrics.etcd.etcd_server_audit_lines_lost_total.readFrom(() => sink.lostLines);
+  return {
+    write(line, entry) {
+      sink.write(line, entry);
+      const { lostLines } = sink;
+      if (lostLines === toldLines || complaints.admit(setting) === undefined) return;
+      toldLines = lostLines;
+      logger.warn("dropped audit log lines of a slow or failing output", {
+        output: auditLog,
+        count: lostLines,
+      });
+    },
+  };
+}

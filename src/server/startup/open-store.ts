@@ -1,0 +1,68 @@
+import type { Clock, Disk, Logger } from "../../platform/base/index.ts";
+import {
+  type Backend,
+  findAside,
+  isDamage,
+  openLevelBackend,
+  putAside,
+  removeTree,
+} from "../../store/backend/index.ts";
+import type { MemberWorld, StoreRenewal } from "../core/index.ts";
+import type { StoreSources } from "./fetch-store.ts";
+import type { MovedMembers } from "./moved-members.ts";
+
+interface StorePlace {
+  readonly path: string;
+  readonly disk: Disk;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly sources: Omit<StoreSources, "clock" | "logger">;
+  readonly moved: MovedMembers | undefined;
+}
+
+/**
+ * Opens a member's store. A damaged one is put aside, and the member builds a new one; the next start after that removes the damaged one.
+ */
+export async function openStore(
+  place: StorePlace,
+): Promise<Pick<MemberWorld, "backend" | "renewal">> {
+  const renewal: StoreRenewal = {
+    putAside: () => openInstead(place),
+    // Uses the library for streaming calls, which few members need.
+    fetch: async function* fetch(own, from) {
+      const { fetchStore } = await import("./fetch-store.ts");
+      const { clock, logger, moved, sources } = place;
+      yield* fetchStore(own, moved?.placeOf(from) ?? from, { ...sources, clock, logger });
+    },
+  };
+  const backend = await open(place);
+  await mindAside(place, backend);
+  return { backend, renewal };
+}
+
+async function open(place: StorePlace): Promise<Backend> {
+  try {
+    return await openLevelBackend(place);
+  } catch (error) {
+    if (!isDamage(error)) throw error;
+    place.logger.warn("the store is damaged", { error: String(error) });
+    return openInstead(place);
+  }
+}
+
+async function openInstead(place: StorePlace): Promise<Backend> {
+  const aside = await putAside(place.disk, place.path);
+  place.logger.warn("put the damaged store aside", { path: aside });
+  return openLevelBackend(place);
+}
+
+async function mindAside({ disk, path, logger }: StorePlace, backend: Backend): Promise<void> {
+  const aside = await findAside(disk, path);
+  if (aside === undefined) return;
+  if (backend.consistentIndex.index === 0) {
+    logger.warn("the store is empty, and a damaged one lies beside it", { path: aside });
+    return;
+  }
+  await removeTree(disk, aside);
+  logger.info("removed a damaged store that was made anew", { path: aside });
+}

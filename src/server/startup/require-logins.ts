@@ -1,0 +1,44 @@
+import { type Clock, EtcdError, type Logger } from "../../platform/base/index.ts";
+import { etcdserverpb } from "../../wire/protobuf/index.ts";
+import type { Member } from "../core/index.ts";
+
+const { AuthEnableRequest, AuthUserAddRequest, AuthUserGrantRoleRequest } = etcdserverpb;
+
+/** Set by the container. A member that is given this password enables authentication before it serves clients. */
+export const rootPasswordVariable = "APPLIANCE_CONTAINER_ROOT_PASSWORD";
+
+/** Retry interval while the cluster has no leader. */
+const pauseMs = 500;
+
+interface Modules {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  isStopping(): boolean;
+}
+
+/** Enables authentication, and creates the user root with this password if it is missing. Other members may do the same concurrently. */
+export async function requireLogins(
+  { users }: Pick<Member, "users">,
+  password: string,
+  { clock, logger, isStopping }: Modules,
+): Promise<void> {
+  const nobody = users.identify({ token: undefined, commonName: () => undefined });
+  const root = { name: "root", password };
+  while (!users.areAsked && !isStopping()) {
+    try {
+      if ((await users.status(nobody)).isEnabled) return;
+      await users.add(AuthUserAddRequest.create(root), nobody).catch((error: unknown) => {
+        if (!(error instanceof EtcdError && error.kind === "UserAlreadyExist")) throw error;
+      });
+      const authUserGrantRole = AuthUserGrantRoleRequest.create({ user: "root", role: "root" });
+      await users.change({ authUserGrantRole }, nobody);
+      await users.change({ authEnable: AuthEnableRequest.create() }, nobody);
+      logger.info("enabled authentication, with the given password for the user root");
+    } catch (error) {
+      if (users.areAsked) return;
+      if (error instanceof EtcdError && error.kind === "PasswordTooLong") throw error;
+      logger.warn("cannot enable authentication yet", { error: String(error) });
+      await new Promise<void>((resolve) => clock.after(pauseMs, resolve));
+    }
+  }
+}

@@ -1,0 +1,342 @@
+import { createHash } from "node:crypto";
+import { join } from "node:path";
+import type { Clock, Logger } from "../../platform/base/index.ts";
+import { linesPassedOver, type RunResolution, type Settings } from "../../platform/config/index.ts";
+import {
+  compileSooner,
+  dataDirLockName,
+  dataNames,
+  dieOf,
+  finishImport,
+  hostDisk,
+  isImportUnfinished,
+  type Log,
+  lockDataDir,
+  Metrics,
+  onReloadSignal,
+  onStopSignals,
+  prepareDataDir,
+  RealRandom,
+  rejectUntrustedLinks,
+  SystemdNotify,
+  withoutFsync,
+} from "../../platform/host/index.ts";
+import type { Profiler } from "../../wire/pprof/index.ts";
+import { type FoundCluster, FullClusterError } from "../bootstrap/index.ts";
+import { type Member, type RunningMember, startMember } from "../core/index.ts";
+import { keepLimits } from "../limits-file/index.ts";
+import {
+  describeStart,
+  type MemberTls,
+  openMemberTls,
+  otherMember,
+  readSettingsFiles,
+  type Surroundings,
+  startServer,
+  storeDir,
+  tlsAsClient,
+} from "../service/index.ts";
+import type { Tracing } from "../tracing/index.ts";
+import { connectPeers } from "./connect-peers.ts";
+import type { MemberConsoleModules } from "./console/member-answers.ts";
+import { Doors } from "./doors.ts";
+import { findClusterFor } from "./find-cluster.ts";
+import { memberOptions } from "./member-options.ts";
+import { MovedMembers } from "./moved-members.ts";
+import { openAuditLog } from "./open-audit-log.ts";
+import { openCredentials } from "./open-credentials.ts";
+import { openStore } from "./open-store.ts";
+import { keepPeersNote } from "./peers-note.ts";
+import { reportStatus, statusLine } from "./report-status.ts";
+import { requireLogins, rootPasswordVariable } from "./require-logins.ts";
+import { warnReaddressed } from "./warn-readdressed.ts";
+import { watchEventLoop } from "./watch-event-loop.ts";
+
+/** How long running calls may take to finish when the member stops. */
+const stopGraceMs = 300;
+
+/** Runs a member until it is told to stop. Resolves when it serves, or if --discovery finds the cluster full and a proxy is wanted then. */
+export function runMember(
+  resolution: RunResolution,
+  surroundings: Surroundings,
+): Promise<undefined | "cluster is full"> {
+  const { settings } = resolution;
+  const start = { settings, env: surroundings.env, caller: "bin/run-member.ts" };
+  return startServer(start, async ({ clock, log }) => {
+    try {
+      await serve(resolution, { clock, log, surroundings });
+      return undefined;
+    } catch (error) {
+      // As in etcd, this is for v2 discovery only.
+      const becomesProxy = settings.discovery !== "" && settings.discoveryFallback === "proxy";
+      if (!(error instanceof FullClusterError && becomesProxy)) throw error;
+      const reason = { error: error.message, "discovery-fallback": settings.discoveryFallback };
+      log.logger("bin/run-member.ts").warn("the cluster is full; becoming a proxy", reason);
+      await log.close();
+      return "cluster is full";
+    }
+  });
+}
+
+async function serve(
+  resolution: RunResolution,
+  {
+    clock,
+    log,
+    surroundings,
+  }: { readonly clock: Clock; readonly log: Log; readonly surroundings: Surroundings },
+): Promise<void> {
+  const { settings } = resolution;
+  const logger = log.logger("bin/run-member.ts");
+  describeStart(resolution, logger);
+  if (settings.proxy !== "off") {
+    const reason = { proxy: settings.proxy, "data-dir": settings.dataDir };
+    logger.warn("--proxy has no effect: the data directory holds a member", reason);
+  }
+  const unitFiles = await readSettingsFiles(surroundings);
+  for (const { message, fields } of linesPassedOver(unitFiles)) {
+    logger.warn(message, fields);
+  }
+  const notify = new SystemdNotify({ clock, log: logger, env: process.env, pid: process.pid });
+  const metrics = new Metrics({ extensive: settings.metrics === "extensive" });
+  metrics.etcd.etcd_server_go_version.labels(process.version).set(1);
+  const audit = openAuditLog(settings, { log, clock, metrics });
+  const limits =
+    settings.limitsFile === ""
+      ? undefined
+      : await keepLimits(settings.limitsFile, { clock, logger: log.logger("bin/user-limits") });
+  watchEventLoop(clock, metrics.stages);
+  const fatal = (error: unknown): never => {
+    const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
+    log.logger("server/member-runtime.ts").fatal("the member cannot go on", { error: text });
+    log.flushNow();
+    process.exit(1);
+  };
+  const isNew = await checkDataDir(settings, { clock, logger });
+  const other = isNew ? await otherMember(resolution, unitFiles) : undefined;
+  if (other !== undefined) throw new Error(`Cannot start: ${other.text}: ${other.remedy}`);
+  notify.status(isNew ? "looking for the cluster" : "loading");
+  const profiler = await startProfiler(settings, clock);
+  const traces = await openTraces(settings, { clock, logger: log.logger("tracing") });
+  const tls = await openMemberTls(resolution, {
+    ...{ clock, metrics: metrics.etcd, logger: log.logger("tls") },
+  });
+  onReloadSignal(() => {
+    logger.info("received signal; reading the TLS files again", { signal: "SIGHUP" });
+    tls.reload().catch((error: unknown) => {
+      logger.error("cannot read the TLS files again", { error: String(error) });
+    });
+  });
+  const makeSecureAgent = tls.makePeerAgent;
+  const found = isNew
+    ? await findClusterFor(resolution, { clock, logger, makeSecureAgent })
+    : undefined;
+  const doors = await Doors.bind(settings);
+  const lock = await lockDataDir(settings.dataDir, { clock, log: logger });
+  const moved = isNew ? undefined : await MovedMembers.read(settings.dataDir);
+  const running = await openMember(settings, {
+    ...{ clock, log, metrics, doors, tls, moved, found, fatal },
+  });
+  describeMember(log, running.member);
+  let stopping: Promise<void> | undefined;
+  const stop = (): Promise<void> => {
+    stopping ??= stopOnce();
+    return stopping;
+  };
+  const stopOnce = async (): Promise<void> => {
+    notify.stopping("stopping");
+    await doors.close(stopGraceMs);
+    limits?.stop();
+    await running.stop();
+    await doors.closePeers();
+    await traces?.stop();
+    tls.stop();
+    lock.release();
+    logger.info("closed etcd server", { name: settings.name, "data-dir": settings.dataDir });
+    notify.close();
+    await log.close();
+  };
+  onStopSignals({
+    graceful: (signal) => {
+      logger.info("received signal; shutting down", { signal });
+      stop().then(() => dieOf(signal), fatal);
+    },
+    forced: () => log.flushNow(),
+  });
+  // As in etcd, a removed member has not failed: its service manager must not restart it.
+  running.removed.then(stop).then(() => process.exit(0), fatal);
+  const { member } = running;
+  // Loaded while waiting for the others. Once the member serves, an upgrade may replace files that are not loaded yet.
+  const prepared = metrics.prepare().catch(({ message }: Error) => {
+    logger.warn("cannot load what /metrics needs", { error: message });
+  });
+  try {
+    await Promise.all([running.ready, prepared]);
+  } catch (error) {
+    // A member that is stopped while it waits for the others has not failed to start.
+    if (stopping === undefined) throw error;
+    return;
+  }
+  const rootPassword = surroundings.env[rootPasswordVariable] ?? "";
+  if (rootPassword !== "") {
+    const isStopping = (): boolean => stopping !== undefined;
+    await requireLogins(member, rootPassword, { clock, logger, isStopping });
+    // Authentication may still be disabled.
+    if (isStopping()) return;
+  }
+  doors.serve(settings, {
+    ...{ member, clock, logger: log.logger("api"), metrics, tls, audit, limits, profiler, traces },
+    console: settings.console ? await consoleOf({ member, settings, clock }) : undefined,
+  });
+  logger.info("ready to serve client requests");
+  const advertised = settings.initialAdvertisePeerUrls.map(({ href }) => href);
+  if (moved === undefined) {
+    const members = await member.members.list({ linearizable: false });
+    warnReaddressed({ memberId: member.id, members, advertised }, logger);
+  } else {
+    moved.record({ member, advertised, clock, logger }).catch((error: unknown) => {
+      logger.warn("cannot finish the move of members", { error: String(error) });
+    });
+  }
+  notify.ready(statusLine(member));
+  reportStatus(member, { clock, notify });
+  keepPeersNote(settings.dataDir, { member, clock, logger });
+  notify.startWatchdog(() => member.isAlive);
+  compileSooner();
+}
+
+/** Loads the console's code only if the console is enabled. @throws {Error} if the page is missing */
+async function consoleOf(modules: MemberConsoleModules) {
+  const { openConsole } = await import("./console/open-console.ts");
+  return openConsole(modules);
+}
+
+/**
+ * Whether the data directory holds no member yet.
+ * @throws {Error} if it holds anything other than a member of the appliance
+ */
+async function checkDataDir(
+  settings: Settings,
+  { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
+): Promise<boolean> {
+  const { dataDir, walDir } = settings;
+  if (walDir !== "") await rejectUntrustedLinks(walDir);
+  if (await isImportUnfinished(dataDir)) {
+    await rejectUntrustedLinks(dataDir, dataNames);
+    const lock = await lockDataDir(dataDir, { clock, log: logger });
+    try {
+      if (await finishImport(dataDir, walDir)) {
+        logger.info("finished taking over the data of upstream etcd", { "data-dir": dataDir });
+      }
+    } finally {
+      lock.release();
+    }
+  }
+  const report = await prepareDataDir(dataDir, { lockName: dataDirLockName, ourStore: storeDir });
+  if (report.looseMode !== undefined) {
+    logger.warn("data directory is open to other users, want mode 700", {
+      path: dataDir,
+      mode: report.looseMode,
+    });
+  }
+  if (report.foreignNames.length > 0) {
+    logger.warn("found invalid file under data directory", {
+      "data-dir": dataDir,
+      filenames: report.foreignNames,
+    });
+  }
+  if (report.holds === "proxy") throw new Error(`Cannot start: ${dataDir} holds a proxy`);
+  if (report.holds === "official") {
+    const { takeOverOfficialData } = await import("./take-over-official-data.ts");
+    await takeOverOfficialData(settings, { clock, logger });
+  }
+  if (report.holds === "empty") {
+    if (report.notice !== undefined) throw new Error(`Cannot start: ${report.notice}`);
+    return true;
+  }
+  logger.info("server has been already initialized", { "data-dir": dataDir });
+  return false;
+}
+
+async function openMember(
+  settings: Settings,
+  world: {
+    readonly clock: Clock;
+    readonly log: Log;
+    readonly metrics: Metrics;
+    readonly doors: Doors;
+    readonly tls: MemberTls;
+    readonly moved: MovedMembers | undefined;
+    readonly found: FoundCluster | undefined;
+    fatal(error: unknown): never;
+  },
+): Promise<RunningMember> {
+  const { dataDir, walDir } = settings;
+  const store = join(dataDir, storeDir);
+  const logger = world.log.logger("server");
+  const credentials = await openCredentials(settings, { clock: world.clock, logger });
+  const disk = settings.unsafeNoFsync ? withoutFsync(hostDisk()) : hostDisk();
+  const opened = await openStore({
+    ...{ path: store, disk, clock: world.clock, logger, moved: world.moved },
+    sources: {
+      ownPeerUrls: settings.initialAdvertisePeerUrls.map(({ href }) => href),
+      makeSecureAgent: world.tls.makePeerAgent,
+      tls: tlsAsClient(settings),
+    },
+  });
+  logger.info("opened backend db", { path: store });
+  return startMember(
+    memberOptions(settings, world.found),
+    {
+      ...world,
+      random: new RealRandom(),
+      disk,
+      logger,
+      ...opened,
+      connect: connectPeers(settings, world),
+      sha1: (bytes) => createHash("sha1").update(bytes).digest(),
+      credentials,
+    },
+    {
+      wal: walDir === "" ? join(dataDir, "member", "wal") : walDir,
+      snap: join(dataDir, "member", "snap"),
+      store,
+    },
+  );
+}
+
+/** The fields about the member in journal entries. */
+function describeMember(log: Log, member: Member): void {
+  log.describeMember(() => ({
+    member: member.id.toString(16),
+    cluster: member.clusterId.toString(16),
+    term: member.raft.term,
+    revision: Number(member.header().revision),
+  }));
+}
+
+/** At log level debug, upstream etcd serves profiles too. */
+async function startProfiler(
+  { enablePprof, logLevel }: Settings,
+  clock: Clock,
+): Promise<Profiler | undefined> {
+  if (!enablePprof && logLevel !== "debug") return undefined;
+  const { Profiler } = await import("../../wire/pprof/index.ts");
+  return Profiler.start(clock);
+}
+
+async function openTraces(
+  settings: Settings,
+  modules: { readonly clock: Clock; readonly logger: Logger },
+): Promise<Tracing | undefined> {
+  if (!settings.enableDistributedTracing) return undefined;
+  const { startTracing } = await import("../tracing/index.ts");
+  return startTracing({
+    address: settings.distributedTracingAddress,
+    serviceName: settings.distributedTracingServiceName,
+    instanceId: settings.distributedTracingInstanceId,
+    samplesPerMillion: settings.distributedTracingSamplesPerMillion,
+    random: new RealRandom(),
+    ...modules,
+  });
+}

@@ -1,0 +1,17 @@
+import type { Clock } from "../../platform/base/index.ts";
+import type { StageTimes } from "../../platform/host/index.ts";
+
+/** Stalls of this length are detected. A shorter interval wakes an idle member more often. */
+const intervalMs = 100;
+
+/** Records event loop stalls, which delay requests. They are measured by how late a timer fires. */
+export function watchEventLoop(clock: Clock, stages: StageTimes): void {
+  let dueMs = clock.monotonicMs() + intervalMs;
+  const look = (): void => {
+    const nowMs = clock.monotonicMs();
+    stages.took("queue", nowMs - dueMs, nowMs);
+    dueMs = nowMs + intervalMs;
+    clock.after(intervalMs, look);
+  };
+  clock.after(intervalMs, look);
+}

@@ -1,0 +1,178 @@
+import { readFile, stat } from "node:fs/promises";
+import {
+  type Clock,
+  EtcdError,
+  type Logger,
+  parseGoDuration,
+  type Timer,
+} from "../../platform/base/index.ts";
+import { JwtKeys } from "./jwt.ts";
+
+/** Cache of verified tokens: clients send theirs with every request, and verifying one takes up to 0.1 ms. */
+const verifiedMax = 10_000;
+/** Interval of the checks for changed key files. A change is read once two checks in a row find the same. */
+const fileLookMs = 1_000;
+const ttlMsDefault = 5 * 60_000;
+
+interface Holder {
+  readonly user: string;
+  /** The auth store's revision when the token was created. */
+  readonly revision: number;
+}
+
+interface Verified {
+  readonly holder: Holder;
+  readonly endMs: number;
+}
+
+interface JwtModules {
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** The part of `--auth-token` after `jwt,`. */
+interface JwtOptions {
+  readonly signMethod: string;
+  readonly publicKey: string | undefined;
+  readonly privateKey: string | undefined;
+  readonly ttlMs: number;
+}
+
+/** @throws {Error} */
+function parseJwtOptions(text: string): JwtOptions {
+  const options = new Map<string, string>();
+  for (const pair of text.split(",").slice(1)) {
+    const [name, value = ""] = pair.split("=");
+    options.set(name!, value);
+  }
+  const ttl = options.get("ttl");
+  const parsed = ttl ? parseGoDuration(ttl) : { ms: ttlMsDefault };
+  if ("reason" in parsed) throw new Error(`ttl: ${parsed.reason}`);
+  return {
+    signMethod: options.get("sign-method") ?? "",
+    publicKey: options.get("pub-key") || undefined,
+    privateKey: options.get("priv-key") || undefined,
+    ttlMs: parsed.ms,
+  };
+}
+
+/** Creates and verifies tokens, with keys that are read again when their files change. */
+export class JwtTokens {
+  readonly #options: JwtOptions;
+  readonly #modules: JwtModules;
+  readonly #verified = new Map<string, Verified>();
+  #keys: JwtKeys;
+  /** Fingerprints of the files when they were last read, and when they were last checked. */
+  #read: string;
+  #seen: string;
+  #timer: Timer | undefined;
+
+  /** @throws {Error} if the options or the keys cannot be used */
+  static async open(authToken: string, modules: JwtModules): Promise<JwtTokens> {
+    try {
+      const options = parseJwtOptions(authToken);
+      const files = await fingerprintOf(options);
+      return new JwtTokens(options, modules, { keys: await readKeys(options), files });
+    } catch (error) {
+      throw new Error(`Cannot use --auth-token ${authToken}`, { cause: error });
+    }
+  }
+
+  private constructor(
+    options: JwtOptions,
+    modules: JwtModules,
+    { keys, files }: { readonly keys: JwtKeys; readonly files: string },
+  ) {
+    this.#options = options;
+    this.#modules = modules;
+    this.#keys = keys;
+    this.#read = files;
+    this.#seen = files;
+    this.#lookLater();
+  }
+
+  /** @throws {EtcdError} AuthVerifyOnly */
+  sign({ user, revision }: Holder): string {
+    if (!this.#keys.canSign) throw new EtcdError("AuthVerifyOnly");
+    const exp = Math.floor((this.#modules.clock.wallMs() + this.#options.ttlMs) / 1_000);
+    return this.#keys.sign({ exp, revision, username: user });
+  }
+
+  verify(token: string): Holder | undefined {
+    const nowMs = this.#modules.clock.wallMs();
+    const known = this.#verified.get(token) ?? this.#verifyNew(token, nowMs);
+    return known === undefined || known.endMs <= nowMs ? undefined : known.holder;
+  }
+
+  #verifyNew(token: string, nowMs: number): Verified | undefined {
+    const {
+      username: user,
+      revision,
+      exp = Number.POSITIVE_INFINITY,
+      nbf = 0,
+    } = this.#keys.verify(token) ?? {};
+    if (typeof user !== "string" || typeof revision !== "number") return undefined;
+    if (typeof exp !== "number" || typeof nbf !== "number") return undefined;
+    if (nbf * 1_000 > nowMs) return undefined;
+    const verified = { holder: { user, revision: Math.trunc(revision) }, endMs: exp * 1_000 };
+    if (this.#verified.size === verifiedMax) {
+      this.#verified.delete(this.#verified.keys().next().value!);
+    }
+    this.#verified.set(token, verified);
+    return verified;
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+  }
+
+  #lookLater(): void {
+    this.#timer = this.#modules.clock.after(fileLookMs, () => {
+      void this.#look().finally(() => {
+        if (this.#timer !== undefined) this.#lookLater();
+      });
+    });
+  }
+
+  async #look(): Promise<void> {
+    const { logger } = this.#modules;
+    const found = await fingerprintOf(this.#options);
+    const isSettled = found === this.#seen;
+    this.#seen = found;
+    if (!isSettled || found === this.#read) return;
+    this.#read = found;
+    const { publicKey, privateKey } = this.#options;
+    const files = [publicKey, privateKey].filter((path) => path !== undefined);
+    try {
+      this.#keys = await readKeys(this.#options);
+      this.#verified.clear();
+      logger.info("read the keys for auth tokens again", { files });
+    } catch (error) {
+      logger.error("cannot use the new keys for auth tokens; the old ones stay in use", {
+        files,
+        error: (error as Error).message,
+      });
+    }
+  }
+}
+
+async function readKeys({ signMethod, publicKey, privateKey }: JwtOptions): Promise<JwtKeys> {
+  const read = async (path: string | undefined) =>
+    path === undefined ? undefined : readFile(path);
+  return new JwtKeys(signMethod, {
+    publicKey: await read(publicKey),
+    privateKey: await read(privateKey),
+  });
+}
+
+/** Changes with the files behind the paths, also through links. */
+async function fingerprintOf({ publicKey, privateKey }: JwtOptions): Promise<string> {
+  const parts: string[] = [];
+  for (const path of [publicKey, privateKey]) {
+    if (path === undefined) continue;
+    const found = await stat(path).catch(() => undefined);
+    parts.push(found === undefined ? "missing" : `${found.ino} ${found.size} ${found.mtimeMs}`);
+  }
+  return parts.join(", ");
+}

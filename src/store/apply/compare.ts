@@ -1,0 +1,133 @@
+// The comparisons of a transaction. One holds if it does for every key of its range. A missing key compares as all zeros, except that no
+// comparison of its value holds.
+import { etcdError } from "../../platform/base/index.ts";
+import { etcdserverpb, mvccpb, PlainPuts } from "../../wire/protobuf/index.ts";
+import type { Found, Missing, Payload, Store } from "../mvcc/index.ts";
+import type { KeyTxn } from "./key-txn.ts";
+import { decode, keyRangeQuery } from "./range.ts";
+import { ReadBudget } from "./read-budget.ts";
+import type { KeySpace } from "./replicated-state.ts";
+import type { Steps } from "./steps.ts";
+import { allTxns } from "./txn-tree.ts";
+
+type Compare = etcdserverpb.Compare;
+const { CompareResult, CompareTarget } = etcdserverpb;
+
+/** Compares the revisions or the version of one key, without reading a page. undefined for other comparisons. */
+export function compareInIndex(compare: Compare, txn: Pick<KeyTxn, "state">): boolean | undefined {
+  const { target } = compare;
+  const needsPage = target === CompareTarget.VALUE || target === CompareTarget.LEASE;
+  if (needsPage || compare.rangeEnd.length > 0) return undefined;
+  return holds(compare, mvccpb.KeyValue.create(txn.state(compare.key.toString("latin1"))));
+}
+
+export function* compareInSteps(compare: Compare, txn: Pick<KeyTxn, "scan">): Steps<boolean> {
+  let isAny = false;
+  let isHolding = true;
+  yield* txn.scan(keyRangeQuery(compare), (payloads) => {
+    isAny ||= payloads.length > 0;
+    isHolding = holdsForAll(compare, payloads);
+    return isHolding;
+  });
+  return isAny ? isHolding : holdsForNone(compare);
+}
+
+/** Whether all comparisons hold in the current state, for a transaction that needs no log entry. */
+export function comparisonsHold(store: Store, compares: readonly Compare[]): boolean | Missing {
+  const missing = store.missingFor(compares.map(keyRangeQuery));
+  if (missing.length > 0) return { kind: "missing", pages: missing };
+  return compares.every((compare) => {
+    const { payloads } = store.range(keyRangeQuery(compare)) as Found;
+    return payloads.length > 0 ? holdsForAll(compare, payloads) : holdsForNone(compare);
+  });
+}
+
+/** The number of keys that a comparison reads at most. */
+export function comparedKeys(store: Store, compare: Compare): number {
+  if (compare.rangeEnd.length === 0) return 1;
+  // Counting does not need pages.
+  return (store.range({ ...keyRangeQuery(compare), countOnly: true }) as Found).count;
+}
+
+/**
+ * Every member must evaluate the comparisons of a committed transaction, however long that takes. So their size is limited before it is
+ * proposed.
+ * @throws {EtcdError} ResponseTooLarge
+ */
+export function checkComparedKeys(
+  { store, readLimits }: Pick<KeySpace, "store" | "readLimits">,
+  request: etcdserverpb.TxnRequest,
+): void {
+  if (request instanceof PlainPuts) return;
+  const budget = new ReadBudget(store, readLimits);
+  for (const txn of allTxns(request)) {
+    for (const compare of txn.compare) {
+      budget.scan(comparedKeys(store, compare));
+      if (budget.isExceeded) throw etcdError("ResponseTooLarge");
+    }
+  }
+}
+
+/** For a range that is read in slices. @param nextSlice - resolves to nothing at the end */
+export async function compareInSlices(
+  compare: Compare,
+  nextSlice: () => Promise<readonly Payload[]>,
+): Promise<boolean> {
+  let isAny = false;
+  for (;;) {
+    const payloads = await nextSlice();
+    if (payloads.length === 0) break;
+    if (!holdsForAll(compare, payloads)) return false;
+    isAny = true;
+  }
+  return isAny || holdsForNone(compare);
+}
+
+function holdsForAll(compare: Compare, payloads: readonly Payload[]): boolean {
+  return payloads.every((payload) => holds(compare, decode(payload)));
+}
+
+function holdsForNone(compare: Compare): boolean {
+  return compare.target !== CompareTarget.VALUE && holds(compare, absent);
+}
+
+const absent = mvccpb.KeyValue.create();
+
+function holds(compare: Compare, pair: mvccpb.KeyValue): boolean {
+  const order = orderOf(compare, pair);
+  switch (compare.result) {
+    case CompareResult.EQUAL:
+      return order === 0;
+    case CompareResult.NOT_EQUAL:
+      return order !== 0;
+    case CompareResult.GREATER:
+      return order > 0;
+    case CompareResult.LESS:
+      return order < 0;
+    default:
+      return true; // as etcd: an unknown operator holds
+  }
+}
+
+function orderOf(compare: Compare, pair: mvccpb.KeyValue): number {
+  switch (compare.target) {
+    case CompareTarget.VALUE:
+      return Buffer.compare(pair.value, compare.value ?? emptyValue);
+    case CompareTarget.VERSION:
+      return order(pair.version, compare.version ?? 0n);
+    case CompareTarget.CREATE:
+      return order(pair.createRevision, compare.createRevision ?? 0n);
+    case CompareTarget.MOD:
+      return order(pair.modRevision, compare.modRevision ?? 0n);
+    case CompareTarget.LEASE:
+      return order(pair.lease, compare.lease ?? 0n);
+    default:
+      return 0; // as etcd: an unknown target compares as equal
+  }
+}
+
+const emptyValue = Buffer.alloc(0);
+
+function order(have: number | bigint, want: bigint): number {
+  return have < want ? -1 : have > want ? 1 : 0;
+}

@@ -1,0 +1,215 @@
+import { assert, etcdError } from "../../platform/base/index.ts";
+import type { etcdserverpb } from "../../wire/protobuf/index.ts";
+import {
+  type Found,
+  type KeyState,
+  type Payload,
+  type RangeQuery,
+  singleKey,
+  type WriteTxn,
+} from "../mvcc/index.ts";
+import { decode, keyRangeQuery, rangeQuery, shapeInSteps, shapeRange } from "./range.ts";
+import { ReadBudget } from "./read-budget.ts";
+import type { KeySpace } from "./replicated-state.ts";
+import type { DeleteRangeResult, PutResult, RangeResult } from "./results.ts";
+import { type Steps, whenLoaded } from "./steps.ts";
+
+type PutRequest = etcdserverpb.PutRequest;
+
+/** Whether a client of this member waits for the response to an entry. */
+export interface Responding {
+  readonly hasClient: boolean;
+}
+
+/** Runs `operations` as one revision. @throws {EtcdError} also AppliedWithoutResponse, after everything was written */
+export function* inKeyTxn<Result>(
+  space: KeySpace,
+  { hasClient }: Responding,
+  operations: (txn: KeyTxn) => Steps<Result>,
+): Steps<Result> {
+  const budget = hasClient ? new ReadBudget(space.store, space.readLimits) : undefined;
+  const write = space.store.write();
+  let result: Result;
+  try {
+    result = yield* operations(new KeyTxn(space, { write, budget }));
+  } catch (error) {
+    // After a bug the transaction stays open: watchers and readers must not see a part of it.
+    if (write.revision === space.store.currentRevision) write.end();
+    throw error;
+  }
+  const createdRevision = write.revision > space.store.currentRevision ? write.revision : undefined;
+  write.end();
+  if (budget?.isExceeded) throw etcdError("AppliedWithoutResponse", { createdRevision });
+  return result;
+}
+
+/**
+ * The operations of one entry on the key space. What they write never depends on the reads for the response, which run only while a
+ * client waits and its budget lasts.
+ */
+export class KeyTxn {
+  readonly #space: KeySpace;
+  readonly #write: WriteTxn;
+  readonly #budget: ReadBudget | undefined;
+  /** Keys touched since the last interruption. */
+  #work = 0;
+
+  constructor(
+    space: KeySpace,
+    { write, budget }: { readonly write: WriteTxn; readonly budget: ReadBudget | undefined },
+  ) {
+    this.#space = space;
+    this.#write = write;
+    this.#budget = budget;
+  }
+
+  get revision(): number {
+    return this.#write.revision;
+  }
+
+  get #isResponding(): boolean {
+    return this.#budget !== undefined && !this.#budget.isExceeded;
+  }
+
+  /** Counts work. True if it is time to yield. */
+  isDue(keys: number): boolean {
+    this.#work += keys;
+    if (this.#work < this.#space.stepKeys) return false;
+    this.#work = 0;
+    return true;
+  }
+
+  state(key: string): KeyState | undefined {
+    return this.#write.state(key);
+  }
+
+  /** Passes the range's key-values to `visit` in key order, in steps, until it returns false. */
+  *scan(query: RangeQuery, visit: (payloads: readonly Payload[]) => boolean): Steps<void> {
+    if (query.end === singleKey) {
+      visit((yield* whenLoaded(() => this.#write.range(query))).payloads);
+      return;
+    }
+    let left = query.limit > 0 ? query.limit : Number.POSITIVE_INFINITY;
+    for (let { key } = query; ; ) {
+      const keysMax = Math.min(this.#space.stepKeys, left);
+      const { payloads, nextKey } = yield* whenLoaded(() =>
+        this.#write.rangeStep({ ...query, key }, keysMax),
+      );
+      left -= payloads.length;
+      if (!visit(payloads) || nextKey === undefined || left === 0) {
+        if (this.isDue(payloads.length)) yield;
+        return;
+      }
+      key = nextKey;
+      yield;
+    }
+  }
+
+  /** @returns undefined if no response will be sent */
+  *range(request: etcdserverpb.RangeRequest): Steps<RangeResult | undefined> {
+    const budget = this.#budget;
+    if (budget === undefined || budget.isExceeded) return undefined;
+    this.#space.metrics.etcd_mvcc_range_total.inc();
+    const query = rangeQuery(request);
+    const payloads: Payload[] = [];
+    if (!query.countOnly) {
+      yield* this.scan(query, (step) => {
+        for (const payload of step) payloads.push(payload);
+        budget.scan(step.length);
+        return !budget.isExceeded;
+      });
+      if (budget.isExceeded) return undefined;
+    }
+    const isCut = query.countOnly || (query.limit > 0 && payloads.length === query.limit);
+    const count = isCut ? yield* this.#count(query) : payloads.length;
+    const found = { kind: "found", revision: this.revision, count, payloads } as const;
+    const isShort = payloads.length <= this.#space.stepKeys;
+    const result = isShort ? shapeRange(request, found) : yield* shapeInSteps(request, found);
+    budget.keep(result.payloads);
+    return result;
+  }
+
+  /** Counting needs no pages. At a past revision it examines each key that has changed since. */
+  *#count(query: RangeQuery): Steps<number> {
+    const { count } = this.#write.range({ ...query, countOnly: true }) as Found;
+    if (query.revision > 0) {
+      this.#budget?.scan(count);
+      yield;
+    }
+    return count;
+  }
+
+  /** The key must exist if the request keeps its value or lease. */
+  *put(request: PutRequest): Steps<PutResult> {
+    const key = request.key.toString("latin1");
+    const isPreviousWanted = request.prevKv && this.#isResponding;
+    let { value, lease } = request;
+    let previous: readonly Payload[] = [];
+    if (isPreviousWanted || needsExisting(request)) {
+      const query = { key, end: singleKey, revision: 0, limit: 0, countOnly: false };
+      previous = (yield* whenLoaded(() => this.#write.range(query))).payloads;
+    }
+    if (needsExisting(request)) {
+      assert(previous[0] !== undefined, "puts are checked before anything is written");
+      const existing = decode(previous[0]);
+      if (request.ignoreValue) value = existing.value;
+      if (request.ignoreLease) lease = existing.lease;
+    }
+    writePut(this.#space, this.#write, { key, value, lease });
+    if (!isPreviousWanted) return { kind: "put", revision: this.revision, previous: undefined };
+    this.#budget?.keep(previous);
+    return { kind: "put", revision: this.revision, previous: previous[0] };
+  }
+
+  *deleteRange(request: etcdserverpb.DeleteRangeRequest): Steps<DeleteRangeResult> {
+    const { lessor, metrics, stepKeys } = this.#space;
+    const range = keyRangeQuery(request);
+    const previous: Payload[] = [];
+    metrics.etcd_mvcc_delete_total.inc();
+    if (request.prevKv && this.#isResponding) {
+      yield* this.scan(range, (payloads) => {
+        for (const payload of payloads) previous.push(payload);
+        this.#budget?.keep(payloads);
+        return this.#isResponding;
+      });
+    }
+    let deleted = 0;
+    for (let { key } = range; ; ) {
+      const { keys, next } = this.#write.deleteRange(key, range.end, stepKeys);
+      for (const gone of keys) lessor.detach(gone);
+      deleted += keys.length;
+      if (next === undefined) {
+        this.#work += keys.length;
+        return { kind: "deleteRange", revision: this.revision, deleted, previous };
+      }
+      key = next;
+      yield;
+    }
+  }
+
+  /** Deletes keys in this order; the lessor detaches each when it is read. Returns the store's revision after it. */
+  *deleteKeys(keys: Iterable<string>): Steps<number> {
+    let deleted = 0;
+    for (const key of keys) {
+      if (deleted > 0 && deleted % this.#space.stepKeys === 0) yield;
+      this.#write.deleteRange(key, singleKey);
+      deleted++;
+    }
+    return this.revision;
+  }
+}
+
+export function writePut(
+  { lessor, metrics }: KeySpace,
+  write: WriteTxn,
+  { key, value, lease }: { readonly key: string; readonly value: Buffer; readonly lease: bigint },
+): void {
+  write.put(key, value, lease);
+  metrics.etcd_mvcc_put_total.inc();
+  metrics.etcd_debugging_mvcc_total_put_size_in_bytes.inc(key.length + value.length);
+  lessor.attach(lease, key);
+}
+
+export function needsExisting(request: PutRequest): boolean {
+  return request.ignoreValue || request.ignoreLease;
+}

@@ -1,0 +1,157 @@
+import { etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
+import { type Found, type Payload, type RangeQuery, withoutValue } from "../mvcc/index.ts";
+import { filterInSteps, mapInSteps, sortInSteps } from "./item-steps.ts";
+import type { RangeResult } from "./results.ts";
+import type { Steps } from "./steps.ts";
+
+type RangeRequest = etcdserverpb.RangeRequest;
+const { SortOrder, SortTarget } = etcdserverpb;
+
+/**
+ * The store's query for a range request.
+ *
+ * One pair more than the limit shows whether there are more. Sorting and filtering need all pairs first (etcd: only an explicit sort order
+ * counts; a sort target alone sorts what the limit left).
+ */
+export function rangeQuery(request: RangeRequest): RangeQuery {
+  const isSorted = request.sortOrder !== SortOrder.NONE && orderOf(request) !== "as found";
+  const needsAll = isSorted || hasFilter(request);
+  const limit = clampToNumber(request.limit);
+  return {
+    key: request.key.toString("latin1"),
+    end: request.rangeEnd.toString("latin1"),
+    revision: clampToNumber(request.revision),
+    limit: needsAll || limit <= 0 ? 0 : limit + 1,
+    countOnly: request.countOnly,
+  };
+}
+
+/** The query for all current keys of a comparison or a delete. */
+export function keyRangeQuery({
+  key,
+  rangeEnd,
+}: Pick<RangeRequest, "key" | "rangeEnd">): RangeQuery {
+  const end = rangeEnd.toString("latin1");
+  return { key: key.toString("latin1"), end, revision: 0, limit: 0, countOnly: false };
+}
+
+/** The nearest number; revisions and counts are never as large as those that it cannot represent, so comparisons stay right. */
+export function clampToNumber(value: bigint): number {
+  if (value > BigInt(Number.MAX_SAFE_INTEGER - 1)) return Number.MAX_SAFE_INTEGER - 1;
+  if (value < BigInt(Number.MIN_SAFE_INTEGER)) return Number.MIN_SAFE_INTEGER;
+  return Number(value);
+}
+
+/** Filters, sorts and limits the pairs found. If they are many, use `shapeInSteps`. */
+export function shapeRange(request: RangeRequest, found: Found): RangeResult {
+  const isWanted = filterOf(request);
+  let payloads = found.payloads;
+  if (isWanted !== undefined) payloads = payloads.filter(isWanted);
+  const order = orderOf(request);
+  if (order === "backwards") payloads = payloads.toReversed();
+  else if (order !== "as found") {
+    const sorted = payloads.map((payload) => sortItem(payload, order));
+    payloads = sorted.sort(order.compare).map((item) => item.payload);
+  }
+  const { shown, more } = cut(request, payloads);
+  const answered = request.keysOnly ? shown.map(withoutValue) : shown;
+  return rangeResult(found, { payloads: answered, more });
+}
+
+/** The same in steps. */
+export function* shapeInSteps(request: RangeRequest, found: Found): Steps<RangeResult> {
+  const isWanted = filterOf(request);
+  let { payloads } = found;
+  if (isWanted !== undefined) payloads = yield* filterInSteps(payloads, isWanted);
+  const order = orderOf(request);
+  if (order === "backwards") payloads = payloads.toReversed();
+  else if (order !== "as found") {
+    const items = yield* mapInSteps(payloads, (payload) => sortItem(payload, order));
+    const sorted = yield* sortInSteps(items, order.compare);
+    payloads = yield* mapInSteps(sorted, (item) => item.payload);
+  }
+  const { shown, more } = cut(request, payloads);
+  const answered = request.keysOnly ? yield* mapInSteps(shown, withoutValue) : shown;
+  return rangeResult(found, { payloads: answered, more });
+}
+
+/** The first pairs up to the limit. */
+function cut(
+  request: RangeRequest,
+  payloads: readonly Payload[],
+): { readonly shown: readonly Payload[]; readonly more: boolean } {
+  const limit = clampToNumber(request.limit);
+  const more = limit > 0 && payloads.length > limit;
+  return { shown: more ? payloads.slice(0, limit) : payloads, more };
+}
+
+function rangeResult(
+  { revision, count }: Found,
+  { payloads, more }: Pick<RangeResult, "payloads" | "more">,
+): RangeResult {
+  return { kind: "range", revision, payloads, more, count };
+}
+
+export function hasFilter(request: RangeRequest): boolean {
+  return (
+    request.minModRevision !== 0n ||
+    request.maxModRevision !== 0n ||
+    request.minCreateRevision !== 0n ||
+    request.maxCreateRevision !== 0n
+  );
+}
+
+/** Which pairs match; undefined if all do. */
+function filterOf(request: RangeRequest): ((payload: Payload) => boolean) | undefined {
+  if (!hasFilter(request)) return undefined;
+  const within = (value: number, min: bigint, max: bigint): boolean =>
+    (min === 0n || value >= min) && (max === 0n || value <= max);
+  return (payload) => {
+    const pair = decode(payload);
+    return (
+      within(pair.modRevision, request.minModRevision, request.maxModRevision) &&
+      within(pair.createRevision, request.minCreateRevision, request.maxCreateRevision)
+    );
+  };
+}
+
+/** A pair and its sort value. */
+interface SortItem {
+  readonly payload: Payload;
+  readonly by: number | Buffer;
+}
+
+interface Sorting {
+  by(pair: mvccpb.KeyValue): number | Buffer;
+  compare(a: SortItem, b: SortItem): number;
+}
+
+/** The order of pairs that a request wants; the store returns them in key order. */
+function orderOf(request: RangeRequest): "as found" | "backwards" | Sorting {
+  const descending = request.sortOrder === SortOrder.DESCEND;
+  const by = sortedBy[request.sortTarget];
+  if (by === undefined) {
+    const isByKey = request.sortTarget === SortTarget.KEY;
+    return isByKey && descending ? "backwards" : "as found";
+  }
+  return { by, compare: descending ? (a, b) => ascending(b, a) : ascending };
+}
+
+function sortItem(payload: Payload, { by }: Sorting): SortItem {
+  return { payload, by: by(decode(payload)) };
+}
+
+const sortedBy: Readonly<Record<number, Sorting["by"]>> = {
+  [SortTarget.VERSION]: (pair) => pair.version,
+  [SortTarget.CREATE]: (pair) => pair.createRevision,
+  [SortTarget.MOD]: (pair) => pair.modRevision,
+  [SortTarget.VALUE]: (pair) => pair.value,
+};
+
+function ascending({ by: a }: SortItem, { by: b }: SortItem): number {
+  return typeof a === "number" ? a - (b as number) : Buffer.compare(a, b as Buffer);
+}
+
+export function decode(payload: Payload): mvccpb.KeyValue {
+  return mvccpb.KeyValue.decode(payload.bytes, payload.start, payload.end);
+}

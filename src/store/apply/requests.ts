@@ -1,0 +1,262 @@
+// What each request of the log does: a row for each kind, and a function that applies it. Pure: the same state and request give the same
+// result on every member.
+
+import { etcdError } from "../../platform/base/index.ts";
+import { etcdserverpb, PlainPuts } from "../../wire/protobuf/index.ts";
+import type { Need } from "../auth/index.ts";
+import { compareMinors, has34, parseVersion, type Version } from "../membership/index.ts";
+import { applyAlarm } from "./alarms.ts";
+import { clientError } from "./client-error.ts";
+import type { Responding } from "./key-txn.ts";
+import { grantLease, revokeLease } from "./leases.ts";
+import { needOfLease, needsOfDeleteRange, needsOfPut, needsOfTxn } from "./needs.ts";
+import { costOfPut, costOfTxn, hasOnlyNestedPuts, leaseCostBytes } from "./quota.ts";
+import { clampToNumber } from "./range.ts";
+import type { ReplicatedState } from "./replicated-state.ts";
+import { begin, type Steps, Unfinished } from "./steps.ts";
+import { deleteRange, put, putAll, txn } from "./txn.ts";
+import { UnsupportedEntryError } from "./unsupported-entry-error.ts";
+import { userRows } from "./users.ts";
+import { applyV2 } from "./v2.ts";
+
+const { AlarmType } = etcdserverpb;
+type InternalRaftRequest = etcdserverpb.InternalRaftRequest;
+
+/** The field of an InternalRaftRequest that is set. */
+export type RequestKind = Exclude<keyof InternalRaftRequest, "header" | "id" | "unknown">;
+type RequestOf<Kind extends RequestKind> = NonNullable<InternalRaftRequest[Kind]>;
+
+interface EntryContext extends Responding {
+  /** Position in the log. */
+  readonly index: number;
+}
+
+interface AppliedEntry extends EntryContext {
+  readonly whole: InternalRaftRequest;
+}
+
+interface RequestRow<Request, Result> {
+  /**
+   * @returns `Unfinished` if it takes several steps: until the last one, no other entry may be applied, and nothing of it may reach the
+   * disk.
+   * @throws {EtcdError} the client's error; the state is unchanged, unless only the response failed
+   * @throws {UnsupportedEntryError} the member must stop
+   */
+  apply(state: ReplicatedState, request: Request, entry: AppliedEntry): Result;
+  /** Bytes that it may add to the store. Requests with a cost are refused while the alarm NOSPACE is raised. */
+  costBytes?(request: Request): number;
+  /** Permissions that its user needs while authentication is enabled. Without it, the proposer was checked before, if necessary. */
+  needs?(request: Request, lessor: ReplicatedState["lessor"]): readonly Need[];
+  /** It reads or writes data that may differ between members: it is refused while the alarm CORRUPT is raised. */
+  readonly touchesData: boolean;
+  /**
+   * The first version that knows this kind; absent if 3.4 does, the oldest version that a member may have. 3.4 and 3.5 panic on an unknown
+   * kind.
+   */
+  readonly since?: Version;
+}
+
+const v35: Version = { major: 3, minor: 5, patch: 0 };
+const v36: Version = { major: 3, minor: 6, patch: 0 };
+
+/** Upstream members send some queries through the log. Here the member that is asked answers them. */
+const question = {
+  touchesData: false,
+  apply(): never {
+    throw etcdError("NotCapable");
+  },
+};
+
+const clusterChange = {
+  touchesData: false,
+  since: v35,
+  apply({ cluster }: ReplicatedState, _request: unknown, { whole }: AppliedEntry): void {
+    cluster.applyRequest(whole);
+  },
+};
+
+/** Frequent kinds come first, as `kindOf` checks them in this order. */
+const rows = {
+  put: {
+    apply: put,
+    costBytes: costOfPut,
+    needs: needsOfPut,
+    touchesData: true,
+  },
+  txn: {
+    apply: (state: ReplicatedState, request: etcdserverpb.TxnRequest, entry: AppliedEntry) =>
+      request instanceof PlainPuts && request.keys.length <= state.stepKeys
+        ? putAll(state, request)
+        : txn(state, request, entry),
+    costBytes: costOfTxn,
+    needs: needsOfTxn,
+    touchesData: true,
+  },
+  deleteRange: {
+    apply: deleteRange,
+    needs: needsOfDeleteRange,
+    touchesData: true,
+  },
+  leaseGrant: { apply: grantLease, costBytes: () => leaseCostBytes, touchesData: true },
+  leaseRevoke: {
+    apply: revokeLease,
+    needs: ({ id }: etcdserverpb.LeaseRevokeRequest, lessor: ReplicatedState["lessor"]) => [
+      needOfLease(id, lessor),
+    ],
+    touchesData: true,
+  },
+  leaseCheckpoint: {
+    apply: ({ lessor }: ReplicatedState, request: etcdserverpb.LeaseCheckpointRequest) =>
+      lessor.applyCheckpoints(request.checkpoints),
+    touchesData: false,
+  },
+  compaction: {
+    /** The data is removed afterwards. */
+    apply: ({ store }: ReplicatedState, request: etcdserverpb.CompactionRequest) =>
+      store.compact(clampToNumber(request.revision)),
+    touchesData: true,
+  },
+  alarm: { apply: applyAlarm, touchesData: false },
+  /** Comes with an empty `range`, which makes upstream members of every version skip the entry. */
+  v2BesideRange: {
+    apply: (state: ReplicatedState, request: etcdserverpb.Request) =>
+      applyV2(state, request, "hidden"),
+    touchesData: false,
+  },
+  range: { ...question, touchesData: true },
+  v2: {
+    apply: (state: ReplicatedState, request: etcdserverpb.Request) => applyV2(state, request),
+    touchesData: false,
+  },
+  clusterVersionSet: clusterChange,
+  clusterMemberAttrSet: clusterChange,
+  downgradeInfoSet: clusterChange,
+  downgradeVersionTest: { ...question, since: v36 },
+  ...userRows,
+  authStatus: { ...question, since: v35 },
+  authUserGet: question,
+  authUserList: question,
+  authRoleGet: question,
+  authRoleList: question,
+} satisfies { readonly [Kind in RequestKind]: RequestRow<RequestOf<Kind>, unknown> };
+
+type Settled<Result> = Result extends Unfinished<infer Rest> ? Rest : Result;
+/** The result of a request, by its kind. */
+export type ResultOf<Kind extends RequestKind> = Settled<ReturnType<(typeof rows)[Kind]["apply"]>>;
+
+const kinds = Object.keys(rows) as readonly RequestKind[];
+
+/** undefined for a request of a later version, and for an empty one */
+export function kindOf(request: Partial<InternalRaftRequest>): RequestKind | undefined {
+  for (const kind of kinds) if (request[kind] !== undefined) return kind;
+  return undefined;
+}
+
+function rowOf(kind: RequestKind): RequestRow<unknown, unknown> {
+  return rows[kind] as RequestRow<unknown, unknown>;
+}
+
+/** Whether all members of a cluster of this version (`3.4.0`; undefined: not decided) can apply the request. */
+export function isKnownToAll(
+  request: Partial<InternalRaftRequest>,
+  clusterVersion: string | undefined,
+): boolean {
+  const kind = kindOf(request);
+  const since = kind === undefined ? undefined : rowOf(kind).since;
+  if (since === undefined) return true;
+  const version = clusterVersion === undefined ? undefined : parseVersion(clusterVersion);
+  return version !== undefined && compareMinors(version, since) >= 0;
+}
+
+/**
+ * Whether the request may be proposed to a cluster of this version. A request that sets the version is checked against the new one, as all
+ * members run at least that.
+ */
+export function mayPropose(
+  request: Partial<InternalRaftRequest>,
+  clusterVersion: string | undefined,
+): boolean {
+  return isKnownToAll(request, request.clusterVersionSet?.ver ?? clusterVersion);
+}
+
+/** Bytes that the request may add to the store. */
+export function costOf(request: Partial<InternalRaftRequest>): number {
+  const kind = kindOf(request);
+  return kind === undefined ? 0 : (rowOf(kind).costBytes?.(request[kind]) ?? 0);
+}
+
+/** See `RequestRow.apply` for what it returns and throws. */
+export function applyRequest(
+  state: ReplicatedState,
+  request: InternalRaftRequest,
+  { index, hasClient }: EntryContext = { index: 0, hasClient: true },
+): unknown {
+  const kind = kindOf(request);
+  if (kind === undefined) {
+    if (request.unknown !== undefined) throw new UnsupportedEntryError("of a later version");
+    throw etcdError("NotCapable");
+  }
+  const row = rowOf(kind);
+  const costBytes = row.costBytes?.(request[kind]) ?? 0;
+  if (state.auth.isEnabled) checkNeeds(state, request);
+  if (!state.alarms.isEmpty)
+    checkAlarms(state, request, { touchesData: row.touchesData, costBytes });
+  const overQuota = state.quota.hasRoomFor(costBytes) ? undefined : noSpaceAfter(state);
+  let result: unknown;
+  try {
+    result = row.apply(state, request[kind], { whole: request, index, hasClient });
+  } catch (error) {
+    throw clientError(error);
+  }
+  if (result instanceof Unfinished) return begin(inTheEnd(result, overQuota));
+  return overQuota?.() ?? result;
+}
+
+function* inTheEnd(unfinished: Unfinished, overQuota: (() => never) | undefined): Steps<unknown> {
+  try {
+    const result = yield* unfinished.rest();
+    return overQuota?.() ?? result;
+  } catch (error) {
+    throw clientError(error);
+  }
+}
+
+/**
+ * The entry is in the log, so it is applied even beyond the quota; but the client gets the error that space ran out.
+ * @returns a function that throws this error after the entry was applied
+ */
+function noSpaceAfter({ store }: ReplicatedState): () => never {
+  const before = store.currentRevision;
+  return () => {
+    const createdRevision = store.currentRevision > before ? store.currentRevision : undefined;
+    throw etcdError("NoSpace", { createdRevision });
+  };
+}
+
+/** Permissions that the request's user needs while authentication is enabled. */
+export function needsOf(
+  request: Partial<InternalRaftRequest>,
+  lessor: ReplicatedState["lessor"],
+): readonly Need[] {
+  const kind = kindOf(request);
+  return kind === undefined ? [] : (rowOf(kind).needs?.(request[kind], lessor) ?? []);
+}
+
+/** Checked again at the request's place in the log, as its user's permissions may have changed since it was proposed. */
+function checkNeeds({ auth, lessor }: ReplicatedState, request: InternalRaftRequest): void {
+  const { username: user = "", authRevision: revision = 0 } = request.header ?? {};
+  for (const need of needsOf(request, lessor)) auth.check({ user, revision }, need);
+}
+
+/** An alarm of any member applies to all. */
+function checkAlarms(
+  { alarms, cluster }: ReplicatedState,
+  request: InternalRaftRequest,
+  { touchesData, costBytes }: { readonly touchesData: boolean; readonly costBytes: number },
+): void {
+  if (touchesData && alarms.isActive(AlarmType.CORRUPT)) throw etcdError("Corrupt");
+  if (costBytes === 0 || !alarms.isActive(AlarmType.NOSPACE)) return;
+  const { txn } = request;
+  if (txn !== undefined && has34(cluster.version) && hasOnlyNestedPuts(txn)) return;
+  throw etcdError("NoSpace");
+}

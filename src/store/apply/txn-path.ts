@@ -1,0 +1,109 @@
+// Which operations of a transaction run, and whether they can. Both are decided before anything is written.
+import { etcdError } from "../../platform/base/index.ts";
+import type { etcdserverpb } from "../../wire/protobuf/index.ts";
+import { openEnd, type Store } from "../mvcc/index.ts";
+import { compareInIndex, compareInSteps } from "./compare.ts";
+import { type KeyTxn, needsExisting } from "./key-txn.ts";
+import { clampToNumber, keyRangeQuery } from "./range.ts";
+import type { KeySpace } from "./replicated-state.ts";
+import type { Steps } from "./steps.ts";
+
+type RequestOp = etcdserverpb.RequestOp;
+type PutRequest = etcdserverpb.PutRequest;
+type Revisions = Pick<Store, "currentRevision" | "compactRevision">;
+
+/** The chosen branches of a transaction and its nested ones as a flat list, in the order of execution. */
+export type Path = readonly PathItem[];
+
+type PathItem =
+  | { readonly kind: "begin"; readonly succeeded: boolean }
+  | { readonly kind: "operation"; readonly operation: RequestOp }
+  | { readonly kind: "end" };
+
+const end: PathItem = { kind: "end" };
+
+/** The work of finding a range in the index, counted in keys. */
+export const rangeCostKeys = 16;
+
+/** All comparisons see the state before the transaction. */
+export function* choosePath(txn: KeyTxn, request: etcdserverpb.TxnRequest): Steps<Path> {
+  const path: PathItem[] = [];
+  /** The operations still to visit, last first; undefined ends a transaction. */
+  const stack: (RequestOp | undefined)[] = [];
+  let entered: etcdserverpb.TxnRequest | undefined = request;
+  do {
+    if (entered !== undefined) {
+      let succeeded = true;
+      for (const compare of entered.compare) {
+        if (txn.isDue(compare.rangeEnd.length === 0 ? 1 : rangeCostKeys)) yield;
+        succeeded = compareInIndex(compare, txn) ?? (yield* compareInSteps(compare, txn));
+        if (!succeeded) break;
+      }
+      path.push({ kind: "begin", succeeded });
+      const operations: readonly RequestOp[] = succeeded ? entered.success : entered.failure;
+      stack.push(undefined);
+      for (let at = operations.length - 1; at >= 0; at--) stack.push(operations[at]);
+    }
+    const operation = stack.pop();
+    entered = operation?.requestTxn;
+    if (operation === undefined) path.push(end);
+    else if (entered === undefined) path.push({ kind: "operation", operation });
+  } while (stack.length > 0);
+  return path;
+}
+
+/** Errors of puts come first. @throws {EtcdError} why the transaction fails as a whole */
+export function checkOperations(
+  space: KeySpace,
+  txn: KeyTxn,
+  operations: readonly RequestOp[],
+): void {
+  // The API rejects a put that follows a delete of its key, unless the range of the delete is open-ended.
+  let deletedFrom: string | undefined;
+  for (const { requestPut, requestDeleteRange } of operations) {
+    if (requestPut !== undefined) {
+      checkKey(requestPut, (key) => {
+        const isDeleted = deletedFrom !== undefined && key >= deletedFrom;
+        return !isDeleted && txn.state(key) !== undefined;
+      });
+      checkLease(space, requestPut);
+    }
+    if (requestDeleteRange !== undefined) {
+      const { key, end } = keyRangeQuery(requestDeleteRange);
+      if (end === openEnd && (deletedFrom === undefined || key < deletedFrom)) deletedFrom = key;
+    }
+  }
+  for (const { requestRange } of operations) {
+    if (requestRange !== undefined) checkRevision(space.store, requestRange.revision);
+  }
+}
+
+/** @throws {EtcdError} EmptyKey, KeyNotFound */
+export function checkKey(request: PutRequest, exists: (key: string) => boolean): void {
+  // The API rejects empty keys. If one is in the log nevertheless, it must not stop every member that applies it.
+  if (request.key.length === 0) throw etcdError("EmptyKey");
+  if (needsExisting(request) && !exists(request.key.toString("latin1"))) {
+    throw etcdError("KeyNotFound");
+  }
+}
+
+/** @throws {EtcdError} LeaseNotFound */
+export function checkLease({ lessor }: KeySpace, { lease }: PutRequest): void {
+  if (lease !== 0n && !lessor.has(lease)) throw etcdError("LeaseNotFound");
+}
+
+/** @throws {EtcdError} Compacted, FutureRev */
+export function checkRevisions(
+  store: Revisions,
+  ranges: readonly etcdserverpb.RangeRequest[],
+): void {
+  for (const { revision } of ranges) checkRevision(store, revision);
+}
+
+/** In a transaction, a negative revision does not mean the current one, but a compacted one. */
+function checkRevision(store: Revisions, asked: bigint): void {
+  const revision = clampToNumber(asked);
+  if (revision === 0) return;
+  if (revision > store.currentRevision) throw etcdError("FutureRev");
+  if (revision < store.compactRevision) throw etcdError("Compacted");
+}

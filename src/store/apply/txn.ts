@@ -1,0 +1,107 @@
+// The requests that write keys: put, delete and transaction.
+import type { etcdserverpb, PlainPuts } from "../../wire/protobuf/index.ts";
+import { inKeyTxn, type KeyTxn, needsExisting, type Responding, writePut } from "./key-txn.ts";
+import type { KeySpace } from "./replicated-state.ts";
+import type { DeleteRangeResult, OperationResult, PutResult, TxnResult } from "./results.ts";
+import { begin, type Steps, type Unfinished } from "./steps.ts";
+import {
+  checkKey,
+  checkLease,
+  checkOperations,
+  choosePath,
+  type Path,
+  rangeCostKeys,
+} from "./txn-path.ts";
+
+type TxnRequest = etcdserverpb.TxnRequest;
+
+export function put(
+  space: KeySpace,
+  request: etcdserverpb.PutRequest,
+  responding: Responding,
+): PutResult | Unfinished<PutResult> {
+  // As in upstream etcd, the order is the reverse of that in a transaction.
+  checkLease(space, request);
+  checkKey(request, (key) => space.store.state(key) !== undefined);
+  if (request.prevKv || needsExisting(request)) {
+    return begin(inKeyTxn(space, responding, (txn) => txn.put(request)));
+  }
+  const { value, lease } = request;
+  const write = space.store.write();
+  writePut(space, write, { key: request.key.toString("latin1"), value, lease });
+  return { kind: "put", revision: write.end().revision, previous: undefined };
+}
+
+/** A transaction of plain puts cannot fail. */
+export function putAll(space: KeySpace, puts: PlainPuts): TxnResult {
+  const { lessor, metrics, store } = space;
+  const { keys } = puts;
+  const txn = store.write();
+  for (let n = 0; n < keys.length; n++) {
+    const key = keys[n]!;
+    txn.put(key, puts.value(n), 0n);
+    lessor.attach(0n, key);
+  }
+  if (keys.length > 1) metrics.etcd_mvcc_txn_total.inc();
+  metrics.etcd_mvcc_put_total.inc(keys.length);
+  metrics.etcd_debugging_mvcc_total_put_size_in_bytes.inc(puts.pairBytes);
+  const { revision } = txn;
+  txn.end();
+  const response: PutResult = { kind: "put", revision, previous: undefined };
+  const responses = Array<PutResult>(keys.length).fill(response);
+  return { kind: "txn", revision, succeeded: true, responses };
+}
+
+export function deleteRange(
+  space: KeySpace,
+  request: etcdserverpb.DeleteRangeRequest,
+  responding: Responding,
+): DeleteRangeResult | Unfinished<DeleteRangeResult> {
+  return begin(inKeyTxn(space, responding, (txn) => txn.deleteRange(request)));
+}
+
+/** What can fail on the chosen path is checked before anything is written, so that the transaction fails as a whole. */
+export function txn(
+  space: KeySpace,
+  request: TxnRequest,
+  responding: Responding,
+): TxnResult | Unfinished<TxnResult> {
+  // Not an inline generator function: V8 would build a prototype and a hidden class for each request.
+  return begin(inKeyTxn(space, responding, (keyTxn) => runTxn(space, keyTxn, request)));
+}
+
+function* runTxn(space: KeySpace, keyTxn: KeyTxn, request: TxnRequest): Steps<TxnResult> {
+  const path = yield* choosePath(keyTxn, request);
+  const operations: etcdserverpb.RequestOp[] = [];
+  for (const item of path) if (item.kind === "operation") operations.push(item.operation);
+  const isLong = operations.length > space.stepKeys;
+  if (isLong) yield;
+  checkOperations(space, keyTxn, operations);
+  if (operations.length > 1) space.metrics.etcd_mvcc_txn_total.inc();
+  if (isLong) yield;
+  return yield* runPath(keyTxn, path);
+}
+
+function* runPath(keyTxn: KeyTxn, path: Path): Steps<TxnResult> {
+  const open: { readonly succeeded: boolean; readonly responses: OperationResult[] }[] = [];
+  for (let at = 0; ; at++) {
+    const item = path[at]!;
+    let result: OperationResult | undefined;
+    if (item.kind === "begin") open.push({ succeeded: item.succeeded, responses: [] });
+    else if (item.kind === "end") {
+      const { succeeded, responses } = open.pop()!;
+      result = { kind: "txn", revision: keyTxn.revision, succeeded, responses };
+      if (open.length === 0) return result;
+    } else {
+      const { requestRange, requestPut, requestDeleteRange } = item.operation;
+      const isRanged = ((requestRange ?? requestDeleteRange)?.rangeEnd.length ?? 0) > 0;
+      if (keyTxn.isDue(isRanged ? rangeCostKeys : 1)) yield;
+      if (requestPut !== undefined) result = yield* keyTxn.put(requestPut);
+      else if (requestRange !== undefined) result = yield* keyTxn.range(requestRange);
+      else if (requestDeleteRange !== undefined) {
+        result = yield* keyTxn.deleteRange(requestDeleteRange);
+      }
+    }
+    if (result !== undefined) open.at(-1)!.responses.push(result);
+  }
+}

@@ -1,0 +1,166 @@
+// Users and roles, in upstream etcd's buckets:
+//
+//   authUsers   name   authpb.User
+//   authRoles   name   authpb.Role
+
+import { type Clock, hashOfKey, ShardedMap } from "../../platform/base/index.ts";
+import { authpb, decodeInParts } from "../../wire/protobuf/index.ts";
+import type { Backend } from "../backend/index.ts";
+import { Permissions } from "./permissions.ts";
+import { countBefore } from "./sorted.ts";
+
+type User = authpb.User;
+const { Role, User } = authpb;
+
+/** Users whose roles are looked at in one turn of the event loop. */
+const usersPerTurn = 1_000;
+
+interface RoleRecord {
+  readonly permissions: Permissions;
+  /** An authpb.Role with everything but its permissions. */
+  readonly rest: Buffer;
+}
+
+export class Accounts {
+  readonly #backend: Backend;
+  readonly #users = new ShardedMap<string, User>(hashOfKey);
+  readonly #roles = new ShardedMap<string, RoleRecord>(hashOfKey);
+  readonly #userNames = new SortedNames();
+  readonly #roleNames = new SortedNames();
+  /** A deleted role that some users still have. */
+  #goneRole: string | undefined;
+
+  constructor(backend: Backend) {
+    this.#backend = backend;
+  }
+
+  /** @throws {BackendError | ProtobufError} */
+  async load(clock: Pick<Clock, "yield">): Promise<void> {
+    for await (const chunk of this.#backend.entries("authUsers")) {
+      for (const { key, value } of chunk) {
+        this.#users.set(key.toString(), User.decode(value));
+        this.#userNames.add(key.toString());
+      }
+    }
+    for await (const chunk of this.#backend.entries("authRoles")) {
+      for (const { key, value } of chunk) {
+        this.#roles.set(key.toString(), await readRole(value, clock));
+        this.#roleNames.add(key.toString());
+      }
+    }
+  }
+
+  user(name: string): User | undefined {
+    const user = this.#users.get(name);
+    if (user === undefined || this.#goneRole === undefined) return user;
+    return withoutRole(user, this.#goneRole);
+  }
+
+  hasRole(name: string): boolean {
+    return this.#roles.has(name);
+  }
+
+  /** undefined if there is no such role */
+  permissions(role: string): Permissions | undefined {
+    return this.#roles.get(role)?.permissions;
+  }
+
+  /** In byte order. */
+  userNames(): readonly string[] {
+    return this.#userNames.all();
+  }
+
+  /** In byte order. */
+  roleNames(): readonly string[] {
+    return this.#roleNames.all();
+  }
+
+  putUser(user: User): void {
+    const name = user.name.toString();
+    if (!this.#users.has(name)) this.#userNames.add(name);
+    this.#users.set(name, user);
+    this.#backend.put("authUsers", user.name, User.encode(user));
+  }
+
+  deleteUser(name: string): void {
+    if (this.#users.delete(name)) this.#userNames.delete(name);
+    this.#backend.delete("authUsers", Buffer.from(name));
+  }
+
+  addRole(name: string): void {
+    const rest = Role.encode(Role.create({ name: Buffer.from(name) }));
+    this.#roleNames.add(name);
+    this.#putRole(name, { rest, permissions: Permissions.none });
+  }
+
+  setPermissions(role: string, permissions: Permissions): void {
+    this.#putRole(role, { ...this.#roles.get(role)!, permissions });
+  }
+
+  #putRole(name: string, role: RoleRecord): void {
+    this.#roles.set(name, role);
+    const encoded = (): Buffer => Buffer.concat([role.rest, ...role.permissions.encoded()]);
+    this.#backend.put("authRoles", Buffer.from(name), encoded);
+  }
+
+  /** Takes the role from all users. Nobody sees it from the first step on; until the last one, nothing else may change. */
+  *deleteRole(name: string): Generator<undefined, void> {
+    this.#roles.delete(name);
+    this.#roleNames.delete(name);
+    this.#backend.delete("authRoles", Buffer.from(name));
+    this.#goneRole = name;
+    let users = 0;
+    for (const user of this.#users.values()) {
+      const changed = withoutRole(user, name);
+      if (changed !== user) this.putUser(changed);
+      if (++users % usersPerTurn === 0) yield;
+    }
+    this.#goneRole = undefined;
+  }
+}
+
+async function readRole(value: Buffer, clock: Pick<Clock, "yield">): Promise<RoleRecord> {
+  const found: authpb.Permission[] = [];
+  const rest: Buffer[] = [];
+  await decodeInParts(Role, value, {
+    take(part) {
+      for (const permission of part.keyPermission) found.push(permission);
+      rest.push(Role.encode({ ...part, keyPermission: [] }));
+    },
+    pause: () => clock.yield(),
+  });
+  const permissions = Permissions.of(found);
+  for (const _ of permissions.prepare()) await clock.yield();
+  return { permissions, rest: Buffer.concat(rest) };
+}
+
+/** Returns the same object if the user does not have the role. */
+export function withoutRole(user: User, role: string): User {
+  if (!user.roles.includes(role)) return user;
+  return { ...user, roles: user.roles.filter((one) => one !== role) };
+}
+
+/** Names in byte order. Sorting a hundred thousand for each list would take half a second. */
+class SortedNames {
+  readonly #names: string[] = [];
+
+  all(): readonly string[] {
+    return this.#names.slice();
+  }
+
+  add(name: string): void {
+    this.#names.splice(placeOf(name, this.#names), 0, name);
+  }
+
+  delete(name: string): void {
+    this.#names.splice(placeOf(name, this.#names), 1);
+  }
+}
+
+/**
+ * Where it is among names in Go's order, or belongs. Go compares their bytes, which differs from JavaScript's order beyond U+FFFF.
+ */
+export function placeOf(name: string, names: readonly string[]): number {
+  const bytes = Buffer.from(name);
+  return countBefore(names.length, (at) => Buffer.compare(Buffer.from(names[at]!), bytes) < 0);
+}

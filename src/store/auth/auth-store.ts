@@ -1,0 +1,336 @@
+// Permissions of users. Besides users and roles (see `Accounts`), bucket `auth` has
+//
+//   authEnabled    one byte, 1 or 0; absent if authentication was never enabled
+//   authRevision   8 bytes, big-endian; if absent, it is 1
+
+import { type Clock, type EtcdErrorKind, etcdError } from "../../platform/base/index.ts";
+import { authpb, emptyBytes, type etcdserverpb } from "../../wire/protobuf/index.ts";
+import type { Backend } from "../backend/index.ts";
+import { Accounts, placeOf, withoutRole } from "./accounts.ts";
+import {
+  isGrantable,
+  type JoinedRanges,
+  type KeyRange,
+  keyRangeOf,
+  type OrderedKeys,
+} from "./key-ranges.ts";
+import { type Access, joinedRanges, type Permissions } from "./permissions.ts";
+
+const { Permission, PermissionType, User, UserAddOptions } = authpb;
+
+const enabledKey = Buffer.from("authEnabled");
+const revisionKey = Buffer.from("authRevision");
+/** The user and the role with all permissions. The role need not be stored. */
+const root = "root";
+
+/** The user who makes a request. */
+export interface Identity {
+  /** Empty for an unauthenticated client. */
+  readonly user: string;
+  /** The auth revision at login; 0 for an unauthenticated client. */
+  readonly revision: number;
+  /**
+   * Set for the holder of a JWT, which expires with the next change of users or roles. The identity in a log entry never has it: upstream
+   * members check the revision of an entry only for access to keys, and every member must apply it alike.
+   */
+  readonly expiresWithRevision?: true;
+}
+
+export const nobody: Identity = { user: "", revision: 0 };
+
+/** The permission that a request needs. */
+export type Need =
+  | ({ readonly to: "read" | "write" } & KeyRange)
+  /** For each of the keys: those of a lease. */
+  | { readonly to: "read all" | "write all"; readonly keys: OrderedKeys }
+  | { readonly to: "see user" | "see role"; readonly name: string }
+  /** Only root. */
+  | { readonly to: "administer" }
+  /** Any user. */
+  | { readonly to: "enter" };
+
+/** The known fields of a request. */
+type Asked<Request> = Omit<Request, "unknown">;
+
+type Ranges = { readonly [To in Access]: JoinedRanges };
+
+/** Users, roles, and whether authentication is enabled: replicated, so every member decides alike. All errors are `EtcdError`s. */
+export class AuthStore {
+  readonly #backend: Backend;
+  readonly #accounts: Accounts;
+  /** Merged permissions of users, cached until the next change. */
+  readonly #ranges = new Map<string, Ranges>();
+  #isEnabled = false;
+  #revision = 1;
+
+  constructor(backend: Backend) {
+    this.#backend = backend;
+    this.#accounts = new Accounts(backend);
+  }
+
+  /** @param clock - lets others work in between @throws {BackendError | ProtobufError} */
+  async load(clock: Pick<Clock, "yield">): Promise<void> {
+    await this.#accounts.load(clock);
+    this.#isEnabled = (await this.#backend.get("auth", enabledKey))?.[0] === 1;
+    const revision = await this.#backend.get("auth", revisionKey);
+    if (revision?.length === 8) this.#revision = Math.max(1, Number(revision.readBigUInt64BE()));
+  }
+
+  /** Without authentication everybody may do everything. */
+  get isEnabled(): boolean {
+    return this.#isEnabled;
+  }
+
+  /** Increases with every change. Users who logged in at an earlier revision must log in again. */
+  get revision(): number {
+    return this.#revision;
+  }
+
+  /** The identity of the cluster itself: leases must expire whoever may write their keys. */
+  get itself(): Identity {
+    return this.#isEnabled ? { user: root, revision: this.#revision } : nobody;
+  }
+
+  /** Decides every permission. @returns why it is refused; undefined if it is allowed */
+  refusal(who: Identity, need: Need): EtcdErrorKind | undefined {
+    if (!this.#isEnabled) return undefined;
+    const refusal = this.#upstreamRefusal(who, need);
+    const isExpired = who.expiresWithRevision === true && who.revision < this.#revision;
+    // Clients log in again after either error.
+    return isExpired && refusal !== "AuthOldRevision" ? "InvalidAuthToken" : refusal;
+  }
+
+  #upstreamRefusal(who: Identity, need: Need): EtcdErrorKind | undefined {
+    switch (need.to) {
+      case "read":
+      case "write":
+        return this.#refusalOfKeys(who, (ranges) => ranges[need.to].covers(need));
+      case "read all":
+      case "write all": {
+        const isNone = need.keys.from("") === undefined;
+        if (isNone || this.#refusalOfRoot(who) === undefined) return undefined;
+        const to = need.to === "read all" ? "read" : "write";
+        return this.#refusalOfKeys(who, (ranges) => ranges[to].coversAll(need.keys));
+      }
+      case "see user":
+        return need.name === who.user ? undefined : this.#refusalOfRoot(who);
+      case "see role": {
+        const isOwn = this.#accounts.user(who.user)?.roles.includes(need.name);
+        return isOwn ? undefined : this.#refusalOfRoot(who);
+      }
+      case "administer":
+        return this.#refusalOfRoot(who);
+      case "enter":
+        return who.revision === 0 ? "UserEmpty" : undefined;
+    }
+  }
+
+  /** @throws {EtcdError} why it is refused */
+  check(who: Identity, need: Need): void {
+    const refusal = this.refusal(who, need);
+    if (refusal !== undefined) throw etcdError(refusal);
+  }
+
+  #refusalOfKeys(who: Identity, isCovered: (ranges: Ranges) => boolean): EtcdErrorKind | undefined {
+    const { revision } = who;
+    if (revision === 0) return "UserEmpty";
+    if (revision < this.#revision) return "AuthOldRevision";
+    const user = this.#accounts.user(who.user);
+    if (user === undefined) return "PermissionDenied";
+    if (isRoot(user)) return undefined;
+    return isCovered(this.#rangesOf(who.user, user)) ? undefined : "PermissionDenied";
+  }
+
+  /** As in upstream etcd, changes since the login do not matter for root. */
+  #refusalOfRoot({ user: name }: Identity): EtcdErrorKind | undefined {
+    if (name === "") return "UserEmpty";
+    const user = this.#accounts.user(name);
+    if (user === undefined) return "UserNotFound";
+    return isRoot(user) ? undefined : "PermissionDenied";
+  }
+
+  #rangesOf(name: string, user: authpb.User): Ranges {
+    const known = this.#ranges.get(name);
+    if (known !== undefined) return known;
+    const permissions = user.roles.map((role) => this.#accounts.permissions(role));
+    const found = permissions.filter((of) => of !== undefined);
+    const ranges = { read: joinedRanges(found, "read"), write: joinedRanges(found, "write") };
+    this.#ranges.set(name, ranges);
+    return ranges;
+  }
+
+  enable(): void {
+    if (this.#isEnabled) return;
+    const user = this.#accounts.user(root);
+    if (user === undefined) throw etcdError("RootUserNotExist");
+    if (!isRoot(user)) throw etcdError("RootRoleNotExist");
+    this.#setEnabled(true);
+  }
+
+  disable(): void {
+    if (!this.#isEnabled) return;
+    this.#setEnabled(false);
+    this.#changed();
+  }
+
+  #setEnabled(isEnabled: boolean): void {
+    this.#isEnabled = isEnabled;
+    this.#backend.put("auth", enabledKey, Buffer.from([isEnabled ? 1 : 0]));
+  }
+
+  #changed(): void {
+    this.#ranges.clear();
+    this.#revision++;
+    const revision = Buffer.alloc(8);
+    revision.writeBigUInt64BE(BigInt(this.#revision));
+    this.#backend.put("auth", revisionKey, revision);
+  }
+
+  /** The hash to compare a password with; undefined for an unknown user, or one without a password. */
+  passwordHash(name: string): string | undefined {
+    const user = this.#accounts.user(name);
+    const hasNone = user === undefined || user.options?.noPassword;
+    return hasNone ? undefined : user.password.toString("latin1");
+  }
+
+  /** Whether the user exists and logs in without a password, by certificate. */
+  hasNoPassword(name: string): boolean {
+    return this.#accounts.user(name)?.options?.noPassword ?? false;
+  }
+
+  addUser(request: Asked<etcdserverpb.AuthUserAddRequest>): void {
+    if (request.name === "") throw etcdError("UserEmpty");
+    if (this.#accounts.user(request.name) !== undefined) throw etcdError("UserAlreadyExist");
+    const options = request.options ?? UserAddOptions.create();
+    const password = options.noPassword ? emptyBytes : decodeHash(request.hashedPassword);
+    this.#accounts.putUser(User.create({ name: Buffer.from(request.name), password, options }));
+    this.#changed();
+  }
+
+  deleteUser({ name }: Asked<etcdserverpb.AuthUserDeleteRequest>): void {
+    if (this.#isEnabled && name === root) throw etcdError("InvalidAuthMgmt");
+    this.#user(name);
+    this.#accounts.deleteUser(name);
+    this.#changed();
+  }
+
+  changePassword({
+    name,
+    hashedPassword,
+  }: Asked<etcdserverpb.AuthUserChangePasswordRequest>): void {
+    const user = this.#user(name);
+    const password = user.options?.noPassword ? emptyBytes : decodeHash(hashedPassword);
+    this.#accounts.putUser({ ...user, password });
+    this.#changed();
+  }
+
+  grantRole({ user: name, role }: Asked<etcdserverpb.AuthUserGrantRoleRequest>): void {
+    const user = this.#user(name);
+    if (role !== root) this.#permissions(role);
+    if (user.roles.includes(role)) return;
+    const roles = user.roles.toSpliced(placeOf(role, user.roles), 0, role);
+    this.#accounts.putUser({ ...user, roles });
+    this.#changed();
+  }
+
+  revokeRole({ name, role }: Asked<etcdserverpb.AuthUserRevokeRoleRequest>): void {
+    if (this.#isEnabled && name === root && role === root) throw etcdError("InvalidAuthMgmt");
+    const user = this.#user(name);
+    if (!user.roles.includes(role)) throw etcdError("RoleNotGranted");
+    this.#accounts.putUser(withoutRole(user, role));
+    this.#changed();
+  }
+
+  rolesOf(name: string): readonly string[] {
+    return this.#user(name).roles;
+  }
+
+  userNames(): readonly string[] {
+    return this.#accounts.userNames();
+  }
+
+  addRole({ name }: Asked<etcdserverpb.AuthRoleAddRequest>): void {
+    if (name === "") throw etcdError("RoleEmpty");
+    if (this.#accounts.hasRole(name)) throw etcdError("RoleAlreadyExist");
+    this.#accounts.addRole(name);
+    this.#changed();
+  }
+
+  /** In steps, since very many users may have it: see `Accounts.deleteRole`. */
+  *deleteRole({
+    role: name,
+  }: Asked<etcdserverpb.AuthRoleDeleteRequest>): Generator<undefined, void> {
+    if (this.#isEnabled && name === root) throw etcdError("InvalidAuthMgmt");
+    this.#permissions(name);
+    this.#changed();
+    yield* this.#accounts.deleteRole(name);
+  }
+
+  /** Replaces a permission for the same range. */
+  grantPermission(
+    { name, perm }: Asked<etcdserverpb.AuthRoleGrantPermissionRequest>,
+    { takesEmptyRanges = false } = {},
+  ): void {
+    if (perm === undefined) throw etcdError("PermissionNotGiven");
+    if (!takesEmptyRanges && !isGrantable(keyRangeOf(perm))) throw etcdError("InvalidAuthMgmt");
+    const permissions = this.#permissions(name);
+    this.#accounts.setPermissions(name, permissions.withOne(Permission.create(perm)));
+    this.#changed();
+  }
+
+  revokePermission(request: Asked<etcdserverpb.AuthRoleRevokePermissionRequest>): void {
+    const left = this.#permissions(request.role).without(request);
+    if (left === undefined) throw etcdError("PermissionNotGranted");
+    this.#accounts.setPermissions(request.role, left);
+    this.#changed();
+  }
+
+  permissionsOf(name: string): readonly authpb.Permission[] {
+    const permissions = this.#permissions(name);
+    return name === root ? [everything] : permissions.toArray();
+  }
+
+  roleNames(): readonly string[] {
+    return this.#accounts.roleNames();
+  }
+
+  #user(name: string): authpb.User {
+    const user = this.#accounts.user(name);
+    if (user === undefined) throw etcdError("UserNotFound");
+    return user;
+  }
+
+  #permissions(role: string): Permissions {
+    const permissions = this.#accounts.permissions(role);
+    if (permissions === undefined) throw etcdError("RoleNotFound");
+    return permissions;
+  }
+}
+
+/** Loads the store from the backend. @throws {BackendError | ProtobufError} */
+export async function loadAuthStore(
+  backend: Backend,
+  clock: Pick<Clock, "yield">,
+): Promise<AuthStore> {
+  const store = new AuthStore(backend);
+  await store.load(clock);
+  return store;
+}
+
+const everything = Permission.create({
+  permType: PermissionType.READWRITE,
+  rangeEnd: Buffer.from([0]),
+});
+
+function isRoot(user: authpb.User): boolean {
+  return user.roles.includes(root);
+}
+
+const base64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
+
+/** Passwords arrive hashed, in Base64. */
+function decodeHash(text: string): Buffer {
+  const encoded = text.replaceAll(/[\r\n]/g, "");
+  if (!base64.test(encoded)) throw etcdError("NoPasswordUser");
+  return Buffer.from(encoded, "base64");
+}

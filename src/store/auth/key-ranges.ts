@@ -1,0 +1,112 @@
+import type { authpb } from "../../wire/protobuf/index.ts";
+import { countBefore } from "./sorted.ts";
+
+/** Greater than every key: keys are strings of bytes. */
+const afterAllKeys = "\u{100}";
+
+/** Keys from `begin` (inclusive) to `end` (exclusive). */
+interface Span {
+  readonly begin: string;
+  readonly end: string;
+}
+
+/** A range of keys as in requests and permissions: without an end, it is the key alone; `\0` means everything from the key on. */
+export interface KeyRange {
+  readonly key: string;
+  readonly end: string;
+}
+
+/** Keys in byte order. */
+export interface OrderedKeys {
+  /** The first key that is not below this one. */
+  from(key: string): string | undefined;
+}
+
+function spanOf({ key, end }: KeyRange): Span {
+  if (end === "") return { begin: key, end: `${key}\0` };
+  return { begin: key, end: end === "\0" ? afterAllKeys : end };
+}
+
+/** Which keys are covered. */
+export interface Coverage {
+  /** An end up to which all keys from this one on are covered; undefined if it is not. From there on, more may be. */
+  endFrom(key: string): string | undefined;
+}
+
+/** Several permissions together. Adjacent and overlapping ranges are merged. */
+export class KeyRanges implements Coverage {
+  /** Sorted, with gaps between them. */
+  readonly #spans: readonly Span[];
+
+  constructor(ranges: readonly KeyRange[]) {
+    // Old upstream members accepted permissions for the empty key, which no key has.
+    const sorted = ranges.filter(({ key }) => key !== "").map(spanOf);
+    sorted.sort((a, b) => (a.begin < b.begin ? -1 : a.begin > b.begin ? 1 : 0));
+    const merged: Span[] = [];
+    for (const span of sorted) {
+      const last = merged.at(-1);
+      if (last === undefined || last.end < span.begin) merged.push(span);
+      else if (last.end < span.end) merged[merged.length - 1] = { ...last, end: span.end };
+    }
+    this.#spans = merged;
+  }
+
+  /** The furthest of all; "" without ranges. */
+  get lastEnd(): string {
+    return this.#spans.at(-1)?.end ?? "";
+  }
+
+  endFrom(key: string): string | undefined {
+    const before = countBefore(this.#spans.length, (at) => this.#spans[at]!.begin <= key);
+    const end = this.#spans[before - 1]?.end;
+    return end !== undefined && key < end ? end : undefined;
+  }
+}
+
+/** What several sets of permissions cover together: a request may span them. */
+export class JoinedRanges {
+  readonly #parts: readonly Coverage[];
+
+  constructor(parts: readonly Coverage[]) {
+    this.#parts = parts;
+  }
+
+  /** Whether all keys of the range are covered. If the range ends before it begins, its key must be. */
+  covers(range: KeyRange): boolean {
+    const { begin, end } = spanOf(range);
+    let covered = this.#endFrom(begin);
+    while (covered !== undefined && covered < end) covered = this.#endFrom(covered);
+    return covered !== undefined;
+  }
+
+  /** Whether all of the keys are covered. The time depends on the number of ranges, not of keys. */
+  coversAll(keys: OrderedKeys): boolean {
+    for (let key = keys.from(""); key !== undefined; ) {
+      const end = this.#endFrom(key);
+      if (end === undefined) return false;
+      key = keys.from(end);
+    }
+    return true;
+  }
+
+  #endFrom(key: string): string | undefined {
+    let furthest: string | undefined;
+    for (const part of this.#parts) {
+      const end = part.endFrom(key);
+      if (end !== undefined && (furthest === undefined || end > furthest)) furthest = end;
+    }
+    return furthest;
+  }
+}
+
+export function keyRangeOf({
+  key,
+  rangeEnd,
+}: Pick<authpb.Permission, "key" | "rangeEnd">): KeyRange {
+  return { key: key.toString("latin1"), end: rangeEnd.toString("latin1") };
+}
+
+/** A range that ends before it begins, or has no first key, is invalid. */
+export function isGrantable({ key, end }: KeyRange): boolean {
+  return key !== "" && (end === "" || end === "\0" || key < end);
+}

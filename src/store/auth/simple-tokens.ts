@@ -1,0 +1,87 @@
+// Tokens of `--auth-token simple`: 16 random letters, a dot, and the index of the log entry that created them. Every member learns them
+// from the log and keeps them in memory.
+import type { Clock, MonotonicMs } from "../../platform/base/index.ts";
+
+/** Maximum number of valid tokens; the least recently used make room. Clients have one for each connection. */
+export const simpleTokensMax = 100_000;
+
+/** Expired tokens that a login removes: more than it adds. */
+const removedAtOnce = 100;
+
+interface Token {
+  readonly user: string;
+  endMs: number;
+}
+
+interface TokenOptions {
+  readonly clock: Pick<Clock, "monotonicMs">;
+  /** A token expires this long after its last use. */
+  readonly ttlMs: number;
+}
+
+export class SimpleTokens {
+  readonly #options: TokenOptions;
+  /** By letters, in order of expiry, accurate to a tenth of the lifetime. */
+  readonly #byLetters = new Map<string, Token>();
+
+  constructor(options: TokenOptions) {
+    this.#options = options;
+  }
+
+  get size(): number {
+    return this.#byLetters.size;
+  }
+
+  /** Records a login. Without letters, the user has another kind of token. */
+  admit(user: string, letters: string): void {
+    if (letters === "") return;
+    const nowMs = this.#options.clock.monotonicMs();
+    let left = removedAtOnce;
+    for (const [others, { endMs }] of this.#byLetters) {
+      if (endMs > nowMs && this.#byLetters.size < simpleTokensMax) break;
+      if (left-- === 0) break;
+      this.#byLetters.delete(others);
+    }
+    this.#byLetters.set(letters, { user, endMs: nowMs + this.#options.ttlMs });
+  }
+
+  /** The user of a token; undefined if it is not valid. Extends its life. */
+  userOf(letters: string): string | undefined {
+    const token = this.#byLetters.get(letters);
+    if (token === undefined) return undefined;
+    const nowMs: MonotonicMs = this.#options.clock.monotonicMs();
+    if (token.endMs <= nowMs) {
+      this.#byLetters.delete(letters);
+      return undefined;
+    }
+    const { ttlMs } = this.#options;
+    // Moving the token to the end costs more than the rest.
+    if (token.endMs < nowMs + 0.9 * ttlMs) {
+      this.#byLetters.delete(letters);
+      this.#byLetters.set(letters, token);
+      token.endMs = nowMs + ttlMs;
+    }
+    return token.user;
+  }
+
+  /** Ends the tokens of a user who was deleted or has a new password. */
+  forget(user: string): void {
+    for (const [letters, token] of this.#byLetters) {
+      if (token.user === user) this.#byLetters.delete(letters);
+    }
+  }
+
+  clear(): void {
+    this.#byLetters.clear();
+  }
+}
+
+/** @returns undefined if the text is not such a token */
+export function parseSimpleToken(
+  token: string,
+): { readonly letters: string; readonly index: number } | undefined {
+  const dot = token.indexOf(".");
+  const digits = token.slice(dot + 1);
+  if (dot < 1 || !/^\d{1,16}$/.test(digits)) return undefined;
+  return { letters: token.slice(0, dot), index: Number(digits) };
+}

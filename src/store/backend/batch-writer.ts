@@ -1,0 +1,94 @@
+import type { Clock } from "../../platform/base/index.ts";
+import type { Batch } from "./batch.ts";
+import { isDiskFull } from "./disk-full.ts";
+import type { LevelOperation, LevelPort } from "./level-port.ts";
+
+/** Interval at which a full disk is tried again. */
+const fullDiskRetryMs = 1_000;
+
+/** Called with the error when the disk is full, and with undefined when it has room again. */
+export type FullListeners = Set<(error: Error | undefined) => void>;
+
+interface BatchWriterOptions {
+  /** For waiting until a full disk has room again; without it a full disk is an error like any other. */
+  readonly clock: Clock | undefined;
+  readonly fullListeners: FullListeners;
+  /** Makes everything that LevelDB has written durable, in all of its logs. */
+  makeDurable(): Promise<void>;
+}
+
+/** Writes batches to a LevelDB, one at a time, and waits while the disk is full. */
+export class BatchWriter {
+  readonly #level: LevelPort;
+  readonly #clock: Clock | undefined;
+  readonly #fullListeners: FullListeners;
+  readonly #makeDurable: () => Promise<void>;
+  #isDiskFull = false;
+  #isStopped = false;
+  /** Ends the wait before a full disk is tried again. */
+  #endPause: (() => void) | undefined;
+
+  constructor(level: LevelPort, { clock, fullListeners, makeDurable }: BatchWriterOptions) {
+    this.#level = level;
+    this.#clock = clock;
+    this.#fullListeners = fullListeners;
+    this.#makeDurable = makeDurable;
+  }
+
+  /**
+   * Retries until the disk has room.
+   * @throws LevelDB's error; for a full disk only after `stop` was called
+   */
+  async write(batch: Batch, sync: boolean): Promise<void> {
+    for (;;) {
+      try {
+        await this.#level.batch(operationsOf(batch), { sync });
+        if (sync) await this.#makeDurable();
+        break;
+      } catch (error) {
+        if (this.#clock === undefined || !isDiskFull(error)) throw error;
+        this.#tell(error as Error);
+        do {
+          await this.#pause(this.#clock);
+          if (this.#isStopped) throw error;
+        } while (!(await this.#level.recover(batch.bytes)));
+      }
+    }
+    this.#tell(undefined);
+  }
+
+  /** Stops waiting for a full disk. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#endPause?.();
+  }
+
+  #tell(error: Error | undefined): void {
+    const isFull = error !== undefined;
+    if (isFull === this.#isDiskFull) return;
+    this.#isDiskFull = isFull;
+    for (const listener of this.#fullListeners) listener(error);
+  }
+
+  async #pause(clock: Clock): Promise<void> {
+    // `stop` was called since the write began, so it has not ended this wait.
+    if (this.#isStopped) return;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const timer = clock.after(fullDiskRetryMs, resolve);
+    this.#endPause = resolve;
+    await promise;
+    timer.cancel();
+    this.#endPause = undefined;
+  }
+}
+
+/** Generates the operations lazily, as there may be a million. */
+function operationsOf(batch: Batch): Iterable<LevelOperation> {
+  return {
+    *[Symbol.iterator]() {
+      for (const { storedKey: key, value } of batch.changes()) {
+        yield value === undefined ? { type: "del", key } : { type: "put", key, value };
+      }
+    },
+  };
+}

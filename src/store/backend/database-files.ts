@@ -1,0 +1,29 @@
+import type { Disk } from "../../platform/base/index.ts";
+
+/** Files that LevelDB reads when it opens a database. */
+const contentName = /^(?:CURRENT|MANIFEST-\d{6,20}|\d{6,20}\.(?:ldb|sst|log))$/;
+const tableName = /\.(?:ldb|sst)$/;
+/** Files that it recreates: its lock, its own log messages, and temporary files. */
+const passingName = /^(?:LOCK|LOG|LOG\.old|\d{6,20}\.dbtmp)$/;
+
+export function isContent(name: string): boolean {
+  return contentName.test(name);
+}
+
+/** Tables are written once and never change. */
+export function isTable(name: string): boolean {
+  return tableName.test(name) && isContent(name);
+}
+
+/** Changes that are not in a table yet. */
+export function isLog(name: string): boolean {
+  return name.endsWith(".log") && isContent(name);
+}
+
+/** Removes a closed database's files, but no others in the directory. */
+export async function removeDatabaseFiles(disk: Disk, path: string): Promise<void> {
+  for (const { name, isDirectory } of await disk.readDirectory(path)) {
+    if (isDirectory || !(isContent(name) || passingName.test(name))) continue;
+    await disk.remove(`${path}/${name}`);
+  }
+}

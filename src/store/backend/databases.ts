@@ -1,0 +1,253 @@
+// The databases of one member, all in its store's directory:
+//
+//   CURRENT, *.ldb ...   the database in use, unless another one has replaced it
+//   IN-USE               the number of the one that has
+//   PREPARED             the number of a complete one that waits to take over
+//   <number>/            databases: in use, complete, or being created; numbers increase
+//   sent-<number>/       files being sent to another member
+//
+// IN-USE and PREPARED contain a number and a line feed; they are written under another name, synced and renamed. Databases that
+// neither of them names were left by a crash.
+import { dirname } from "node:path";
+import { type Disk, type DiskFile, type Logger, writeFile } from "../../platform/base/index.ts";
+import { BackendError, type FilesSink, type SharedFile } from "./backend.ts";
+import { isContent, isLog, removeDatabaseFiles } from "./database-files.ts";
+import type { LevelEngine, LevelPort } from "./level-port.ts";
+import { filesAtOnceMax } from "./limits.ts";
+import { ReceivedFiles } from "./received-files.ts";
+import { mendDatabase } from "./recovery/mend-database.ts";
+
+const inUseName = "IN-USE";
+const preparedName = "PREPARED";
+const unfinishedSuffix = ".tmp";
+const numberPattern = /^[1-9]\d{0,14}$/;
+const sentPrefix = "sent-";
+
+export interface DatabasesOptions {
+  /** Created if it does not exist. */
+  readonly dir: string;
+  readonly disk: Disk;
+  readonly engine: LevelEngine;
+  readonly logger?: Pick<Logger, "warn"> | undefined;
+}
+
+/** An open database and its path. */
+export interface OpenDatabase {
+  readonly path: string;
+  readonly level: LevelPort;
+}
+
+export class Databases {
+  readonly #dir: string;
+  readonly #disk: Disk;
+  readonly #engine: LevelEngine;
+  readonly #logger: Pick<Logger, "warn"> | undefined;
+  #lastNumber = 0;
+  /** Path of the database that is being created, or is complete. */
+  #successor: string | undefined;
+
+  constructor({ dir, disk, engine, logger }: DatabasesOptions) {
+    this.#dir = dir;
+    this.#disk = disk;
+    this.#engine = engine;
+    this.#logger = logger;
+  }
+
+  /** Opens the database in use; removes others left by a crash, except a complete one. */
+  async openInUse(): Promise<OpenDatabase> {
+    const disk = this.#disk;
+    if (!(await disk.exists(this.#dir))) {
+      await disk.makeDirectory(this.#dir);
+      await disk.syncDirectory(dirname(this.#dir));
+    }
+    // A killed process may have renamed a pointer without a sync, and the database that the old one names is removed below.
+    await disk.syncDirectory(this.#dir);
+    const path = (await this.#readPointer(inUseName)) ?? this.#dir;
+    await this.#mend(path);
+    const level = await this.#engine.open(path, { create: path === this.#dir });
+    try {
+      this.#successor = await this.#readPointer(preparedName);
+      await this.#removeLeftovers([path, this.#successor]);
+    } catch (error) {
+      await level.close();
+      throw error;
+    }
+    return { path, level };
+  }
+
+  /** The database that was complete when the process ended. */
+  async openComplete(): Promise<OpenDatabase | undefined> {
+    const path = await this.#readPointer(preparedName);
+    if (path === undefined) return undefined;
+    await this.#mend(path);
+    return this.#open(path, { create: false });
+  }
+
+  /** Creates an empty database in place of any earlier one. */
+  async create(): Promise<OpenDatabase> {
+    const path = await this.#makeSuccessor();
+    return this.#open(path, { create: true });
+  }
+
+  /** Like `create`, from the files that `fill` writes; they are durable when it resolves. */
+  async receive(fill: (files: FilesSink) => Promise<void>): Promise<OpenDatabase> {
+    const path = await this.#makeSuccessor();
+    const files = new ReceivedFiles(this.#disk, path);
+    try {
+      await fill(files);
+      await files.allDurable();
+      return await this.#open(path, { create: false });
+    } catch (error) {
+      await files.close();
+      // If this fails as well, the next start removes it.
+      await this.remove(path).catch(() => undefined);
+      throw error;
+    }
+  }
+
+  /** Durable when it resolves. Everything in the database must be durable already. */
+  async complete(path: string): Promise<void> {
+    const disk = this.#disk;
+    await disk.syncDirectory(path);
+    const number = path.slice(this.#dir.length + 1);
+    await writeFile(disk, `${this.#dir}/${preparedName}`, Buffer.from(`${number}\n`));
+  }
+
+  /** Puts the complete one into use, durably. */
+  async useComplete(): Promise<void> {
+    await this.#disk.rename(`${this.#dir}/${preparedName}`, `${this.#dir}/${inUseName}`);
+    await this.#disk.syncDirectory(this.#dir);
+    this.#successor = undefined;
+  }
+
+  /**
+   * Makes everything written to an open database durable. LevelDB syncs its current log, but not the earlier ones, which it turns
+   * into tables in the background; if one is gone meanwhile, it is in a table, which is durable.
+   */
+  async makeDurable(path: string): Promise<void> {
+    const disk = this.#disk;
+    for (const { name } of await disk.readDirectory(path)) {
+      if (isLog(name)) await syncIfThere(disk, `${path}/${name}`);
+    }
+    await disk.syncDirectory(path);
+  }
+
+  /** Removes a closed database. */
+  async remove(path: string): Promise<void> {
+    const pointer = `${this.#dir}/${preparedName}`;
+    if (path === this.#successor) {
+      if (await this.#disk.exists(pointer)) {
+        await this.#disk.remove(pointer);
+        await this.#disk.syncDirectory(this.#dir);
+      }
+      this.#successor = undefined;
+    }
+    await this.#engine.remove(path);
+    if (path !== this.#dir) await this.#disk.remove(path);
+  }
+
+  /** An empty directory for files that are to be sent. */
+  async makeCheckpointDirectory(): Promise<string> {
+    const path = `${this.#dir}/${sentPrefix}${++this.#lastNumber}`;
+    await this.#disk.makeDirectory(path);
+    return path;
+  }
+
+  /** The files of a copy, with their current sizes. */
+  async filesOf(path: string): Promise<SharedFile[]> {
+    const found = await this.#disk.readDirectory(path);
+    const names = found.map(({ name }) => name).filter(isContent);
+    const files: SharedFile[] = [];
+    for (let at = 0; at < names.length; at += filesAtOnceMax) {
+      const some = names.slice(at, at + filesAtOnceMax);
+      const sizes = some.map((name) => this.#disk.sizeOf(`${path}/${name}`));
+      for (const [place, sizeBytes] of (await Promise.all(sizes)).entries()) {
+        files.push({ name: some[place]!, sizeBytes });
+      }
+    }
+    return files;
+  }
+
+  openFile(path: string, name: string) {
+    return this.#disk.open(`${path}/${name}`, "existing");
+  }
+
+  async #makeSuccessor(): Promise<string> {
+    if (this.#successor !== undefined) await this.remove(this.#successor);
+    const path = `${this.#dir}/${++this.#lastNumber}`;
+    this.#successor = path;
+    await this.#disk.makeDirectory(path);
+    return path;
+  }
+
+  async #open(path: string, options: { readonly create: boolean }): Promise<OpenDatabase> {
+    try {
+      return { path, level: await this.#engine.open(path, options) };
+    } catch (cause) {
+      const code = options.create ? "open" : "corrupt";
+      const reason = reasonOf(cause);
+      throw new BackendError(code, `Cannot open the database at ${path}: ${reason}`, { cause });
+    }
+  }
+
+  async #mend(path: string): Promise<void> {
+    const { droppedBytes } = await mendDatabase(this.#disk, path);
+    if (droppedBytes === 0) return;
+    this.#logger?.warn(
+      "a power cut left gaps in the store; later changes are replayed from the log",
+      {
+        path,
+        "dropped-bytes": droppedBytes,
+      },
+    );
+  }
+
+  async #readPointer(name: string): Promise<string | undefined> {
+    const pointer = `${this.#dir}/${name}`;
+    if (!(await this.#disk.exists(pointer))) return undefined;
+    const text = (await this.#disk.readFile(pointer)).toString("latin1");
+    const number = text.endsWith("\n") ? text.slice(0, -1) : "";
+    const path = `${this.#dir}/${number}`;
+    if (numberPattern.test(number) && (await this.#disk.exists(path))) return path;
+    throw new BackendError(
+      "corrupt",
+      `Cannot use ${pointer}: expected the number of a database beside it, found ${JSON.stringify(text.slice(0, 32))}`,
+    );
+  }
+
+  async #removeLeftovers(kept: readonly (string | undefined)[]): Promise<void> {
+    const disk = this.#disk;
+    for (const { name, isDirectory } of await disk.readDirectory(this.#dir)) {
+      const path = `${this.#dir}/${name}`;
+      const number = name.startsWith(sentPrefix) ? name.slice(sentPrefix.length) : name;
+      if (isDirectory && numberPattern.test(number)) {
+        this.#lastNumber = Math.max(this.#lastNumber, Number(number));
+        if (!kept.includes(path)) await this.remove(path);
+      } else if (name.endsWith(unfinishedSuffix)) {
+        await disk.remove(path);
+      }
+    }
+    if (!kept.includes(this.#dir)) await removeDatabaseFiles(disk, this.#dir);
+  }
+}
+
+async function syncIfThere(disk: Disk, path: string): Promise<void> {
+  let file: DiskFile;
+  try {
+    file = await disk.open(path, "existing");
+  } catch (error) {
+    if (error instanceof Error && "code" in error && error.code === "ENOENT") return;
+    throw error;
+  }
+  try {
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+}
+
+/** LevelDB's own error is the cause of its driver's error. */
+function reasonOf(error: unknown): string {
+  if (!(error instanceof Error)) return String(error);
+  return error.cause instanceof Error ? error.cause.message : error.message;
+}

@@ -1,0 +1,252 @@
+import { readdir, stat, statfs } from "node:fs/promises";
+import { join } from "node:path";
+import type { Level } from "level";
+import type { Clock } from "../../platform/base/index.ts";
+import { copyDatabase, linkTables } from "./copy-database.ts";
+import { isDiskFull } from "./disk-full.ts";
+import type {
+  LevelIterator,
+  LevelOperation,
+  LevelPort,
+  LevelSnapshot,
+  StoredBounds,
+} from "./level-port.ts";
+import { batchSliceBytesMax, operationCostBytes } from "./limits.ts";
+
+/** Maximum memory for the pairs that an iteration reads ahead. */
+const walkBytesMax = 1 << 20;
+const walkOptions = { fillCache: false, highWaterMarkBytes: walkBytesMax };
+/** Room needed to open a database besides its tables: a manifest, a log. */
+const openingBytes = 1 << 20;
+
+/** `level` on Node.js is `classic-level`, but it only declares what browsers support too. */
+type Database = Level<Buffer, Buffer> & {
+  compactRange(from: Buffer, to: Buffer): Promise<void>;
+};
+
+export function isDatabase(level: Level<Buffer, Buffer>): level is Database {
+  return "compactRange" in level;
+}
+
+interface LevelDatabaseOptions {
+  readonly path: string;
+  /** The options that the database was opened with. */
+  readonly tuning: { readonly writeBufferSize: number };
+  /** For yielding to other work. Without it a batch of any size is copied at once. */
+  readonly clock?: Pick<Clock, "yield"> | undefined;
+}
+
+/** LevelDB as the backend needs it. */
+export class LevelDatabase implements LevelPort {
+  readonly #database: Database;
+  readonly #options: LevelDatabaseOptions;
+  /** Set while the database is being reopened: readers wait for it. */
+  #reopening: PromiseWithResolvers<void> | undefined;
+  #recovering: Promise<boolean> | undefined;
+  #walks = 0;
+  #opening = {};
+  #lastWalkEnded: (() => void) | undefined;
+
+  /** Takes ownership of an open database. */
+  constructor(database: Database, options: LevelDatabaseOptions) {
+    this.#database = database;
+    this.#options = options;
+  }
+
+  get opening(): object {
+    return this.#opening;
+  }
+
+  async get(key: Buffer): Promise<Buffer | undefined> {
+    if (this.#reopening !== undefined) await this.#reopening.promise;
+    return this.#database.get(key, { fillCache: false });
+  }
+
+  async batch(
+    operations: Iterable<LevelOperation>,
+    options: { readonly sync: boolean },
+  ): Promise<void> {
+    // Another writer may be reopening the database.
+    if (this.#reopening !== undefined) await this.#reopening.promise;
+    const { clock } = this.#options;
+    if (clock === undefined) return this.#database.batch([...operations], { sync: options.sync });
+    const [first = [], ...others] = slicesOf(operations).take(2);
+    return others.length === 0
+      ? this.#database.batch(first, { sync: options.sync })
+      : this.#largeBatch(operations, { ...options, clock });
+  }
+
+  /** LevelDB writes on its own thread, but the copy it writes from is made here. */
+  async #largeBatch(
+    operations: Iterable<LevelOperation>,
+    options: { readonly sync: boolean; readonly clock: Pick<Clock, "yield"> },
+  ): Promise<void> {
+    const opening = this.#opening;
+    const batch = this.#database.batch();
+    for (const slice of slicesOf(operations)) {
+      for (const operation of slice) {
+        if (operation.type === "put") batch.put(operation.key, operation.value);
+        else batch.del(operation.key);
+      }
+      await options.clock.yield();
+      // The changes collected so far were lost with the closed database.
+      if (this.#reopening !== undefined || this.#opening !== opening) {
+        return this.batch(operations, options);
+      }
+    }
+    await batch.write({ sync: options.sync });
+  }
+
+  async last(bounds: StoredBounds): Promise<readonly [Buffer, Buffer] | undefined> {
+    if (this.#reopening !== undefined) await this.#reopening.promise;
+    const options = { ...bounds, reverse: true, limit: 1, fillCache: false };
+    return (await this.#database.iterator(options).all())[0];
+  }
+
+  /** Nothing is written while the database is reopened, so an iteration that starts late still sees the right pairs. */
+  iterate(bounds: StoredBounds): LevelIterator {
+    const open = () => this.#database.iterator({ ...bounds, ...walkOptions });
+    const waiting = this.#reopening?.promise;
+    if (waiting === undefined) return this.#walk(open());
+    const late = waiting.then(() => this.#walk(open()));
+    return {
+      nextv: async (count) => (await late).nextv(count),
+      close: async () => (await late).close(),
+    };
+  }
+
+  snapshot(): LevelSnapshot {
+    const snapshot = this.#database.snapshot();
+    return {
+      iterate: (bounds) =>
+        this.#cutWalk(this.#database.iterator({ ...bounds, ...walkOptions, snapshot })),
+      close: () => snapshot.close(),
+    };
+  }
+
+  /** A remote client may read a snapshot very slowly: so reopening waits only for the current read, and ends the iteration. */
+  #cutWalk(iterator: LevelIterator): LevelIterator {
+    const walk = this.#walk(iterator);
+    return {
+      nextv: async (count) => {
+        if (this.#reopening !== undefined) throw new Error("the database is opened anew");
+        return walk.nextv(count);
+      },
+      close: () => walk.close(),
+    };
+  }
+
+  #walk(iterator: LevelIterator): LevelIterator {
+    this.#walks++;
+    return {
+      nextv: (count) => iterator.nextv(count),
+      close: () => iterator.close().finally(() => this.#walkEnded()),
+    };
+  }
+
+  async clear(bounds: StoredBounds): Promise<void> {
+    if (this.#reopening !== undefined) await this.#reopening.promise;
+    return this.#database.clear({ ...bounds });
+  }
+
+  async compact({ gte, lt }: StoredBounds): Promise<void> {
+    if (this.#reopening !== undefined) await this.#reopening.promise;
+    await this.#database.compactRange(gte, lt);
+  }
+
+  diskBytes(): Promise<number> {
+    return directoryBytes(this.#options.path);
+  }
+
+  /**
+   * LevelDB does not continue after a failed write: its log may end in half a record, and errors of background work persist. When
+   * reopened, it reads its log up to the last whole record. That needs room for the tables it writes from it.
+   */
+  recover(bytes: number): Promise<boolean> {
+    this.#recovering ??= this.#recover(bytes).finally(() => {
+      this.#recovering = undefined;
+    });
+    return this.#recovering;
+  }
+
+  async #recover(bytes: number): Promise<boolean> {
+    const { path, tuning } = this.#options;
+    const { bavail, bsize } = await statfs(path);
+    if (bavail * bsize < bytes + 2 * tuning.writeBufferSize + openingBytes) return false;
+    this.#reopening ??= Promise.withResolvers<void>();
+    let isStillFull = false;
+    try {
+      await this.#walksEnded();
+      await this.#database.close();
+      this.#opening = {};
+      await this.#database.open({ ...tuning });
+      return true;
+    } catch (error) {
+      isStillFull = isDiskFull(error);
+      if (isStillFull) return false;
+      throw error;
+    } finally {
+      if (!isStillFull) {
+        this.#reopening.resolve();
+        this.#reopening = undefined;
+      }
+    }
+  }
+
+  copyTo(path: string): Promise<void> {
+    return copyDatabase(this.#options.path, path);
+  }
+
+  async linkTablesTo(path: string): Promise<void> {
+    if (this.#reopening !== undefined) await this.#reopening.promise;
+    return linkTables(this.#options.path, path);
+  }
+
+  async close(): Promise<void> {
+    this.#reopening?.resolve();
+    await this.#database.close();
+  }
+
+  #walkEnded(): void {
+    this.#walks--;
+    if (this.#walks === 0) this.#lastWalkEnded?.();
+  }
+
+  async #walksEnded(): Promise<void> {
+    if (this.#walks === 0) return;
+    await new Promise<void>((resolve) => {
+      this.#lastWalkEnded = resolve;
+    });
+    this.#lastWalkEnded = undefined;
+  }
+}
+
+async function directoryBytes(path: string): Promise<number> {
+  const names = await readdir(path);
+  // LevelDB removes files as it merges them: a missing one counts as 0.
+  const sizes = await Promise.all(
+    names.map((name) =>
+      stat(join(path, name)).then(
+        ({ size }) => size,
+        () => 0,
+      ),
+    ),
+  );
+  return sizes.reduce((sum, size) => sum + size, 0);
+}
+
+/** Operations that fit into one turn of the event loop. */
+function* slicesOf(operations: Iterable<LevelOperation>): Generator<LevelOperation[]> {
+  let slice: LevelOperation[] = [];
+  let bytes = 0;
+  for (const operation of operations) {
+    slice.push(operation);
+    const valueBytes = operation.type === "put" ? operation.value.length : 0;
+    bytes += operationCostBytes + operation.key.length + valueBytes;
+    if (bytes < batchSliceBytesMax) continue;
+    yield slice;
+    slice = [];
+    bytes = 0;
+  }
+  if (slice.length > 0) yield slice;
+}

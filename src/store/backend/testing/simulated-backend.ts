@@ -1,0 +1,19 @@
+import type { Clock } from "../../../platform/base/index.ts";
+import type { Backend } from "../backend.ts";
+import { openBackend } from "../open-backend.ts";
+import type { SimulatedLevelOptions } from "./level-files.ts";
+import { simulatedEngine } from "./simulated-level.ts";
+
+interface SimulatedBackendOptions extends SimulatedLevelOptions {
+  readonly dir: string;
+  readonly clock?: Clock;
+}
+
+/** The product's backend on a LevelDB whose files are all on the simulated disk: after a power cut the next one finds the rest. */
+export function openSimulatedBackend({
+  dir,
+  clock,
+  ...options
+}: SimulatedBackendOptions): Promise<Backend> {
+  return openBackend({ dir, disk: options.disk, engine: simulatedEngine(options), clock });
+}

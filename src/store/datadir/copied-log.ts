@@ -1,0 +1,288 @@
+import {
+  type ConfState,
+  type Entry,
+  emptyConfState,
+  type HardState,
+  type Snapshot,
+} from "../../raft/index.ts";
+import { etcdserverpb } from "../../wire/protobuf/index.ts";
+import { isKnownToAll } from "../apply/index.ts";
+import {
+  attributesRequest,
+  type ClusterChange,
+  clusterVersionOf,
+  decodeClusterRequest,
+  decodeV2Request,
+  encodeV2State,
+  isNewer,
+  type MembershipStore,
+  parseVersion,
+  versionRequest,
+} from "../membership/index.ts";
+import { type LogRequest, requestIn } from "../snapshot/index.ts";
+import {
+  newestSnapshot,
+  openWal,
+  SnapshotFiles,
+  WalCorruptionError,
+  WalMissingError,
+} from "../wal/index.ts";
+import type { MemberTools } from "./data-dir.ts";
+import { copyFiles, exists } from "./new-directory.ts";
+
+interface LogDirs {
+  readonly wal: string;
+  readonly snap: string;
+}
+
+interface MemberLog extends LogDirs {
+  /** The store of the same member, which can still be restored if its log cannot be read. */
+  readonly store?: string;
+}
+
+/** A member's log, from its newest snapshot on. */
+export interface CopiedLog {
+  readonly memberId: bigint;
+  readonly clusterId: bigint;
+  readonly hardState: HardState;
+  readonly snapshot: Snapshot | undefined;
+  readonly lastIndex: number;
+  /** undefined if the log does not contain the index. */
+  termAt(index: number): number | undefined;
+  /** Entries with a higher index, committed or not. */
+  entriesBehind(index: number): readonly Entry[];
+}
+
+const segmentNames = /^[0-9a-f]{16}-[0-9a-f]{16}\.wal$/;
+const snapshotNames = /^[0-9a-f]{16}-[0-9a-f]{16}\.snap$/;
+
+/**
+ * Copies the log and the snapshots of a member, of the appliance or upstream: both have the same format. Opens the copy like a member,
+ * which removes what a crash has left at its end.
+ * @throws {Error} saying what can be done without the log, if it is damaged or missing; or the system's error
+ */
+export async function copyLog(
+  from: MemberLog,
+  to: LogDirs,
+  tools: MemberTools,
+): Promise<CopiedLog> {
+  tools.logger.info("copying the log");
+  try {
+    if (from.store !== undefined && !(await exists(from.wal))) {
+      throw new WalMissingError(
+        `${from.wal}: no such file or directory; if the log lies elsewhere, name it by --wal-dir`,
+      );
+    }
+    return await copyAndOpen(from, to, tools);
+  } catch (error) {
+    const isOfLog = error instanceof WalCorruptionError || error instanceof WalMissingError;
+    if (from.store === undefined || !isOfLog) throw error;
+    const reason = error.message.replaceAll(to.wal, from.wal).replaceAll(to.snap, from.snap);
+    throw new Error(
+      `${reason}; without the log, its store makes a new cluster: etcdutl snapshot restore ${from.store} --skip-hash-check --data-dir <new directory>`,
+    );
+  }
+}
+
+async function copyAndOpen(
+  from: LogDirs,
+  to: LogDirs,
+  { disk, clock, logger }: MemberTools,
+): Promise<CopiedLog> {
+  await copyFiles(from.wal, to.wal, segmentNames);
+  await copyFiles(from.snap, to.snap, snapshotNames);
+  const files = new SnapshotFiles(disk, { dir: to.snap, clock, logger });
+  const snapshot = await newestSnapshot(disk, files, { dir: to.wal, clock });
+  const start = { index: snapshot?.metadata.index ?? 0, term: snapshot?.metadata.term ?? 0 };
+  const opened = await openWal(disk, { dir: to.wal, clock, logger, start });
+  await opened.wal.close();
+  const { repaired, entries, hardState } = opened;
+  if (repaired !== undefined) logger.warn("repaired the log's tail after a crash", { ...repaired });
+  const { nodeId, clusterId } = etcdserverpb.Metadata.decode(opened.metadata);
+  return {
+    memberId: nodeId,
+    clusterId,
+    hardState,
+    snapshot,
+    lastIndex: start.index + entries.length,
+    termAt: (index) =>
+      index === start.index ? start.term : entries[index - start.index - 1]?.term,
+    entriesBehind: (index) => entries.slice(Math.max(0, index - start.index)),
+  };
+}
+
+interface LogToFit {
+  readonly wal: string;
+  /** The copied log. */
+  readonly log: CopiedLog;
+  /** The last log entry in the store. */
+  readonly place: { readonly index: number };
+  /** Version of the program that will use it: `3.5.17`. */
+  readonly program: string;
+  readonly isUpstream?: boolean;
+}
+
+/**
+ * Adapts the entries of a copied log that are not in the store yet, so that the program can apply them: rewritten entries replace those
+ * with the same indexes.
+ */
+export async function fitLog(
+  { wal: dir, log, place, program, isUpstream = false }: LogToFit,
+  { disk, clock, logger }: MemberTools,
+): Promise<void> {
+  const entries = log.entriesBehind(place.index);
+  const fitted = entries.map((entry) => fitEntry(entry, program, { isUpstream }));
+  const first = fitted.findIndex((entry, n) => entry !== entries[n]);
+  if (first < 0) return;
+  const changed = fitted.filter((entry, n) => entry !== entries[n]).map(({ index }) => index);
+  logger.warn(`entries of the log are fitted to etcd ${program}`, { indexes: changed });
+  const start = log.snapshot?.metadata ?? { index: 0, term: 0 };
+  const { wal } = await openWal(disk, { dir, clock, logger, start });
+  try {
+    await wal.append({ entries: fitted.slice(first), hardState: log.hardState });
+  } finally {
+    await wal.close();
+  }
+}
+
+// A cluster's version is the lowest of its members' and never decreases. Moving a whole member to an older program is the exception:
+// the store gets the new version, and so does a snapshot at which the log begins from now on, since the entries before it still have
+// the old one.
+
+/** After all configuration changes up to the store's position in the log. */
+export function confStateOf(membership: MembershipStore): ConfState {
+  const idsOf = (isLearner: boolean): bigint[] =>
+    membership
+      .members()
+      .filter((member) => member.isLearner === isLearner)
+      .map(({ id }) => id);
+  return { ...emptyConfState, voters: idsOf(false), learners: idsOf(true) };
+}
+
+/** @param program `3.5.17` or `3.4.0` @returns whether the cluster's version was higher */
+export function lowerVersion(
+  membership: MembershipStore,
+  program: string,
+  { logger }: MemberTools,
+): boolean {
+  const { clusterVersion } = membership;
+  if (clusterVersion === undefined || !isNewer(clusterVersion, program)) return false;
+  const version = clusterVersionOf(parseVersion(program)!);
+  logger.warn(`the cluster's version ${clusterVersion} is set to ${version}`);
+  membership.applyCluster({ kind: "version", version });
+  return true;
+}
+
+interface Seal {
+  readonly wal: string;
+  readonly snap: string;
+  readonly log: CopiedLog;
+  readonly membership: MembershipStore;
+  /** The store's position in the log. */
+  readonly place: { readonly index: number; readonly term: number };
+  /** The members, and the keys of the v2 store. @default the members */
+  readonly v2State?: Buffer | undefined;
+}
+
+/** Makes a copied log begin at the store's position. Entries that are not in the store yet stay. */
+export async function beginBehindStore(
+  { wal: dir, snap, log, membership, place, v2State = encodeV2State(membership) }: Seal,
+  { disk, clock, logger }: MemberTools,
+): Promise<void> {
+  const before = log.snapshot?.metadata ?? { index: 0, term: 0 };
+  const files = new SnapshotFiles(disk, { dir: snap, clock, logger });
+  const metadata = { ...place, confState: confStateOf(membership) };
+  if (place.index === before.index) await files.remove(before);
+  await files.save({ data: v2State, metadata });
+  const { wal, hardState } = await openWal(disk, { dir, clock, logger, start: before });
+  try {
+    const commit = Math.max(hardState.commit, place.index);
+    await wal.append({ entries: [], hardState: { ...hardState, commit } });
+    if (place.index > before.index) await wal.saveSnapshot(metadata);
+  } finally {
+    await wal.close();
+  }
+}
+
+// Log entries that are not in the store yet are applied by the next program, which may be older than the one that wrote them. Pure
+// functions.
+
+const { InternalRaftRequest, Request } = etcdserverpb;
+
+const nothing = Buffer.alloc(0);
+
+/**
+ * Converts an entry so that a program of version `program` (`3.5.17`) can apply it: with no higher cluster version than that, and of a
+ * kind that the program knows. An entry without meaning for an older program becomes empty. Returns the entry itself if possible, so
+ * that members moved one after the other have the same log.
+ * @param isUpstream - the program is upstream etcd
+ */
+export function fitEntry(
+  entry: Entry,
+  program: string,
+  { isUpstream = false }: { readonly isUpstream?: boolean } = {},
+): Entry {
+  const requested = requestIn(entry);
+  if (requested === undefined) return entry;
+  let data: Buffer | undefined;
+  if (requested.kind === "v3") data = fitV3(requested.request, program);
+  else if (decodeV2Request(requested.request) !== undefined)
+    data = fitV2(requested.request, program);
+  else if (isUpstream) data = fitKeys(requested, program);
+  return data === undefined ? entry : { ...entry, data };
+}
+
+/** Upstream members from 3.6 on have no v2 store, and stop at requests to it. Earlier ones know only one form. */
+function fitKeys(
+  { request, isBesideRange }: Extract<LogRequest, { kind: "v2" }>,
+  program: string,
+): Buffer | undefined {
+  if (!isNewer("3.6.0", program)) return nothing;
+  return isBesideRange ? Request.encode(request) : undefined;
+}
+
+/** Whether it uses the v2 store for anything but the members' own attributes. */
+export function isUsersV2Request(entry: Entry): boolean {
+  const requested = requestIn(entry);
+  return requested?.kind === "v2" && decodeV2Request(requested.request) === undefined;
+}
+
+/** The cluster change in an entry, in either form, except its configuration; undefined if there is none. */
+export function clusterChangeIn(entry: Entry): ClusterChange | undefined {
+  const requested = requestIn(entry);
+  if (requested === undefined) return undefined;
+  return requested.kind === "v2"
+    ? decodeV2Request(requested.request)
+    : decodeClusterRequest(requested.request);
+}
+
+/** undefined: unchanged. */
+function fitV2(request: etcdserverpb.Request, program: string): Buffer | undefined {
+  const change = decodeV2Request(request);
+  if (change?.kind !== "version" || !isNewer(change.version, program)) return undefined;
+  return Request.encode({ ...request, val: versionAtMost(change.version, program) });
+}
+
+function fitV3(request: etcdserverpb.InternalRaftRequest, program: string): Buffer | undefined {
+  const change = decodeClusterRequest(request);
+  const isKnown = isKnownToAll(request, program);
+  if (change?.kind === "version") {
+    const ver = versionAtMost(change.version, program);
+    if (!isKnown) return Request.encode({ ...versionRequest(ver), id: idOf(request) });
+    if (ver === change.version) return undefined;
+    const clusterVersionSet = { ...request.clusterVersionSet!, ver };
+    return InternalRaftRequest.encode({ ...request, clusterVersionSet });
+  }
+  if (isKnown) return undefined;
+  if (change?.kind !== "attributes") return nothing;
+  const { id, attributes } = change;
+  return Request.encode({ ...attributesRequest(id, attributes), id: idOf(request) });
+}
+
+function versionAtMost(version: string, program: string): string {
+  return isNewer(version, program) ? clusterVersionOf(parseVersion(program)!) : version;
+}
+
+function idOf(request: etcdserverpb.InternalRaftRequest): bigint {
+  return request.header?.id ?? request.id;
+}

@@ -1,0 +1,160 @@
+import { createHash } from "node:crypto";
+import type { Stats } from "node:fs";
+import { lstat, mkdtemp, readFile, rm, stat } from "node:fs/promises";
+import { join } from "node:path";
+import type { Clock, Disk, Logger } from "../../platform/base/index.ts";
+import {
+  type Account,
+  actAs,
+  type DataDirLock,
+  dataDirLockName,
+  findOwner,
+  hostDisk,
+  keepAliveDuring,
+  lockDataDir,
+  memberPaths,
+  RealClock,
+  rejectUntrustedLinks,
+} from "../../platform/host/index.ts";
+import { openLevelBackend } from "../backend/index.ts";
+import { type ClusterMember, loadMembership } from "../membership/index.ts";
+import { copyDatabases, exists } from "./new-directory.ts";
+import { lockNoteMs, lockWaitMs } from "./store-file.ts";
+
+/** The parts of the machine needed to create and read data directories. */
+export interface MemberTools {
+  readonly disk: Disk;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+interface LogOutput {
+  readonly isTerminal: boolean;
+  write(text: string): void;
+}
+
+/** Messages go to standard error; progress only to a terminal. */
+export function memberTools({ stderr }: { readonly stderr: LogOutput }): MemberTools {
+  const quiet = (): void => undefined;
+  const told: Logger["warn"] = (text, fields) =>
+    stderr.write(`${fields === undefined ? text : `${text} ${JSON.stringify(fields)}`}\n`);
+  const info = stderr.isTerminal ? told : quiet;
+  const logger: Logger = { debug: quiet, info, warn: told, error: told };
+  return { disk: hostDisk(), clock: new RealClock(), logger };
+}
+
+export const sha1 = (bytes: Buffer): Buffer => createHash("sha1").update(bytes).digest();
+
+export class DataInUseError extends Error {
+  override readonly name = "DataInUseError";
+
+  constructor(dataDir: string) {
+    super(`${dataDir} is in use by another process: stop that etcd first`);
+  }
+}
+
+/**
+ * The account that root uses existing data as. Data that are partly root's need root's permissions, so their links are checked instead.
+ * @throws {UntrustedLinkError}
+ */
+export async function findDataOwner(dataDir: string): Promise<Account | undefined> {
+  const owner = await findOwner(dataDir);
+  const parts = [".", dataDirLockName, "member", "member/store"].map((name) => join(dataDir, name));
+  const found = await Promise.all(parts.map((path) => lstat(path).catch(() => undefined)));
+  const isOwn = (stats: Stats | undefined): boolean =>
+    stats === undefined || stats.isSymbolicLink() || stats.uid === owner?.uid;
+  if (owner !== undefined && found.every(isOwn)) return owner;
+  await rejectUntrustedLinks(dataDir);
+  return undefined;
+}
+
+/** For commands that need root's permissions in these directories. Empty paths are skipped. @throws {UntrustedLinkError} */
+export async function rejectLinksIn(...paths: readonly string[]): Promise<void> {
+  for (const path of paths) if (path !== "") await rejectUntrustedLinks(path);
+}
+
+/** Locks a data directory of the appliance. @throws {DataInUseError} if a member uses it */
+export async function takeDataDir(dataDir: string, tools: MemberTools): Promise<DataDirLock> {
+  // A timer of the clock would not keep the process alive.
+  const abort = new AbortController();
+  const timer = setTimeout(() => abort.abort(new Error("waited long enough")), lockWaitMs);
+  try {
+    return await lockQuietly(dataDir, tools, abort.signal);
+  } catch (error) {
+    if (!abort.signal.aborted) throw error;
+    throw new DataInUseError(dataDir);
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+/** Like `takeDataDir`, but waits as long as necessary; `note` is called once if it has to wait. */
+export async function waitForDataDir(
+  dataDir: string,
+  tools: MemberTools,
+  note: () => void,
+): Promise<DataDirLock> {
+  const locked = lockQuietly(dataDir, tools);
+  const first = setTimeout(note, lockNoteMs);
+  return keepAliveDuring(locked).finally(() => clearTimeout(first));
+}
+
+function lockQuietly(
+  dataDir: string,
+  { clock, logger }: MemberTools,
+  signal?: AbortSignal,
+): Promise<DataDirLock> {
+  const log = { ...logger, warn: () => undefined };
+  return lockDataDir(dataDir, { clock, log, ...(signal === undefined ? {} : { signal }) });
+}
+
+/**
+ * Whether a process holds the lock that bbolt and etcd's log take on their files (flock). Only Linux reports it; on other systems, and
+ * between machines that share a disk, it is unknown.
+ */
+export async function isFileLocked(path: string): Promise<boolean> {
+  const locks = await readFile("/proc/locks", "latin1").catch(() => "");
+  const { ino } = await stat(path, { bigint: true });
+  return locks
+    .split("\n")
+    .some((line) => line.includes(" FLOCK ") && line.includes(" WRITE ") && hasInode(line, ino));
+}
+
+/** `1: FLOCK  ADVISORY  WRITE 708 08:01:1234 0 EOF` */
+function hasInode(line: string, inode: bigint): boolean {
+  return new RegExp(` [0-9a-f]+:[0-9a-f]+:${inode} `).test(line);
+}
+
+// Reads the member list from the data of a stopped member.
+
+/** Reads a copy that shares most files with the original. @throws {Error} if the data is in use or missing */
+export async function stoppedMembers(dataDir: string): Promise<readonly ClusterMember[]> {
+  const { officialStore, store } = memberPaths(dataDir);
+  if (!(await exists(store))) {
+    const isOfficial = await exists(officialStore);
+    throw new Error(
+      isOfficial ? `${dataDir} has a member of upstream etcd` : `${dataDir} has no member`,
+    );
+  }
+  return actAs(await findDataOwner(dataDir), () => readMembers(dataDir));
+}
+
+async function readMembers(dataDir: string): Promise<readonly ClusterMember[]> {
+  const { store } = memberPaths(dataDir);
+  const tools = memberTools({ stderr: { isTerminal: false, write: () => undefined } });
+  const lock = await takeDataDir(dataDir, tools);
+  const scratch = await mkdtemp(join(dataDir, ".etcd-members-"));
+  try {
+    const copy = join(scratch, "store");
+    await copyDatabases(store, copy);
+    const backend = await openLevelBackend({ path: copy, disk: tools.disk });
+    try {
+      return (await loadMembership({ backend })).members();
+    } finally {
+      await backend.close();
+    }
+  } finally {
+    await rm(scratch, { recursive: true, force: true });
+    lock.release();
+  }
+}

@@ -1,0 +1,134 @@
+import { open, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { etcdVersion } from "../../platform/base/index.ts";
+import { memberPaths } from "../../platform/host/index.ts";
+import { type Backend, openLevelBackend } from "../backend/index.ts";
+import {
+  encodeV2Cluster,
+  encodeV2State,
+  isNewer,
+  loadMembership,
+  type MembershipStore,
+} from "../membership/index.ts";
+import { planStoreImage, wholeV2State } from "../snapshot/index.ts";
+import { hasV2Keys } from "../v2store/index.ts";
+import { beginBehindStore, confStateOf, copyLog, fitLog, lowerVersion } from "./copied-log.ts";
+import { type MemberTools, takeDataDir } from "./data-dir.ts";
+import { type MemberImport, type MovedMember, memberNamesOf } from "./import-member.ts";
+import { copyDatabases, exists, makeDirectory } from "./new-directory.ts";
+import { checkSameStore, openStoreFile } from "./store-file.ts";
+
+interface MemberExport extends MemberImport {
+  /** Version of the program that will use it, `3.4.0`; undefined: the cluster's version does not change. */
+  readonly targetVersion: string | undefined;
+}
+
+/**
+ * Creates a data directory for upstream etcd with everything from a member of the appliance; see `importMember`. The member's own
+ * directory is only read: a copy of its store is opened.
+ * @throws {Error} in one line, after removing the new directory
+ */
+export async function exportMember(
+  { from, walDir, to, targetVersion }: MemberExport,
+  tools: MemberTools,
+): Promise<MovedMember> {
+  const paths = memberPaths(from, walDir);
+  if (!(await exists(paths.store))) {
+    throw new Error(`${from} holds no member of this etcd: there is no ${paths.store}`);
+  }
+  const lock = await takeDataDir(from, tools);
+  try {
+    return await makeDirectory(to, async (building) => {
+      const target = memberPaths(building);
+      const log = await copyLog(paths, target, tools);
+      const copy = join(building, "store");
+      await copyDatabases(paths.store, copy);
+      const backend = await openLevelBackend({ path: copy, disk: tools.disk });
+      try {
+        const { index } = backend.consistentIndex;
+        const begin = log.snapshot?.metadata.index ?? 0;
+        if (index < begin) {
+          throw new Error(
+            `Cannot export ${from}: its store ends at index ${index}, and its log begins behind ${begin}; start the member once, so that it recovers`,
+          );
+        }
+        const membership = await loadMembership({ backend });
+        const place = backend.consistentIndex;
+        const program = targetVersion ?? membership.clusterVersion ?? etcdVersion;
+        await fitLog({ wal: target.wal, log, place, program, isUpstream: true }, tools);
+        const isLowered =
+          targetVersion !== undefined && lowerVersion(membership, targetVersion, tools);
+        const v2State = await v2StateFor(program, { backend, membership }, tools);
+        if (isLowered || v2State !== undefined) {
+          await beginBehindStore({ ...target, log, membership, place, v2State }, tools);
+        }
+        const { memberId, clusterId, lastIndex } = log;
+        const identity = { memberId, clusterId, lastIndex, storeIndex: index };
+        const exported = await exportStore({ backend, membership }, target.officialStore, tools);
+        return { ...exported, ...identity };
+      } finally {
+        await backend.close();
+        await rm(copy, { recursive: true, force: true });
+      }
+    });
+  } finally {
+    lock.release();
+  }
+}
+
+/** The v2 state for the snapshot at the start of the exported log; undefined if the target version needs no replacement. */
+async function v2StateFor(
+  program: string,
+  { backend, membership }: { readonly backend: Backend; readonly membership: MembershipStore },
+  { clock, logger }: MemberTools,
+): Promise<Buffer | undefined> {
+  if (isNewer("3.6.0", program)) {
+    return wholeV2State(backend, { clusterNode: encodeV2Cluster(membership), clock });
+  }
+  if (!(await hasV2Keys(backend))) return undefined;
+  logger.warn(`the keys of the v2 API are left out: upstream etcd ${program} has no v2 API`);
+  return encodeV2State(membership);
+}
+
+async function exportStore(
+  { backend, membership }: { readonly backend: Backend; readonly membership: MembershipStore },
+  path: string,
+  tools: MemberTools,
+) {
+  tools.logger.info("writing the store");
+  await writeStoreFile({ backend, membership }, path, tools);
+  const file = await openStoreFile(path);
+  try {
+    const same = await checkSameStore(file.bolt, backend, tools);
+    const memberNames = memberNamesOf(membership);
+    return { ...same, memberNames };
+  } finally {
+    await file.close();
+  }
+}
+
+interface WrittenStore extends Pick<Parameters<typeof planStoreImage>[0], "v2Store"> {
+  readonly backend: Backend;
+  readonly membership: MembershipStore;
+}
+
+/** Writes a store of the appliance to a new bbolt file. */
+export async function writeStoreFile(
+  { backend, membership, v2Store }: WrittenStore,
+  path: string,
+  { clock }: Pick<MemberTools, "clock">,
+): Promise<void> {
+  const confState = confStateOf(membership);
+  const snapshot = await backend.snapshot();
+  const image = await planStoreImage({ snapshot, confState, clock, v2Store });
+  try {
+    const handle = await open(path, "wx", 0o600);
+    try {
+      for await (const chunk of image.chunks()) await handle.writeFile(chunk);
+    } finally {
+      await handle.close();
+    }
+  } finally {
+    image.close();
+  }
+}

@@ -1,0 +1,424 @@
+import { readdir, rm } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import { EtcdError, etcdVersion, idText } from "../../platform/base/index.ts";
+import {
+  importedDir,
+  importedLogDir,
+  type KeptOriginal,
+  type MemberPaths,
+  memberPaths,
+  putImportedInPlace,
+} from "../../platform/host/index.ts";
+import { type Entry, EntryType } from "../../raft/index.ts";
+import { raftpb } from "../../wire/protobuf/index.ts";
+import type { BoltFile } from "../backend/bolt/index.ts";
+import type { Backend } from "../backend/index.ts";
+import { decodeConfChange, loadMembership, type MembershipStore } from "../membership/index.ts";
+import { adoptMembers, indexKey, readMeta, rebuildV2 } from "../snapshot/index.ts";
+import { loadV2Store, unixNs } from "../v2store/index.ts";
+import {
+  beginBehindStore,
+  type CopiedLog,
+  clusterChangeIn,
+  copyLog,
+  fitLog,
+  lowerVersion,
+} from "./copied-log.ts";
+import { isFileLocked, type MemberTools } from "./data-dir.ts";
+import { exists, makeDirectory } from "./new-directory.ts";
+import { fillStore, firstTerm } from "./restore-member.ts";
+import { checkSameStore, openStoreFile, type SameStore, type StoreFile } from "./store-file.ts";
+
+export interface MemberImport {
+  /** Data directory of a stopped upstream member. It is only read. */
+  readonly from: string;
+  /** Directory of its log; empty if in the data directory. */
+  readonly walDir: string;
+  /** Must not exist, or be empty. */
+  readonly to: string;
+  /** Directory for the new log: must not exist, or be empty. @default in `to` */
+  readonly toWal?: string;
+  /** Refuses the data of a member that has run. */
+  readonly onlyJustRestored?: boolean;
+}
+
+/** The data belong to a member that has run, but only those of a fresh restore are accepted. */
+export class LivedInError extends Error {
+  override readonly name = "LivedInError";
+}
+
+/** The result of moving a member. */
+export interface MovedMember extends SameStore {
+  readonly memberId: bigint;
+  readonly clusterId: bigint;
+  readonly memberNames: readonly string[];
+  /** The last log entry in the store, and in the log. */
+  readonly storeIndex: number;
+  readonly lastIndex: number;
+}
+
+/**
+ * Creates a data directory of the appliance with everything from an upstream member of 3.4 to 3.7: log, snapshots and store. The
+ * stores are compared before the directory gets its name.
+ * @throws {Error} in one line, after removing the new directory
+ */
+export async function importMember(
+  { from, walDir, to, toWal, onlyJustRestored = false }: MemberImport,
+  tools: MemberTools,
+): Promise<MovedMember> {
+  const paths = memberPaths(from, walDir);
+  if (await exists(paths.store)) throw new Error(`${from} holds a member of this etcd already`);
+  if (!(await exists(paths.officialStore))) {
+    throw new Error(`${from} holds no member of upstream etcd: there is no ${paths.officialStore}`);
+  }
+  if (await isFileLocked(paths.officialStore)) {
+    throw new Error(`${from} is in use by another process: stop that etcd first`);
+  }
+  await refuseSecondLog(from, walDir);
+  const fill = async (target: MemberPaths): Promise<MovedMember> => {
+    const log = await copyLog({ ...paths, store: paths.officialStore }, target, tools);
+    if (onlyJustRestored && !isJustRestored(log)) {
+      throw new LivedInError(`${from} holds a member that has lived`);
+    }
+    const { file, place } = await openOfficialStore(paths, log);
+    try {
+      let same: SameStore | undefined;
+      let memberNames: readonly string[] = [];
+      // The v2 store is in the log and its snapshots.
+      const filled = { file: file.bolt, metadata: place, leftOut: ["v2store"] as const };
+      await fillStore(target.store, filled, {
+        tools,
+        async change(backend) {
+          same = await checkSameStore(file.bolt, backend, tools);
+          memberNames = await settleMembers(backend, { ...target, log, place }, tools);
+          await takeV2Keys(backend, { log, place }, tools);
+        },
+      });
+      return {
+        ...same!,
+        memberId: log.memberId,
+        clusterId: log.clusterId,
+        memberNames,
+        storeIndex: place.index,
+        lastIndex: log.lastIndex,
+      };
+    } finally {
+      await file.close();
+    }
+  };
+  return makeDirectory(to, (building) =>
+    toWal === undefined
+      ? fill(memberPaths(building))
+      : makeDirectory(toWal, (buildingLog) => fill(memberPaths(building, buildingLog))),
+  );
+}
+
+/** Upstream's `snapshot restore` creates a log beside the store by default, while an old one may still be in `walDir`. */
+async function refuseSecondLog(from: string, walDir: string): Promise<void> {
+  const { wal: beside } = memberPaths(from);
+  if (walDir === "" || resolve(walDir) === resolve(beside)) return;
+  const names = await readdir(beside).catch((): string[] => []);
+  if (!names.some((name) => name.endsWith(".wal"))) return;
+  throw new Error(
+    `Cannot import ${from}: there is a log in ${walDir} (--wal-dir) and another one beside the store, in ${beside}; after a restore the store's own is the latter: put its files in the place of those in ${walDir}`,
+  );
+}
+
+/** Rebuilds the v2 store up to the store's log position. The member applies later entries itself. */
+async function takeV2Keys(
+  backend: Backend,
+  { log, place }: SettledStore,
+  { clock, logger }: MemberTools,
+): Promise<void> {
+  const store = await loadV2Store({ backend, nowNs: () => unixNs(clock) });
+  const entries = log.entriesBehind(0).filter(({ index }) => index <= place.index);
+  rebuildV2(store, { snapshot: log.snapshot, entries, logger });
+}
+
+interface SettledStore {
+  readonly log: CopiedLog;
+  readonly place: OfficialStore["place"];
+}
+
+/** Makes sure that the members are known, and that the cluster's version is supported. */
+async function settleMembers(
+  backend: Backend,
+  target: SettledStore & { readonly wal: string; readonly snap: string },
+  tools: MemberTools,
+): Promise<readonly string[]> {
+  const { memberId } = target.log;
+  const membership = await membershipOf(backend, target, tools);
+  await fitLog({ ...target, program: etcdVersion }, tools);
+  if (lowerVersion(membership, etcdVersion, tools)) {
+    await beginBehindStore({ ...target, membership }, tools);
+  }
+  if (membership.isRemoved(memberId)) {
+    tools.logger.warn(`member ${idText(memberId)} was removed from its cluster: it will not start`);
+  }
+  return memberNamesOf(membership);
+}
+
+async function membershipOf(
+  backend: Backend,
+  { log, place }: SettledStore,
+  tools: MemberTools,
+): Promise<MembershipStore> {
+  const { index } = place;
+  if (place.isOfKeysOnly && hasConfigurationBehind(log, index)) {
+    return membersAt({ index, log }, backend, tools);
+  }
+  const membership = await loadMembership({ backend });
+  if (membership.members().length === 0 && log.snapshot !== undefined) {
+    adoptMembers(membership, log.snapshot, tools.logger);
+  }
+  return membership;
+}
+
+/** Identifiers of members that have never run. */
+export function memberNamesOf(membership: MembershipStore): string[] {
+  return membership.members().map(({ id, name }) => (name === "" ? idText(id) : name));
+}
+
+// Reads from `meta` upstream etcd's position in the log, and chooses the file that is the store.
+
+interface OfficialStore {
+  readonly file: StoreFile;
+  readonly place: StorePlace;
+}
+
+/** The last log entry in a store. */
+interface StorePlace {
+  readonly index: number;
+  readonly term: number;
+  /** Members of 3.4 only count entries that change the key space: the store may contain more of the others. */
+  readonly isOfKeysOnly: boolean;
+}
+
+/**
+ * The store that an upstream member would start from: its own, or the one that came with a leader's snapshot, if the log begins with
+ * that and a crash came before it was used. The caller must close it.
+ * @throws {Error} if neither is complete up to the beginning of the log
+ */
+async function openOfficialStore(
+  paths: { readonly snap: string; readonly officialStore: string },
+  log: CopiedLog,
+): Promise<OfficialStore> {
+  const begin = log.snapshot?.metadata.index ?? 0;
+  const own = await openStoreFile(paths.officialStore);
+  try {
+    const { index, term } = await readPlace(own.bolt);
+    if (index >= begin) {
+      const isOfKeysOnly = term === undefined;
+      return { file: own, place: { index, term: termOf(log, index, term), isOfKeysOnly } };
+    }
+  } catch (error) {
+    await own.close();
+    throw error;
+  }
+  await own.close();
+  const received = join(paths.snap, `${begin.toString(16).padStart(16, "0")}.snap.db`);
+  if (!(await exists(received))) {
+    throw new Error(
+      `Cannot import ${paths.officialStore}: its log begins behind index ${begin}, which it does not reach; start the upstream member once, so that it recovers`,
+    );
+  }
+  const file = await openStoreFile(received);
+  const { term } = log.snapshot!.metadata;
+  return { file, place: { index: begin, term, isOfKeysOnly: false } };
+}
+
+/** Members of 3.4 do not store the term. */
+function termOf(log: CopiedLog, index: number, stored: number | undefined): number {
+  const term = stored ?? log.termAt(index);
+  if (term !== undefined) return term;
+  if (index === 0) return 0;
+  throw new Error(
+    `Cannot tell the term of index ${index}, where the store ends: the log ends at index ${log.lastIndex}`,
+  );
+}
+
+async function readPlace(
+  bolt: BoltFile,
+): Promise<{ readonly index: number; readonly term: number | undefined }> {
+  const meta = await readMeta(bolt);
+  const numberOf = (key: string): number | undefined => {
+    const value = meta.get(key);
+    if (value === undefined) return undefined;
+    const number = value.length === 8 ? Number(value.readBigUInt64BE()) : Number.NaN;
+    if (Number.isSafeInteger(number)) return number;
+    throw new Error(`Cannot use meta/${key}: ${value.toString("hex")} is no 8-byte safe integer`);
+  };
+  return { index: numberOf(indexKey) ?? 0, term: numberOf("term") };
+}
+
+// The store of a 3.4 member contains the members as of its last sync, but its position in the log is that of the last write to the key
+// space: later configuration changes would be applied twice, which is refused. So the members are taken from the snapshot, with the
+// changes in the log up to the store's position.
+
+/**
+ * Sets the membership, including the backend's buckets, to its state at an index of the log.
+ * @throws {SnapshotRefusedError | MembershipFormatError}
+ */
+async function membersAt(
+  { index, log }: { readonly index: number; readonly log: CopiedLog },
+  backend: Backend,
+  { logger }: MemberTools,
+): Promise<MembershipStore> {
+  for (const bucket of ["members", "members_removed"] as const) {
+    for await (const pairs of backend.entries(bucket)) {
+      for (const { key } of pairs) backend.delete(bucket, key);
+    }
+  }
+  await backend.commit();
+  const membership = await loadMembership({ backend });
+  if (log.snapshot !== undefined) adoptMembers(membership, log.snapshot, logger);
+  for (const entry of log.entriesBehind(0)) {
+    if (entry.index <= index) apply(entry, membership);
+  }
+  return membership;
+}
+
+/** Whether the log has a configuration change that is not applied yet according to the store's position. */
+function hasConfigurationBehind(log: CopiedLog, index: number): boolean {
+  return log.entriesBehind(index).some(({ type }) => type !== EntryType.normal);
+}
+
+function apply(entry: Entry, membership: MembershipStore): void {
+  if (entry.type === EntryType.normal) {
+    const change = clusterChangeIn(entry);
+    if (change !== undefined) membership.applyCluster(change);
+    return;
+  }
+  const change = decodeConfChange(raftpb.ConfChange.decode(entry.data));
+  try {
+    membership.validate(change);
+    membership.applyConfiguration(change);
+  } catch (error) {
+    // The change was also refused when it was first applied.
+    if (!(error instanceof EtcdError)) throw error;
+  }
+}
+
+// Recognizes a data directory created by upstream's `snapshot restore` in which no member has run yet: the log contains the members, then
+// a snapshot of the first term, and nothing else. The first election would start the second term.
+
+const firstTermSnapshot = /^0{15}1-[0-9a-f]{16}\.snap$/;
+
+/** Checks only the file names: cheap, but not sufficient. */
+export async function looksJustRestored({ wal, snap }: MemberPaths): Promise<boolean> {
+  const [logs, snapshots] = await Promise.all([namesIn(wal, ".wal"), namesIn(snap, ".snap")]);
+  return logs.length === 1 && snapshots.length === 1 && firstTermSnapshot.test(snapshots[0]!);
+}
+
+async function namesIn(path: string, suffix: string): Promise<string[]> {
+  const names = await readdir(path).catch((): string[] => []);
+  return names.filter((name) => name.endsWith(suffix));
+}
+
+/** Checks the contents of the log. */
+function isJustRestored({ snapshot, hardState, lastIndex }: CopiedLog): boolean {
+  return (
+    snapshot?.metadata.term === firstTerm &&
+    hardState.term === firstTerm &&
+    lastIndex === snapshot.metadata.index
+  );
+}
+
+/** Facts about an upstream member from its store alone. */
+interface OfficialFacts {
+  /** Version of the cluster: `3.4.0`. */
+  readonly version: string | undefined;
+  readonly revision: bigint;
+  /** As in the store: names, or IDs. */
+  readonly members: readonly string[];
+}
+
+/** What to do with the data found by `describeOfficialData`. */
+export function waysToImport(dataDir: string): string {
+  return `import it with "etcdutl import ${dataDir} --data-dir <new directory>", or start with --import-official-data`;
+}
+
+/** Describes the content of the directory, in one line. */
+export async function describeOfficialData(dataDir: string): Promise<string> {
+  const what = `${dataDir} holds a member of upstream etcd`;
+  const facts = await factsOf(memberPaths(dataDir).officialStore).catch((error: Error) => error);
+  if (facts instanceof Error) return `${what}, whose store cannot be read (${facts.message})`;
+  const { version = "unknown", revision, members } = facts;
+  return `${what} (cluster version ${version}, revision ${revision}, members ${members.join(", ")})`;
+}
+
+interface TakeOver {
+  readonly dataDir: string;
+  /** `--wal-dir` of the upstream member, and of the new one; empty if the log is in the data directory. */
+  readonly logDir: string;
+  /** Refuses the data of a member that has run. */
+  readonly onlyJustRestored?: boolean;
+}
+
+/**
+ * Takes over an upstream member's data: an appliance member replaces it, and the original is kept beside it under another name.
+ * @throws {LivedInError} if only data of a fresh restore are accepted, and these are not
+ * @throws {Error} in one line, with the directories unchanged
+ */
+export async function importInPlace(
+  { dataDir, logDir, onlyJustRestored = false }: TakeOver,
+  tools: MemberTools,
+): Promise<{ readonly moved: MovedMember; readonly keptAt: KeptOriginal }> {
+  const walDir = resolve(logDir) === resolve(memberPaths(dataDir).wal) ? "" : logDir;
+  const member = resolve(dataDir, "member");
+  if (walDir !== "" && `${resolve(walDir)}/`.startsWith(`${member}/`)) {
+    throw new Error(
+      `Cannot take over ${dataDir}: its log lies at ${walDir}, inside ${member}, which is set aside as a whole; run "etcdutl import ${dataDir} --wal-dir ${walDir} --data-dir <new directory>"`,
+    );
+  }
+  const to = importedDir(dataDir);
+  const toWal = walDir === "" ? undefined : importedLogDir(walDir);
+  const clear = async (): Promise<void> => {
+    for (const left of [to, toWal]) {
+      if (left !== undefined) await rm(left, { recursive: true, force: true });
+    }
+  };
+  // Left by an interrupted import: the upstream member may have run since.
+  await clear();
+  const elsewhere = { onlyJustRestored, ...(toWal !== undefined && { toWal }) };
+  const importing = importMember({ from: dataDir, walDir, to, ...elsewhere }, tools);
+  const moved = await importing.catch(async (error: unknown) => {
+    await clear().catch(() => undefined);
+    throw error;
+  });
+  const keptAt = await putImportedInPlace(dataDir, walDir, new Date(tools.clock.wallMs()));
+  return { moved, keptAt };
+}
+
+async function factsOf(path: string): Promise<OfficialFacts> {
+  const file = await openStoreFile(path);
+  try {
+    return await readFacts(file);
+  } finally {
+    await file.close();
+  }
+}
+
+async function readFacts({ bolt }: StoreFile): Promise<OfficialFacts> {
+  const names = await bolt.bucketNames();
+  const version = names.includes("cluster")
+    ? await bolt.get("cluster", Buffer.from("clusterVersion"))
+    : undefined;
+  const members: string[] = [];
+  if (names.includes("members")) {
+    for await (const pairs of bolt.pairs("members")) {
+      for (const { key, value } of pairs) members.push(nameOf(value) ?? key.toString());
+    }
+  }
+  const last = await bolt.last("key");
+  return {
+    version: version?.toString(),
+    revision: last === undefined ? 0n : last.key.readBigUInt64BE(),
+    members,
+  };
+}
+
+function nameOf(json: Buffer): string | undefined {
+  const { name } = JSON.parse(json.toString()) as { readonly name?: string };
+  return name;
+}

@@ -1,0 +1,128 @@
+// Creates a directory atomically: under another name, synced, and then renamed. For an existing empty directory the same applies to its
+// content.
+import {
+  constants,
+  copyFile,
+  link,
+  lstat,
+  mkdir,
+  open,
+  readdir,
+  rename,
+  rm,
+  rmdir,
+  stat,
+} from "node:fs/promises";
+import { basename, join } from "node:path";
+import { hostDisk, makeNamesDurable } from "../../platform/host/index.ts";
+
+const unfinishedName = ".partial";
+/** This entry distinguishes a data directory from an empty one, so it is renamed last. */
+const lastName = "member";
+
+/**
+ * Where a directory is created until it is complete: beside its name; or inside it if it exists and is empty, since it may be a mount
+ * point, or be in a directory where this user may not write.
+ */
+export async function unfinishedPath(path: string): Promise<string> {
+  return (await exists(path))
+    ? join(path, unfinishedName)
+    : path.replace(/\/+$/, "") + unfinishedName;
+}
+
+/**
+ * Creates the directory, accessible only to its owner, and durable with its parents when it resolves. `fill` must have closed all its
+ * files when it resolves. If it fails, everything is removed; the remains of a killed process are removed by the next one.
+ */
+export async function makeDirectory<T>(
+  path: string,
+  fill: (building: string) => Promise<T>,
+): Promise<T> {
+  const building = await unfinishedPath(path);
+  const isThere = basename(building) === unfinishedName;
+  await rm(building, { recursive: true, force: true });
+  await mkdir(building, { recursive: true, mode: 0o700 });
+  const made = [building];
+  try {
+    const result = await fill(building);
+    await syncTree(building);
+    const names = isThere ? await namesInOrder(building) : [""];
+    for (const name of names) {
+      await rename(join(building, name), join(path, name));
+      made.push(join(path, name));
+    }
+    if (isThere) await rmdir(building);
+    // Also sync the directory's own entries.
+    await makeNamesDurable(hostDisk(), join(path, lastName));
+    return result;
+  } catch (error) {
+    for (const left of made) {
+      await rm(left, { recursive: true, force: true }).catch(() => undefined);
+    }
+    throw error;
+  }
+}
+
+async function namesInOrder(dir: string): Promise<string[]> {
+  const names = await readdir(dir);
+  return names.sort((a, b) => Number(a === lastName) - Number(b === lastName));
+}
+
+/** Whether the path is free, or an empty directory; the remains of a killed process in it do not count. */
+export async function isVacant(path: string): Promise<boolean> {
+  const found = await stat(path).catch(() => undefined);
+  if (found === undefined) return true;
+  if (!found.isDirectory()) return false;
+  return (await readdir(path)).every((name) => name === unfinishedName);
+}
+
+export async function exists(path: string): Promise<boolean> {
+  return (await lstat(path).catch(() => undefined)) !== undefined;
+}
+
+async function syncTree(dir: string): Promise<void> {
+  for (const entry of await readdir(dir, { withFileTypes: true })) {
+    const path = join(dir, entry.name);
+    if (entry.isDirectory()) await syncTree(path);
+    else await syncPath(path);
+  }
+  await syncPath(dir);
+}
+
+async function syncPath(path: string): Promise<void> {
+  const handle = await open(path, "r");
+  try {
+    await handle.sync();
+  } finally {
+    await handle.close();
+  }
+}
+
+/** Copies the matching files of a directory; shares their data if the file system supports it. */
+export async function copyFiles(from: string, to: string, pattern: RegExp): Promise<string[]> {
+  await mkdir(to, { recursive: true, mode: 0o700 });
+  const names = (await readdir(from)).filter((name) => pattern.test(name)).sort();
+  for (const name of names) {
+    await copyFile(join(from, name), join(to, name), constants.COPYFILE_FICLONE);
+  }
+  return names;
+}
+
+/** Complete LevelDB tables never change: two directories may share them. */
+const unchanging = /\.ldb$/;
+
+/** Copies a directory of closed databases. */
+export async function copyDatabases(from: string, to: string): Promise<void> {
+  await mkdir(to, { recursive: true, mode: 0o700 });
+  for (const entry of await readdir(from, { withFileTypes: true })) {
+    const [source, target] = [join(from, entry.name), join(to, entry.name)];
+    if (entry.isDirectory()) await copyDatabases(source, target);
+    else if (unchanging.test(entry.name))
+      await link(source, target).catch(() => copy(source, target));
+    else await copy(source, target);
+  }
+}
+
+function copy(from: string, to: string): Promise<void> {
+  return copyFile(from, to, constants.COPYFILE_FICLONE);
+}

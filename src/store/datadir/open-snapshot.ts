@@ -1,0 +1,166 @@
+// Opens a snapshot file, or the store of a stopped member as one, and verifies snapshots with a test restore.
+import { mkdtemp, readdir, rm, stat } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { basename, dirname, join, resolve } from "node:path";
+import { actAs, memberPaths } from "../../platform/host/index.ts";
+import { openLevelBackend } from "../backend/index.ts";
+import { loadMembership } from "../membership/index.ts";
+import { findDataOwner, type MemberTools, memberTools, takeDataDir } from "./data-dir.ts";
+import { writeStoreFile } from "./export-member.ts";
+import { copyDatabases, exists } from "./new-directory.ts";
+import { firstMembers, leftOutOfRestore, restoreMember } from "./restore-member.ts";
+import {
+  checkHash,
+  checkSameStore,
+  openStoreFile,
+  type SameStore,
+  type StoreFile,
+  type StoreStatus,
+  statusOf,
+} from "./store-file.ts";
+
+/**
+ * @param path - A file; or the store of a stopped appliance member, `<data-dir>/member/store`, which is converted to a file.
+ * @throws {Error} saying what is there instead, {BoltError} or the system's error
+ */
+export async function openSnapshot(path: string): Promise<StoreFile> {
+  const found = await stat(path).catch(() => undefined);
+  if (found?.isDirectory() !== true) return openStoreFile(path);
+  const member = dirname(resolve(path));
+  const owner = await findDataOwner(basename(member) === "member" ? dirname(member) : path);
+  const file = await actAs(owner, () => openStoreDirectory(path));
+  return { ...file, close: () => actAs(owner, () => file.close()) };
+}
+
+/** A store is restored as that of a single member; its former members do not matter for the comparison. */
+const loneMember = {
+  name: "default",
+  initialCluster: "default=http://localhost:2380",
+  token: "etcd-cluster",
+  advertisePeerUrls: "http://localhost:2380",
+};
+
+/** Facts about a snapshot, and the result of its test restore. */
+export interface TestRestore {
+  /** As `etcdutl snapshot status` prints them. */
+  readonly status: StoreStatus;
+  /** The HashKV shared by the snapshot and the restored store, with its revisions. */
+  readonly store: SameStore;
+}
+
+/**
+ * Restores a snapshot to a temporary directory, and compares the data that a member would find there with the file.
+ * @param scratch must not exist; its parent needs room for another copy of the store
+ * @throws {Error} naming what is damaged or different, or the system's error
+ */
+export async function testRestore(
+  path: string,
+  scratch: string,
+  tools: MemberTools,
+): Promise<TestRestore> {
+  const file = await openStoreFile(path);
+  try {
+    await checkHash(file, false);
+    const status = await statusOf(file.bolt);
+    const restore = { file: file.bolt, first: firstMembers(loneMember), dataDir: scratch };
+    await restoreMember({ ...restore, walDir: "", bumpedRevision: undefined }, tools);
+    return { status, store: await readBack(file, scratch, tools) };
+  } finally {
+    await file.close();
+    await rm(scratch, { recursive: true, force: true });
+  }
+}
+
+/** The restore has compared data in memory; this reads it from the disk. */
+async function readBack(
+  { bolt }: StoreFile,
+  dataDir: string,
+  tools: MemberTools,
+): Promise<SameStore> {
+  const { store: path } = memberPaths(dataDir);
+  const backend = await openLevelBackend({ path, disk: tools.disk });
+  try {
+    return await checkSameStore(bolt, backend, { ...tools, leftOut: leftOutOfRestore });
+  } finally {
+    await backend.close();
+  }
+}
+
+// The store of a member whose log is lost or damaged, which is enough for a new member. It is read like a snapshot, through a copy and a
+// bbolt file, which are removed when it is closed.
+
+/** A file in every database. */
+const databaseMark = "CURRENT";
+
+/**
+ * @param path - `<data-dir>/member/store`, or the data directory. It is only read.
+ * @throws {Error} if it contains no store, or a member uses it
+ */
+async function openStoreDirectory(path: string): Promise<StoreFile> {
+  const inside = memberPaths(path).store;
+  const store = (await exists(inside)) ? inside : resolve(path);
+  if (!(await holdsDatabase(store))) {
+    throw new Error(`${path} is a directory without a store: want a snapshot, or member/store`);
+  }
+  const scratch = await mkdtemp(join(await roomyPlace(store), ".etcd-store-"));
+  const clear = () => rm(scratch, { recursive: true, force: true });
+  try {
+    const file = join(scratch, "db");
+    await writeCopy(store, file, join(scratch, "store"));
+    const opened = await openStoreFile(file);
+    return {
+      ...opened,
+      // No checksum is needed: the store was not transferred, and the comparison after every restore reads all of it.
+      hasSum: true,
+      checkSum: () => Promise.resolve(),
+      writtenAt: (await stat(store)).mtime,
+      async close() {
+        await opened.close();
+        await clear();
+      },
+    };
+  } catch (error) {
+    await clear();
+    throw error;
+  }
+}
+
+/** A store is one database, or a directory of databases of which one is in use. */
+async function holdsDatabase(path: string): Promise<boolean> {
+  const entries = await readdir(path, { withFileTypes: true });
+  if (entries.some(({ name }) => name === databaseMark)) return true;
+  const below = entries.filter((entry) => entry.isDirectory());
+  const found = await Promise.all(below.map(({ name }) => exists(join(path, name, databaseMark))));
+  return found.includes(true);
+}
+
+/** Beside the store, where there is room and tables can be shared; elsewhere if that directory is read-only. */
+async function roomyPlace(store: string): Promise<string> {
+  const beside = dirname(store);
+  try {
+    await rm(await mkdtemp(join(beside, ".etcd-store-")), { recursive: true });
+    return beside;
+  } catch {
+    return tmpdir();
+  }
+}
+
+async function writeCopy(store: string, file: string, copy: string): Promise<void> {
+  const tools = memberTools({ stderr: { isTerminal: false, write: () => undefined } });
+  const member = dirname(store);
+  const lock =
+    basename(member) === "member" ? await takeDataDir(dirname(member), tools) : undefined;
+  try {
+    await copyDatabases(store, copy);
+  } finally {
+    lock?.release();
+  }
+  const backend = await openLevelBackend({ path: copy, disk: tools.disk });
+  try {
+    const membership = await loadMembership({ backend });
+    await writeStoreFile({ backend, membership, v2Store: "with keys" }, file, tools);
+  } finally {
+    await backend.close();
+    await rm(copy, { recursive: true, force: true });
+  }
+}

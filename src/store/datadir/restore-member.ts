@@ -1,0 +1,233 @@
+import { mkdir, readdir, rm, rmdir } from "node:fs/promises";
+import { dirname, isAbsolute, join, relative, resolve } from "node:path";
+import { parseEtcdUrl, parseInitialCluster } from "../../platform/config/index.ts";
+import { fillAsOwner, memberPaths } from "../../platform/host/index.ts";
+import { EntryType, emptyConfState } from "../../raft/index.ts";
+import { etcdserverpb, raftpb } from "../../wire/protobuf/index.ts";
+import type { BoltFile } from "../backend/bolt/index.ts";
+import { type Backend, openLevelBackend } from "../backend/index.ts";
+import {
+  type ClusterMember,
+  computeClusterId,
+  encodeConfChange,
+  encodeV2State,
+  initialMembers,
+  loadMembership,
+  type MembershipStore,
+} from "../membership/index.ts";
+import { bumpRevision } from "../mvcc/index.ts";
+import { importStore, type StoreImport } from "../snapshot/index.ts";
+import { createWal, SnapshotFiles } from "../wal/index.ts";
+import { type MemberTools, sha1 } from "./data-dir.ts";
+import { makeDirectory } from "./new-directory.ts";
+import { checkSameStore } from "./store-file.ts";
+
+interface MemberRestore {
+  readonly file: BoltFile;
+  readonly first: FirstMembers;
+  /** Must not exist, or be empty. */
+  readonly dataDir: string;
+  /** Must not exist, or be empty; "": the default, in the data directory. */
+  readonly walDir: string;
+  /** The new latest revision, with everything up to it compacted; undefined: as in the file. */
+  readonly bumpedRevision: number | undefined;
+  /**
+   * Changes the store after it was compared with the file. @returns the members of the new cluster, as many as in `first`: their IDs may
+   * depend on the content
+   */
+  readonly change?: (backend: Backend) => Promise<FirstMembers>;
+}
+
+/** The members of the old cluster are not in the new one, which agrees on its own version. */
+export const leftOutOfRestore = ["cluster", "members", "members_removed"] as const;
+
+/**
+ * Creates the data directory of a new cluster's member from a store. It is created atomically; a kill may leave only a log beside
+ * it.
+ * @throws {BoltError | RevisionPairError | SnapshotRefusedError} if the file is damaged, or the system's error
+ */
+export async function restoreMember(restore: MemberRestore, tools: MemberTools): Promise<void> {
+  const { dataDir, walDir } = restore;
+  const inside = walDir === "" ? undefined : placeInside(dataDir, walDir);
+  const isLogApart = walDir !== "" && inside === undefined;
+  let isLogMade = false;
+  const making = makeDirectory(dataDir, async (building) => {
+    const paths = memberPaths(building, inside === undefined ? "" : join(building, inside));
+    await mkdir(paths.snap, { recursive: true, mode: 0o700 });
+    await mkdir(dirname(paths.wal), { recursive: true, mode: 0o700 });
+    const restored = await restoreStore(restore, paths.store, tools);
+    const begin = (wal: string) => beginLog({ wal, snap: paths.snap }, restored, tools);
+    if (!isLogApart) return begin(paths.wal);
+    await makeDirectory(walDir, begin);
+    isLogMade = true;
+  });
+  await making.catch(async (error: unknown) => {
+    if (isLogMade) await removeWal(walDir);
+    throw error;
+  });
+}
+
+/** The directory itself may be one that only root can remove. */
+async function removeWal(walDir: string): Promise<void> {
+  for (const name of await readdir(walDir)) await rm(join(walDir, name), { force: true });
+  await rmdir(walDir).catch(() => undefined);
+}
+
+/** Like `restoreMember`. Root restores as the account that the directories belong to, if there is one. */
+export function restoreAsOwner(restore: MemberRestore, tools: MemberTools): Promise<void> {
+  const { dataDir, walDir } = restore;
+  const isWalApart = walDir !== "" && placeInside(dataDir, walDir) === undefined;
+  return fillAsOwner([dataDir, ...(isWalApart ? [walDir] : [])], () =>
+    restoreMember(restore, tools),
+  );
+}
+
+/** The path from one directory to another inside it; undefined if it is not inside. */
+function placeInside(outer: string, path: string): string | undefined {
+  const way = relative(resolve(outer), resolve(path));
+  return way === ".." || way.startsWith("../") || isAbsolute(way) ? undefined : way;
+}
+
+async function restoreStore(
+  { file, first, bumpedRevision, change }: MemberRestore,
+  path: string,
+  tools: MemberTools,
+): Promise<RestoredMembers> {
+  const from = { file, metadata: firstPlace(first), isNewLog: true, leftOut: leftOutOfRestore };
+  let restored: RestoredMembers | undefined;
+  await fillStore(path, from, {
+    tools,
+    async change(backend: Backend) {
+      await checkSameStore(file, backend, { ...tools, leftOut: leftOutOfRestore });
+      const chosen = (await change?.(backend)) ?? first;
+      const membership = await loadMembership({ backend });
+      for (const member of chosen.members) membership.applyConfiguration({ kind: "add", member });
+      if (bumpedRevision !== undefined) bumpRevision(backend, bumpedRevision);
+      restored = { ...chosen, membership };
+    },
+  });
+  return restored!;
+}
+
+// The log of a restored member: its first entries are the configuration changes that add the members, as in every log, followed by a
+// snapshot that says that the store contains all that (etcd: saveWALAndSnap).
+
+/** The first term of a cluster. */
+export const firstTerm = 1;
+
+export interface FirstMembers {
+  /** All members of the cluster, in order of their IDs. */
+  readonly members: readonly ClusterMember[];
+  readonly own: ClusterMember;
+}
+
+interface RestoredMembers extends FirstMembers {
+  readonly membership: MembershipStore;
+}
+
+/** The position of a new cluster's store in its log. */
+function firstPlace({ members }: FirstMembers) {
+  return { index: members.length, term: firstTerm };
+}
+
+/** Writes the log and the snapshot; the parents of both directories must exist. */
+async function beginLog(
+  dirs: { readonly wal: string; readonly snap: string },
+  first: RestoredMembers,
+  { disk, clock, logger }: MemberTools,
+): Promise<void> {
+  const { members, own, membership } = first;
+  const place = firstPlace(first);
+  const ids = members.map(({ id }) => id);
+  const metadata = etcdserverpb.Metadata.encode(
+    etcdserverpb.Metadata.create({ nodeId: own.id, clusterId: computeClusterId(ids, sha1) }),
+  );
+  const confState = { ...emptyConfState, voters: ids };
+  await disk.makeDirectory(dirs.snap);
+  const wal = await createWal(disk, { dir: dirs.wal, metadata, clock, logger });
+  try {
+    const entries = members.map((member, n) => ({
+      term: firstTerm,
+      index: n + 1,
+      type: EntryType.confChange,
+      data: raftpb.ConfChange.encode(encodeConfChange({ kind: "add", member }, 0n)),
+    }));
+    await wal.append({
+      entries,
+      hardState: { term: firstTerm, vote: ids[0]!, commit: place.index },
+    });
+    const files = new SnapshotFiles(disk, { dir: dirs.snap, clock, logger });
+    const data = encodeV2State(membership);
+    await files.save({ data, metadata: { ...place, confState } });
+    await wal.saveSnapshot({ ...place, confState });
+  } finally {
+    await wal.close();
+  }
+}
+
+/** Creates a store of the appliance from a bbolt file, modified by `change`; durable and closed when it resolves. */
+export async function fillStore(
+  path: string,
+  from: Pick<StoreImport, "file" | "metadata" | "isNewLog" | "leftOut">,
+  { tools, change }: { readonly tools: MemberTools; change(backend: Backend): Promise<void> },
+): Promise<void> {
+  const { disk, clock, logger } = tools;
+  logger.info("filling the store");
+  const backend = await openLevelBackend({ path, disk });
+  try {
+    await importStore({ ...from, backend, clock, logger });
+    await change(backend);
+    await backend.commit({ sync: true });
+  } finally {
+    await backend.close();
+  }
+}
+
+interface FirstMembersText {
+  readonly name: string;
+  /** `m1=http://10.0.0.1:2380,m2=...` */
+  readonly initialCluster: string;
+  readonly token: string;
+  /** This member's URLs, separated by commas. */
+  readonly advertisePeerUrls: string;
+}
+
+/** The members of the new cluster, with the same IDs as in upstream etcd. @throws {Error} */
+export function firstMembers(text: FirstMembersText): FirstMembers {
+  const { name } = text;
+  const advertised = hrefs(text.advertisePeerUrls.split(",").map(parseEtcdUrl));
+  const members = parseFirstMembers(text.initialCluster, text.token);
+  const own = members.find((member) => member.name === name);
+  if (own === undefined) {
+    throw new Error(
+      `couldn't find local name ${JSON.stringify(name)} in the initial cluster configuration`,
+    );
+  }
+  if (own.peerUrls.join() !== advertised.join()) {
+    throw new Error(
+      `--initial-cluster has ${name}=${own.peerUrls.join()}, but --initial-advertise-peer-urls is ${advertised.join()}: want the same`,
+    );
+  }
+  return { members, own };
+}
+
+/** In order of their IDs. @throws {Error} */
+export function parseFirstMembers(initialCluster: string, token: string): readonly ClusterMember[] {
+  const listed = parseInitialCluster(initialCluster).map(({ name, peerUrls }) => ({
+    name,
+    peerUrls: hrefs(peerUrls),
+  }));
+  refuseSharedUrls(listed.flatMap(({ peerUrls }) => peerUrls));
+  return initialMembers(listed, { token, sha1 });
+}
+
+function hrefs(urls: readonly { readonly href: string }[]): string[] {
+  return urls.map(({ href }) => href).sort();
+}
+
+function refuseSharedUrls(urls: readonly string[]): void {
+  const shared = urls.find((url, at) => urls.indexOf(url) !== at);
+  if (shared !== undefined) {
+    throw new Error(`initial cluster has ${shared} twice: want a URL of its own for every member`);
+  }
+}

@@ -1,0 +1,246 @@
+// A store as one file: bbolt's pages, followed by their SHA-256 if the file is a snapshot. A file copied from a data directory has no
+// checksum. Pages are larger than a sector, so the file length shows whether there is one.
+import { createHash } from "node:crypto";
+import type { FileHandle } from "node:fs/promises";
+import { type Clock, crc32c, type Logger } from "../../platform/base/index.ts";
+import { openTrusted } from "../../platform/host/index.ts";
+import { type BoltFile, openBolt } from "../backend/bolt/index.ts";
+import { type Backend, type Bucket, buckets } from "../backend/index.ts";
+import { hashRevisionPairs, openStore } from "../mvcc/index.ts";
+import { isFirstAuthRevision, ownMetaKeys, readMeta } from "../snapshot/index.ts";
+
+const sumBytes = 32;
+const sectorBytes = 512;
+
+export interface StoreFile {
+  readonly bolt: BoltFile;
+  readonly hasSum: boolean;
+  /** When it was last written. */
+  readonly writtenAt: Date;
+  readonly sizeBytes: number;
+  /** Throws if the file has a wrong checksum. */
+  checkSum(): Promise<void>;
+  close(): Promise<void>;
+}
+
+/** @throws {Error} saying what the file is instead, {BoltError} or the system's error */
+export async function openStoreFile(path: string): Promise<StoreFile> {
+  const handle = await openTrusted(path);
+  try {
+    const { size: sizeBytes, mtime: writtenAt } = await handle.stat();
+    const hasSum = sizeBytes % sectorBytes === sumBytes;
+    const pagesBytes = hasSum ? sizeBytes - sumBytes : sizeBytes;
+    const bolt = await openBolt({
+      sizeBytes: pagesBytes,
+      read: (offset, length) => readExactly(handle, offset, length),
+    }).catch(async (error: unknown) => {
+      const other = await otherThanStore(handle);
+      throw other === undefined ? error : new Error(`${path} is no snapshot: ${other}`);
+    });
+    return {
+      bolt,
+      hasSum,
+      writtenAt,
+      sizeBytes,
+      checkSum: () => (hasSum ? checkSum(handle, path, pagesBytes) : Promise.resolve()),
+      close: () => handle.close(),
+    };
+  } catch (error) {
+    await handle.close();
+    throw error;
+  }
+}
+
+/** A snapshot must have a correct checksum, unless the check is disabled. @throws {Error} */
+export async function checkHash(file: StoreFile, isSkipped: boolean): Promise<void> {
+  if (isSkipped) return;
+  if (!file.hasSum) throw new Error("snapshot missing hash but --skip-hash-check=false");
+  await file.checkSum();
+}
+
+async function readExactly(handle: FileHandle, offset: number, length: number): Promise<Buffer> {
+  const bytes = Buffer.allocUnsafeSlow(length);
+  for (let at = 0; at < length; ) {
+    const { bytesRead } = await handle.read(bytes, at, length - at, offset + at);
+    if (bytesRead === 0)
+      throw new Error(`Cannot read a file at byte ${offset + at}: it ends there`);
+    at += bytesRead;
+  }
+  return bytes;
+}
+
+async function checkSum(handle: FileHandle, path: string, pagesBytes: number): Promise<void> {
+  const hash = createHash("sha256");
+  for (let at = 0; at < pagesBytes; at += copyBlockBytes) {
+    hash.update(await readExactly(handle, at, Math.min(copyBlockBytes, pagesBytes - at)));
+  }
+  const found = hash.digest();
+  const expected = await readExactly(handle, pagesBytes, sumBytes);
+  if (found.equals(expected)) return;
+  throw new Error(
+    `expected sha256 ${expected.toString("hex")}, got ${found.toString("hex")}: ${path} is damaged`,
+  );
+}
+
+// Identifies files mistaken for a snapshot: most often they contain one.
+
+const packed: readonly (readonly [name: string, firstBytes: string])[] = [
+  ["a gzip", "1f8b"],
+  ["a zip", "504b0304"],
+  ["a zstd", "28b52ffd"],
+  ["an xz", "fd377a585a00"],
+  ["a bzip2", "425a68"],
+  ["an lz4", "04224d18"],
+];
+const encrypted: readonly (readonly [name: string, firstBytes: string])[] = [
+  ["openssl", Buffer.from("Salted__").toString("hex")],
+  ["age", Buffer.from("age-encryption.org").toString("hex")],
+];
+/** Position of the magic number in a tar archive. */
+const tarMark = { at: 257, text: "ustar" };
+const headBytes = 512;
+
+/** The problem in a few words, with the remedy; undefined for unknown files. */
+async function otherThanStore(file: FileHandle): Promise<string | undefined> {
+  const { bytesRead, buffer } = await file.read(Buffer.alloc(headBytes), 0, headBytes, 0);
+  if (bytesRead === 0) return "the file is empty: take another copy";
+  const head = buffer.toString("hex", 0, bytesRead);
+  for (const [name, firstBytes] of packed) {
+    if (head.startsWith(firstBytes)) return `this is ${name} file: unpack it first`;
+  }
+  for (const [name, firstBytes] of encrypted) {
+    if (head.startsWith(firstBytes)) return `this is encrypted by ${name}: decrypt it first`;
+  }
+  if (buffer.toString("latin1", tarMark.at).startsWith(tarMark.text)) {
+    return "this is a tar archive: unpack it first";
+  }
+  const isText = buffer.subarray(0, bytesRead).every((byte) => byte >= 0x20 || isSpace(byte));
+  const line = buffer.toString("utf8", 0, Math.min(bytesRead, 80)).split("\n")[0]!;
+  return isText ? `this is a text, which begins with ${JSON.stringify(line)}` : undefined;
+}
+
+function isSpace(byte: number): boolean {
+  return byte === 0x09 || byte === 0x0a || byte === 0x0d;
+}
+
+/** Chunk size for reading and writing files. */
+const copyBlockBytes = 1 << 20;
+
+/** How long a tool waits for another process to release a data directory, in milliseconds. */
+export const lockWaitMs = 2_000;
+
+/** After this time a tool reports that it is waiting for a data directory, in milliseconds (etcdutl: defrag). */
+export const lockNoteMs = 1_000;
+
+/** HashKV of the store in a file, up to a revision (0: the newest). @throws {BoltError | RevisionPairError | CompactedError | FutureRevisionError} */
+export async function hashOfFile(bolt: BoltFile, revision: number) {
+  const meta = await readMeta(bolt);
+  return hashRevisionPairs(
+    {
+      pairs: () => bolt.pairs("key"),
+      meta: (key) => meta.get(key.toString("latin1")),
+    },
+    revision,
+  );
+}
+
+/** The output of `snapshot status` for a file (etcd: snapshot.Status). */
+export interface StoreStatus {
+  /** CRC-32C over the names and pairs of all buckets. */
+  readonly hash: number;
+  /** Revision of the last record; 0 if there is none. */
+  readonly revision: bigint;
+  /** Number of pairs in all buckets, including all revisions. */
+  readonly totalKeys: number;
+  readonly totalBytes: number;
+}
+
+/** Reads the whole file. @throws {BoltError} if it breaks its format */
+export async function statusOf(bolt: BoltFile): Promise<StoreStatus> {
+  let hash = 0;
+  let totalKeys = 0;
+  let revision = 0n;
+  for (const name of await bolt.bucketNames()) {
+    hash = crc32c(hash, Buffer.from(name));
+    for await (const pairs of bolt.pairs(name)) {
+      for (const { key, value } of pairs) hash = crc32c(crc32c(hash, key), value);
+      totalKeys += pairs.length;
+      const last = pairs.at(-1)!.key;
+      if (name === "key" && last.length >= 8) revision = last.readBigUInt64BE();
+    }
+  }
+  return { hash, revision, totalKeys, totalBytes: bolt.usedBytes };
+}
+
+// Compares a store of the appliance with a bbolt file: both sides are read independently, and their hashes must agree.
+
+/** Pages of the key space cached while it is hashed. */
+const pageCacheBytesMax = 32 << 20;
+
+interface Comparison {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Buckets that may differ. */
+  readonly leftOut?: readonly Bucket[];
+}
+
+export interface SameStore {
+  readonly hash: number;
+  readonly revision: number;
+  readonly compactRevision: number;
+}
+
+/** @returns the common hash @throws {Error} naming the bucket that differs */
+export async function checkSameStore(
+  file: BoltFile,
+  backend: Backend,
+  { clock, logger, leftOut = [] }: Comparison,
+): Promise<SameStore> {
+  logger.info("comparing the stores");
+  const names = await file.bucketNames();
+  for (const bucket of buckets) {
+    if (bucket === "key" || leftOut.includes(bucket)) continue;
+    const ofFile = names.includes(bucket) ? await sumOf(bucket, file.pairs(bucket)) : 0;
+    const ofStore = await sumOf(bucket, backend.entries(bucket));
+    if (ofFile !== ofStore) throw differing(`bucket ${bucket}`, ofFile, ofStore);
+  }
+  const store = await openStore({ backend, clock, pageCacheBytesMax });
+  try {
+    const ofStore = await store.hashKv(0);
+    const ofFile = await hashOfFile(file, 0);
+    const textOf = ({ hash, hashRevision, compactRevision }: typeof ofStore): string =>
+      `hash ${hash} at revision ${hashRevision}, compacted at ${compactRevision}`;
+    if (textOf(ofFile) !== textOf(ofStore)) {
+      throw new Error(
+        `The stores differ: the file has ${textOf(ofFile)}, the store ${textOf(ofStore)}`,
+      );
+    }
+    const { hash, hashRevision: revision, compactRevision } = ofStore;
+    return { hash, revision, compactRevision };
+  } finally {
+    await store.close();
+  }
+}
+
+function differing(what: string, ofFile: number, ofStore: number): Error {
+  return new Error(
+    `The stores differ in ${what}: the file has sum ${ofFile.toString(16)}, the store ${ofStore.toString(16)}`,
+  );
+}
+
+/** 0 for no pairs. */
+async function sumOf(
+  bucket: Bucket,
+  chunks: AsyncIterable<readonly { readonly key: Buffer; readonly value: Buffer }[]>,
+): Promise<number> {
+  let sum = 0;
+  for await (const pairs of chunks) {
+    for (const pair of pairs) {
+      const { key, value } = pair;
+      const isOwn = bucket === "meta" && ownMetaKeys.has(key.toString("latin1"));
+      const isImplied = bucket === "auth" && isFirstAuthRevision(pair);
+      if (!isOwn && !isImplied) sum = crc32c(crc32c(sum, key), value);
+    }
+  }
+  return sum;
+}

@@ -1,0 +1,19 @@
+import { etcdError } from "../../platform/base/index.ts";
+
+const httpUrl = /^https?:\/\/(\[[0-9a-fA-F:.%a-z]+\]|[^:/?#[\]\s]*):\d*(\?[^#\s]*)?$/;
+const unixUrl = /^unixs?:\/\/\S+$/;
+
+/** At least one, each http or https with host and port and without path, or unix or unixs. */
+export function arePeerUrls(urls: readonly string[]): boolean {
+  return urls.length > 0 && urls.every((url) => httpUrl.test(url) || unixUrl.test(url));
+}
+
+/**
+ * A member's URLs as given by a client, trimmed and sorted.
+ * @throws {EtcdError} MemberBadURLs, also if there are none.
+ */
+export function parsePeerUrls(texts: readonly string[]): string[] {
+  const urls = texts.map((text) => text.trim());
+  if (!arePeerUrls(urls)) throw etcdError("MemberBadURLs");
+  return urls.sort();
+}

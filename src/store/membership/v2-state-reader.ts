@@ -1,0 +1,116 @@
+// Reads the v2 tree (layout in v2-state.ts) from a snapshot made by a member of 3.4 or 3.5.
+import { idText } from "../../platform/base/index.ts";
+import { byId, type ClusterMember } from "./member.ts";
+import { type JsonObject, MembershipFormatError, memberOf, parseObject } from "./member-json.ts";
+import { isVersion } from "./version.ts";
+
+/** The cluster as described in a raft snapshot. */
+export interface V2State {
+  /** In order of their IDs. */
+  readonly members: readonly ClusterMember[];
+  readonly removedIds: readonly bigint[];
+  /** `3.5.0`; undefined until the cluster has set one. */
+  readonly clusterVersion: string | undefined;
+  /** Whether it contains more than the cluster's own data: keys, directories or users (etcd 3.5: membership.IsMetaStoreOnly). */
+  readonly hasCustomContent: boolean;
+}
+
+type Children = ReadonlyMap<string, Node>;
+
+interface Node {
+  readonly path: string;
+  /** Empty for a directory. */
+  readonly value: string;
+  readonly json: JsonObject;
+}
+
+const hexId = /^[0-9a-fA-F]{1,16}$/;
+
+/**
+ * @param bytes - `Snapshot.data` of raft; not kept.
+ * @throws {MembershipFormatError} if they are not a v2 tree, or its members cannot be read.
+ */
+export function decodeV2State(bytes: Buffer): V2State {
+  const top = childrenOf(nodeOf("", objectOf(parse(bytes), "the state").Root));
+  const cluster = top.get("0");
+  if (cluster === undefined) throw new MembershipFormatError("Cannot read a v2 tree: no node /0");
+  const parts = childrenOf(cluster);
+  const version = parts.get("version")?.value;
+  if (version !== undefined && !isVersion(version)) {
+    throw new MembershipFormatError(`Cannot read a v2 tree: /0/version is ${quote(version)}`);
+  }
+  const members = [...childrenOf(parts.get("members"))].map(([name, node]) =>
+    memberAt(idOf(name, node), node),
+  );
+  return {
+    members: members.sort(byId),
+    removedIds: [...childrenOf(parts.get("removed_members"))].map(([name, node]) =>
+      idOf(name, node),
+    ),
+    clusterVersion: version,
+    hasCustomContent: [...top].some(([name, node]) => isCustom(name, node)),
+  };
+}
+
+/** After all users and roles are deleted, some empty directories and a switch remain. */
+function isCustom(name: string, node: Node): boolean {
+  if (name === "0") return false;
+  const below = [...childrenOf(node).values()];
+  return name === "2" ? below.some((child) => childrenOf(child).size > 0) : below.length > 0;
+}
+
+function memberAt(id: bigint, node: Node): ClusterMember {
+  const parts = childrenOf(node);
+  const raftAttributes = parts.get("raftAttributes")?.value;
+  if (raftAttributes === undefined) {
+    throw new MembershipFormatError(
+      `Cannot read a v2 tree: member ${idText(id)} has no raftAttributes`,
+    );
+  }
+  const attributes = parts.get("attributes")?.value ?? "{}";
+  return memberOf({ ...parseObject(attributes), ...parseObject(raftAttributes), id });
+}
+
+function idOf(name: string, { path }: Node): bigint {
+  if (!hexId.test(name)) {
+    throw new MembershipFormatError(`Cannot read a v2 tree: ${quote(path)} does not name a member`);
+  }
+  return BigInt(`0x${name}`);
+}
+
+/** Empty for a file, and for a missing node. */
+function childrenOf(node: Node | undefined): Children {
+  const children = node?.json.Children ?? null;
+  if (node === undefined || children === null) return new Map();
+  const named = Object.entries(objectOf(children, node.path === "" ? "/" : node.path));
+  return new Map(named.map(([name, json]) => [name, nodeOf(`${node.path}/${name}`, json)]));
+}
+
+function nodeOf(path: string, json: unknown): Node {
+  const object = objectOf(json, path === "" ? "/" : path);
+  const value = object.Value;
+  if (typeof value !== "string") {
+    throw new MembershipFormatError(`Cannot read a v2 tree: ${quote(path)} has no value`);
+  }
+  return { path, value, json: object };
+}
+
+/** All identifiers of the tree are in names and texts, so no number needs to be exact. */
+function parse(bytes: Buffer): unknown {
+  try {
+    return JSON.parse(bytes.toString());
+  } catch (error) {
+    throw new MembershipFormatError("Cannot read a v2 tree: not JSON", { cause: error });
+  }
+}
+
+function objectOf(value: unknown, what: string): JsonObject {
+  if (typeof value !== "object" || value === null || Array.isArray(value)) {
+    throw new MembershipFormatError(`Cannot read a v2 tree: ${quote(what)} is not an object`);
+  }
+  return value as JsonObject;
+}
+
+function quote(text: string): string {
+  return JSON.stringify(text);
+}

@@ -1,0 +1,202 @@
+import { assert } from "../../platform/base/index.ts";
+import type { RecordHead } from "./key-value.ts";
+import type { BlockReader, BlockWriter } from "./memory-blocks.ts";
+import { OlderLists, packOlder } from "./older-lists.ts";
+import type { Page } from "./page.ts";
+
+// The metadata of all keys with a history, in rows of numbers outside the JavaScript heap: a third of the size of objects, and
+// nothing for the garbage collector to scan. A row is 40 bytes:
+//
+//   0   f64  mod        main revision of the newest record
+//   8   f64  created    create revision of a living key; 0 when deleted
+//   16  f64  version    0 when deleted
+//   24  u32  page       number of the page with the newest record
+//   28  u32  offset     of the record in that page
+//   32  u32  sub        sub revision of the newest record
+//   36  u32  older      name of the list of earlier revisions; 0 for most keys, which have none
+
+const rowDoubles = 5;
+const rowWords = 10;
+const modAt = 0;
+const createdAt = 1;
+const versionAt = 2;
+const pageAt = 6;
+const offsetAt = 7;
+const subAt = 8;
+const olderAt = 9;
+
+/** 320 KiB a chunk: large enough that malloc maps it separately, so that only the pages in use take memory. */
+const chunkShift = 13;
+const chunkRows = 1 << chunkShift;
+const chunkBytes = chunkRows * rowDoubles * 8;
+const rowMask = chunkRows - 1;
+
+/** A row's number. Rows of removed entries are reused. */
+export type EntryId = number;
+
+/** A record just appended. */
+export interface Appended {
+  readonly page: Page;
+  readonly offset: number;
+  readonly main: number;
+  readonly sub: number;
+}
+
+/** Create revision and version of a put; both 0 for a tombstone. */
+export interface Made {
+  readonly created: number;
+  readonly version: number;
+}
+
+export class EntryTable {
+  /** Two views of the same memory. */
+  readonly #doubles: Float64Array[] = [];
+  readonly #words: Uint32Array[] = [];
+  readonly #older = new OlderLists();
+  #free: EntryId[] = [];
+  #rows = 0;
+
+  add(written: Appended, made: Made): EntryId {
+    const id = this.#free.pop() ?? this.#rows++;
+    if (id >>> chunkShift === this.#doubles.length) this.#addChunk(new ArrayBuffer(chunkBytes));
+    this.#write(id, written, made);
+    return id;
+  }
+
+  #addChunk(memory: ArrayBuffer): void {
+    this.#doubles.push(new Float64Array(memory));
+    this.#words.push(new Uint32Array(memory));
+  }
+
+  async save(to: BlockWriter): Promise<void> {
+    await to.numbers([this.#rows]);
+    await to.numbers(this.#free);
+    for (const [n, chunk] of this.#words.entries()) {
+      to.memory(chunk.subarray(0, rowWords * (this.#rows - n * chunkRows)));
+    }
+    await this.#older.save(to);
+  }
+
+  /** Replaces the whole content. */
+  async restore(from: BlockReader): Promise<void> {
+    const [rows] = await from.numbers();
+    this.#rows = rows!;
+    this.#free = await from.numbers();
+    this.#doubles.length = 0;
+    this.#words.length = 0;
+    while (this.#words.length * chunkRows < this.#rows) this.#addChunk(from.memory(chunkBytes));
+    await this.#older.restore(from);
+  }
+
+  /** Adds a newer record; the current one becomes an earlier revision. */
+  supersede(id: EntryId, written: Appended, made: Made): void {
+    this.#makeOlder(id, written.main, written.sub);
+    this.#write(id, written, made);
+  }
+
+  /** Like `supersede`, with the record of another row, which is removed. */
+  absorb(id: EntryId, newer: EntryId): void {
+    this.#makeOlder(id, this.mod(newer), this.sub(newer));
+    const from = (newer & rowMask) * rowWords;
+    const row = (id & rowMask) * rowWords;
+    const source = this.#words[newer >>> chunkShift]!;
+    const words = this.#words[id >>> chunkShift]!;
+    for (let at = 0; at < olderAt; at++) words[row + at] = source[from + at]!;
+    this.remove(newer);
+  }
+
+  #makeOlder(id: EntryId, nextMain: number, nextSub: number): void {
+    const mod = this.mod(id);
+    const sub = this.sub(id);
+    assert(mod < nextMain || (mod === nextMain && sub < nextSub), "a key's revisions only grow");
+    const packed = packOlder(sub, this.version(id) === 0);
+    const words = this.#words[id >>> chunkShift]!;
+    const at = (id & rowMask) * rowWords + olderAt;
+    const name = words[at]!;
+    const lists = this.#older;
+    words[at] = name === 0 ? lists.addOne(mod, packed) : lists.push(name, mod, packed);
+  }
+
+  remove(id: EntryId): void {
+    this.setOlder(id, undefined);
+    this.#free.push(id);
+  }
+
+  #write(id: EntryId, { page, offset, main, sub }: Appended, { created, version }: Made): void {
+    const doubles = this.#doubles[id >>> chunkShift]!;
+    const row = (id & rowMask) * rowDoubles;
+    doubles[row + modAt] = main;
+    doubles[row + createdAt] = created;
+    doubles[row + versionAt] = version;
+    this.move(id, page, offset);
+    this.#words[id >>> chunkShift]![(id & rowMask) * rowWords + subAt] = sub;
+  }
+
+  /** Updates where the newest record is. */
+  move(id: EntryId, page: Page, offset: number): void {
+    const words = this.#words[id >>> chunkShift]!;
+    const row = (id & rowMask) * rowWords;
+    words[row + pageAt] = page.number;
+    words[row + offsetAt] = offset;
+  }
+
+  mod(id: EntryId): number {
+    return this.#doubles[id >>> chunkShift]![(id & rowMask) * rowDoubles + modAt]!;
+  }
+
+  created(id: EntryId): number {
+    return this.#doubles[id >>> chunkShift]![(id & rowMask) * rowDoubles + createdAt]!;
+  }
+
+  version(id: EntryId): number {
+    return this.#doubles[id >>> chunkShift]![(id & rowMask) * rowDoubles + versionAt]!;
+  }
+
+  pageNumber(id: EntryId): number {
+    return this.#words[id >>> chunkShift]![(id & rowMask) * rowWords + pageAt]!;
+  }
+
+  offset(id: EntryId): number {
+    return this.#words[id >>> chunkShift]![(id & rowMask) * rowWords + offsetAt]!;
+  }
+
+  sub(id: EntryId): number {
+    return this.#words[id >>> chunkShift]![(id & rowMask) * rowWords + subAt]!;
+  }
+
+  /** Whether the newest record has this revision. */
+  isAt(id: EntryId, main: number, sub: number): boolean {
+    return this.mod(id) === main && this.sub(id) === sub;
+  }
+
+  /** Earlier revisions, if there are any. */
+  older(id: EntryId): readonly number[] | undefined {
+    const name = this.#words[id >>> chunkShift]![(id & rowMask) * rowWords + olderAt]!;
+    return name === 0 ? undefined : this.#older.get(name);
+  }
+
+  /** @param older owned by the table from now on */
+  setOlder(id: EntryId, older: number[] | undefined): void {
+    const words = this.#words[id >>> chunkShift]!;
+    const at = (id & rowMask) * rowWords + olderAt;
+    const before = words[at]!;
+    if (before !== 0) this.#older.remove(before);
+    words[at] = older === undefined ? 0 : this.#older.add(older);
+  }
+}
+
+/** A record of a page in memory. One object is reused for all of them, as there are millions. */
+export class GatheredRecord implements Appended, RecordHead {
+  readonly page: Page;
+  offset = 0;
+  main = 0;
+  sub = 0;
+  keyStart = 0;
+  keyEnd = 0;
+  created = 0;
+  version = 0;
+
+  constructor(page: Page) {
+    this.page = page;
+  }
+}

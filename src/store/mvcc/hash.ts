@@ -1,0 +1,293 @@
+import { crc32c } from "../../platform/base/index.ts";
+import { type Backend, type Bucket, buckets } from "../backend/index.ts";
+import type { EntryId, EntryTable } from "./entry-table.ts";
+import { CompactedError, FutureRevisionError, RevisionPairError } from "./errors.ts";
+import { type History, RevisionMarks } from "./history.ts";
+import { entryOf, isStale, type KeyIndex } from "./key-index.ts";
+import { readPutHead, readTombstone } from "./key-value.ts";
+import { finishedCompactKey, scheduledCompactKey } from "./load.ts";
+import { olderAt, olderIsTombstone, olderRevision } from "./older-lists.ts";
+import {
+  type Page,
+  recordEnd,
+  recordIsTombstone,
+  recordMain,
+  recordPayloadStart,
+  recordSub,
+} from "./page.ts";
+import type { PageCache } from "./page-cache.ts";
+import {
+  emptyStoreRevision,
+  etcdRevisionBytes,
+  neverCompacted,
+  type Revision,
+  readEtcdRevision,
+  tombstoneMark,
+  writeEtcdRevision,
+} from "./revision.ts";
+import type { Slicer } from "./slicer.ts";
+import type { Key, KeyValueHash } from "./store-contract.ts";
+
+// etcd's hashes are CRC-32C over its bbolt pairs as bytes. A record's pair is the revision key (main u64 BE, `_`, sub u64 BE,
+// and `t` for a tombstone) and the encoded KeyValue.
+
+interface HashTarget {
+  readonly index: KeyIndex;
+  readonly history: History;
+  readonly cache: PageCache;
+  readonly slicer: Slicer;
+}
+
+interface HashedRange {
+  /** Hashes records up to this revision. */
+  readonly revision: number;
+  /** Records at or below it count only if a reader at `revision` sees them. */
+  readonly compactRevision: number;
+  /**
+   * Whether a tombstone exactly at `revision` counts as kept. Compaction keeps it, a plain HashKV does not; it matters only
+   * if nothing else is kept, as etcd then skips nothing.
+   */
+  readonly keepsTombstone: boolean;
+}
+
+/** HashKV. Compaction must not remove anything while it runs. */
+export async function hashRecords(target: HashTarget, range: HashedRange): Promise<number> {
+  const skipped = await superseded(target, range);
+  const { pages } = target.history;
+  const scratch = Buffer.alloc(etcdRevisionBytes + 1);
+  let crc = crc32c(0, Buffer.from("key"));
+  for (let place = 0; place < pages.length; place++) {
+    const page = pages[place]!;
+    if (page.firstMain > range.revision) break;
+    const lease = page.bytes === undefined ? await target.cache.load([page]) : undefined;
+    crc = hashPage(crc, page, { range, skipped: skipped?.of(page) ?? [], scratch });
+    lease?.release();
+    if (target.slicer.isDue) await target.slicer.pause();
+  }
+  return crc;
+}
+
+function hashPage(
+  crc: number,
+  page: Page,
+  of: {
+    readonly range: HashedRange;
+    readonly skipped: readonly Revision[];
+    readonly scratch: Buffer;
+  },
+): number {
+  const bytes = page.bytes!;
+  const { range, skipped, scratch } = of;
+  let next = 0;
+  let end = 0;
+  for (let offset = 0; offset < page.byteLength; offset = end) {
+    end = recordEnd(bytes, offset);
+    const main = recordMain(bytes, offset);
+    const sub = recordSub(bytes, offset);
+    if (main > range.revision) break;
+    const skip = skipped[next];
+    if (skip !== undefined && skip.main === main && skip.sub === sub) {
+      next++;
+      continue;
+    }
+    const isTombstone = recordIsTombstone(bytes, offset);
+    // Old members removed it during the compaction, new ones keep it: neither hash includes it.
+    if (isTombstone && main === range.compactRevision) continue;
+    crc = hashRecord(crc, { main, sub, isTombstone, scratch });
+    crc = crc32c(crc, bytes, recordPayloadStart(offset), end);
+  }
+  return crc;
+}
+
+function hashRecord(
+  crc: number,
+  record: Revision & { readonly isTombstone: boolean; readonly scratch: Buffer },
+): number {
+  const { scratch } = record;
+  writeEtcdRevision(scratch, record, 0);
+  scratch[etcdRevisionBytes] = tombstoneMark;
+  return crc32c(crc, scratch, 0, etcdRevisionBytes + (record.isTombstone ? 1 : 0));
+}
+
+/** Records at or below the compact revision that a reader at `range.revision` cannot see; undefined if it sees no key. */
+async function superseded(
+  { index, history, slicer }: HashTarget,
+  range: HashedRange,
+): Promise<RevisionMarks | undefined> {
+  const skipped = new RevisionMarks(history);
+  let kept = 0;
+  for (let from: Key | undefined = ""; from !== undefined; ) {
+    const run = index.numbersFrom(from);
+    for (const number of run.numbers) {
+      // All records of a settled entry are kept: it matters only until some kept record has been found.
+      if (kept > 0 && !isStale(number)) continue;
+      kept += markSkipped(index.table, entryOf(number), { range, skipped });
+    }
+    if (slicer.isDue) await slicer.pause();
+    from = run.next;
+  }
+  return kept === 0 ? undefined : skipped;
+}
+
+/** Marks the key's records to leave out; returns 1 if one is kept, otherwise 0. */
+function markSkipped(
+  table: EntryTable,
+  id: EntryId,
+  { range, skipped }: { readonly range: HashedRange; readonly skipped: RevisionMarks },
+): number {
+  const { revision, compactRevision, keepsTombstone } = range;
+  const older = table.older(id) ?? [];
+  const mod = table.mod(id);
+  const isNewest = mod <= revision;
+  const seen = isNewest ? older.length : olderAt(older, revision);
+  if (seen < 0) return 0;
+  const seenMain = isNewest ? mod : older[seen]!;
+  const isTombstone = isNewest ? table.version(id) === 0 : olderIsTombstone(older, seen);
+  for (let place = 0; place < seen && older[place]! <= compactRevision; place += 2) {
+    const { main, sub } = olderRevision(older, place);
+    skipped.add(main, sub);
+  }
+  if (!isTombstone) return 1;
+  if (seenMain <= compactRevision) {
+    const sub = isNewest ? table.sub(id) : olderRevision(older, seen).sub;
+    skipped.add(seenMain, sub);
+  }
+  return keepsTombstone && seenMain === revision ? 1 : 0;
+}
+
+/** These differ between members and are left out of Maintenance.Hash. */
+const memberOwnKeys: ReadonlySet<string> = new Set(["consistent_index", "term"]);
+
+/** Maintenance.Hash: every bucket's name and pairs, in order. */
+export async function hashBuckets(target: HashTarget, backend: Backend): Promise<number> {
+  let crc = 0;
+  for (const bucket of buckets) {
+    crc =
+      bucket === "key" ? await hashKeyBucket(target, crc) : await hashBucket(backend, bucket, crc);
+  }
+  return crc;
+}
+
+async function hashKeyBucket(target: HashTarget, before: number): Promise<number> {
+  const scratch = Buffer.alloc(etcdRevisionBytes + 1);
+  const range = { revision: Number.MAX_SAFE_INTEGER, compactRevision: -1, keepsTombstone: false };
+  const { pages } = target.history;
+  let crc = crc32c(before, Buffer.from("key"));
+  for (let place = 0; place < pages.length; place++) {
+    const page = pages[place]!;
+    const lease = page.bytes === undefined ? await target.cache.load([page]) : undefined;
+    crc = hashPage(crc, page, { range, skipped: [], scratch });
+    lease?.release();
+    if (target.slicer.isDue) await target.slicer.pause();
+  }
+  return crc;
+}
+
+async function hashBucket(backend: Backend, bucket: Bucket, before: number): Promise<number> {
+  let crc = crc32c(before, Buffer.from(bucket));
+  for await (const chunk of backend.entries(bucket)) {
+    for (const { key, value } of chunk) {
+      if (bucket === "meta" && memberOwnKeys.has(key.toString("latin1"))) continue;
+      crc = crc32c(crc32c(crc, key), value);
+    }
+  }
+  return crc;
+}
+
+// HashKV of a store in etcd's own form: the rule above over the pairs of bucket `key`, without an index.
+
+interface Pair {
+  readonly key: Buffer;
+  readonly value: Buffer;
+}
+
+export interface HashedPairs {
+  /** Iterates over bucket `key` from its beginning, with the same pairs at every call. */
+  pairs(): AsyncIterable<readonly Pair[]>;
+  /** Reads from bucket `meta`. */
+  meta(key: Buffer): Buffer | undefined;
+}
+
+interface PairRecord extends Revision {
+  readonly isTombstone: boolean;
+}
+
+/**
+ * Hash of the history up to `revision` (0: the newest). Keys are held in memory, values are not.
+ * @throws {RevisionPairError} if a pair is not one that a store writes
+ * @throws {CompactedError | FutureRevisionError} if the revision is compacted, or does not exist yet
+ */
+export async function hashRevisionPairs(
+  source: HashedPairs,
+  revision: number,
+): Promise<KeyValueHash> {
+  const compactRevision = compactRevisionOf(source);
+  const currentRevision = Math.max(await lastRevision(source), compactRevision, emptyStoreRevision);
+  const hashRevision = revision === 0 ? currentRevision : revision;
+  if (hashRevision < compactRevision) throw new CompactedError(hashRevision, compactRevision);
+  if (hashRevision > currentRevision) throw new FutureRevisionError(hashRevision, currentRevision);
+  const seen = compactRevision > 0 ? await seenAt(source, hashRevision) : new Map();
+  const keepsAny = [...seen.values()].some(({ isTombstone }) => !isTombstone);
+  let hash = crc32c(0, Buffer.from("key"));
+  for await (const pairs of source.pairs()) {
+    for (const { key, value } of pairs) {
+      const record = recordOf(key);
+      if (record.main > hashRevision) break;
+      if (record.main <= compactRevision) {
+        // Old members removed it during the compaction, new ones keep it: neither hash includes it.
+        if (record.isTombstone && record.main === compactRevision) continue;
+        if (keepsAny && !isKept(record, seen.get(nameOf(key, value, record))!)) continue;
+      }
+      hash = crc32c(crc32c(hash, key), value);
+    }
+  }
+  return { hash, hashRevision, compactRevision, currentRevision };
+}
+
+function compactRevisionOf({ meta }: HashedPairs): number {
+  const revisions = [scheduledCompactKey, finishedCompactKey].map((key) => {
+    const value = meta(key);
+    if (value === undefined) return neverCompacted;
+    const revision = readEtcdRevision(value);
+    if (revision === undefined) throw new RevisionPairError("its value is no revision", key);
+    return revision.main;
+  });
+  return Math.max(...revisions);
+}
+
+async function lastRevision({ pairs }: HashedPairs): Promise<number> {
+  let last = 0;
+  for await (const some of pairs()) last = recordOf(some.at(-1)!.key).main;
+  return last;
+}
+
+async function seenAt({ pairs }: HashedPairs, revision: number): Promise<Map<string, PairRecord>> {
+  const seen = new Map<string, PairRecord>();
+  for await (const some of pairs()) {
+    for (const { key, value } of some) {
+      const record = recordOf(key);
+      if (record.main > revision) return seen;
+      seen.set(nameOf(key, value, record), record);
+    }
+  }
+  return seen;
+}
+
+function isKept(record: PairRecord, newest: PairRecord): boolean {
+  return !newest.isTombstone && newest.main === record.main && newest.sub === record.sub;
+}
+
+function recordOf(key: Buffer): PairRecord {
+  const isTombstone = key.length === etcdRevisionBytes + 1 && key.at(-1) === tombstoneMark;
+  const revision = readEtcdRevision(isTombstone ? key.subarray(0, etcdRevisionBytes) : key);
+  if (revision === undefined) throw new RevisionPairError("its key is no revision", key);
+  return { ...revision, isTombstone };
+}
+
+function nameOf(key: Buffer, value: Buffer, { isTombstone }: PairRecord): string {
+  if (value.length === 0 && !isTombstone) return "";
+  const payload = { bytes: value, start: 0, end: value.length };
+  const name = isTombstone ? readTombstone(payload) : readPutHead(payload)?.key;
+  if (name === undefined) throw new RevisionPairError("its value is no KeyValue", key);
+  return name;
+}

@@ -1,0 +1,47 @@
+import type { Clock } from "../../platform/base/index.ts";
+
+/** How long background work may hold the event loop; the second value is for work with the lowest priority. */
+const sliceMs = 5;
+export const thinSliceMs = 1;
+
+/** Cuts long work into slices: call `pause` wherever the work can be interrupted. */
+export class Slicer {
+  readonly #clock: Clock;
+  readonly #sliceMs: number;
+  #startedMs: number;
+  #endRest: (() => void) | undefined;
+  #isHurried = false;
+
+  constructor(clock: Clock, heldMs: number = sliceMs) {
+    this.#clock = clock;
+    this.#sliceMs = heldMs;
+    this.#startedMs = clock.monotonicMs();
+  }
+
+  /** Check this before awaiting `pause`, which costs a turn of the microtask queue even if there is time left. */
+  get isDue(): boolean {
+    return this.#clock.monotonicMs() - this.#startedMs >= this.#sliceMs;
+  }
+
+  async pause(): Promise<void> {
+    await this.#clock.yield();
+    this.#startedMs = this.#clock.monotonicMs();
+  }
+
+  /** A longer pause, for work that must stay in the background. */
+  async rest(restMs: number): Promise<void> {
+    if (restMs <= 0 || this.#isHurried) return this.pause();
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const timer = this.#clock.after(restMs, resolve);
+    this.#endRest = resolve;
+    await promise;
+    timer.cancel();
+    this.#startedMs = this.#clock.monotonicMs();
+  }
+
+  /** Ends the current rest, and skips all later ones. */
+  hurry(): void {
+    this.#isHurried = true;
+    this.#endRest?.();
+  }
+}

@@ -1,0 +1,278 @@
+import type { Clock } from "../../platform/base/index.ts";
+import type { Backend } from "../backend/index.ts";
+import type { PageLease, PageRef } from "./page.ts";
+
+/**
+ * Keys are latin1 strings, one char per byte (`buffer.latin1Slice()`): they sort like the bytes, and V8 stores them with one
+ * byte per char. Never empty.
+ */
+export type Key = string;
+
+/** Where a range ends: "" means only the one key, "\0" means no end (all keys >= key), anything else is exclusive. */
+export type RangeEnd = string;
+export const singleKey: RangeEnd = "";
+export const openEnd: RangeEnd = "\0";
+
+/**
+ * An encoded mvccpb.KeyValue at `bytes[start..end)`, exactly as upstream etcd marshals it: fields 1 key, 2 create_revision,
+ * 3 mod_revision, 4 version, 5 value, 6 lease, zero fields left out. A tombstone holds the key only. The bytes never
+ * change and stay valid as long as they are held (they share a page of up to 64 KiB with their neighbours).
+ */
+export interface Payload {
+  readonly bytes: Buffer;
+  readonly start: number;
+  readonly end: number;
+}
+
+export interface RangeQuery {
+  readonly key: Key;
+  readonly end: RangeEnd;
+  /** 0 or less: the current revision. */
+  readonly revision: number;
+  /** Maximum number of payloads to return; 0 or less: all. Does not affect `count`. */
+  readonly limit: number;
+  readonly countOnly: boolean;
+}
+
+/** Nothing was done: these pages must be loaded first, see `Store.load`. */
+export interface Missing {
+  readonly kind: "missing";
+  readonly pages: readonly PageRef[];
+}
+
+export function isMissing(result: unknown): result is Missing {
+  return (
+    typeof result === "object" && result !== null && "kind" in result && result.kind === "missing"
+  );
+}
+
+export interface Found {
+  readonly kind: "found";
+  /** The store's revision as the reader sees it, for the response header. */
+  readonly revision: number;
+  /** Number of keys alive in the range at the requested revision, whatever the limit. */
+  readonly count: number;
+  /** In key order, min(limit, count) of them; none with `countOnly`. */
+  readonly payloads: readonly Payload[];
+}
+
+/** One put or delete, as recorded in the history. */
+export interface Change {
+  readonly kind: "put" | "delete";
+  readonly key: Key;
+  readonly main: number;
+  readonly sub: number;
+  /** A put whose create_revision is its own revision (etcd's IsCreate): it has no previous pair. */
+  readonly isCreate: boolean;
+  /** For a delete a KeyValue with only the key: the event's kv adds mod_revision = `main`. */
+  readonly payload: Payload;
+}
+
+export interface ChangesLimits {
+  /** Maximum number of main revisions to return. */
+  readonly revisionsMax: number;
+  /** Stops after the revision that reaches this many payload bytes, with some more for each change; one revision is always returned whole. */
+  readonly bytesMax: number;
+}
+
+export interface ChangesFound {
+  readonly kind: "found";
+  /** In revision order; a revision is never split. */
+  readonly changes: readonly Change[];
+  /** Where to continue: all changes of lower revisions have been returned. `current + 1` at the end. */
+  readonly next: number;
+}
+
+/** The state of a key, from the index alone (no page is touched). */
+export interface KeyState {
+  readonly createRevision: number;
+  readonly modRevision: number;
+  readonly version: number;
+}
+
+/**
+ * The one write transaction. Its reads see its own writes; all other reads see the revision before, until `end`. A caller that
+ * awaits something before `end` must keep the backend from committing half of it (`Backend.hold`).
+ * A read that returns `Missing` is repeated after `Store.load`; the transaction stays open meanwhile.
+ */
+export interface WriteTxn {
+  /** The store's revision after the transaction: current + 1 once something is written. For inner response headers. */
+  readonly revision: number;
+  /** `value` is copied. Attaching and detaching leases is up to the lessor. */
+  put(key: Key, value: Uint8Array, lease: bigint): void;
+  /** Writes a tombstone for each live key of the range, in order, at most `keysMax`. @default all of them */
+  deleteRange(key: Key, end: RangeEnd, keysMax?: number): Deleted;
+  /** Checks `query.revision` against the state before the txn. @throws {CompactedError | FutureRevisionError} */
+  range(query: RangeQuery): Found | Missing;
+  /** The same in steps, without a count: at most `pairsMax` pairs, and a few megabytes. */
+  rangeStep(query: RangeQuery, pairsMax: number): RangeStep | Missing;
+  /** The live key's state, including this transaction's writes; undefined if there is none. */
+  state(key: Key): KeyState | undefined;
+  /** Makes the writes the store's newest revision. A txn that wrote nothing uses none. */
+  end(): WriteResult;
+}
+
+export interface RangeStep {
+  readonly payloads: readonly Payload[];
+  /** Where the next step starts; undefined at the end of the range. */
+  readonly nextKey: Key | undefined;
+}
+
+export interface Deleted {
+  readonly keys: readonly Key[];
+  /** The range's next living key, where to continue deleting; undefined: there is none. */
+  readonly next: Key | undefined;
+}
+
+/** Key range of changes that are too many to list, both ends included. They are in the history. */
+export interface ChangedSpan {
+  readonly first: Key;
+  readonly last: Key;
+}
+
+/** If a transaction makes more changes, they are not listed: readers find them in the history. */
+export const listedChangesMax = 10_000;
+
+export interface WriteResult {
+  readonly revision: number;
+  /** In order; empty if nothing was written, or if there is a `span`. */
+  readonly changes: readonly Change[];
+  /** Set if there are more than `listedChangesMax` changes. */
+  readonly span: ChangedSpan | undefined;
+}
+
+/** Reads a range at one revision in slices, leaving the event loop free in between. */
+export interface Cursor {
+  readonly revision: number;
+  /**
+   * Up to `recordsMax` further payloads in key order, [] at the end. Stops after the payload that reaches `bytesMax` bytes, and
+   * reads no more pages at a time than that (and one).
+   */
+  next(recordsMax: number, bytesMax?: number): Promise<readonly Payload[]>;
+  /** Must be called: while a cursor is open, compaction does not remove what it may still read. */
+  close(): void;
+}
+
+export interface KeyValueHash {
+  readonly hash: number;
+  /** The revision that was hashed. */
+  readonly hashRevision: number;
+  /** The compact revision the hash was computed with: -1 when never compacted. */
+  readonly compactRevision: number;
+  /** The store's revision at the time of the request, for the response header. */
+  readonly currentRevision: number;
+}
+
+export interface CompactionResult {
+  readonly compactRevision: number;
+  readonly removedRecords: number;
+  readonly removedBytes: number;
+}
+
+/** An image of the index, to be finished together with the pages it belongs to. */
+export interface IndexImage {
+  /** Call this once, when the pages are final. undefined: something was compacted meanwhile. */
+  finish(): readonly Buffer[] | undefined;
+}
+
+export interface Store {
+  readonly currentRevision: number;
+  /** -1 when never compacted. */
+  readonly compactRevision: number;
+  /**
+   * Bytes of the key space as stored, including records waiting for compaction. The other buckets are not counted: they
+   * are small in comparison.
+   */
+  readonly sizeBytes: number;
+  /** The same number: compaction frees space page by page, there is no free space inside the store. */
+  readonly sizeInUseBytes: number;
+  /** Living keys. */
+  readonly keyCount: number;
+
+  write(): WriteTxn;
+  /** Resolves when no write is in progress; undefined if there is none now. */
+  whenWritten(): Promise<void> | undefined;
+  /** @throws {CompactedError | FutureRevisionError} */
+  range(query: RangeQuery): Found | Missing;
+  /** The live key's state at the current revision. "changing": a write in progress has changed it. */
+  state(key: Key): KeyState | "changing" | undefined;
+  /** The pair of a key at a revision (for prev_kv: mod_revision - 1); undefined if absent, deleted or compacted. */
+  at(key: Key, revision: number): Payload | undefined | Missing;
+  /** All changes with main >= revision. @throws {CompactedError} if revision < compact revision. */
+  changesFrom(revision: number, limits: ChangesLimits): ChangesFound | Missing;
+  /** @throws {CompactedError | FutureRevisionError} */
+  cursor(query: RangeQuery): Cursor;
+
+  /** Pages these queries need that are not in memory; mostly []. Queries that must fail need none. */
+  missingFor(queries: readonly RangeQuery[]): readonly PageRef[];
+  /** Loads the pages and keeps them in memory until the lease is released. */
+  load(pages: readonly PageRef[]): Promise<PageLease>;
+  /** Calls `attempt` until all its pages are loaded; they stay in memory meanwhile. */
+  whenLoaded<T>(attempt: () => T | Missing): Promise<T>;
+
+  /** Calls the listener at the end of each txn that wrote something, in revision order. Returns an unsubscribe function. */
+  onChanges(listener: (written: WriteResult) => void): () => void;
+
+  /**
+   * Makes `revision` the compact revision: reads below it fail from now on. `runCompaction` removes the data.
+   * @throws {CompactedError} if revision <= compact revision @throws {FutureRevisionError} if revision > current
+   */
+  compact(revision: number): void;
+  /** Removes what is compacted, in slices. Resolves at once if there is nothing to do; calls join a running one. */
+  runCompaction(): Promise<CompactionResult>;
+  /** True from `compact` (or a restart in the middle) until `runCompaction` has finished. */
+  readonly isCompactionPending: boolean;
+
+  /**
+   * Hash of the history up to `revision` (0: current); for one of `compactionHashes`, the hash before that compaction.
+   * @throws {CompactedError | FutureRevisionError}
+   */
+  hashKv(revision: number): Promise<KeyValueHash>;
+  /** Hash over all buckets: Maintenance.Hash. */
+  hashAll(): Promise<number>;
+  /** Remembered hashes of the latest compactions, newest first, at most 10. */
+  readonly compactionHashes: readonly KeyValueHash[];
+
+  /**
+   * The serialized index, for opening the pages of this store elsewhere without reading most of them. Made in slices while the
+   * store stays in use. undefined: it is larger than `bytesMax`, or something is being compacted.
+   */
+  imageIndex(bytesMax: number): Promise<IndexImage | undefined>;
+
+  /**
+   * The index as it is in memory, for the next time this store is opened. Call it after `close` and the last commit, before the
+   * backend is closed. undefined: a compaction is unfinished, or a page was found damaged, so that all pages must be read next
+   * time.
+   */
+  saveIndex(): Promise<readonly Buffer[] | undefined>;
+
+  /** Changes how many page bytes are kept in memory; see `StoreOptions`. */
+  limitPageCache(bytesMax: number): void;
+
+  /** Stops background work. The caller must commit and close the backend. */
+  close(): Promise<void>;
+}
+
+export interface StoreOptions {
+  readonly backend: Backend;
+  readonly clock: Clock;
+  /** Page bytes kept in memory; other pages are read from the backend again. @default 1 GiB */
+  readonly pageCacheBytesMax?: number;
+  /** etcd's --experimental-compaction-batch-limit: records examined between two pauses. @default 1000 */
+  readonly compactionBatchRecords?: number;
+  /** etcd's --experimental-compaction-sleep-interval. @default 10 */
+  readonly compactionPauseMs?: number;
+  /** From the store that the pages come from, see `Store.imageIndex`: avoids reading most pages. @default all are read */
+  readonly indexImage?: Buffer | undefined;
+  /** The result of `Store.saveIndex` of this same store: most pages are then read on demand. Takes precedence. */
+  readonly savedIndex?: readonly Buffer[] | undefined;
+  /** Called if the image or saved index was refused, so that all pages are read. */
+  readonly onIndexImageRefused?: (reason: Error) => void;
+  /** Called regularly while the index is rebuilt, and once at the end. */
+  readonly onLoadProgress?: (progress: LoadProgress) => void;
+}
+
+export interface LoadProgress {
+  readonly records: number;
+  readonly bytes: number;
+}

@@ -1,0 +1,69 @@
+// Decides which members a snapshot contains. Upstream etcd up to 3.5 uses the v2 tree in the snapshot, from 3.6 on the buckets
+// of the store that comes with it, and either may be outdated. The one that matches the configuration of the consensus core is
+// right.
+import { idText, type Logger } from "../../platform/base/index.ts";
+import type { ConfState, Snapshot } from "../../raft/index.ts";
+import {
+  decodeV2State,
+  MembershipFormatError,
+  type MembershipStore,
+  type V2State,
+} from "../membership/index.ts";
+import { SnapshotRefusedError } from "./errors.ts";
+
+/**
+ * Corrects the membership found in the snapshot's store by the snapshot's v2 tree if necessary.
+ * @throws {SnapshotRefusedError} if neither contains any member
+ */
+export function adoptMembers(
+  membership: MembershipStore,
+  snapshot: Snapshot,
+  logger: Logger,
+): void {
+  const configured = idsOf(snapshot.metadata.confState);
+  const tree = readTree(snapshot, logger);
+  const isStoreRight = agrees(membership.members(), configured);
+  if (tree !== undefined && !isStoreRight) {
+    const isStoreEmpty = membership.members().length === 0;
+    if (isStoreEmpty || agrees(tree.members, configured)) takeFrom(tree, membership);
+  }
+  const members = membership.members();
+  if (members.length === 0) throw new SnapshotRefusedError("it names no members");
+  if (agrees(members, configured)) return;
+  logger.warn("the snapshot's members are not those of its configuration", {
+    members: members.map(({ id }) => idText(id)),
+    configuration: [...configured].map(idText),
+  });
+}
+
+function idsOf({ voters, learners, votersOutgoing }: ConfState): ReadonlySet<bigint> {
+  return new Set([...voters, ...learners, ...votersOutgoing]);
+}
+
+function agrees(members: readonly { readonly id: bigint }[], ids: ReadonlySet<bigint>): boolean {
+  return members.length === ids.size && members.every(({ id }) => ids.has(id));
+}
+
+function readTree({ data }: Snapshot, logger: Logger): V2State | undefined {
+  try {
+    return decodeV2State(data);
+  } catch (error) {
+    if (!(error instanceof MembershipFormatError)) throw error;
+    logger.warn("the snapshot's v2 tree cannot be read", { error: error.message });
+    return undefined;
+  }
+}
+
+/** Members that are not in the tree were removed, and stay removed. */
+function takeFrom(tree: V2State, membership: MembershipStore): void {
+  const kept = new Set(tree.members.map(({ id }) => id));
+  const gone = membership.members().filter(({ id }) => !kept.has(id));
+  for (const id of [...gone.map((member) => member.id), ...tree.removedIds]) {
+    membership.applyConfiguration({ kind: "remove", id });
+  }
+  for (const member of tree.members) membership.applyConfiguration({ kind: "add", member });
+  const { clusterVersion: version } = tree;
+  if (version !== undefined && membership.clusterVersion === undefined) {
+    membership.applyCluster({ kind: "version", version });
+  }
+}

@@ -1,0 +1,146 @@
+// Fills an empty backend from a store in a bbolt file, which may have come with a snapshot from an appliance or an upstream member.
+// All pairs of buckets that exist here are kept, known or not, except those created anew: the index, and the configuration,
+// which belongs to the consensus core.
+
+import type { Clock, Logger } from "../../platform/base/index.ts";
+import type { SnapshotMetadata } from "../../raft/index.ts";
+import type { BoltFile, BoltPair } from "../backend/bolt/index.ts";
+import { type Backend, type Bucket, storedBuckets } from "../backend/index.ts";
+import { createPairImporter, Slicer } from "../mvcc/index.ts";
+import { SnapshotRefusedError } from "./errors.ts";
+import { indexKey, ownMetaKeys, readMeta, v2PlaceKey } from "./file-meta.ts";
+import { importBatchBytes } from "./limits.ts";
+
+export interface StoreImport {
+  readonly file: BoltFile;
+  /** The snapshot's position in the log. */
+  readonly metadata: Pick<SnapshotMetadata, "index" | "term">;
+  /** The log is not the one that the file belongs to: the file's own position is ignored. */
+  readonly isNewLog?: boolean;
+  /** Buckets to leave out. */
+  readonly leftOut?: readonly Bucket[];
+  /** Must be empty. */
+  readonly backend: Backend;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** What a pair counts in a batch besides its bytes. */
+const pairOverheadBytes = 64;
+/** Every store of etcd has these. */
+const neededBuckets = ["key", "meta"] as const;
+
+/**
+ * Everything is durable when it resolves, with the snapshot's index.
+ * @throws {SnapshotRefusedError | BoltError | RevisionPairError} if the file is damaged, or not the store of that index
+ */
+export async function importStore(parts: StoreImport): Promise<void> {
+  const { file, metadata, backend, isNewLog = false } = parts;
+  const names = await bucketsOf(parts);
+  const meta = await readMeta(file);
+  if (!isNewLog) checkIndex(meta.get(indexKey), metadata.index);
+  const writer = new SlicedWriter(parts);
+  for (const name of names) {
+    if (name === "key") await importKeys(parts, { meta, writer });
+    else if (name === "v2store") await importV2(parts, { meta, writer });
+    else for await (const pairs of file.pairs(name)) await writer.copy(name, pairs);
+  }
+  backend.setConsistentIndex({ index: metadata.index, term: metadata.term });
+  await backend.commit({ sync: true });
+}
+
+async function bucketsOf({ file, logger, leftOut = [] }: StoreImport): Promise<Bucket[]> {
+  const found = await file.bucketNames();
+  for (const needed of neededBuckets) {
+    if (!found.includes(needed))
+      throw new SnapshotRefusedError(`its store has no bucket ${needed}`);
+  }
+  const known: ReadonlySet<string> = new Set(storedBuckets);
+  const unknown = found.filter((name) => !known.has(name));
+  if (unknown.length > 0) {
+    logger.warn("the snapshot's store has buckets that are unknown here and left out", {
+      buckets: unknown,
+    });
+  }
+  return storedBuckets.filter((name) => found.includes(name) && !leftOut.includes(name));
+}
+
+/** Upstream members do not count entries that leave the store unchanged, so theirs may be lower; absent: nothing was stored. */
+function checkIndex(stored: Buffer | undefined, snapshotIndex: number): void {
+  if (stored === undefined) return;
+  if (stored.length !== 8)
+    throw new SnapshotRefusedError(`its store's ${indexKey} has not 8 bytes`);
+  const index = stored.readBigUInt64BE();
+  if (index <= BigInt(snapshotIndex)) return;
+  throw new SnapshotRefusedError(
+    `its store is at index ${index}, behind which the snapshot's ${snapshotIndex} lies`,
+  );
+}
+
+async function importKeys(
+  { file }: StoreImport,
+  { meta, writer }: { readonly meta: ReadonlyMap<string, Buffer>; readonly writer: SlicedWriter },
+): Promise<void> {
+  const importer = createPairImporter({
+    backend: writer,
+    meta: (key) => meta.get(`${key}`),
+  });
+  for await (const pairs of file.pairs("key")) {
+    for (const { key, value } of pairs) importer.add(key, value);
+    await writer.rest();
+  }
+  importer.end();
+}
+
+/** Skips the v2 store if an upstream member has used the file since it was written: upstream etcd does not update this bucket. */
+async function importV2(
+  { file }: StoreImport,
+  { meta, writer }: { readonly meta: ReadonlyMap<string, Buffer>; readonly writer: SlicedWriter },
+): Promise<void> {
+  const index = meta.get(indexKey);
+  let isCurrent = false;
+  for await (const pairs of file.pairs("v2store")) {
+    const [first] = pairs;
+    const isPlace = first?.key.equals(v2PlaceKey) ?? false;
+    if (isPlace) isCurrent = index?.equals(first!.value) ?? false;
+    if (!isCurrent) return;
+    await writer.copy("v2store", isPlace ? pairs.slice(1) : pairs);
+  }
+}
+
+/** Collects a batch while the one before is written, and yields to other work. */
+class SlicedWriter {
+  readonly #backend: Backend;
+  readonly #slicer: Slicer;
+  #gatheredBytes = 0;
+  #writing: Promise<void> = Promise.resolve();
+
+  constructor({ backend, clock }: StoreImport) {
+    this.#backend = backend;
+    this.#slicer = new Slicer(clock);
+  }
+
+  put(bucket: Bucket, key: Buffer, value: Buffer): void {
+    this.#backend.put(bucket, key, value);
+    this.#gatheredBytes += pairOverheadBytes + key.length + value.length;
+  }
+
+  async copy(bucket: Bucket, pairs: readonly BoltPair[]): Promise<void> {
+    for (const { key, value } of pairs) {
+      if (bucket === "meta" && ownMetaKeys.has(key.toString())) continue;
+      this.put(bucket, Buffer.from(key), Buffer.from(value));
+    }
+    await this.rest();
+  }
+
+  async rest(): Promise<void> {
+    if (this.#gatheredBytes > importBatchBytes) {
+      await this.#writing;
+      this.#gatheredBytes = 0;
+      this.#writing = this.#backend.commit();
+      // A failure is reported to the caller that awaits the batch, or else by the commit that ends the import.
+      this.#writing.catch(() => undefined);
+    }
+    if (this.#slicer.isDue) await this.#slicer.pause();
+  }
+}

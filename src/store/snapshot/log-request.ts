@@ -1,0 +1,24 @@
+import { type Entry, EntryType } from "../../raft/index.ts";
+import { decodeEntry, type etcdserverpb } from "../../wire/protobuf/index.ts";
+
+/** The request in a log entry. Requests to the v2 store come in several forms. */
+export type LogRequest =
+  | {
+      readonly kind: "v2";
+      readonly request: etcdserverpb.Request;
+      /** The request is in a form that upstream members ignore. */
+      readonly isBesideRange?: boolean;
+    }
+  | { readonly kind: "v3"; readonly request: etcdserverpb.InternalRaftRequest };
+
+/** undefined for configuration changes, and for empty entries. @throws {ProtobufError} */
+export function requestIn({ type, data }: Entry): LogRequest | undefined {
+  if (type !== EntryType.normal || data.length === 0) return undefined;
+  const content = decodeEntry(data);
+  if (content.kind === "v2") return content;
+  const { v2, v2BesideRange, header } = content.request;
+  if (v2 !== undefined) return { kind: "v2", request: v2 };
+  if (v2BesideRange === undefined) return content;
+  const { id = 0n } = header ?? {};
+  return { kind: "v2", request: { ...v2BesideRange, id }, isBesideRange: true };
+}

@@ -1,0 +1,177 @@
+// A consistent copy of the store as a bbolt file in upstream etcd's layout, for members that start from it and for backups.
+// Besides the pairs that both formats share, it contains
+//
+//   key    one pair a record, where the backend has pages of them
+//   meta   consistent_index and term as 8 bytes, big-endian; confState as JSON, for members from 3.5 on; storageVersion, 3.6.0,
+//          in clusters from 3.6 on
+//   auth   authRevision as 8 bytes, big-endian: 1 if nothing was changed, as upstream members write at their start
+//
+// and for appliances
+//
+//   v2store   the v2 store, with the file's consistent_index under `at`
+
+import { type Clock, freeBuffer } from "../../platform/base/index.ts";
+import type { ConfState } from "../../raft/index.ts";
+import { type BoltBucket, planBolt } from "../backend/bolt/index.ts";
+import {
+  type BackendSnapshot,
+  type Bucket,
+  type BucketEntry,
+  buckets,
+  storedBuckets,
+} from "../backend/index.ts";
+import { isNewer, storageVersionOf } from "../membership/index.ts";
+import { revisionPairSizes, revisionPairs } from "../mvcc/index.ts";
+import { hasV2Keys } from "../v2store/index.ts";
+import { bigEndian, v2PlaceKey } from "./file-meta.ts";
+
+type Pairs = AsyncIterable<readonly BucketEntry[]>;
+
+interface StoreImageParts {
+  /** Owned by the image from now on, even if creating it fails. */
+  readonly snapshot: BackendSnapshot;
+  /** The configuration at the snapshot's index. */
+  readonly confState: ConfState;
+  readonly clock: Clock;
+  /**
+   * Whether the v2 store is in the file, which upstream etcd keeps elsewhere: always, or only if it has keys.
+   * @default never
+   */
+  readonly v2Store?: "always" | "with keys" | undefined;
+  /** See `BoltOptions`. */
+  readonly sliceMs?: number;
+}
+
+/** A store's image. Close it soon: until then the disk keeps data overwritten since. */
+export interface StoreImage {
+  readonly format: "bolt";
+  readonly sizeBytes: number;
+  /** A chunk is overwritten when the next one is requested. Rejects if the store cannot be read. */
+  chunks(): AsyncIterable<Buffer>;
+  close(): void;
+}
+
+/**
+ * Plans the layout, which reads the store once; `chunks` reads it again. Memory use does not grow with the store.
+ * @throws {CorruptPageError | BackendError | BoltError} after closing the snapshot
+ */
+export async function planStoreImage(parts: StoreImageParts): Promise<StoreImage> {
+  const { snapshot } = parts;
+  let isClosed = false;
+  const close = (): void => {
+    if (isClosed) return;
+    isClosed = true;
+    // Nothing was written, so a failure loses nothing.
+    snapshot.close().catch(() => undefined);
+  };
+  try {
+    const hasV2 =
+      parts.v2Store === "always" || (parts.v2Store !== undefined && (await hasV2Keys(snapshot)));
+    const names = hasV2 ? storedBuckets : buckets;
+    const image = await planBolt(
+      names.map((bucket) => boltBucket(bucket, parts)),
+      parts,
+    );
+    return { format: "bolt", sizeBytes: image.sizeBytes, chunks: () => image.chunks(), close };
+  } catch (error) {
+    close();
+    throw error;
+  }
+}
+
+function boltBucket(name: Bucket, { snapshot, confState }: StoreImageParts): BoltBucket {
+  const pairs = () => snapshot.entries(name);
+  if (name === "key") {
+    return {
+      name,
+      pairs: () => revisionPairs(freedAfterUse(pairs())),
+      sizes: () => revisionPairSizes(freedAfterUse(pairs())),
+    };
+  }
+  if (name === "auth") return { name, pairs: () => authPairs(pairs()) };
+  if (name === "meta") return { name, pairs: () => metaPairs(snapshot, confState) };
+  if (name === "v2store") return { name, pairs: () => v2Pairs(snapshot) };
+  return { name, pairs };
+}
+
+/** Frees each chunk's memory when the next one is requested. */
+async function* freedAfterUse(pages: Pairs): AsyncGenerator<readonly BucketEntry[]> {
+  for await (const chunk of pages) {
+    yield chunk;
+    for (const { value } of chunk) freeBuffer(value);
+  }
+}
+
+const confStateKey = Buffer.from("confState");
+const storageVersionKey = Buffer.from("storageVersion");
+const clusterVersionKey = Buffer.from("clusterVersion");
+/** The first version whose stores contain their storage version. */
+const firstStorageVersion = "3.6.0";
+const authRevisionKey = Buffer.from("authRevision");
+const firstAuthRevision = Buffer.from([0, 0, 0, 0, 0, 0, 0, 1]);
+
+/** Whether a pair of bucket `auth` has the value that a store without it implies. */
+export function isFirstAuthRevision({ key, value }: BucketEntry): boolean {
+  return key.equals(authRevisionKey) && value.equals(firstAuthRevision);
+}
+
+/** The backend's pairs, including its own index and term, plus the configuration and the storage version. A handful. */
+async function* metaPairs(
+  snapshot: BackendSnapshot,
+  confState: ConfState,
+): AsyncGenerator<readonly BucketEntry[]> {
+  const own = [{ key: confStateKey, value: Buffer.from(confStateJson(confState)) }];
+  const version = (await gather(snapshot.entries("cluster"))).find(({ key }) =>
+    key.equals(clusterVersionKey),
+  );
+  const storageVersion = storageVersionOf(version?.value.toString());
+  if (storageVersion !== undefined && !isNewer(firstStorageVersion, storageVersion)) {
+    own.push({ key: storageVersionKey, value: Buffer.from(storageVersion) });
+  }
+  const others = (await gather(snapshot.entries("meta"))).filter(
+    ({ key }) => !key.equals(confStateKey) && !key.equals(storageVersionKey),
+  );
+  yield inOrder([...others, ...own]);
+}
+
+/** A handful of pairs. */
+async function* authPairs(stored: Pairs): AsyncGenerator<readonly BucketEntry[]> {
+  const pairs = await gather(stored);
+  const hasRevision = pairs.some(({ key }) => key.equals(authRevisionKey));
+  yield hasRevision
+    ? pairs
+    : inOrder([...pairs, { key: authRevisionKey, value: firstAuthRevision }]);
+}
+
+/**
+ * The index comes first. An upstream member that uses the file later advances the file's index but not this one, which marks these pairs as
+ * stale.
+ */
+async function* v2Pairs(snapshot: BackendSnapshot): AsyncGenerator<readonly BucketEntry[]> {
+  yield [{ key: v2PlaceKey, value: bigEndian(snapshot.consistentIndex.index) }];
+  yield* snapshot.entries("v2store");
+}
+
+async function gather(stored: Pairs): Promise<BucketEntry[]> {
+  const pairs: BucketEntry[] = [];
+  for await (const chunk of stored) pairs.push(...chunk);
+  return pairs;
+}
+
+function inOrder(pairs: readonly BucketEntry[]): BucketEntry[] {
+  return pairs.toSorted((a, b) => Buffer.compare(a.key, b.key));
+}
+
+/** As Go prints a raftpb.ConfState: empty lists are left out, numbers are not rounded. */
+function confStateJson(confState: ConfState): string {
+  const lists: readonly [string, readonly bigint[]][] = [
+    ["voters", confState.voters],
+    ["learners", confState.learners],
+    ["voters_outgoing", confState.votersOutgoing],
+    ["learners_next", confState.learnersNext],
+  ];
+  const fields = lists
+    .filter(([, ids]) => ids.length > 0)
+    .map(([name, ids]) => `"${name}":[${ids.join(",")}]`);
+  return `{${[...fields, `"auto_leave":${confState.autoLeave}`].join(",")}}`;
+}

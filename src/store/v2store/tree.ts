@@ -1,0 +1,124 @@
+import { hashOfKey, ShardedMap } from "../../platform/base/index.ts";
+import { childPath, partsOf } from "./paths.ts";
+
+/** A key with a value, or a directory. It never changes, except that an unfrozen directory gets and loses children. */
+export interface TreeNode {
+  readonly createdIndex: number;
+  readonly modifiedIndex: number;
+  /** Unix time; undefined: never. */
+  readonly expiresNs: bigint | undefined;
+  /** undefined for a directory. */
+  readonly value: string | undefined;
+  /** undefined for a key. */
+  readonly children: ShardedMap<string, TreeNode> | undefined;
+  /** The tree's generation when the directory was created or copied. */
+  readonly generation: number;
+}
+
+type NodeFields = Omit<TreeNode, "children" | "generation">;
+
+/** Where a path lookup stopped early. */
+interface DeadEnd {
+  readonly path: string;
+  /** True: the node is a key, so it has no children. False: it does not exist. */
+  readonly isKey: boolean;
+}
+
+/** The nodes by their paths. Reads that need many turns freeze it: later changes then go to copies of the directories. */
+export class Tree {
+  #generation = 0;
+  #root: TreeNode = this.directory({ createdIndex: 0, modifiedIndex: 0 });
+
+  /** Makes the current nodes immutable, so that readers holding one keep a consistent view. */
+  freeze(): void {
+    this.#generation++;
+  }
+
+  directory(
+    fields: Pick<NodeFields, "createdIndex" | "modifiedIndex"> & Partial<NodeFields>,
+  ): TreeNode {
+    return {
+      createdIndex: fields.createdIndex,
+      modifiedIndex: fields.modifiedIndex,
+      expiresNs: fields.expiresNs,
+      value: undefined,
+      children: new ShardedMap(hashOfKey),
+      generation: this.#generation,
+    };
+  }
+
+  find(path: string): TreeNode | DeadEnd {
+    let node = this.#root;
+    let at = "/";
+    for (const name of partsOf(path)) {
+      if (node.children === undefined) return { path: at, isKey: true };
+      const child = node.children.get(name);
+      at = childPath(at, name);
+      if (child === undefined) return { path: at, isKey: false };
+      node = child;
+    }
+    return node;
+  }
+
+  /** undefined if there is none. */
+  get(path: string): TreeNode | undefined {
+    const found = this.find(path);
+    return isNode(found) ? found : undefined;
+  }
+
+  /** Puts a node in its place. Its parent must exist. */
+  set(path: string, node: TreeNode): void {
+    const { parent, name } = this.#placeOf(path);
+    parent.set(name, node);
+  }
+
+  delete(path: string): void {
+    const { parent, name } = this.#placeOf(path);
+    parent.delete(name);
+  }
+
+  /** The children of a node's parent, to be changed. */
+  #placeOf(path: string): { parent: ShardedMap<string, TreeNode>; name: string } {
+    const parts = partsOf(path);
+    const name = parts.pop()!;
+    this.#root = this.#own(this.#root);
+    let parent = this.#root.children!;
+    for (const part of parts) {
+      const child = parent.get(part)!;
+      const owned = this.#own(child);
+      if (owned !== child) parent.set(part, owned);
+      parent = owned.children!;
+    }
+    return { parent, name };
+  }
+
+  #own(directory: TreeNode): TreeNode {
+    if (directory.generation === this.#generation) return directory;
+    return { ...directory, children: directory.children!.copy(), generation: this.#generation };
+  }
+}
+
+export function isNode(found: TreeNode | DeadEnd): found is TreeNode {
+  return "createdIndex" in found;
+}
+
+/** A node and all below it, parents first. Not recursive: a tree may be deeper than the stack. */
+export function* walk(path: string, node: TreeNode): Generator<readonly [string, TreeNode]> {
+  yield [path, node];
+  const open = [{ path, children: childrenOf(node) }];
+  for (let last = open.at(-1); last !== undefined; last = open.at(-1)) {
+    const { done, value } = last.children.next();
+    if (done) {
+      open.pop();
+      continue;
+    }
+    const [name, child] = value;
+    const below = childPath(last.path, name);
+    yield [below, child];
+    if (child.children !== undefined) open.push({ path: below, children: childrenOf(child) });
+  }
+}
+
+function childrenOf({ children }: TreeNode): Iterator<readonly [string, TreeNode]> {
+  return children?.entries() ?? [].values();
+}

@@ -1,0 +1,282 @@
+import { assert } from "../../platform/base/index.ts";
+import type { Change, ChangedSpan, Missing, Store, WriteResult } from "../mvcc/index.ts";
+import { WatchEvent } from "./event.ts";
+import { WatchHistory } from "./history.ts";
+import { fragmentOverheadBytes, toldAtOnceMax, watchersPerStep } from "./limits.ts";
+import {
+  eventsResponse,
+  fragmentedResponses,
+  ResponseHeaders,
+  type WatchIdentity,
+} from "./response.ts";
+import { WatchRoster } from "./roster.ts";
+import { type WatchHost, type WatchSink, WatchStream } from "./stream.ts";
+import type { Watcher, WatchGroup, WatchOptions, WatchRange } from "./watcher.ts";
+
+interface WatchHubOptions {
+  readonly store: Store;
+  /** Cluster, member and term for the response headers; called again for each revision. */
+  readonly identity: () => WatchIdentity;
+  /** --max-request-bytes: watchers that allow it get larger responses in fragments (from 512 KiB above it). */
+  readonly requestBytesMax: number;
+  /**
+   * `catchUp` has work: some watcher is behind and can continue. Not called again before that has returned "idle". It should
+   * only schedule the work. Also called when a first stream is opened, which needs `tick` from then on.
+   */
+  readonly onLag: () => void;
+  /** @default toldAtOnceMax */
+  readonly toldAtOnceMax?: number;
+}
+
+interface WatchStreamOptions {
+  /** Time between progress notifications (etcd: 10 minutes plus up to a tenth at random). */
+  readonly progressIntervalMs: number;
+}
+
+export type CatchUpResult =
+  /** No watcher can continue: all have caught up, or wait for their clients. */
+  | { readonly kind: "idle" }
+  /** Call again, after other work has had its turn. */
+  | { readonly kind: "more" }
+  /** Load these pages, hold them, and call again. */
+  | Missing;
+
+interface WatchMetrics {
+  readonly streams: number;
+  readonly watchers: number;
+  /** Watchers that are behind the store: etcd's slow watchers. */
+  readonly slowWatchers: number;
+  /** Events sent since the start, counted once for each watcher. */
+  readonly eventsSent: number;
+}
+
+/**
+ * Delivers changes to watchers. A watcher is either synced and gets changes as they are made, or reads the history in steps
+ * until it has caught up. A client that does not keep up costs no memory: its watchers are no longer synced, and continue
+ * where they were when it accepts events again.
+ */
+export class WatchHub {
+  readonly #roster: WatchRoster;
+  readonly #headers: ResponseHeaders;
+  readonly #fragmentBytes: number;
+  readonly #toldAtOnceMax: number;
+  readonly #streams = new Set<WatchStream>();
+  /** Closed streams whose watchers have not all been removed yet. */
+  readonly #endedStreams = new Set<WatchStream>();
+  #store: Store;
+  #history: WatchHistory;
+  /** The last revision delivered; at the start, the store's. */
+  #revision: number;
+  #eventsSent = 0;
+
+  constructor({ store, identity, requestBytesMax, onLag, ...limits }: WatchHubOptions) {
+    this.#roster = new WatchRoster(onLag);
+    this.#headers = new ResponseHeaders(identity);
+    this.#fragmentBytes = requestBytesMax + fragmentOverheadBytes;
+    this.#toldAtOnceMax = limits.toldAtOnceMax ?? toldAtOnceMax;
+    this.#store = store;
+    this.#history = new WatchHistory(store);
+    this.#revision = store.currentRevision;
+  }
+
+  get metrics(): WatchMetrics {
+    return {
+      streams: this.#streams.size,
+      watchers: this.#roster.size,
+      slowWatchers: this.#roster.size - this.#roster.synced,
+      eventsSent: this.#eventsSent,
+    };
+  }
+
+  openStream(sink: WatchSink, { progressIntervalMs }: WatchStreamOptions): WatchStream {
+    const stream = new WatchStream(this.#hostOfStreams(), { sink, progressIntervalMs });
+    this.#streams.add(stream);
+    if (this.#streams.size === 1) this.#roster.announce();
+    return stream;
+  }
+
+  #hostOfStreams(): WatchHost {
+    return {
+      headers: this.#headers,
+      roster: this.#roster,
+      currentRevision: () => this.#revision,
+      start: (watcher) => this.#start(watcher),
+      ended: (stream) => this.#ended(stream),
+    };
+  }
+
+  #ended(stream: WatchStream): void {
+    this.#streams.delete(stream);
+    if (stream.removeSome()) return;
+    this.#endedStreams.add(stream);
+    this.#roster.announce();
+  }
+
+  #start(watcher: Watcher): void {
+    const { state } = watcher;
+    if (state.kind !== "created") return;
+    if (state.fromRevision > this.#revision) this.#roster.sync(watcher, state.fromRevision);
+    else this.#roster.lag(watcher, state.fromRevision);
+  }
+
+  /**
+   * Delivers the changes of one transaction. Call it for each transaction, in order, before anything else happens to the hub:
+   * as a listener of `Store.onChanges`.
+   */
+  notify({ revision, changes, span }: WriteResult): void {
+    assert(revision > this.#revision, "revisions are delivered in order");
+    this.#revision = revision;
+    if (this.#roster.synced === 0) return;
+    if (span !== undefined) {
+      this.#lagAll(revision, span);
+      return;
+    }
+    let told = 0;
+    for (const range of this.#rangesOf(changes)) {
+      // A sink may fail and remove its stream's watchers, and with them groups.
+      for (const group of [...range.groups]) {
+        const { size } = group.synced;
+        if (size === 0) continue;
+        const fields = this.#fieldsFor(group.options, range.pending);
+        if (fields?.length === 0) continue;
+        told += size;
+        if (told > this.#toldAtOnceMax) this.#roster.lagGroup(group, revision);
+        else this.#handOut(group, fields);
+      }
+      range.pending.length = 0;
+    }
+  }
+
+  /** The ranges that contain changed keys, with the changes in `pending`. */
+  #rangesOf(changes: readonly Change[]): WatchRange[] {
+    const touched: WatchRange[] = [];
+    const found: WatchRange[] = [];
+    for (const change of changes) {
+      found.length = 0;
+      this.#roster.ranges.collect(change.key, found);
+      if (found.length === 0) continue;
+      const event = new WatchEvent(change);
+      for (const range of found) {
+        if (range.pending.length === 0) touched.push(range);
+        range.pending.push(event);
+      }
+    }
+    return touched;
+  }
+
+  /** @param fields - undefined: see `#fieldsFor` */
+  #handOut(group: WatchGroup, fields: readonly Buffer[] | undefined): void {
+    for (const watcher of group.synced) {
+      const { state, stream } = watcher;
+      assert(state.kind === "synced", "a group's synced watchers are synced");
+      if (this.#revision < state.fromRevision) continue;
+      if (fields === undefined || stream.isFull) this.#roster.lag(watcher, this.#revision);
+      else this.#send(watcher, fields);
+    }
+  }
+
+  /** The encoded events for a group. undefined: previous pairs must be read from the disk first. */
+  #fieldsFor(options: WatchOptions, events: readonly WatchEvent[]): readonly Buffer[] | undefined {
+    const fields: Buffer[] = [];
+    for (const event of events) {
+      if (!(event.change.kind === "put" ? options.puts : options.deletes)) continue;
+      const field = options.prevKv ? event.fieldWithPrevious(this.#store) : event.field();
+      if ("kind" in field) return undefined;
+      fields.push(field);
+    }
+    return fields;
+  }
+
+  #send(watcher: Watcher, events: readonly Buffer[]): void {
+    const { stream, idField, allowsFragments } = watcher;
+    const response = { headerField: this.#headers.field(this.#revision), idField, events };
+    watcher.isQuiet = false;
+    this.#eventsSent += events.length;
+    if (!allowsFragments) {
+      stream.sendEvents(eventsResponse({ ...response, isFragment: false }));
+      return;
+    }
+    for (const part of fragmentedResponses(response, this.#fragmentBytes)) stream.sendEvents(part);
+  }
+
+  /** Takes one lagging watcher a step further: reads at most 1000 revisions of the history. */
+  catchUp(): CatchUpResult {
+    const [ended] = this.#endedStreams;
+    if (ended?.removeSome()) this.#endedStreams.delete(ended);
+    const isMore = this.#roster.gather() || this.#endedStreams.size > 0;
+    const watcher = this.#roster.lagging.first();
+    if (watcher === undefined && isMore) return { kind: "more" };
+    if (watcher === undefined) {
+      this.#roster.settled();
+      this.#history.release();
+      return { kind: "idle" };
+    }
+    const { state } = watcher;
+    assert(state.kind === "catching-up", "only lagging watchers wait for their turn");
+    const missing = this.#step(watcher, state.nextRevision);
+    if (missing !== undefined) return missing;
+    this.#roster.lagging.shift();
+    return { kind: "more" };
+  }
+
+  #step(watcher: Watcher, nextRevision: number): Missing | undefined {
+    const { stream, group } = watcher;
+    const { compactRevision } = this.#store;
+    if (stream.isFull) {
+      stream.parked.add(watcher);
+    } else if (nextRevision > this.#revision) {
+      this.#caughtUp(watcher, nextRevision);
+    } else if (nextRevision < compactRevision) {
+      stream.cancelCompacted(watcher, compactRevision);
+      stream.answerProgress();
+    } else {
+      const missed = this.#history.missedBy(group, nextRevision);
+      if (missed.kind === "missing") return missed;
+      if (missed.fields.length > 0) this.#send(watcher, missed.fields);
+      if (watcher.state.kind === "cancelled") return undefined;
+      if (missed.next > this.#revision) this.#caughtUp(watcher, missed.next);
+      else this.#roster.lag(watcher, missed.next);
+    }
+    return undefined;
+  }
+
+  #caughtUp(watcher: Watcher, fromRevision: number): void {
+    this.#roster.sync(watcher, fromRevision);
+    watcher.stream.answerProgress();
+  }
+
+  /** Sends progress notifications to idle watchers, and pending answers to progress requests. */
+  tick(nowMs: number): void {
+    for (const stream of this.#streams) stream.tick(nowMs);
+  }
+
+  /** The key space was replaced by a leader's snapshot: all watchers continue in the new one, from where they are. */
+  replaceStore(store: Store): void {
+    const nextRevision = this.#revision + 1;
+    this.#store = store;
+    this.#history = new WatchHistory(store);
+    this.#revision = store.currentRevision;
+    this.#lagAll(nextRevision);
+  }
+
+  /** Makes watchers (by default all) read the history from this revision on, or from their start revision. */
+  #lagAll(revision: number, span?: ChangedSpan): void {
+    for (const group of this.#roster.ranges.groups()) {
+      if (span !== undefined && !group.range.overlaps(span)) continue;
+      if (group.synced.size > watchersPerStep) {
+        this.#roster.lagGroup(group, revision);
+        continue;
+      }
+      for (const watcher of group.synced) {
+        const { state } = watcher;
+        assert(state.kind === "synced", "a group's synced watchers are synced");
+        const fromRevision = Math.max(revision, state.fromRevision);
+        if (fromRevision <= this.#revision) this.#roster.lag(watcher, fromRevision);
+      }
+    }
+  }
+}
+
+export function createWatchHub(options: WatchHubOptions): WatchHub {
+  return new WatchHub(options);
+}

@@ -1,0 +1,61 @@
+import { etcdErrors } from "../../platform/base/index.ts";
+import { etcdserverpb } from "../../wire/protobuf/index.ts";
+import type { Key, RangeEnd } from "../mvcc/index.ts";
+import type { WatchOptions } from "./watcher.ts";
+
+const { NOPUT, NODELETE } = etcdserverpb.FilterType;
+
+/** A valid create request. */
+export interface WatchSpec {
+  readonly kind: "watch";
+  /** 0: the stream assigns one. */
+  readonly id: bigint;
+  readonly key: Key;
+  readonly end: RangeEnd;
+  /** 0: from the next revision on. */
+  readonly startRevision: number;
+  readonly options: WatchOptions;
+  readonly allowsFragments: boolean;
+  readonly progressNotify: boolean;
+}
+
+interface RefusedWatch {
+  readonly kind: "refused";
+  /** The cancel_reason. */
+  readonly reason: string;
+}
+
+/** The range that a request watches. Permission checks and event delivery must use this same range. */
+export function watchedRange({ key, rangeEnd }: etcdserverpb.WatchCreateRequest): {
+  readonly key: Key;
+  readonly end: RangeEnd;
+} {
+  return {
+    key: key.length === 0 ? "\0" : key.toString("latin1"),
+    end: rangeEnd.toString("latin1"),
+  };
+}
+
+export function parseWatch(request: etcdserverpb.WatchCreateRequest): WatchSpec | RefusedWatch {
+  const { key, end } = watchedRange(request);
+  if (request.startRevision < 0n) return refused("Compacted");
+  if (end !== "" && end !== "\0" && key >= end) return refused("WatcherRangeEmpty");
+  return {
+    kind: "watch",
+    id: request.watchId,
+    key,
+    end,
+    startRevision: Math.min(Number(request.startRevision), Number.MAX_SAFE_INTEGER),
+    options: {
+      prevKv: request.prevKv,
+      puts: !request.filters.includes(NOPUT),
+      deletes: !request.filters.includes(NODELETE),
+    },
+    allowsFragments: request.fragment,
+    progressNotify: request.progressNotify,
+  };
+}
+
+function refused(kind: "Compacted" | "WatcherRangeEmpty"): RefusedWatch {
+  return { kind: "refused", reason: etcdErrors[kind].message };
+}

@@ -1,0 +1,215 @@
+import { etcdErrors } from "../../platform/base/index.ts";
+import type { etcdserverpb } from "../../wire/protobuf/index.ts";
+import { watchersPerStep, watchersPerStreamMax } from "./limits.ts";
+import { parseWatch, type WatchSpec } from "./request.ts";
+import {
+  encodeWatchIdField,
+  noWatchId,
+  type ResponseHeaders,
+  type WatchPieces,
+} from "./response.ts";
+import type { WatchRoster } from "./roster.ts";
+import type { Watcher, WatcherStream } from "./watcher.ts";
+
+/**
+ * Receives the responses of one stream, in order. `send` always accepts the response, returns false if the client is slower
+ * than the responses, and never throws. After a false the hub sends no events until `WatchStream.drained`. It still answers
+ * requests, so the caller must not read further requests either until the stream has drained.
+ */
+export interface WatchSink {
+  send(response: WatchPieces): boolean;
+}
+
+/** What a stream needs of the hub. */
+export interface WatchHost {
+  readonly headers: ResponseHeaders;
+  readonly roster: WatchRoster;
+  /** All synced watchers have their events up to this revision. */
+  currentRevision(): number;
+  /** Starts a watcher whose created response has been sent: with all events from its first revision on. */
+  start(watcher: Watcher): void;
+  /** The stream is closed. Its watchers are to be removed in steps, with `removeSome`. */
+  ended(stream: WatchStream): void;
+}
+
+/** One Watch call, with the watchers that a client has on it. */
+export class WatchStream implements WatcherStream {
+  readonly #host: WatchHost;
+  readonly #sink: WatchSink;
+  readonly #watchers = new Map<bigint, Watcher>();
+  /** Ids of watchers ended by a compaction: upstream etcd keeps them taken until the client cancels them too. */
+  readonly #spentIds = new Set<bigint>();
+  readonly #progressIntervalMs: number;
+  readonly parked = new Set<Watcher>();
+  #nextId = 0n;
+  #isFull = false;
+  #isClosed = false;
+  #isProgressWanted = false;
+  /** Watchers that want progress notifications. */
+  #notified = 0;
+  #progressDueMs: number | undefined;
+
+  constructor(host: WatchHost, options: { sink: WatchSink; progressIntervalMs: number }) {
+    this.#host = host;
+    this.#sink = options.sink;
+    this.#progressIntervalMs = options.progressIntervalMs;
+  }
+
+  get isFull(): boolean {
+    return this.#isFull;
+  }
+
+  get size(): number {
+    return this.#watchers.size;
+  }
+
+  #isTaken(id: bigint): boolean {
+    return this.#watchers.has(id) || this.#spentIds.has(id);
+  }
+
+  /** Adds a watcher, or sends the reason why not. The caller has checked the client's permission. */
+  create(request: etcdserverpb.WatchCreateRequest): void {
+    const spec = parseWatch(request);
+    if (spec.kind === "refused") {
+      this.refuse(spec.reason);
+    } else if (this.#watchers.size + this.#spentIds.size >= watchersPerStreamMax) {
+      this.refuse(etcdErrors.RequestTooManyRequests.message);
+    } else if (this.#isTaken(spec.id) && spec.id !== 0n) {
+      this.refuse(etcdErrors.WatcherDuplicateId.message);
+    } else {
+      this.#begin(spec);
+    }
+  }
+
+  #begin(spec: WatchSpec): void {
+    const nextRevision = this.#host.currentRevision() + 1;
+    const fromRevision = spec.startRevision === 0 ? nextRevision : spec.startRevision;
+    const watcher = this.#add(spec, fromRevision);
+    this.#control({ watchId: watcher.id, created: true });
+    this.#host.start(watcher);
+  }
+
+  /** Answers a create request that fails, for example because permission is denied. */
+  refuse(cancelReason: string): void {
+    this.#control({ watchId: noWatchId, created: true, canceled: true, cancelReason });
+  }
+
+  #freeId(): bigint {
+    while (this.#isTaken(this.#nextId)) this.#nextId++;
+    return this.#nextId++;
+  }
+
+  #add(spec: WatchSpec, fromRevision: number): Watcher {
+    const { startRevision, allowsFragments, progressNotify } = spec;
+    const id = spec.id === 0n ? this.#freeId() : spec.id;
+    const watcher: Watcher = {
+      id,
+      idField: encodeWatchIdField(id),
+      stream: this,
+      group: this.#host.roster.join(spec.key, spec.end, spec.options),
+      startRevision,
+      allowsFragments,
+      progressNotify,
+      state: { kind: "created", fromRevision },
+      isQuiet: true,
+    };
+    this.#watchers.set(id, watcher);
+    if (progressNotify) this.#notified++;
+    return watcher;
+  }
+
+  /** Handles a client's request to cancel a watcher. Unknown ids are ignored. */
+  cancel(id: bigint): void {
+    const watcher = this.#watchers.get(id);
+    if (watcher !== undefined) this.#remove(watcher);
+    else if (!this.#spentIds.delete(id)) return;
+    this.#control({ watchId: id, canceled: true });
+  }
+
+  cancelCompacted(watcher: Watcher, compactRevision: number): void {
+    this.#remove(watcher);
+    const { id: watchId } = watcher;
+    this.#spentIds.add(watchId);
+    this.#send(this.#host.headers.control(0, { watchId, canceled: true, compactRevision }));
+  }
+
+  #remove(watcher: Watcher): void {
+    this.#watchers.delete(watcher.id);
+    if (watcher.progressNotify) this.#notified--;
+    this.#host.roster.remove(watcher);
+  }
+
+  /** Requests one progress response for all watchers. It is sent when they have all caught up with the store. */
+  requestProgress(): void {
+    this.#isProgressWanted = true;
+    this.answerProgress();
+  }
+
+  answerProgress(): void {
+    if (!this.#isProgressWanted || this.#isFull) return;
+    for (const watcher of this.#watchers.values()) if (!this.#isCurrent(watcher)) return;
+    this.#isProgressWanted = false;
+    this.#control({ watchId: noWatchId });
+  }
+
+  #isCurrent(watcher: Watcher): boolean {
+    const isSynced = watcher.group.synced.has(watcher);
+    return isSynced && watcher.startRevision <= this.#host.currentRevision();
+  }
+
+  /** Sends progress notifications to idle watchers when due. The interval starts at the first call with such a watcher. */
+  tick(nowMs: number): void {
+    this.answerProgress();
+    if (this.#notified === 0) {
+      this.#progressDueMs = undefined;
+      return;
+    }
+    this.#progressDueMs ??= nowMs + this.#progressIntervalMs;
+    if (nowMs < this.#progressDueMs) return;
+    this.#progressDueMs = nowMs + this.#progressIntervalMs;
+    for (const watcher of this.#watchers.values()) {
+      if (!watcher.progressNotify) continue;
+      const isDue = watcher.isQuiet && !this.#isFull && this.#isCurrent(watcher);
+      if (isDue) this.#control({ watchId: watcher.id });
+      watcher.isQuiet = true;
+    }
+  }
+
+  sendEvents(response: WatchPieces): void {
+    this.#send(response);
+  }
+
+  #control(fields: Partial<etcdserverpb.WatchResponse>): void {
+    this.#send(this.#host.headers.control(this.#host.currentRevision(), fields));
+  }
+
+  #send(response: WatchPieces): void {
+    if (!this.#sink.send(response)) this.#isFull = true;
+  }
+
+  /** The sink accepts events again. */
+  drained(): void {
+    if (!this.#isFull || this.#isClosed) return;
+    this.#isFull = false;
+    this.#host.roster.resume(this);
+    this.answerProgress();
+  }
+
+  /** The call has ended: nothing is sent any more. */
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#isFull = true;
+    this.#host.ended(this);
+  }
+
+  /** Removes some watchers of a closed stream. @returns true if none are left */
+  removeSome(): boolean {
+    let left = watchersPerStep;
+    for (const watcher of this.#watchers.values()) {
+      if (left-- === 0) return false;
+      this.#remove(watcher);
+    }
+    return true;
+  }
+}

@@ -1,0 +1,40 @@
+// Converts responses to JSON text, as fast as the client reads.
+import type { Clock } from "../../../platform/base/index.ts";
+import { writeMessage } from "../../json/index.ts";
+import type { AnyCodec } from "../../protobuf/index.ts";
+import { turnMs } from "../limits.ts";
+import { textInTurns } from "../text-in-turns.ts";
+
+/** Runs a generator to its end, with pauses for other work. */
+export async function unhurried<Result>(
+  work: Generator<unknown, Result>,
+  clock: Clock,
+): Promise<Result> {
+  let sinceMs = clock.monotonicMs();
+  for (let step = work.next(); ; step = work.next()) {
+    if (step.done) return step.value;
+    if (clock.monotonicMs() - sinceMs < turnMs) continue;
+    await clock.yield();
+    sinceMs = clock.monotonicMs();
+  }
+}
+
+/** The JSON of an encoded message, in pieces of about `pieceBytes`. */
+export function messageText(
+  codec: AnyCodec,
+  message: Buffer,
+  clock: Clock,
+): AsyncGenerator<string> {
+  return textInTurns(writeMessage(codec, message), clock);
+}
+
+const forHtml = /[<>&\u2028\u2029]/g;
+
+/** Lines of streams come from Go's encoding/json, which escapes HTML characters. protojson does not. */
+export function escapedForHtml(text: string): string {
+  if (!forHtml.test(text)) return text;
+  return text.replace(
+    forHtml,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+}

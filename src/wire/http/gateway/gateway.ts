@@ -1,0 +1,261 @@
+// The v3 API as JSON over HTTP, compatible with grpc-gateway in upstream etcd 3.7. Requests and responses are JSON objects. Streaming
+// methods accept several requests in the body and return a line `{"result": ...}` per response.
+import { type Clock, EtcdError } from "../../../platform/base/index.ts";
+import {
+  type LocalCall,
+  type LocalCalls,
+  Metadata,
+  parseTimeoutMs,
+  StatusCode,
+  StatusError,
+} from "../../grpc/index.ts";
+import type { HeaderField } from "../../http2/index.ts";
+import { JsonError } from "../../json/index.ts";
+import type { MethodDescriptor } from "../../protobuf/index.ts";
+import {
+  type HttpAnswer,
+  type HttpHandler,
+  type HttpRequest,
+  isCutOff,
+  isWhole,
+  textAnswer,
+} from "../http-handler.ts";
+import { pieceBytes } from "../limits.ts";
+import { escapedForHtml, messageText } from "./answer-text.ts";
+import { errorAnswer, errorText, httpStatusOf } from "./errors.ts";
+import { RequestDecoder } from "./request-decoder.ts";
+import { routes } from "./routes.ts";
+
+interface GatewayOptions {
+  readonly calls: LocalCalls;
+  readonly clock: Clock;
+  /** Largest request message, encoded. */
+  readonly receiveBytesMax: number;
+  /** Whether authentication is enabled. */
+  isAuthEnabled(): boolean;
+}
+
+interface CallOptions extends GatewayOptions {
+  readonly decoder: RequestDecoder;
+}
+
+const answerHeaders = {
+  "Content-Type": "application/json",
+  "Grpc-Metadata-Content-Type": "application/grpc",
+};
+
+export function jsonGateway(options: GatewayOptions): HttpHandler {
+  const shared = { ...options, decoder: new RequestDecoder(options) };
+  return (request) => new GatewayCall(request, shared).respond();
+}
+
+/** For clients that have disconnected. */
+const nobodyThere: HttpAnswer = { status: 499, headers: {}, body: "" };
+
+/** undefined for an unexpected error. */
+function findStatus(error: unknown): Pick<StatusError, "code" | "message"> | undefined {
+  if (error instanceof StatusError) return error;
+  if (error instanceof EtcdError) return { code: error.code as StatusCode, message: error.message };
+  if (error instanceof JsonError)
+    return { code: StatusCode.invalidArgument, message: error.message };
+  return undefined;
+}
+
+/** The gateway ignores names in certificates. Upstream refuses such requests, so that nobody relies on the name. */
+function refuseCertificate(
+  { isTls, peer }: HttpRequest,
+  { isAuthEnabled }: GatewayOptions,
+): HttpAnswer | undefined {
+  if (!isTls || !isAuthEnabled() || !peer.certificate()?.subject?.CN) return undefined;
+  return textAnswer(
+    400,
+    "CommonName of client sending a request against gateway will be ignored and not used as expected\n",
+  );
+}
+
+/** @throws {StatusError} */
+function methodFor({ method, path, headers }: HttpRequest): MethodDescriptor {
+  const route = routes.get(decodedPath(path));
+  if (route === undefined) throw new StatusError(StatusCode.notFound, "Not Found");
+  const isForm = headers.get("content-type") === "application/x-www-form-urlencoded";
+  const override = isForm ? headers.get("x-http-method-override") : undefined;
+  if (method !== "POST" || (override !== undefined && override.toUpperCase() !== "POST")) {
+    throw new StatusError(StatusCode.unimplemented, "Method Not Allowed");
+  }
+  return route;
+}
+
+function decodedPath(path: string): string {
+  try {
+    return decodeURIComponent(path);
+  } catch {
+    throw new StatusError(StatusCode.invalidArgument, "Bad Request");
+  }
+}
+
+class GatewayCall {
+  readonly #request: HttpRequest;
+  readonly #options: CallOptions;
+  #call: LocalCall | undefined;
+
+  constructor(request: HttpRequest, options: CallOptions) {
+    this.#request = request;
+    this.#options = options;
+  }
+
+  async respond(): Promise<HttpAnswer> {
+    const refusal = refuseCertificate(this.#request, this.#options);
+    if (refusal !== undefined) {
+      this.#reportRejection(StatusCode.invalidArgument);
+      return refusal;
+    }
+    try {
+      const response = await this.#run(methodFor(this.#request));
+      const release = (): void => this.#call?.cancel();
+      const { body } = response;
+      if (!isWhole(body)) return { ...response, body: releasing(body, release), release };
+      release();
+      return response;
+    } catch (error) {
+      const status = findStatus(error);
+      const isGone = isCutOff(this.#request.body);
+      if (this.#call !== undefined) this.#call.cancel();
+      else
+        this.#reportRejection(status?.code ?? (isGone ? StatusCode.cancelled : StatusCode.unknown));
+      if (status !== undefined) return errorAnswer(status);
+      if (isGone) return nobodyThere;
+      throw error;
+    }
+  }
+
+  #reportRejection(code: StatusCode): void {
+    const { path, peer } = this.#request;
+    const metadata = metadataOf(this.#request);
+    this.#options.calls.reject({ path: routes.get(path)?.path ?? path, metadata, peer, code });
+  }
+
+  /** @throws {StatusError | JsonError} */
+  async #run(method: MethodDescriptor): Promise<HttpAnswer> {
+    const timeoutMs = timeoutOf(this.#request);
+    const messages = this.#options.decoder.messages(this.#request.body, method.request);
+    const { value: first } = await messages.next();
+    const call = this.#begin(method, timeoutMs);
+    // An empty body stands for an empty message.
+    if (!method.requestStream)
+      void call.send(first ?? method.request.encode(method.request.create()), { isLast: true });
+    else if (first === undefined) call.finishRequests();
+    else this.#sendAll(call, { first, more: messages }).catch((error: unknown) => call.fail(error));
+    return method.responseStream ? this.#stream(call, method) : this.#whole(call, method);
+  }
+
+  #begin({ path }: MethodDescriptor, timeoutMs: number | undefined): LocalCall {
+    const { peer } = this.#request;
+    const metadata = metadataOf(this.#request);
+    const call = this.#options.calls.begin(path, { metadata, timeoutMs, peer });
+    if (call === undefined) throw new StatusError(StatusCode.unimplemented, "Not Implemented");
+    this.#call = call;
+    this.#request.onGone(() => call.cancel());
+    return call;
+  }
+
+  /** After an invalid request the rest of the body is ignored and the stream continues, as in upstream etcd. */
+  async #sendAll(
+    call: LocalCall,
+    { first, more }: { first: Buffer; more: AsyncIterable<Buffer> },
+  ): Promise<void> {
+    try {
+      await call.send(first, { isLast: false });
+      for await (const message of more) await call.send(message, { isLast: false });
+    } catch (error) {
+      if (findStatus(error) === undefined && !isCutOff(this.#request.body)) throw error;
+    }
+    call.finishRequests();
+  }
+
+  async #whole(call: LocalCall, { response }: MethodDescriptor): Promise<HttpAnswer> {
+    const message = await call.next();
+    if (message === undefined) return nobodyThere;
+    // Throws if the call failed after its response.
+    await call.next();
+    const text = messageText(response, message, this.#options.clock);
+    if (message.length > pieceBytes) return { status: 200, headers: answerHeaders, body: text };
+    let body = "";
+    for await (const piece of text) body += piece;
+    return { status: 200, headers: answerHeaders, body };
+  }
+
+  async #stream(call: LocalCall, method: MethodDescriptor): Promise<HttpAnswer> {
+    try {
+      const first = await call.next();
+      if (first === undefined) return { status: 200, headers: {}, body: nothing() };
+      return { status: 200, headers: answerHeaders, body: this.#lines(call, { method, first }) };
+    } catch (error) {
+      if (!(error instanceof StatusError)) throw error;
+      const headers = { "Content-Type": "application/json" };
+      return { status: httpStatusOf(error.code), headers, body: errorLine(error) };
+    }
+  }
+
+  async *#lines(
+    call: LocalCall,
+    { method, first }: { method: MethodDescriptor; first: Buffer },
+  ): AsyncGenerator<string, void> {
+    const { response } = method;
+    try {
+      for (let next: Buffer | undefined = first; next !== undefined; next = await call.next()) {
+        let before = '{"result":';
+        for await (const text of messageText(response, next, this.#options.clock)) {
+          yield before + escapedForHtml(text);
+          before = "";
+        }
+        yield "}\n";
+      }
+    } catch (error) {
+      if (!(error instanceof StatusError)) throw error;
+      yield errorLine(error);
+    }
+  }
+}
+
+/** An empty chunked body. */
+async function* nothing(): AsyncGenerator<string, void> {}
+
+async function* releasing<Piece>(
+  body: AsyncIterable<Piece>,
+  release: () => void,
+): AsyncGenerator<Piece, void> {
+  try {
+    yield* body;
+  } finally {
+    release();
+  }
+}
+
+function errorLine(error: StatusError): string {
+  return `{"error":${escapedForHtml(errorText(error))}}\n`;
+}
+
+/** `Grpc-Metadata-X: y` becomes the metadata `x: y`. */
+function metadataOf({ headers }: HttpRequest): Metadata {
+  const prefix = "grpc-metadata-";
+  // Marks the call as coming from a gateway, like upstream's: then the name in the certificate is not a user.
+  const accept = { name: "grpcgateway-accept", value: headers.get("accept") ?? "" };
+  const fields: HeaderField[] = [{ ...accept, flaw: undefined }];
+  for (const [name, value] of headers) {
+    if (name === "authorization") fields.push({ name, value, flaw: undefined });
+    else if (name.startsWith(prefix))
+      fields.push({ name: name.slice(prefix.length), value, flaw: undefined });
+  }
+  return new Metadata(fields);
+}
+
+/** @throws {StatusError} */
+function timeoutOf({ headers }: HttpRequest): number | undefined {
+  const text = headers.get("grpc-timeout");
+  if (text === undefined || text === "") return undefined;
+  const timeoutMs = parseTimeoutMs(text);
+  if (timeoutMs === undefined) {
+    throw new StatusError(StatusCode.invalidArgument, `invalid grpc-timeout: ${text}`);
+  }
+  return timeoutMs === 0 ? undefined : timeoutMs;
+}

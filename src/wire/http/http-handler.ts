@@ -1,0 +1,77 @@
+import type { Readable } from "node:stream";
+import type { Peer } from "../http2/index.ts";
+
+/** A plain HTTP request, whichever HTTP version it came by. */
+export interface HttpRequest {
+  readonly method: string;
+  /** Without the query. */
+  readonly path: string;
+  readonly query: URLSearchParams;
+  /** The query as sent, without the question mark. */
+  readonly rawQuery: string;
+  /** Names in lower case. */
+  readonly headers: ReadonlyMap<string, string>;
+  /** The `Host` header or `:authority`, port included. */
+  readonly host: string;
+  readonly isTls: boolean;
+  readonly peer: Peer;
+  /** Chunks are Buffers. Handlers may leave it unread. */
+  readonly body: Readable;
+  /** The request stands for an accepted websocket. Most of its headers are dropped. */
+  readonly isWebsocket?: boolean;
+  /** `listener` runs once if the client disconnects before the response is complete. */
+  onGone(listener: () => void): void;
+}
+
+export interface HttpAnswer {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string>>;
+  /** A streamed body comes in pieces. */
+  readonly body: string | Buffer | AsyncIterable<string | Buffer>;
+  /** Frees what the body holds. Called once the response is sent or dropped, even if the body was never read. */
+  readonly release?: () => void;
+}
+
+export type HttpHandler = (request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>;
+
+/** The plain HTTP side of a port. */
+export interface HttpEndpoints {
+  readonly answer: HttpHandler;
+  /** Whether the path accepts websockets. Their messages form the body, and each line of the response becomes a message. */
+  takesWebsocket(request: HttpRequest): boolean;
+}
+
+export function isWhole(body: HttpAnswer["body"]): body is string | Buffer {
+  return typeof body === "string" || Buffer.isBuffer(body);
+}
+
+/** The client has disconnected before the end of its request, so reading the body fails. */
+export function isCutOff(body: Readable): boolean {
+  return body.destroyed && !body.readableEnded;
+}
+
+export function textAnswer(status: number, body: string): HttpAnswer {
+  return {
+    status,
+    headers: {
+      "Content-Type": "text/plain; charset=utf-8",
+      "X-Content-Type-Options": "nosniff",
+    },
+    body,
+  };
+}
+
+export function jsonAnswer(status: number, value: unknown): HttpAnswer {
+  return {
+    status,
+    headers: { "Content-Type": "application/json" },
+    body: JSON.stringify(value),
+  };
+}
+
+export const notFound: HttpAnswer = textAnswer(404, "404 page not found\n");
+
+export function methodNotAllowed(allowed: string): HttpAnswer {
+  const answer = textAnswer(405, "Method Not Allowed\n");
+  return { ...answer, headers: { ...answer.headers, Allow: allowed } };
+}

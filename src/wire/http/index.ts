@@ -1,0 +1,27 @@
+export {
+  type AccessRules,
+  allowedAnswer,
+  corsHeaders,
+  hostRefusal,
+  withAccessRules,
+} from "./access-rules.ts";
+export { errorAnswer } from "./gateway/errors.ts";
+export { jsonGateway } from "./gateway/gateway.ts";
+export { routes as gatewayRoutes } from "./gateway/routes.ts";
+export {
+  type HttpAnswer,
+  type HttpEndpoints,
+  type HttpHandler,
+  type HttpRequest,
+  jsonAnswer,
+  methodNotAllowed,
+  notFound,
+  textAnswer,
+} from "./http-handler.ts";
+export { Http2Body, Http2Outlet } from "./http2-body.ts";
+export { oneAtATime } from "./pipelining.ts";
+export { profileEndpoints } from "./profile-endpoints.ts";
+export { parseTarget, type RequestTarget } from "./request-target.ts";
+export { http1Server, http2Handler, onClientGone } from "./serve.ts";
+export { textInTurns } from "./text-in-turns.ts";
+export { isWebsocket } from "./websocket.ts";

@@ -1,0 +1,127 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { connect, createServer, type Socket } from "node:net";
+import { type TestContext, test } from "node:test";
+import { InvariantError, type Logger } from "../../platform/base/index.ts";
+import type { HttpAnswer, HttpHandler } from "./http-handler.ts";
+import { http1Server } from "./serve.ts";
+
+const nobody = (): void => undefined;
+const logger: Logger = { debug: nobody, info: nobody, warn: nobody, error: nobody };
+
+/** A connection to an HTTP server that gets its sockets from another one. */
+async function connected(
+  t: TestContext,
+  handler: HttpHandler,
+  options: Parameters<typeof http1Server>[2] = {},
+) {
+  const errors: unknown[] = [];
+  const http = http1Server({ answer: handler, takesWebsocket: () => false }, logger, {
+    onInternalError: (error) => void errors.push(error),
+    ...options,
+  });
+  const listener = createServer((socket) => http.emit("connection", socket)).listen(0, "127.0.0.1");
+  await once(listener, "listening");
+  const address = listener.address();
+  assert.ok(address !== null && typeof address === "object");
+  const client: Socket = connect(address.port, "127.0.0.1");
+  t.after(() => {
+    client.destroy();
+    listener.close();
+    http.close();
+  });
+  return { http, client, errors };
+}
+
+const echo: HttpHandler = async ({ path, query }) => {
+  return { status: 200, headers: {}, body: `${path} ${query}` };
+};
+
+test("a connection with half a request can be closed", async (t) => {
+  const { http, client } = await connected(t, echo);
+  client.write("GET /health HTTP/1.1\r\nHo");
+  const [socket] = await once(http, "connection");
+  await once(socket as Socket, "readable");
+  client.resume();
+  const closed = once(client, "close");
+  http.closeAllConnections();
+  await closed;
+});
+
+for (const [sent, wanted] of [
+  ["http://any.host:2379/health?serializable=true", "/health serializable=true"],
+  ["http://any.host", "/ "],
+  ["/health", "/health "],
+] as const) {
+  test(`${sent} is answered`, async (t) => {
+    const { client } = await connected(t, echo);
+    client.write(`GET ${sent} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n`);
+    let answer = "";
+    client.setEncoding("latin1").on("data", (text: string) => {
+      answer += text;
+    });
+    await once(client, "close");
+    assert.ok(answer.endsWith(`\r\n\r\n${wanted}`), answer);
+  });
+}
+
+async function textUntilClosed(client: Socket): Promise<string> {
+  let text = "";
+  client.on("data", (bytes) => {
+    text += bytes;
+  });
+  await once(client, "close");
+  return text;
+}
+
+test("an incomplete head gets status 408 after the timeout, which is ten seconds by default", async (t) => {
+  const { client } = await connected(t, echo, { headTimeout: { timeoutMs: 20, checkMs: 10 } });
+  client.write("GET /health HTTP/1.1\r\nHo");
+  const [response] = await once(client, "data");
+  assert.match(String(response), /^HTTP\/1.1 408 /);
+  assert.equal((await connected(t, echo)).http.headersTimeout, 10_000);
+});
+
+const bug = new InvariantError("a bug");
+const lastRequest = "GET /last HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
+
+test("a failed assertion in a handler is reported, and the client gets status 500", async (t) => {
+  const { client, errors } = await connected(t, () => Promise.reject(bug));
+  client.write(lastRequest);
+  assert.match(await textUntilClosed(client), /^HTTP\/1.1 500/);
+  assert.deepEqual(errors, [bug]);
+});
+
+async function* brokenBody(): AsyncGenerator<string> {
+  yield "start";
+  throw bug;
+}
+
+const unsendable: Readonly<Record<string, HttpAnswer>> = {
+  "an invalid header": { status: 200, headers: { Location: "a\nb" }, body: "" },
+  "a body that throws": { status: 200, headers: {}, body: brokenBody() },
+};
+
+for (const [name, response] of Object.entries(unsendable)) {
+  test(`a response with ${name} is reported and released, and does not look complete`, async (t) => {
+    let releases = 0;
+    const { client, errors } = await connected(t, () => ({
+      ...response,
+      release: () => void releases++,
+    }));
+    client.write(lastRequest);
+    assert.doesNotMatch(await textUntilClosed(client), /\r\n0\r\n|Content-Length/);
+    assert.deepEqual([errors.length, releases], [1, 1]);
+  });
+}
+
+test("pipelined requests are served one at a time", async (t) => {
+  let [running, runningMax] = [0, 0];
+  const { client } = await connected(t, ({ path }) => {
+    runningMax = Math.max(runningMax, ++running);
+    return { status: 200, headers: {}, body: `${path};`, release: () => void running-- };
+  });
+  client.write(`${"GET /a HTTP/1.1\r\nHost: a\r\n\r\n".repeat(20)}${lastRequest}`);
+  assert.equal((await textUntilClosed(client)).match(/\/(a|last);/g)?.length, 21);
+  assert.equal(runningMax, 1);
+});

@@ -1,0 +1,282 @@
+import { type IncomingMessage, Server, type ServerOptions, type ServerResponse } from "node:http";
+import type { Logger } from "../../platform/base/index.ts";
+import {
+  ErrorCode,
+  type Http2Stream,
+  logInternalErrors,
+  type OnInternalError,
+  peerOf,
+  type RequestHead,
+  type StreamReceiver,
+} from "../http2/index.ts";
+import {
+  type HttpAnswer,
+  type HttpEndpoints,
+  type HttpHandler,
+  type HttpRequest,
+  isCutOff,
+  isWhole,
+} from "./http-handler.ts";
+import { Http2Body, Http2Outlet } from "./http2-body.ts";
+import { sendStallMs } from "./limits.ts";
+import { oneAtATime } from "./pipelining.ts";
+import { parseTarget } from "./request-target.ts";
+import { isWebsocket, Websockets } from "./websocket.ts";
+
+interface HeadTimeout {
+  /** How long a client may take to send a request's head. */
+  readonly timeoutMs: number;
+  /** How often Node checks that. */
+  readonly checkMs: number;
+}
+
+const defaultHeadTimeout: HeadTimeout = { timeoutMs: 10_000, checkMs: 2_000 };
+/** How long an idle connection is kept. */
+const idleTimeoutMs = 60_000;
+
+/** Closes websockets as well, which Node's server leaves open. */
+class EndpointServer extends Server {
+  readonly #websockets: Websockets;
+
+  constructor(options: ServerOptions, websockets: Websockets) {
+    super(options);
+    this.#websockets = websockets;
+  }
+
+  override closeAllConnections(): void {
+    super.closeAllConnections();
+    this.#websockets.cutAll();
+  }
+}
+
+interface ServeOptions {
+  /** @default logs the error */
+  readonly onInternalError?: OnInternalError;
+}
+
+interface Http1Options extends ServeOptions {
+  /** For tests, as Node's server cannot use another clock. */
+  readonly headTimeout?: HeadTimeout;
+}
+
+/** An HTTP/1.1 server around endpoints; sockets are handed to it by its "connection" event. */
+export function http1Server(
+  endpoints: HttpEndpoints,
+  logger: Logger,
+  {
+    onInternalError = logInternalErrors(logger),
+    headTimeout = defaultHeadTimeout,
+  }: Http1Options = {},
+): Server {
+  const respond = (request: HttpRequest) =>
+    answerOf(endpoints.answer, { request, onInternalError });
+  const websockets = new Websockets(respond, onInternalError);
+  const options: ServerOptions = {
+    headersTimeout: headTimeout.timeoutMs,
+    keepAliveTimeout: idleTimeoutMs,
+    connectionsCheckingInterval: headTimeout.checkMs,
+    // Streaming clients may send for as long as they like.
+    requestTimeout: 0,
+    shouldUpgradeCallback(incoming) {
+      try {
+        return isWebsocket(incoming) && endpoints.takesWebsocket(fromHttp1(incoming, neverGone));
+      } catch (error) {
+        onInternalError(error);
+        return false;
+      }
+    },
+  };
+  const server = new EndpointServer(options, websockets);
+  server.on(
+    "request",
+    oneAtATime((incoming, outgoing) => {
+      const serve = async (): Promise<void> => {
+        const response = await respond(fromHttp1(incoming, onClientGone(incoming, outgoing)));
+        try {
+          // Discard the unread rest.
+          incoming.resume();
+          await sendHttp1(outgoing, response);
+        } finally {
+          response.release?.();
+        }
+      };
+      serve().catch((error: unknown) => {
+        onInternalError(error, parseTarget(incoming.url ?? "/").path);
+        outgoing.destroy();
+      });
+    }),
+  );
+  server.on("upgrade", (incoming, socket, head) => {
+    try {
+      websockets.begin(fromHttp1(incoming, neverGone), { incoming, socket, head });
+    } catch (error) {
+      onInternalError(error);
+      socket.destroy();
+    }
+  });
+  // Node checks timeouts only once a server listens, which this one never does. Without the event, `closeAllConnections` would not work
+  // either.
+  server.emit("listening");
+  return server;
+}
+
+const neverGone = (): void => undefined;
+
+/** `HttpRequest.onGone` for HTTP/1.1. */
+export function onClientGone(
+  { socket }: IncomingMessage,
+  outgoing: ServerResponse,
+): HttpRequest["onGone"] {
+  return (listener) => {
+    if (socket.destroyed) listener();
+    else {
+      outgoing.once("close", () => {
+        if (!outgoing.writableFinished) listener();
+      });
+    }
+  };
+}
+
+/** Handles plain HTTP/2 requests in a gRPC server. */
+export function http2Handler(
+  handler: HttpHandler,
+  logger: Logger,
+  { onInternalError = logInternalErrors(logger) }: ServeOptions = {},
+): (stream: Http2Stream, head: RequestHead, isLast: boolean) => StreamReceiver {
+  return (stream, head, isLast) => {
+    const body = new Http2Body(stream, isLast);
+    const outlet = new Http2Outlet(stream);
+    const request = fromHttp2(head, { stream, body, outlet });
+    const serve = async (): Promise<void> => {
+      const response = await answerOf(handler, { request, onInternalError });
+      try {
+        body.resume();
+        await sendHttp2(outlet, response, { isHead: head.method === "HEAD" });
+      } finally {
+        response.release?.();
+      }
+    };
+    serve().catch((error: unknown) => {
+      onInternalError(error, request.path);
+      stream.reset(ErrorCode.internalError);
+      outlet.lose();
+    });
+    return {
+      onData: (bytes, start, end, isLastData) =>
+        body.accept(bytes.subarray(start, end), { isLast: isLastData }),
+      onTrailers: () => body.accept(undefined, { isLast: true }),
+      onReset() {
+        outlet.lose();
+        body.destroy();
+      },
+      onDrain: () => outlet.drained(),
+    };
+  };
+}
+
+async function answerOf(
+  handler: HttpHandler,
+  { request, onInternalError }: { readonly request: HttpRequest } & Required<ServeOptions>,
+): Promise<HttpAnswer> {
+  try {
+    return await handler(request);
+  } catch (error) {
+    if (!isCutOff(request.body)) onInternalError(error, request.path);
+    return { status: 500, headers: {}, body: "Internal Server Error\n" };
+  }
+}
+
+function fromHttp1(incoming: IncomingMessage, onGone: HttpRequest["onGone"]): HttpRequest {
+  const headers = new Map<string, string>();
+  for (const [name, value] of Object.entries(incoming.headers)) {
+    if (value !== undefined) headers.set(name, Array.isArray(value) ? value.join(", ") : value);
+  }
+  return {
+    method: incoming.method ?? "GET",
+    ...parseTarget(incoming.url ?? "/"),
+    headers,
+    host: headers.get("host") ?? "",
+    isTls: "encrypted" in incoming.socket,
+    peer: peerOf(incoming.socket),
+    body: incoming,
+    onGone,
+  };
+}
+
+async function sendHttp1(
+  outgoing: ServerResponse,
+  { status, headers, body }: HttpAnswer,
+): Promise<void> {
+  if (isWhole(body)) {
+    outgoing.writeHead(status, { ...headers, "Content-Length": Buffer.byteLength(body) });
+    outgoing.end(body);
+    return;
+  }
+  outgoing.writeHead(status, headers);
+  outgoing.flushHeaders();
+  for await (const piece of body) {
+    if (outgoing.destroyed) return;
+    if (!outgoing.write(piece)) await drained(outgoing);
+  }
+  outgoing.end();
+}
+
+/** Resolves when the client has read the output or is disconnected, at the latest after `sendStallMs`. */
+function drained(outgoing: ServerResponse): Promise<void> {
+  return new Promise((resolve) => {
+    if (outgoing.destroyed) return resolve();
+    const impatience = setTimeout(() => outgoing.destroy(), sendStallMs).unref();
+    const go = (): void => {
+      clearTimeout(impatience);
+      outgoing.off("drain", go).off("close", go);
+      resolve();
+    };
+    outgoing.once("drain", go).once("close", go);
+  });
+}
+
+function fromHttp2(
+  head: RequestHead,
+  {
+    stream,
+    body,
+    outlet,
+  }: {
+    readonly stream: Http2Stream;
+    readonly body: Http2Body;
+    readonly outlet: Http2Outlet;
+  },
+): HttpRequest {
+  return {
+    method: head.method,
+    ...parseTarget(head.path),
+    headers: new Map(head.fields.map(({ name, value }) => [name, value])),
+    host: head.authority,
+    isTls: stream.peer.isEncrypted,
+    peer: stream.peer,
+    body,
+    onGone: (listener) => outlet.onGone(listener),
+  };
+}
+
+async function sendHttp2(
+  outlet: Http2Outlet,
+  { status, headers, body }: HttpAnswer,
+  { isHead }: { readonly isHead: boolean },
+): Promise<void> {
+  const fields = Object.entries(headers).map(
+    ([name, value]) => [name.toLowerCase(), value] as const,
+  );
+  if (isWhole(body)) {
+    const bytes = typeof body === "string" ? Buffer.from(body) : body;
+    outlet.begin(status, [...fields, ["content-length", String(bytes.length)]]);
+    if (bytes.length > 0 && !isHead) await outlet.write(bytes);
+  } else {
+    outlet.begin(status, fields);
+    for await (const piece of isHead ? [] : body) {
+      if (outlet.isLost) return;
+      await outlet.write(Buffer.from(piece));
+    }
+  }
+  outlet.finish();
+}

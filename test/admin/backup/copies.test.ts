@@ -1,0 +1,164 @@
+// Copies of backups in a bucket or by a command, and restores from them.
+import assert from "node:assert/strict";
+import { chmod, mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { copyMissing, fetchFor, openCopyStore } from "../../../src/admin/backup/copies.ts";
+import { partBytes } from "../../../src/admin/backup/limits.ts";
+import { S3Store, signedHeaders } from "../../../src/admin/backup/s3.ts";
+import { TestAuthority } from "../../../src/client/core/testing/certificates.ts";
+import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
+import { startOn } from "../../bin/etcdutl/etcdutl.ts";
+import { loopbackHost } from "../../support/addresses.ts";
+import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { BackupPlace } from "./etcdctl-backup.ts";
+import { accessKey, S3Server, secretKey } from "./s3-server.ts";
+
+async function credentialsFile(t: TestContext): Promise<string> {
+  const path = join(await temporaryDirectory(t), "credentials");
+  const lines = `[default]\naws_access_key_id = ${accessKey}\naws_secret_access_key=${secretKey}\n`;
+  await writeFile(path, lines, { mode: 0o600 });
+  return path;
+}
+
+test("requests are signed as in AWS's example", () => {
+  // "Example: GET Object" of the S3 documentation of signature version 4.
+  const headers = signedHeaders(
+    {
+      ...{ method: "GET", host: "examplebucket.s3.amazonaws.com", path: "/test.txt", query: {} },
+      ...{ headers: { range: "bytes=0-9" }, body: Buffer.alloc(0) },
+    },
+    {
+      credentials: {
+        accessKey: "AKIAIOSFODNN7EXAMPLE",
+        secretKey: "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY",
+        sessionToken: undefined,
+      },
+      region: "us-east-1",
+      now: new Date("2013-05-24T00:00:00Z"),
+    },
+  );
+  assert.match(
+    headers.authorization!,
+    /Signature=f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41$/,
+  );
+});
+
+test("a backup is copied to a bucket, and comes back on a machine without backups", async (t) => {
+  const s3 = await S3Server.start(t, { pageSize: 1 });
+  const place = await BackupPlace.make(t);
+  const { server, client } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
+  await client.fill(new SeededRandom(31), { keys: 100, leases: [] });
+  const env = {
+    ETCD_BACKUP_COPY_TO: `http://${s3.host}/bucket/cluster 1`,
+    ETCD_BACKUP_COPY_CREDENTIALS: await credentialsFile(t),
+  };
+  s3.failures = 2;
+  const { exit, stdout, stderr } = await place.run(server.endpoint, [], env);
+  assert.equal(exit, 0, stderr);
+  assert.match(stdout, /restored and compared, copied to http/);
+  const [name] = (await place.names()) as [string];
+  assert.deepEqual([...s3.objects.keys()], [`cluster 1/${name}`]);
+  const settings = {
+    ...{ to: env.ETCD_BACKUP_COPY_TO, credentialsFile: env.ETCD_BACKUP_COPY_CREDENTIALS },
+    ...{ region: "us-east-1", isVirtualHost: false, authorityFile: "" },
+  };
+  const store = await openCopyStore(settings, {});
+  assert.deepEqual(await copyMissing(place.path, store), []);
+  const bytes = await readFile(join(place.path, name));
+  await rm(place.path, { recursive: true });
+  assert.deepEqual(await fetchFor({ kind: "latest" }, place.path, store), [name]);
+  assert.deepEqual(await readdir(place.path), [name]);
+  assert.deepEqual(await readFile(join(place.path, name)), bytes);
+  const wrong = await openCopyStore({ ...settings, region: "eu-1" }, {});
+  await assert.rejects(wrong.list(), /SignatureDoesNotMatch: for a test/);
+});
+
+test("a large file goes in parts, over TLS", async (t) => {
+  const folder = await temporaryDirectory(t);
+  const authority = new TestAuthority(folder);
+  await authority.writeCa();
+  const { cert, key } = await authority.issue("server", { ip: [loopbackHost] });
+  const identity = { cert: await readFile(cert), key: await readFile(key) };
+  const s3 = await S3Server.start(t, { identity, region: "eu-1" });
+  const settings = {
+    ...{ to: `https://${s3.host}/bucket`, credentialsFile: await credentialsFile(t) },
+    ...{ region: "eu-1", isVirtualHost: false, authorityFile: authority.caFile },
+  };
+  const store = await openCopyStore(settings, {});
+  const bytes = new SeededRandom(32).bytes(2 * partBytes + 5);
+  await writeFile(join(folder, "large"), bytes);
+  await store.put(join(folder, "large"), "large (1)");
+  assert.equal(s3.requests.length, 5);
+  assert.deepEqual(s3.objects.get("large (1)"), bytes);
+  await store.get("large (1)", join(folder, "again"));
+  assert.deepEqual(await readFile(join(folder, "again")), bytes);
+  const stranger = await openCopyStore({ ...settings, authorityFile: "" }, {});
+  await assert.rejects(stranger.list(), /certificate/);
+});
+
+test("the bucket may be part of the host name", async (t) => {
+  const s3 = await S3Server.start(t, { isVirtualHost: true });
+  const port = s3.host.split(":")[1];
+  const hosts: string[] = [];
+  const target = {
+    ...{
+      url: new URL(`http://s3.test:${port}/bucket/etcd`),
+      region: "us-east-1",
+      isVirtualHost: true,
+    },
+    ...{ authorities: undefined, credentials: { accessKey, secretKey, sessionToken: undefined } },
+  };
+  const store = new S3Store(target, {
+    lookup(host, _, found) {
+      hosts.push(host);
+      found(null, [{ address: loopbackHost, family: 4 }]);
+    },
+  });
+  await store.put(await credentialsFile(t), "name");
+  assert.deepEqual(await store.list(), [{ name: "name", sizeBytes: 105 }]);
+  assert.deepEqual([...s3.objects.keys()], ["etcd/name"]);
+  assert.deepEqual(new Set(hosts), new Set(["bucket.s3.test"]));
+});
+
+test("a command keeps copies", async (t) => {
+  const folder = await temporaryDirectory(t);
+  const program = join(folder, "keep");
+  const kept = join(folder, "kept");
+  await mkdir(kept);
+  await writeFile(
+    program,
+    `#!/bin/sh\ncase $1 in\nput) cp "$2" "${kept}/$3" ;;\nlist) ls "${kept}" ;;\nget) cp "${kept}/$2" "$3" ;;\nesac\n`,
+  );
+  await chmod(program, 0o755);
+  const place = await BackupPlace.make(t);
+  const { server } = await startOn(t, "ours", join(folder, "member"));
+  const path = await place.made(server.endpoint, ["--copy-to", program]);
+  const [name] = (await place.names()) as [string];
+  assert.deepEqual(await readdir(kept), [name]);
+  const bytes = await readFile(path);
+  await rm(path);
+  const settings = {
+    to: program,
+    region: "",
+    isVirtualHost: false,
+    authorityFile: "",
+    credentialsFile: "",
+  };
+  assert.deepEqual(
+    await fetchFor({ kind: "latest" }, place.path, await openCopyStore(settings, {})),
+    [name],
+  );
+  assert.deepEqual(await readFile(path), bytes);
+});
+
+test("a backup that cannot be copied is kept, and the command fails", async (t) => {
+  const place = await BackupPlace.make(t);
+  const { server } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
+  const { exit, stderr } = await place.run(server.endpoint, ["--copy-to", "/nowhere/keep"]);
+  assert.equal(exit, 1);
+  assert.match(stderr, /-r1.db is saved, but not copied: .*ENOENT/);
+  assert.equal((await place.names()).length, 1);
+  const refused = await place.run(server.endpoint, ["--copy-to", "bucket"]);
+  assert.match(refused.stderr, /--copy-to must be https:\/\/HOST\/BUCKET\/PREFIX or the path/);
+});

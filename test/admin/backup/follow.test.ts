@@ -1,0 +1,129 @@
+// Recording changes when things go wrong: an interrupted recorder, a compaction, another backup; and with TLS, users and leases.
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { test } from "node:test";
+import { choosePoint } from "../../../src/admin/backup/recorded.ts";
+import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
+import { TestAuthority } from "../../../src/client/core/testing/certificates.ts";
+import { fakeWorld } from "../../../src/platform/cli/testing/fake-world.ts";
+import { startOn } from "../../bin/etcdutl/etcdutl.ts";
+import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { startTlsServer } from "../../support/tls-server.ts";
+import { BackupPlace } from "./etcdctl-backup.ts";
+import { startRecording } from "./recording.ts";
+
+/** `etcdctl` for one server; it must succeed. */
+function commandsFor(endpoint: string, flags: readonly string[] = []) {
+  return async (...args: readonly string[]): Promise<string> => {
+    const world = fakeWorld({ env: { ETCDCTL_ENDPOINTS: endpoint } });
+    const exit = await runEtcdctl([...args, ...flags], world);
+    assert.equal(exit, 0, world.stderrText);
+    return world.stdoutText;
+  };
+}
+
+test("a recorder that was stopped goes on where it was", async (t) => {
+  const place = await BackupPlace.make(t);
+  const { server } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
+  const run = commandsFor(server.endpoint);
+  // It makes the first backup by itself.
+  const where = { directory: place.path, endpoint: server.endpoint };
+  const first = startRecording(t, where);
+  await first.begun();
+  await run("put", "a", "1");
+  await first.until(2);
+  await first.stop();
+  const atMs = Date.now();
+  await run("put", "a", "2");
+  const second = startRecording(t, where);
+  await second.until(3);
+  await run("put", "a", "3");
+  await second.until(4);
+  const { backup, revision } = await choosePoint(place.path, { kind: "latest" });
+  assert.deepEqual([backup.revision, revision], [1, 4]);
+  await assert.rejects(
+    choosePoint(place.path, { kind: "time", atMs }),
+    /nobody recorded when revisions 3 to 3 were written/,
+  );
+});
+
+test("changes continue with the next backup, and go with the old one", async (t) => {
+  const place = await BackupPlace.make(t);
+  const { server } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
+  const run = commandsFor(server.endpoint);
+  await run("put", "a", "1");
+  const recording = startRecording(t, { directory: place.path, endpoint: server.endpoint });
+  await recording.begun();
+  await run("put", "a", "2");
+  await recording.until(3);
+  const path = await place.made(server.endpoint, ["--keep=1"]);
+  await run("put", "a", "3");
+  while (
+    !(await place.names()).some((name) => name.includes("-r3.") && name.endsWith(".changes"))
+  ) {
+    await new Promise((resolve) => setTimeout(resolve, 50));
+  }
+  await recording.until(4);
+  const { point, revision } = await choosePoint(place.path, { kind: "latest" });
+  assert.deepEqual([point.snapshot, revision], [path, 4]);
+  await recording.stop();
+  assert.deepEqual(
+    (await place.names()).filter((name) => name.includes("-r2.")),
+    [],
+  );
+});
+
+test("a compaction that was faster than the recorder is named, and followed by a backup", async (t) => {
+  const place = await BackupPlace.make(t);
+  const { server } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
+  const run = commandsFor(server.endpoint);
+  await run("put", "a", "1");
+  await place.made(server.endpoint);
+  for (const value of ["2", "3", "4"]) await run("put", "a", value);
+  await run("compaction", "5");
+  const recording = startRecording(t, { directory: place.path, endpoint: server.endpoint });
+  await recording.begun(5);
+  assert.match(
+    recording.stderrText,
+    /revisions 3 to 5 were compacted before they were recorded: another/,
+  );
+  await run("put", "a", "5");
+  await recording.until(6);
+  const { backup, revision } = await choosePoint(place.path, { kind: "latest" });
+  assert.deepEqual([backup.revision, revision], [5, 6]);
+  await assert.rejects(
+    choosePoint(place.path, { kind: "revision", revision: 4 }),
+    /nothing was recorded|not recorded/,
+  );
+});
+
+test("with TLS and users", async (t) => {
+  const folder = await temporaryDirectory(t);
+  const authority = new TestAuthority(folder);
+  await authority.writeCa();
+  const names = { dns: ["localhost"], ip: ["127.0.0.1"] };
+  const [server, client] = [
+    await authority.issue("server", names),
+    await authority.issue("client", {}),
+  ];
+  const { endpoint, stop } = await startTlsServer("ours", { authority, server, client, folder });
+  t.after(stop);
+  const tls = ["--cacert", authority.caFile, "--cert", client.cert, "--key", client.key];
+  const url = `https://${endpoint}`;
+  const anybody = commandsFor(url, tls);
+  await anybody("user", "add", "root:secret");
+  await anybody("user", "grant-role", "root", "root");
+  await anybody("auth", "enable");
+  const flags = [...tls, "--user", "root:secret"];
+  const run = commandsFor(url, flags);
+  const directory = join(folder, "backups");
+  const recording = startRecording(t, { directory, endpoint: url, flags });
+  await recording.begun();
+  await run("put", "a", "1");
+  await run("put", "a", "2");
+  await recording.until(3);
+  await recording.stop();
+  await run("compaction", "3");
+  await run("undo", "a", "--revision", "2", "--yes", "--directory", directory);
+  assert.equal(await run("get", "a"), "a\n1\n");
+});

@@ -1,0 +1,73 @@
+// A process that records changes, as etcd-backup-changes.service, in this one.
+import assert from "node:assert/strict";
+import { readdir } from "node:fs/promises";
+import { join } from "node:path";
+import type { TestContext } from "node:test";
+import { parseChangeFileName, readFrames } from "../../../src/admin/backup/change-file.ts";
+import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
+import { fakeWorld } from "../../../src/platform/cli/testing/fake-world.ts";
+
+export interface Recording {
+  readonly stderrText: string;
+  /** Resolves once changes are recorded as they happen. @param revision the last one before that @default any */
+  begun(revision?: number): Promise<void>;
+  /** Resolves once this revision is recorded. */
+  until(revision: number): Promise<void>;
+  /** Ends it as systemd does. */
+  stop(): Promise<void>;
+}
+
+/** @param flags of etcdctl */
+export function startRecording(
+  t: TestContext,
+  { directory, endpoint, flags = [] }: RecordingOptions,
+): Recording {
+  const world = fakeWorld({ env: { ETCDCTL_ENDPOINTS: endpoint } });
+  let hasEnded = false;
+  const exited = runEtcdctl(["backup", "--follow", "--directory", directory, ...flags], world);
+  void exited.then(() => {
+    hasEnded = true;
+  });
+  const stop = async (): Promise<void> => {
+    world.interrupt();
+    assert.equal(await exited, 0, world.stderrText);
+  };
+  t.after(stop);
+  return {
+    get stderrText() {
+      return world.stderrText;
+    },
+    async begun(revision) {
+      const sentence = `recording changes after revision ${revision === undefined ? "" : `${revision},`}`;
+      while (!world.stderrText.includes(sentence)) {
+        assert.ok(!hasEnded, world.stderrText);
+        await new Promise((resolve) => setTimeout(resolve, 5));
+      }
+    },
+    async until(revision) {
+      while ((await lastRecorded(directory)) < revision) {
+        assert.ok(!hasEnded, world.stderrText);
+        await new Promise((resolve) => setTimeout(resolve, 20));
+      }
+    },
+    stop,
+  };
+}
+
+interface RecordingOptions {
+  readonly directory: string;
+  readonly endpoint: string;
+  readonly flags?: readonly string[];
+}
+
+async function lastRecorded(directory: string): Promise<number> {
+  const names = await readdir(directory).catch(() => []);
+  let last = 0;
+  for (const name of names) {
+    if (parseChangeFileName(name) === undefined) continue;
+    for await (const { frame } of readFrames(join(directory, name))) {
+      if (frame.kind === "changes") last = Math.max(last, frame.events.at(-1)!.kv!.modRevision);
+    }
+  }
+  return last;
+}

@@ -1,0 +1,116 @@
+// Services of a test, with a `systemctl` for the programs under test: it passes its arguments to this process, which starts etcd from the
+// settings file of the service.
+// @weight core
+import { chmod, mkdir, writeFile } from "node:fs/promises";
+import { createServer, type Server } from "node:net";
+import { delimiter, join } from "node:path";
+import type { TestContext } from "node:test";
+import { EtcdProcess } from "../../support/etcd-process.ts";
+import { ownCommand } from "../../support/own-command.ts";
+
+interface Unit {
+  readonly settingsFile: string;
+  process: EtcdProcess | undefined;
+  isFailed: boolean;
+}
+
+/** Called with the arguments before they take effect. "fail": the service fails instead. */
+type Hook = (verb: string, unit: string) => Promise<"fail" | undefined> | "fail" | undefined;
+
+export class ServiceManager {
+  readonly #units = new Map<string, Unit>();
+  readonly #folder: string;
+  readonly #server: Server;
+  hook: Hook = () => undefined;
+
+  private constructor(folder: string) {
+    this.#folder = folder;
+    this.#server = createServer({ allowHalfOpen: true }, (socket) => {
+      let text = "";
+      socket.setEncoding("utf8").on("data", (piece: string) => {
+        text += piece;
+      });
+      socket.on("error", () => undefined);
+      socket.on("end", () => {
+        void this.#answer(JSON.parse(text) as string[]).then((answer) => {
+          socket.end(JSON.stringify(answer));
+        });
+      });
+    });
+  }
+
+  static async start(t: TestContext, folder: string): Promise<ServiceManager> {
+    const manager = new ServiceManager(folder);
+    await mkdir(join(folder, "bin"), { recursive: true });
+    const socket = join(folder, "systemd");
+    await new Promise<void>((resolve) => manager.#server.listen(socket, resolve));
+    const program = join(folder, "bin", "systemctl");
+    await writeFile(
+      program,
+      `#!${process.execPath}
+const socket = require("node:net").connect(${JSON.stringify(socket)});
+let text = "";
+socket.on("data", (piece) => (text += piece)).on("end", () => {
+  const { code, stdout } = JSON.parse(text);
+  process.stdout.write(stdout);
+  process.exitCode = code;
+});
+socket.end(JSON.stringify(process.argv.slice(2)));
+`,
+    );
+    await chmod(program, 0o755);
+    t.after(() => manager.#close());
+    return manager;
+  }
+
+  /** For programs that are to find this systemctl. */
+  get env(): Record<string, string> {
+    return { PATH: `${join(this.#folder, "bin")}${delimiter}${process.env.PATH}` };
+  }
+
+  add(name: string, settingsFile: string): void {
+    this.#units.set(name, { settingsFile, process: undefined, isFailed: false });
+  }
+
+  async run(verb: string, name: string): Promise<void> {
+    await this.#answer([verb, name]);
+  }
+
+  async ended(name: string): Promise<void> {
+    await this.#units.get(name)?.process?.exited;
+  }
+
+  logOf(name: string): string {
+    return this.#units.get(name)?.process?.log.tail ?? "";
+  }
+
+  async #answer(args: readonly string[]): Promise<{ code: number; stdout: string }> {
+    const [verb, name] = [args[0]!, args.at(-1)!];
+    const unit = this.#units.get(name);
+    if (unit === undefined) return { code: 0, stdout: "not-found\n" };
+    const outcome = await this.hook(verb, name);
+    switch (verb) {
+      case "show":
+        return { code: 0, stdout: "loaded\n" };
+      case "is-failed":
+        return { code: unit.isFailed || unit.process?.isRunning === false ? 0 : 1, stdout: "" };
+      case "stop":
+        await unit.process?.stop();
+        unit.process = undefined;
+        unit.isFailed = false;
+        return { code: 0, stdout: "" };
+      case "start":
+        unit.isFailed = outcome === "fail";
+        if (unit.isFailed || unit.process?.isRunning === true) return { code: 0, stdout: "" };
+        unit.process = new EtcdProcess([...ownCommand("etcd"), "--config-file", unit.settingsFile]);
+        return { code: 0, stdout: "" };
+      default:
+        return { code: 0, stdout: "" };
+    }
+  }
+
+  async #close(): Promise<void> {
+    this.#server.close();
+    await Promise.all([...this.#units.values()].map((unit) => unit.process?.stop()));
+  }
+}

@@ -1,0 +1,128 @@
+// `etcdctl undo`: one key or a prefix as it was, from the cluster or from its backups.
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
+import type { CliWorld } from "../../../src/platform/cli/index.ts";
+import { fakeWorld } from "../../../src/platform/cli/testing/fake-world.ts";
+import { startOn } from "../../bin/etcdutl/etcdutl.ts";
+import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { BackupPlace } from "./etcdctl-backup.ts";
+import { startRecording } from "./recording.ts";
+
+async function startServer(t: TestContext) {
+  const { server } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
+  const run = async (args: readonly string[], options: Parameters<typeof fakeWorld>[0] = {}) => {
+    const world = fakeWorld({ env: { ETCDCTL_ENDPOINTS: server.endpoint }, ...options });
+    const exit = await runEtcdctl(args, world);
+    return { exit, stdout: world.stdoutText, stderr: world.stderrText };
+  };
+  const said = async (...args: readonly string[]): Promise<string> => {
+    const { exit, stdout, stderr } = await run(args);
+    assert.equal(exit, 0, stderr);
+    return stdout;
+  };
+  return { server, run, said };
+}
+
+test("a deleted key comes back, and the undo can be undone", async (t) => {
+  const { run, said } = await startServer(t);
+  await said("put", "a", "1");
+  await said("put", "a", "2");
+  await said("del", "a");
+  const refused = await run(["undo", "a"]);
+  assert.match(refused.stderr, /without a terminal --yes is needed/);
+  assert.equal(await said("get", "a"), "");
+  const dry = await said("undo", "a", "--dry-run");
+  assert.equal(
+    dry,
+    `As of revision 3, from the cluster's history:\n+ "a" "2"\nNothing was changed: this was a dry run.\n`,
+  );
+  assert.match(
+    await said("undo", "a", "--yes"),
+    /1 key is as before. To take this back: etcdctl undo a --revision 4\n$/,
+  );
+  assert.equal(await said("get", "a"), "a\n2\n");
+  await said("undo", "a", "--revision", "4", "--yes");
+  assert.equal(await said("get", "a"), "");
+  await said("undo", "a", "--revision=2", "--yes");
+  assert.equal(await said("get", "a"), "a\n1\n");
+  assert.match(await said("undo", "a", "--revision", "2", "--yes"), /^Nothing to undo/);
+});
+
+test("a prefix comes back whole: deleted, changed and added keys", async (t) => {
+  const { said } = await startServer(t);
+  // More than fit into a transaction or an answer.
+  for (let n = 0; n < 3; n++) await said("put", `app/${n}`, "old");
+  await said("put", "other", "old");
+  const revision = /"revision":(\d+)/.exec(await said("get", "other", "-w", "json"))![1]!;
+  await said("del", "app/0");
+  await said("put", "app/1", "new");
+  await said("put", "app/9", "new");
+  await said("put", "other", "new");
+  const output = await said("undo", "--prefix", "app/", "--revision", revision, "--yes");
+  assert.match(
+    output,
+    /\+ "app\/0" "old"\n~ "app\/1" "new" -> "old"\n- "app\/9" "new"\n3 keys are/,
+  );
+  assert.equal(
+    await said("get", "", "--prefix"),
+    "app/0\nold\napp/1\nold\napp/2\nold\nother\nnew\n",
+  );
+});
+
+test("what the cluster has compacted comes from the backups", async (t) => {
+  const { server, run, said } = await startServer(t);
+  const place = await BackupPlace.make(t);
+  await said("put", "a", "1");
+  await place.made(server.endpoint);
+  const recording = startRecording(t, { directory: place.path, endpoint: server.endpoint });
+  await recording.begun();
+  await said("put", "a", "2");
+  await said("put", "b", "2");
+  await said("del", "a");
+  await recording.until(5);
+  await recording.stop();
+  await said("compaction", "5");
+  const { exit, stderr } = await run(["undo", "a", "--yes", "--revision=4"], {
+    env: { ETCDCTL_ENDPOINTS: server.endpoint, ETCD_BACKUP_DIRECTORY: place.path },
+  });
+  assert.equal(exit, 0, stderr);
+  assert.equal(await said("get", "a"), "a\n2\n");
+  const none = await run(["undo", "a", "--yes", "--revision=1", "--directory", place.path]);
+  assert.match(none.stderr, /revision 1 is before the oldest backup, of .* at revision 2/);
+});
+
+/** Answers "yes" after this. */
+function terminal(meanwhile: () => Promise<unknown>): CliWorld["stdin"] {
+  return {
+    isTerminal: true,
+    readAll: async () => Buffer.alloc(0),
+    readSecret: async () => "",
+    async readLine() {
+      await meanwhile();
+      return "yes";
+    },
+  };
+}
+
+test("nothing is written over a change that somebody makes meanwhile", async (t) => {
+  const { server, said } = await startServer(t);
+  const keys = Array.from({ length: 150 }, (_, n) => `k/${String(n).padStart(3, "0")}`);
+  for (const key of keys) await said("put", key, "old");
+  const revision = String(1 + keys.length);
+  await said("del", "--prefix", "k/");
+  const world = fakeWorld({ env: { ETCDCTL_ENDPOINTS: server.endpoint } });
+  const stdin = terminal(() => said("put", "k/120", "new"));
+  const args = ["undo", "--prefix", "k/", "--revision", revision];
+  assert.equal(await runEtcdctl(args, { ...world, stdin }), 1);
+  assert.match(
+    world.stderrText,
+    /"k\/120" changed meanwhile, and 100 keys are as before already: run the/,
+  );
+  assert.equal(await said("get", "k/120"), "k/120\nnew\n");
+  assert.equal(await said("get", "k/121"), "");
+  // The next run does the rest.
+  assert.match(await said(...args, "--yes"), /50 keys are as before/);
+  assert.equal(await said("get", "--prefix", "k/"), keys.map((key) => `${key}\nold\n`).join(""));
+});

@@ -1,0 +1,81 @@
+// `etcdctl cluster move --offline`: all machines were down, and come back with the addresses of one another. One member has lost its store.
+import assert from "node:assert/strict";
+import { appendFileSync, readFileSync } from "node:fs";
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { test } from "node:test";
+import { spareLoopbackHost } from "../../support/addresses.ts";
+import { eventually } from "../../support/cluster/eventually.ts";
+import { Load } from "../../support/cluster/load.ts";
+import type { ClusterMember } from "../../support/cluster/member.ts";
+import { fill } from "../../support/cluster/requests.ts";
+import { requireOfficial } from "../../support/official.ts";
+import { Operator } from "./cluster-command.ts";
+import { Machines } from "./machines.ts";
+
+/** The command starts several times until then. */
+const patience = { withinMs: 100_000 };
+
+test("members take one another's addresses while all are down, interrupted after every change", async (t) => {
+  if (requireOfficial(t, "etcd") === undefined) return;
+  const machines = await Machines.open(t);
+  const members = [
+    await machines.add("m1"),
+    await machines.add("m2", { kind: "official" }),
+    await machines.add("m3"),
+  ];
+  const list = members.map(({ initialEntry }) => initialEntry).join(",");
+  for (const member of members) {
+    machines.writeSettings(member);
+    appendFileSync(machines.fileOf(member.name), "ETCD_SNAPSHOT_COUNT=20\n");
+    member.start(["--initial-cluster", list]);
+  }
+  await machines.ready();
+  await fill(members[0]!, { puts: 300, prefix: "key ", value: "x".repeat(1_000) });
+  const load = await Load.start(machines);
+  await load.goesOn();
+  await Promise.all(members.map((member) => member.kill()));
+  // Its log does not begin at the first entry, so only the others have what it needs.
+  await rm(join(members[2]!.dataDir, "data/member/store"), { recursive: true });
+
+  const [first, second, third] = machines.hosts as [string, string, string];
+  const addresses = [second, third, first];
+  const map = members.map(({ name }, at) => `${name}=${addresses[at]}`).join();
+  const operator = new Operator(t, {});
+  const moveOn = (name: string, to = map) => [
+    ...["cluster", "move", "--offline", to, "--yes"],
+    ...["--file", machines.fileOf(name), "--out", machines.folder],
+  ];
+  for (const [wrong, text] of [
+    [`m1=${second}`, /two members would be at http/],
+    [`m3=${spareLoopbackHost}`, /the list has no address for m1/],
+    [`m1=192.0.2.1`, /this machine, that of m1, does not have the address 192.0.2.1/],
+    [`m4=${first}`, /there is no member m4: the members are m\d, m\d, m\d/],
+  ] as const) {
+    const { exit, stderr } = await operator.run(...moveOn("m1", wrong));
+    assert.match(stderr, text);
+    assert.notEqual(exit, 0);
+  }
+  const moves = ["m1", "m3"].map((name) => operator.throughInterruptions(moveOn(name)));
+  await Promise.all(
+    members.map(async (member: ClusterMember, at) => {
+      const { isOfficial, name } = member;
+      const text = `ETCD_LISTEN_PEER_URLS=http://${addresses[at]}:`;
+      const isChanged = async () => readFileSync(machines.fileOf(name), "utf8").includes(text);
+      // Upstream etcd only learns its own addresses. The others tell it theirs.
+      if (!isOfficial) await eventually(`${name} has its new address`, isChanged, patience);
+      (await machines.moved(member, addresses[at]!)).start();
+    }),
+  );
+  for (const { changes, stdout } of await Promise.all(moves)) {
+    assert.match(stdout, /the cluster has a leader, and the new addresses\nDone\n$/);
+    t.diagnostic(`interrupted after ${changes.length} changes`);
+  }
+  await machines.ready();
+  const back = machines.members.findLast(({ name }) => name === "m3")!;
+  assert.match(back.log, /the store is made anew/);
+  await load.goesOn();
+  await load.finish();
+  const again = await operator.run(...moveOn("m1"));
+  assert.equal(again.exit, 0, again.stderr);
+});

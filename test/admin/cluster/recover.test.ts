@@ -1,0 +1,102 @@
+// `etcdctl cluster recover`: two of four members are lost for good, and the survivors do not have the same data.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { dataDirLockName, tryLock } from "../../../src/platform/host/index.ts";
+import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
+import { Load } from "../../support/cluster/load.ts";
+import type { ClusterMember } from "../../support/cluster/member.ts";
+import { Operator } from "./cluster-command.ts";
+import { Machines } from "./machines.ts";
+
+const { PutRequest } = etcdserverpb;
+const { Put } = services["etcdserverpb.KV"];
+
+test("the survivor with most goes on with all data, and the other one comes back", async (t) => {
+  const machines = await Machines.open(t);
+  const [m1, m2, m3, m4] = [
+    ...[await machines.add("m1"), await machines.add("m2")],
+    ...[await machines.add("m3"), await machines.add("m4")],
+  ] as [ClusterMember, ClusterMember, ClusterMember, ClusterMember];
+  for (const member of machines.members) {
+    machines.writeSettings(member);
+    member.start();
+  }
+  await machines.ready();
+  const load = await Load.start(machines);
+  await load.goesOn();
+  await load.finish();
+  const operator = new Operator(t, { ETCDCTL_ENDPOINTS: `${m1.endpoint},${m2.endpoint}` });
+  const everything = (member: ClusterMember) => operator.dataAt(member.endpoint);
+  const recoverOn = (name: string) => [
+    ...["cluster", "recover", "--yes", "--file", machines.fileOf(name), "--out", machines.folder],
+  ];
+  const unneeded = await operator.run(...recoverOn("m2"));
+  assert.match(unneeded.stderr, /the majority is not lost/);
+
+  // m1 misses the last writes. m2 has them, but cannot give them to m1, as it does not lead.
+  const leader = await machines.leader();
+  if (leader !== m3) {
+    const moved = await operator.run(
+      "--endpoints",
+      leader.endpoint,
+      "move-leader",
+      m3.id.toString(16),
+    );
+    assert.equal(moved.exit, 0, moved.stderr);
+  }
+  m1.suspend();
+  // More than the buffers of its connections hold, which it would still read afterwards.
+  const filling = Buffer.alloc(1_000_000, "x");
+  for (let writes = 0; writes < 24; writes++) {
+    await m2.client.ask(Put, PutRequest.create({ key: Buffer.from("last"), value: filling }));
+  }
+  assert.equal((await operator.run("--endpoints", m2.endpoint, "put", "last", "1")).exit, 0);
+  // Its lease would end at some time during this test.
+  assert.equal((await operator.run("--endpoints", m2.endpoint, "del", "load/leased")).exit, 0);
+  const before = await everything(m2);
+  await Promise.all([m3.kill(), m4.kill()]);
+  m1.resume();
+  const behind = await operator.run(...recoverOn("m1"));
+  assert.match(behind.stderr, /m2 \(.*\) is ahead: .* run this command there/, behind.stdout);
+
+  const recover = recoverOn("m2");
+  await operator.killAtStep(1, ...recover);
+  const recovering = operator.begin(...recover);
+  await recovering.until(/restart it there/, 60_000);
+  await m2.stop();
+  m2.start();
+  await recovering.until(/^\[3\//m, 60_000);
+  recovering.kill("SIGKILL");
+  await recovering.end();
+  assert.doesNotMatch(readFileSync(machines.fileOf("m2"), "utf8"), /^ETCD_FORCE_NEW_CLUSTER=true/m);
+  assert.equal(await everything(m2), before);
+
+  const last = operator.begin(...recover);
+  await last.until(/etcdctl init --from m1\.join/, 60_000);
+  const init = [
+    "init",
+    "--yes",
+    "--from",
+    join(machines.folder, "m1.join"),
+    ...machines.placeOf(m1),
+  ];
+  await m1.stop();
+  const lock = tryLock(join(m1.dataDir, "data", dataDirLockName))!;
+  const early = await operator.run(...init);
+  assert.match(early.stderr, /a running member uses .*: stop it first/);
+  lock.release();
+  const { exit, stderr, stdout } = await operator.run(...init);
+  assert.equal(exit, 0, stderr + stdout);
+  assert.match(stdout, /the old data are kept in /);
+  m1.start();
+  const end = await last.end(60_000);
+  assert.equal(end.exit, 0, end.stderr + end.stdout);
+  assert.equal(await everything(m1), before);
+  const more = await Load.start(machines);
+  await more.goesOn();
+  await more.finish();
+  const { stdout: list } = await operator.run("member", "list");
+  assert.equal(list.match(/, started, m[12], .*, false$/gm)?.length, 2, list);
+});

@@ -1,0 +1,66 @@
+// `etcdctl init --replace`: a new machine takes the place of a dead member while clients write. secure.full.test.ts interrupts it.
+import assert from "node:assert/strict";
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { Load } from "../../support/cluster/load.ts";
+import { requireOfficial } from "../../support/official.ts";
+import { Operator } from "./cluster-command.ts";
+import { Machines } from "./machines.ts";
+
+test("a dead member is replaced under load beside one of upstream etcd, and a living one is not", async (t) => {
+  if (requireOfficial(t, "etcd") === undefined) return;
+  const machines = await Machines.open(t);
+  const second = await machines.add("m2", { kind: "official" });
+  const members = [await machines.add("m1"), second, await machines.add("m3")];
+  const list = members.map(({ name }, at) => `${name}=${machines.hosts[at]}`).join(",");
+  const endpoints = members.map(({ endpoint }) => endpoint).join(",");
+  const operator = new Operator(t, { ETCDCTL_ENDPOINTS: endpoints });
+  for (const member of members) {
+    const cluster = ["--cluster", list, "--name", member.name, "--token", "replace"];
+    if (member.isOfficial) {
+      const entries = members.map(({ initialEntry }) => initialEntry).join(",");
+      member.start(["--initial-cluster", entries, "--initial-cluster-token", "replace"]);
+      continue;
+    }
+    const made = await operator.run(
+      "init",
+      ...cluster,
+      ...machines.ports,
+      ...machines.placeOf(member),
+    );
+    assert.equal(made.exit, 0, made.stderr);
+    member.start();
+  }
+  await machines.ready();
+  const load = await Load.start(machines);
+  await load.goesOn();
+
+  const lost = members[2]!;
+  const place = [...machines.placeOf(lost), "--address", machines.hosts[2]!, ...machines.ports];
+  const replace = ["init", "--replace", "m3", ...place, "--yes"];
+  const refused = await operator.run(...replace);
+  assert.equal(refused.exit, 1, refused.stderr);
+  assert.match(refused.stderr, /m3 \(.*\) is alive: it answers at/);
+  const unknown = await operator.run("init", "--replace", "m9", ...place, "--yes", "--force");
+  assert.match(unknown.stderr, /there is no member m9 to replace: the members are m\d, m\d, m\d/);
+
+  await lost.kill();
+  rmSync(join(lost.dataDir, "data/member"), { recursive: true });
+  const looked = await operator.run(...replace, "--dry-run");
+  assert.match(looked.stdout, /^ {2}1\. remove m3 .*, which is dead/m, looked.stderr);
+  const replacing = operator.begin(...replace);
+  await replacing.until(/start it: etcd --config-file/, 60_000);
+  replacing.kill("SIGKILL");
+  await replacing.end();
+  lost.start();
+  await lost.ready();
+  const { exit, stderr, stdout } = await operator.run(...replace);
+  assert.equal(exit, 0, stderr + stdout);
+  assert.match(stdout, /m3 votes\nDone\n$/);
+  await machines.ready();
+  await load.goesOn();
+  await load.finish();
+  const again = await operator.run(...replace);
+  assert.match(again.stderr, /is alive/);
+});

@@ -1,0 +1,76 @@
+// `etcdctl cluster restart` with writers at work. Members are restarted by a command that the operator gives, which asks this test.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import { Load } from "../../support/cluster/load.ts";
+import { requireOfficial } from "../../support/official.ts";
+import { Operator } from "./cluster-command.ts";
+import { restartCommand } from "./restart-command.ts";
+
+const pids = ({ members }: Cluster) => members.map(({ pid }) => pid);
+
+test("members restart one by one under load, also after an interruption at each step", async (t) => {
+  const members = Array.from({ length: 3 }, () => ({ kind: "ours" }) as const);
+  await Cluster.with({ members }, async (cluster) => {
+    const load = await Load.start(cluster);
+    await load.goesOn();
+    const operator = new Operator(t, { ETCDCTL_ENDPOINTS: cluster.endpoints[0]! });
+    const command = await restartCommand(t, async (name) => {
+      const member = cluster.members.find((one) => one.name === name)!;
+      await member.stop();
+      member.start();
+    });
+    const restart = ["cluster", "restart", "--when-safe", "--restart-command", command];
+    const before = pids(cluster);
+
+    const looked = await operator.run(...restart, "--dry-run");
+    assert.equal(looked.exit, 0, looked.stderr);
+    assert.match(looked.stdout, /^Restart 3 of 3 members/);
+    assert.match(looked.stdout, /^ {2}3\. hand over leadership and restart m\d/m);
+    const unasked = await operator.run(...restart);
+    assert.equal(unasked.exit, 128);
+    assert.match(unasked.stderr, /--yes is needed/);
+    assert.deepEqual(pids(cluster), before);
+
+    for (const step of [1, 2]) await operator.killAtStep(step, ...restart, "--yes");
+    const { exit, stdout, stderr } = await operator.run(...restart, "--yes");
+    assert.equal(exit, 0, stderr + stdout);
+    assert.match(stdout, /this continues the restart that began at .*; done already: /);
+    assert.match(stdout, /same data as m\d at revision \d+\nDone\n$/);
+    assert.ok(pids(cluster).every((pid, at) => pid !== before[at]));
+    const { writes, stalls } = await load.finish();
+    t.diagnostic(`${writes} writes, the longest pause ${Math.round(stalls.longestMs)} ms`);
+    const again = await operator.run(...restart, "--dry-run");
+    assert.match(again.stdout, /^Restart 3 of 3 members/);
+  });
+});
+
+test("without a command it waits for the operator, and refuses while a member is down", async (t) => {
+  if (requireOfficial(t, "etcd") === undefined) return;
+  const members = [{ kind: "ours" }, { kind: "official" }, { kind: "official" }] as const;
+  await Cluster.with({ members }, async (cluster) => {
+    const load = await Load.start(cluster);
+    const operator = new Operator(t, { ETCDCTL_ENDPOINTS: cluster.endpoints.join() });
+    const restart = ["cluster", "restart", "--when-safe", "--yes"];
+    const tooFar = await operator.run(...restart, "--target-version", "3.9.0");
+    assert.match(tooFar.stderr, /is more than one minor version: install 3\.\d first/);
+
+    const command = operator.begin(...restart);
+    for (const step of [1, 2, 3]) {
+      const line = new RegExp(`^\\[${step}/3\\] .*restart (m\\d) .*\\n.*restart it there`, "m");
+      await command.until(line, 60_000);
+      const name = line.exec(command.stdout)![1];
+      const member = cluster.members.find((one) => one.name === name)!;
+      await member.stop();
+      member.start();
+    }
+    const { exit, stderr, stdout } = await command.end(60_000);
+    assert.equal(exit, 0, stderr + stdout);
+    await load.finish();
+
+    await cluster.members[0]!.kill();
+    const refused = await operator.run(...restart);
+    assert.equal(refused.exit, 1);
+    assert.match(refused.stderr, /waited 15 s for all members to be healthy .*m1 \(/);
+  });
+});

@@ -1,0 +1,24 @@
+// Upstream's etcdctl adds a second member with the same name, which then cannot start: a cluster of two voters has lost one.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
+import { fakeWorld } from "../../../src/platform/cli/testing/fake-world.ts";
+import { TestServer } from "../../support/server.ts";
+
+test("a member cannot be added under the name of another one", async (t) => {
+  const server = await TestServer.start("ours");
+  t.after(() => server.stop());
+  const etcdctl = async (...args: readonly string[]) => {
+    const world = fakeWorld();
+    const exit = await runEtcdctl([...args, "--endpoints", server.endpoint], world);
+    return { exit, stdout: world.stdoutText, stderr: world.stderrText };
+  };
+  const add = (name: string) =>
+    etcdctl("member", "add", name, "--learner", "--peer-urls=http://127.0.0.1:1");
+  const refused = await add("default");
+  assert.equal(refused.exit, 1);
+  assert.match(refused.stderr, /is called default already: remove it first/);
+  assert.equal((await etcdctl("member", "list")).stdout.trim().split("\n").length, 1);
+  const added = await add("other");
+  assert.equal(added.exit, 0, added.stderr);
+});

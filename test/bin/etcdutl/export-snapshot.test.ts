@@ -1,0 +1,60 @@
+// The way back from a log entry that no member can apply, as docs/operations.md describes it.
+import assert from "node:assert/strict";
+import { readdir } from "node:fs/promises";
+import { join } from "node:path";
+import { test } from "node:test";
+import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
+import { hostDisk, memberPaths, RealClock } from "../../../src/platform/host/index.ts";
+import { EntryType } from "../../../src/raft/index.ts";
+import { silentLogger } from "../../../src/store/apply/testing/key-space.ts";
+import { openWal } from "../../../src/store/wal/index.ts";
+import { TestServer } from "../../support/server.ts";
+import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { etcdutl, saidBy, sameMember, startOn } from "./etcdutl.ts";
+
+/** Appends and commits a put whose key is cut off. @returns its index */
+async function appendUndecodable(dataDir: string): Promise<number> {
+  const { wal } = await openWal(hostDisk(), {
+    dir: memberPaths(dataDir).wal,
+    clock: new RealClock(),
+    logger: silentLogger,
+    start: { index: 0, term: 0 },
+  });
+  const index = wal.lastIndex + 1;
+  const { term } = wal.hardState;
+  const entry = { index, term, type: EntryType.normal, data: Buffer.from("22020a09", "hex") };
+  await wal.append({
+    entries: [entry],
+    hardState: { ...wal.hardState, commit: index },
+  });
+  await wal.close();
+  return index;
+}
+
+test("the state before an entry that stops the member is exported and restored, with all acknowledged writes", async (t) => {
+  const dir = await temporaryDirectory(t);
+  const [data, restored, file] = [join(dir, "data"), join(dir, "restored"), join(dir, "before.db")];
+  // The writes are only in the WAL.
+  const seldom = ["--backend-batch-interval", "1h", "--backend-batch-limit", "1000000"];
+  const { server, client } = await startOn(t, "ours", data, seldom);
+  await client.fill(new SeededRandom(1), { keys: 200, leases: [1n, 2n] });
+  const acknowledged = [await client.hash(), await client.leases()];
+  const exportBefore = (index: number) =>
+    etcdutl("snapshot", "export", data, file, "--before-index", `${index}`);
+  await server.kill();
+  const index = await appendUndecodable(data);
+
+  const failure = new RegExp(`Cannot apply log entry ${index} \\(term \\d+, type unknown\\)`);
+  await assert.rejects(TestServer.start("ours", ["--data-dir", data, ...seldom]), failure);
+
+  assert.match((await exportBefore(index + 1)).stderr, failure);
+  assert.match((await exportBefore(index + 100)).stderr, /allows --before-index from \d+ to \d+/);
+  assert.deepEqual(await readdir(dir), ["data"]);
+  const exported = await exportBefore(index);
+  assert.equal(exported.exit, 0, exported.stderr);
+  assert.match((await exportBefore(index)).stderr, /already exists/);
+
+  await saidBy("snapshot", "restore", file, "--data-dir", restored, ...sameMember);
+  const after = (await startOn(t, "ours", restored)).client;
+  assert.deepEqual([await after.hash(), await after.leases()], acknowledged);
+});

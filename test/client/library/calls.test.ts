@@ -1,0 +1,252 @@
+// Every kind of call of the client library, at both servers.
+// @mixed-versions
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { type TestContext, test } from "node:test";
+import { Client, compare, EtcdError, op } from "../../../src/client/library/index.ts";
+import { freeAddress } from "../../support/addresses.ts";
+import { requireOfficial } from "../../support/official.ts";
+import { type ServerKind, TestServer } from "../../support/server.ts";
+
+async function startClient(t: TestContext, kind: ServerKind): Promise<Client | undefined> {
+  if (kind === "official" && requireOfficial(t, "etcd") === undefined) return undefined;
+  const own = { client: await freeAddress(), peer: await freeAddress() };
+  const server = await TestServer.start(kind, [], { listen: own, advertised: own });
+  t.after(() => server.stop());
+  const client = new Client({ endpoints: `http://${server.endpoint}`, timeoutMs: 60_000 });
+  t.after(() => client.close());
+  return client;
+}
+
+async function usePairs(client: Client): Promise<void> {
+  assert.equal(await client.get("a"), undefined);
+  const { revision } = await client.put("a", "1");
+  const replaced = await client.put("a", "2", { withPrevious: true });
+  assert.equal(replaced.previous?.value, "1");
+  const pair = await client.get("a");
+  assert.deepEqual(JSON.parse(JSON.stringify(pair)), {
+    key: "a",
+    value: "2",
+    createRevision: revision,
+    modRevision: revision + 1,
+    version: 2,
+  });
+  assert.equal((await client.get("a", { revision }))?.value, "1");
+  const binary = Uint8Array.of(0xff, 0, 1);
+  await client.put(binary, binary);
+  const read = await client.get(binary);
+  assert.deepEqual(Buffer.from(read!.valueBytes), Buffer.from(binary));
+  assert.throws(() => read?.value, /not UTF-8 text: read valueBytes/);
+  const { deleted, previous } = await client.delete({ prefix: "a" }, { withPrevious: true });
+  assert.deepEqual([deleted, previous[0]?.value], [1, "2"]);
+}
+
+async function readRanges(client: Client): Promise<void> {
+  const value = "x".repeat(100_000);
+  const names = Array.from({ length: 150 }, (_, n) => `range/${String(n).padStart(3, "0")}`);
+  for (const name of names) await client.put(name, value);
+  const all = client.getAll({ prefix: "range/" });
+  const seen: string[] = [];
+  const revision = await all.revision();
+  for await (const pair of all) {
+    // Later parts are of the revision of the first one.
+    if (seen.length === 0) await client.delete("range/149");
+    seen.push(pair.key);
+  }
+  assert.deepEqual(seen, names);
+  await assert.rejects(all.toArray(), /taken before/);
+  const past = await client.getAll({ prefix: "range/" }, { revision, keysOnly: true }).toArray();
+  assert.deepEqual([past.length, past[0]?.value], [150, ""]);
+  assert.equal(await client.count({ prefix: "range/" }), 149);
+  const part = client.getAll({ from: "range/010", to: "range/020" }, { limit: 5 });
+  assert.deepEqual(
+    (await part.toArray()).map(({ key }) => key),
+    names.slice(10, 15),
+  );
+}
+
+async function makeTransactions(client: Client): Promise<void> {
+  const buy = {
+    if: [compare("stock").exists(), compare("stock").value(">", "0")],
+    do: [op.put("stock", "0", { withPrevious: true }), op.put("order", "1")],
+    else: [op.get("stock"), op.getAll({ prefix: "order" })],
+  } as const;
+  const early = await client.transaction(buy);
+  assert.ok(!early.succeeded);
+  assert.deepEqual([early.results[0], early.results[1].count], [undefined, 0]);
+  await client.put("stock", "5");
+  const done = await client.transaction(buy);
+  assert.ok(done.succeeded);
+  assert.equal(done.results[0].previous?.value, "5");
+  const { revision } = done;
+  const later = await client.transaction({
+    if: [
+      compare("order").createRevision("=", revision),
+      compare("order").modRevision("<", revision + 1),
+      compare("order").version("!=", 2),
+      compare({ prefix: "order" }).lease("=", "0"),
+      compare("none").isAbsent(),
+    ],
+    do: [op.transaction({ do: [op.delete({ prefix: "order" })] })],
+  });
+  assert.ok(later.succeeded && later.results[0].succeeded);
+  assert.equal(later.results[0].results[0].deleted, 1);
+}
+
+async function holdLeases(client: Client): Promise<void> {
+  const lease = await client.lease({ ttlSeconds: 30 });
+  await client.put("leased", "1", { lease });
+  const status = await client.leases.get(lease.id);
+  assert.deepEqual([status?.ttlSeconds, String(status?.keys[0])], [30, "leased"]);
+  assert.deepEqual(await client.leases.list(), [lease.id]);
+  await lease.close();
+  assert.equal(await client.get("leased"), undefined);
+  assert.equal(lease.lost.aborted, false);
+  const revoked = await client.lease({ ttlSeconds: 3 });
+  const lost = once(revoked.lost, "abort");
+  await client.leases.revoke(revoked.id);
+  await lost;
+  await assert.rejects(client.put("late", "", { lease: revoked }), { code: "LEASE_NOT_FOUND" });
+}
+
+async function takeTurns(client: Client): Promise<void> {
+  const lock = await client.lock("turn");
+  assert.equal(await client.tryLock("turn"), undefined);
+  await assert.rejects(client.lock("turn", { timeoutMs: 50 }), { code: "TIMEOUT", retry: "safe" });
+  const stop = new AbortController();
+  const waiting = client.lock("turn", { signal: stop.signal });
+  stop.abort(new Error("enough"));
+  await assert.rejects(waiting, /^Error: enough$/);
+  const guarded = { if: [lock.isOwned], do: [op.put("guarded", "1")] };
+  assert.ok((await client.transaction(guarded)).succeeded);
+  const next = client.lock("turn", (_, { revision }) => revision);
+  await lock.release();
+  assert.ok((await next) > lock.revision);
+  assert.ok(!(await client.transaction(guarded)).succeeded);
+  const stolen = client.lock("turn", async (signal, { key }) => {
+    const lost = once(signal, "abort");
+    await client.delete(key);
+    await lost;
+  });
+  await assert.rejects(stolen, { code: "OWNERSHIP_LOST" });
+}
+
+async function elect(client: Client): Promise<void> {
+  const election = client.election("boss");
+  assert.equal(await election.leader(), undefined);
+  const first = await election.campaign("one");
+  const seen = election.observe();
+  assert.equal((await seen.next()).value?.value, "one");
+  await first.proclaim("uno");
+  assert.equal((await seen.next()).value?.value, "uno");
+  const second = election.lead("two", async () => ({
+    leader: (await election.leader())?.value,
+    told: (await seen.next()).value?.value,
+  }));
+  await first.resign();
+
+  assert.deepEqual(await second, { leader: "two", told: "two" });
+  await seen.return?.();
+  await assert.rejects(first.proclaim("late"), { code: "OWNERSHIP_LOST" });
+}
+
+/** With the pairs before, the second transaction is larger than one answer of the server, which sends it in fragments. */
+async function seeTransactions(client: Client): Promise<void> {
+  const keys = ["a", "b", "c", "d"].map((name) => `large/${name}`);
+  const watch = client.watch({ prefix: "large/" }, { withPrevious: true });
+  await watch.ready();
+  const value = "x".repeat(350_000);
+  for (const last of ["1", "2"]) {
+    await client.transaction({ do: keys.map((key) => op.put(key, value + last)) });
+  }
+  await client.delete({ prefix: "large/" });
+  const ends: (boolean | undefined)[] = [];
+  for await (const event of watch) {
+    assert.ok(event.type === "put" || event.type === "delete");
+    ends.push(event.endsRevision);
+    if (ends.length === keys.length * 3) break;
+  }
+  const transaction = [false, false, false, true];
+  assert.deepEqual(ends, [...transaction, ...transaction, ...transaction]);
+}
+
+async function administer(client: Client): Promise<void> {
+  const [member] = await client.members.list();
+  const status = await client.maintenance.status({ endpoint: member!.clientUrls[0] });
+  assert.deepEqual([status.memberId, status.leaderId], [member!.id, member!.id]);
+  await client.maintenance.compact(status.revision);
+  await assert.rejects(client.get("a", { revision: status.revision - 1 }), { code: "COMPACTED" });
+  await client.maintenance.defragment();
+  assert.deepEqual(await client.maintenance.alarms(), []);
+  let snapshotBytes = 0;
+  for await (const piece of client.maintenance.snapshot()) snapshotBytes += piece.length;
+  assert.ok(snapshotBytes > 10_000);
+  await client.users.add("root", { password: "secret" });
+  await client.roles.add("root");
+  await client.users.grantRole("root", "root");
+  await client.roles.add("reader");
+  const read = { access: "read", target: { prefix: "public/" } } as const;
+  await client.roles.grant("reader", read);
+  assert.deepEqual(await client.roles.permissionsOf("reader"), [read]);
+  await client.users.add("ann", { password: "pw" });
+  await client.users.grantRole("ann", "reader");
+  assert.deepEqual(await client.users.rolesOf("ann"), ["reader"]);
+  await client.auth.enable();
+  await assert.rejects(client.get("a"), { code: "UNAUTHENTICATED", retry: "useless" });
+  const endpoints = member!.clientUrls;
+  const ann = new Client({ endpoints, credentials: { user: "ann", password: "pw" } });
+  const liar = new Client({ endpoints, credentials: { user: "ann", password: "no" } });
+  try {
+    assert.equal(await ann.get("public/a"), undefined);
+    await assert.rejects(ann.put("public/a", ""), { code: "PERMISSION_DENIED" });
+    await assert.rejects(ann.watch("private").next(), { code: "PERMISSION_DENIED" });
+    await assert.rejects(liar.get("public/a"), { code: "UNAUTHENTICATED" });
+  } finally {
+    await Promise.all([ann.close(), liar.close()]);
+  }
+}
+
+for (const kind of ["official", "ours"] as const) {
+  test(`all calls at the server "${kind}"`, async (t) => {
+    const client = await startClient(t, kind);
+    if (client === undefined) return;
+    await t.test("pairs", () => usePairs(client));
+    await t.test("ranges are read in parts at one revision", () => readRanges(client));
+    await t.test("transactions", () => makeTransactions(client));
+    await t.test("a watch tells where a transaction ends", () => seeTransactions(client));
+    await t.test("leases", () => holdLeases(client));
+    await t.test("locks", () => takeTurns(client));
+    await t.test("elections", () => elect(client));
+    await t.test("members, maintenance, users and roles", () => administer(client));
+  });
+}
+
+test("errors tell whether to try again, and signals end calls with their reason", async () => {
+  // Nobody listens there: the address was free and is this process's own.
+  const client = new Client({ endpoints: await freeAddress(), timeoutMs: 200 });
+  await assert.rejects(client.put("a", ""), (error) => {
+    assert.ok(error instanceof EtcdError);
+    assert.deepEqual([error.code, error.retry], ["TIMEOUT", "safe"]);
+    assert.match(error.message, /connection refused/);
+    return true;
+  });
+  const signal = AbortSignal.abort(new Error("stop"));
+  await assert.rejects(client.get("a", { signal }), /^Error: stop$/);
+  assert.deepEqual(await client.watch("a", { signal }).next(), { done: true, value: undefined });
+  await client.close();
+  await assert.rejects(client.get("a"), { code: "CLOSED" });
+});
+
+test("bad input is refused before anything is sent", async () => {
+  const client = new Client({ endpoints: await freeAddress() });
+  const wrong = { prefix: undefined } as unknown as { prefix: string };
+  await assert.rejects(client.delete(wrong), /Cannot use undefined as prefix/);
+  await assert.rejects(client.delete({} as typeof wrong), /Cannot tell which keys are meant/);
+  assert.throws(() => client.getAll("a" as unknown as typeof wrong), /want { prefix } or/);
+  await assert.rejects(client.put("a", 5 as unknown as string), /Cannot use number as value/);
+  await assert.rejects(client.put("a", "", { lease: "x" }), /Cannot use "x" as a lease/);
+  await assert.rejects(client.lease({ ttlSeconds: 0.5 }), /want whole seconds/);
+  await assert.rejects(client.lock(""), /Cannot lock "": want a name/);
+  assert.throws(() => new Client({ endpoints: [] }), /no endpoint/);
+  await client.close();
+});

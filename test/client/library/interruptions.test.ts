@@ -1,0 +1,72 @@
+// What users of other clients complain about: watches that fall silent after the connection broke (microsoft/etcd3 issues 31, 72 and 78),
+// and leases that are lost without a word, or told much later (issues 13, 57 and 110).
+// @mixed-versions
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { CuttingProxy } from "../../../src/client/core/testing/cutting-proxy.ts";
+import { Client } from "../../../src/client/library/index.ts";
+import { requireOfficial } from "../../support/official.ts";
+import {
+  connect,
+  patient,
+  placeFor,
+  shown,
+  startSilentServer,
+  take,
+} from "./interrupted-clients.ts";
+
+for (const kind of ["official", "ours"] as const) {
+  const isMissing = (t: TestContext) =>
+    kind === "official" && requireOfficial(t, "etcd") === undefined;
+
+  test(`a watch goes on after its server was killed, at the server "${kind}"`, async (t) => {
+    if (isMissing(t)) return;
+    const { member, direct } = await placeFor(t, kind);
+    const watch = direct.watch({ prefix: "k/" });
+    await watch.ready();
+    for (const round of [1, 2]) {
+      await direct.put("k/a", `${round}`);
+      await direct.delete("k/a");
+      await member.kill();
+      member.restart();
+      // A new client: with the old one it may be unknown whether the connection broke before or after the write.
+      await connect(t, member.endpoint).put("k/b", `${round}`);
+      const events = (await take(watch, 3)).map(shown);
+      assert.deepEqual(events, [`put k/a ${round}`, "delete k/a", `put k/b ${round}`]);
+    }
+  });
+
+  test(`a watch tells what a compaction has hidden from it, at the server "${kind}"`, async (t) => {
+    if (isMissing(t)) return;
+    const { member, direct } = await placeFor(t, kind);
+    const proxy = await CuttingProxy.start(t, member.endpoint);
+    const cut = connect(t, proxy.endpoint);
+    const changes = cut.watch({ prefix: "k/" });
+    const mirror = cut.watch({ prefix: "k/" }, { withCurrent: true });
+    await changes.ready();
+    await direct.put("k/a", "1");
+    await take(changes, 1);
+    assert.deepEqual((await take(mirror, 2)).map(shown).sort(), ["put k/a 1", "synced"]);
+    proxy.target = await startSilentServer(t);
+    proxy.cut();
+    await direct.put("k/b", "2");
+    const { revision } = await direct.delete("k/a");
+    await direct.maintenance.compact(revision);
+    proxy.target = member.endpoint;
+    proxy.cut();
+    assert.deepEqual(await take(changes, 1), [{ type: "compacted", revision }]);
+    assert.deepEqual((await take(mirror, 3)).map(shown), ["compacted", "put k/b 2", "synced"]);
+    await direct.put("k/c", "3");
+    assert.deepEqual((await take(changes, 1)).map(shown), ["put k/c 3"]);
+    assert.deepEqual((await take(mirror, 1)).map(shown), ["put k/c 3"]);
+  });
+}
+
+test("the leadership can be moved while a member is silent", async (t) => {
+  const { direct, member } = await placeFor(t, "ours");
+  const endpoints = [await startSilentServer(t), member.endpoint];
+  const client = new Client({ endpoints, ...patient });
+  t.after(() => client.close());
+  const [leader] = await direct.members.list();
+  await client.maintenance.moveLeader(leader!.id);
+});

@@ -1,0 +1,72 @@
+// The client's keepalive and lease timers against a server's lease expiry, in real time.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { test } from "node:test";
+import { CuttingProxy } from "../../../src/client/core/testing/cutting-proxy.ts";
+import { requireOfficial } from "../../support/official.ts";
+import { connect, cutOff, placeFor, shown, take } from "./interrupted-clients.ts";
+
+for (const kind of ["official", "ours"] as const) {
+  test(`connections that fall silent, at the server "${kind}"`, {
+    concurrency: true,
+  }, async (t) => {
+    if (kind === "official" && requireOfficial(t, "etcd") === undefined) return;
+    const { member, direct } = await placeFor(t, kind);
+    await Promise.all([
+      t.test("a watch notices it and goes on", async (t) => {
+        const proxy = await CuttingProxy.start(t, member.endpoint);
+        const watch = connect(t, proxy.endpoint).watch("silent");
+        await watch.ready();
+        proxy.stall();
+        await direct.put("silent", "1");
+        assert.deepEqual((await take(watch, 1)).map(shown), ["put silent 1"]);
+      }),
+      t.test("a lease is kept over another connection, and watches go with it", async (t) => {
+        const proxy = await CuttingProxy.start(t, member.endpoint);
+        const client = connect(t, proxy.endpoint);
+        const lease = await client.lease({ ttlSeconds: 12 });
+        await client.put("kept", "1", { lease });
+        const watch = client.watch("other");
+        await watch.ready();
+        proxy.stall();
+        await direct.put("other", "1");
+        assert.deepEqual((await take(watch, 1)).map(shown), ["put other 1"]);
+        assert.equal((await client.get("kept"))?.lease, lease.id);
+        assert.equal(lease.lost.aborted, false);
+        await client.close();
+      }),
+      t.test("a lease is known to be lost before its keys are gone", async (t) => {
+        const proxy = await CuttingProxy.start(t, member.endpoint);
+        const client = connect(t, proxy.endpoint);
+        const lease = await client.lease({ ttlSeconds: 3 });
+        await client.put("lost", "1", { lease });
+        const order: string[] = [];
+        lease.lost.addEventListener("abort", () => order.push("told"));
+        const watch = direct.watch("lost", { only: "delete" });
+        await watch.ready();
+        await cutOff(t, proxy);
+        await take(watch, 1);
+        order.push("gone");
+        assert.deepEqual(order, ["told", "gone"]);
+        assert.equal(lease.lost.reason.code, "LEASE_LOST");
+      }),
+      t.test("a lock's signal aborts before another one has the lock", async (t) => {
+        const proxy = await CuttingProxy.start(t, member.endpoint);
+        const order: string[] = [];
+        const first = connect(t, proxy.endpoint).lock(
+          "one",
+          async (signal) => {
+            const second = direct.lock("one", () => order.push("second has it"));
+            await cutOff(t, proxy);
+            await once(signal, "abort");
+            order.push("first is told");
+            await second;
+          },
+          { ttlSeconds: 3 },
+        );
+        await assert.rejects(first, { name: "EtcdError", code: "OWNERSHIP_LOST" });
+        assert.deepEqual(order, ["first is told", "second has it"]);
+      }),
+    ]);
+  });
+}

@@ -1,0 +1,60 @@
+// `etcdctl console` over https, at a server that requires certificates.
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+import { test } from "node:test";
+import { TestAuthority } from "../../../src/client/core/testing/certificates.ts";
+import type { ConsoleCertificates } from "../../../src/console/index.ts";
+import { freeAddress, loopbackHost } from "../../support/addresses.ts";
+import { EtcdProcess } from "../../support/etcd-process.ts";
+import { ownCommand } from "../../support/own-command.ts";
+import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { base64, ConsoleAddress, startConsole } from "./console-program.ts";
+
+test("the page and the cluster have certificates of their own", async (t) => {
+  const folder = await temporaryDirectory(t);
+  const authority = new TestAuthority(folder);
+  await authority.writeCa();
+  const server = await authority.issue("server", {
+    dns: ["localhost"],
+    ip: [loopbackHost, "127.0.0.1"],
+  });
+  const client = await authority.issue("client", {});
+  const [listen, peer] = [await freeAddress(), await freeAddress()];
+  const url = `https://${listen}`;
+  const member = new EtcdProcess([
+    ...ownCommand("etcd"),
+    ...["--data-dir", `${folder}/data`, "--listen-client-urls", url],
+    ...["--advertise-client-urls", url, "--listen-peer-urls", `http://${peer}`],
+    ...["--initial-advertise-peer-urls", `http://${peer}`],
+    ...["--initial-cluster", `default=http://${peer}`],
+    ...["--cert-file", server.cert, "--key-file", server.key],
+    ...["--trusted-ca-file", authority.caFile, "--client-cert-auth"],
+  ]);
+  t.after(() => member.stop());
+  const isServing = await member.log.shows(/ready to serve client requests/, { from: 0 });
+  assert.ok(isServing, member.log.tail);
+  const { page, interrupt } = await startConsole(
+    [
+      ...["--endpoints", url, "--cacert", authority.caFile],
+      ...["--cert", client.cert, "--key", client.key],
+      ...["--cert-file", server.cert, "--key-file", server.key],
+    ],
+    { authority: await readFile(authority.caFile) },
+  );
+  t.after(interrupt);
+  assert.match(page.url, /^https:.*\?password=/);
+  // A client that speaks no TLS harms nobody else.
+  await assert.rejects(new ConsoleAddress(page.url.replace("https:", "http:")).ask("./"));
+  // The certificate of the command is a right that the page gets.
+  assert.equal((await page.ask("api/host")).status, 401);
+  const { headers } = await page.enter();
+  assert.match(String(headers["set-cookie"]), /; Secure$/);
+
+  const key = base64("a");
+  await page.json("../v3/kv/put", { body: { key } });
+  assert.equal((await page.json("../v3/kv/range", { body: { key } })).count, "1");
+  const { certificates } = await page.json<ConsoleCertificates>("api/certificates");
+  const [shown] = certificates.filter(({ holder }) => holder === url);
+  assert.deepEqual(shown?.hosts, ["localhost", loopbackHost, "127.0.0.1"]);
+  assert.ok(shown.daysLeft >= 0 && !shown.isRevoked);
+});

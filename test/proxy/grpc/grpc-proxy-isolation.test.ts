@@ -1,0 +1,87 @@
+// Goal: clients of `etcd grpc-proxy` get nothing from its certificate, and cannot break the watches that they share with others.
+import assert from "node:assert/strict";
+import { copyFile } from "node:fs/promises";
+import { test } from "node:test";
+import { TestAuthority } from "../../../src/client/core/testing/certificates.ts";
+import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
+import { addUsers, UserClient, verdictOf } from "../../server/auth/support/users.ts";
+import { EtcdClient } from "../../support/etcd-client.ts";
+import { requireOfficial } from "../../support/official.ts";
+import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { startTlsServer } from "../../support/tls-server.ts";
+import { startProxiedMember } from "./support/proxied-member.ts";
+import { startSubProgram } from "./support/sub-program.ts";
+import { WatchingClient } from "./support/watching.ts";
+
+const { AuthEnableRequest, PutRequest, RangeRequest } = etcdserverpb;
+const { Put, Range, RangeStream } = services["etcdserverpb.KV"];
+const { AuthEnable } = services["etcdserverpb.Auth"];
+const key = Buffer.from("k");
+
+for (const kind of ["ours", "official"] as const) {
+  test(`clients do not become root when the proxy's certificate is replaced by root's (member: ${kind})`, async (t) => {
+    if (kind === "official" && requireOfficial(t, "etcd") === undefined) return;
+    const folder = await temporaryDirectory(t);
+    const authority = new TestAuthority(folder);
+    await authority.writeCa();
+    const server = await authority.issue("server", { dns: ["localhost"], ip: ["127.0.0.1"] });
+    const [root, own] = [await authority.issue("root", {}), await authority.issue("", {})];
+    const member = await startTlsServer(kind, { authority, server, client: root, folder });
+    t.after(() => member.stop());
+    const admin = new EtcdClient(member.endpoint, { caFile: authority.caFile, ...root });
+    t.after(() => admin.close());
+    await addUsers(new UserClient(admin), { root: [] });
+    await admin.ask(AuthEnable, AuthEnableRequest.create());
+    const proxy = await startSubProgram(t, "grpc-proxy", [
+      ...["--endpoints", `https://${member.endpoint}`, "--cacert", authority.caFile],
+      ...["--cert", own.cert, "--key", own.key],
+    ]);
+
+    // The proxy has not connected yet, so its first connections use the new files.
+    await copyFile(root.cert, own.cert);
+    await copyFile(root.key, own.key);
+    const client = new EtcdClient(proxy.address);
+    t.after(() => client.close());
+    const range = RangeRequest.create({ key });
+    assert.equal(verdictOf(await admin.call(Range, range)), "allowed");
+    assert.match(verdictOf(await client.call(Range, range)), /user name is empty/);
+    const watching = new WatchingClient(client);
+    t.after(() => watching.close());
+    watching.create({ key });
+    assert.equal((await watching.created()).canceled, true);
+    if (kind === "official") return;
+    assert.match(verdictOf(await client.collect(RangeStream, range)), /user name is empty/);
+    const logged = proxy.process.log.shows(/non empty Common Name \(root\)/);
+    proxy.process.child.kill("SIGHUP");
+    assert.ok(await logged);
+  });
+}
+
+test("a watch that the member rejects ends only its own client's stream", async (t) => {
+  const { client, direct } = await startProxiedMember(t);
+  const [bystander, oversized, distant] = [1, 2, 3].map(() => new WatchingClient(client)) as [
+    WatchingClient,
+    WatchingClient,
+    WatchingClient,
+  ];
+  t.after(() => {
+    for (const watching of [bystander, oversized, distant]) watching.close();
+  });
+  bystander.create({ key });
+  await bystander.created();
+  oversized.create({ key: Buffer.alloc(3_000_000, "k") });
+  await assert.rejects(oversized.created(), /RESOURCE_EXHAUSTED/);
+  distant.create({ key, startRevision: 2n ** 63n - 1n });
+  assert.equal((await distant.created()).canceled, false);
+
+  // A large watch that the member accepts works, and gets progress notifications.
+  const large = new WatchingClient(client);
+  t.after(() => large.close());
+  large.create({ key, rangeEnd: Buffer.alloc(100_000, "z") });
+  await large.created();
+  await direct.ask(Put, PutRequest.create({ key }));
+  await Promise.all([bystander.reached(2), large.reached(2)]);
+  large.requestProgress();
+  await large.answer(({ watchId }) => watchId === -1n);
+  assert.deepEqual(distant.revisions(), []);
+});

@@ -1,0 +1,262 @@
+// `etcd grpc-proxy` in front of a member: users, leases, locks, groups of proxies, TLS, the command line.
+import assert from "node:assert/strict";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { test } from "node:test";
+import { TestAuthority } from "../../../src/client/core/testing/certificates.ts";
+import {
+  etcdserverpb,
+  services,
+  v3electionpb,
+  v3lockpb,
+} from "../../../src/wire/protobuf/index.ts";
+import { logIn, startUsers } from "../../server/auth/support/users.ts";
+import { freeAddress } from "../../support/addresses.ts";
+import { eventually } from "../../support/cluster/eventually.ts";
+import { runCommand } from "../../support/command.ts";
+import { EtcdClient } from "../../support/etcd-client.ts";
+import { getText } from "../../support/get-text.ts";
+import { officialEtcd, officialEtcdctl, requireOfficial } from "../../support/official.ts";
+import { ownCommand } from "../../support/own-command.ts";
+import { TestServer } from "../../support/server.ts";
+import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { startTlsServer } from "../../support/tls-server.ts";
+import { startProxiedMember as setUp } from "./support/proxied-member.ts";
+import { renewTogether } from "./support/renew-together.ts";
+import { startSubProgram } from "./support/sub-program.ts";
+import { WatchingClient } from "./support/watching.ts";
+
+const { Put, Range } = services["etcdserverpb.KV"];
+const { MemberList } = services["etcdserverpb.Cluster"];
+const { RoleRevokePermission } = services["etcdserverpb.Auth"];
+const { Lock } = services["v3lockpb.Lock"];
+const { Campaign, Leader } = services["v3electionpb.Election"];
+const { PutRequest, RangeRequest } = etcdserverpb;
+
+const put = (key: string) => PutRequest.create({ key: Buffer.from(key) });
+const get = (key: string) => RangeRequest.create({ key: Buffer.from(key), serializable: true });
+
+test("each user has his own permissions, for reads, watches and cached ranges", async (t) => {
+  const { member, client } = await setUp(t);
+  await client.ask(Put, put("a"));
+  await client.ask(Range, get("a"));
+  const { client: admin, as } = await startUsers(member.endpoint, {
+    ann: [{ kind: "READWRITE", key: "a" }],
+    bob: [{ kind: "READWRITE", key: "b" }],
+  });
+  t.after(() => admin.close());
+  const [ann, bob] = [await logIn(client, "ann"), await logIn(client, "bob")];
+  assert.equal((await ann.ask(Range, get("a"))).kvs.length, 1);
+  assert.match(await bob.try(Range, get("a")), /permission denied/);
+
+  const watching = [ann, bob].map(({ options }) => new WatchingClient(client, options.metadata));
+  for (const stream of watching) stream.create({ key: Buffer.from("a") });
+  const [granted, refused] = await Promise.all(watching.map((stream) => stream.created()));
+  assert.equal(granted!.canceled, false);
+  assert.match(refused!.cancelReason, /permission denied/);
+
+  // A range that ann has just read is no longer hers.
+  const revoke = { role: "ann", key: Buffer.from("a") };
+  const request = etcdserverpb.AuthRoleRevokePermissionRequest.create(revoke);
+  await as("root").ask(RoleRevokePermission, request);
+  assert.match(await ann.try(Range, get("a")), /permission denied/);
+  for (const stream of watching) stream.close();
+});
+
+test("a serializable read is answered from the cache until the key changes", async (t) => {
+  const { address, client } = await setUp(t);
+  const hits = async () => {
+    const { body = "" } = (await getText(`http://${address}/proxy/metrics`)) ?? {};
+    return Number(/^etcd_grpc_proxy_cache_hits_total (\d+)/m.exec(body)?.[1]);
+  };
+  const version = async (serializable: boolean) => {
+    const request = RangeRequest.create({ key: Buffer.from("a"), serializable });
+    return (await client.ask(Range, request)).kvs[0]?.version;
+  };
+  await client.ask(Put, put("a"));
+  assert.equal(await version(true), 1);
+  assert.equal(await version(true), 1);
+  assert.equal(await hits(), 1);
+  await client.ask(Put, put("a"));
+  assert.equal(await version(true), 2);
+  assert.equal(await version(false), 2);
+  assert.equal(await hits(), 1);
+});
+
+test("many clients renew one lease at once; a revoked one is reported as gone", async (t) => {
+  assert.ok((await renewTogether(t)) >= 1);
+});
+
+test("locks and elections are in the namespace, too", async (t) => {
+  const { direct, client } = await setUp(t, ["--namespace", "one/"]);
+  const name = Buffer.from("n");
+  const { key } = await client.ask(Lock, v3lockpb.LockRequest.create({ name }));
+  assert.match(key.toString(), /^n\//);
+  const election = { name: Buffer.from("e") };
+  const { leader } = await client.ask(Campaign, v3electionpb.CampaignRequest.create(election));
+  assert.match(leader!.key.toString(), /^e\//);
+  const { kv } = await client.ask(Leader, v3electionpb.LeaderRequest.create(election));
+  assert.deepEqual(kv!.key, leader!.key);
+  const all = RangeRequest.create({ key: Buffer.from([0]), rangeEnd: Buffer.from([0]) });
+  const stored = (await direct.ask(Range, all)).kvs.map((found) => found.key.toString());
+  assert.deepEqual(stored.sort(), [`one/${key}`, `one/${leader!.key}`].sort());
+});
+
+test("registered proxies are the members of their group, until they stop", async (t) => {
+  const group = ["--resolver-prefix", "/proxies", "--resolver-ttl", "5"];
+  const first = await setUp(t, group);
+  const endpoints = ["--endpoints", first.member.endpoint];
+  const second = await startSubProgram(t, "grpc-proxy", [...endpoints, ...group]);
+  const members = async () => {
+    const answer = await first.client.ask(MemberList, etcdserverpb.MemberListRequest.create());
+    return answer.members.flatMap(({ clientUrls }) => clientUrls).sort();
+  };
+  await eventually("both are listed", async () => (await members()).length === 2);
+  assert.deepEqual(await members(), [first.address, second.address].sort());
+  if (requireOfficial(t, "etcd") !== undefined) {
+    // The entries are those of upstream's proxies.
+    const official = await startSubProgram(t, "grpc-proxy", [...endpoints, ...group], {
+      kind: "official",
+    });
+    await eventually("all are listed", async () => (await members()).length === 3);
+    assert.ok((await members()).includes(official.address));
+    await official.process.kill();
+    await eventually("a killed one leaves", async () => (await members()).length === 2);
+  }
+  await second.process.stop();
+  assert.deepEqual(await members(), [first.address]);
+});
+
+test("with authentication, a proxy registers as a user of its own, whose rights no client gets", async (t) => {
+  const member = await TestServer.start("ours");
+  t.after(() => member.stop());
+  const { client: direct, as } = await startUsers(member.endpoint, {
+    proxies: [{ kind: "READWRITE", key: "/proxies/", end: "/proxies0" }],
+  });
+  t.after(() => direct.close());
+  const password = join(await temporaryDirectory(t), "password");
+  await writeFile(password, "proxies\n");
+  const { address, process } = await startSubProgram(t, "grpc-proxy", [
+    ...["--endpoints", member.endpoint, "--resolver-prefix", "/proxies", "--resolver-ttl", "5"],
+    ...["--user", "proxies", "--password-file", password],
+  ]);
+  const range = { key: Buffer.from("/proxies/"), rangeEnd: Buffer.from("/proxies0") };
+  const registered = async () =>
+    (await as("root").ask(Range, RangeRequest.create(range))).kvs.map(({ key }) => String(key));
+  await eventually("it is registered", async () => (await registered()).length === 1);
+  assert.deepEqual(await registered(), [`/proxies/${address}`]);
+  const client = new EtcdClient(address);
+  t.after(() => client.close());
+  const { members } = await client.ask(MemberList, etcdserverpb.MemberListRequest.create());
+  assert.deepEqual(members[0]!.clientUrls, [address]);
+  await assert.rejects(client.ask(Range, RangeRequest.create(range)), /user name is empty/);
+  await process.stop();
+  assert.deepEqual(await registered(), []);
+});
+
+test("requests and answers are logged if wanted, but no passwords", async (t) => {
+  const { client, process } = await setUp(t, ["--experimental-enable-grpc-logging"]);
+  await client.ask(Put, put("shown"));
+  const request = etcdserverpb.AuthenticateRequest.create({ name: "ann", password: "hidden" });
+  await client.call(services["etcdserverpb.Auth"].Authenticate, request);
+  assert.ok(await process.log.shows(/Auth\/Authenticate/, { from: 0 }));
+  assert.match(process.log.text, /"client request","method":"\/etcdserverpb.KV\/Put".*c2hvd24=/);
+  assert.doesNotMatch(process.log.text, /hidden/);
+});
+
+test("TLS on both sides, with client certificates", async (t) => {
+  if (requireOfficial(t, "etcdctl") === undefined) return;
+  const folder = await temporaryDirectory(t);
+  const authority = new TestAuthority(folder);
+  await authority.writeCa();
+  const names = { dns: ["localhost"], ip: ["127.0.0.1"] };
+  const server = await authority.issue("server", names);
+  const client = await authority.issue("client", {});
+  const member = await startTlsServer("ours", { authority, server, client, folder });
+  t.after(() => member.stop());
+  const toCluster = ["--endpoints", `https://${member.endpoint}`, "--cacert", authority.caFile];
+  const named = await runCommand(ownCommand("etcd")[0], [
+    ...[
+      ...ownCommand("etcd").slice(1),
+      "grpc-proxy",
+      "start",
+      "--listen-addr",
+      await freeAddress(),
+    ],
+    ...[...toCluster, "--cert", client.cert, "--key", client.key],
+  ]);
+  assert.match(named.stderr, /cert has non empty Common Name \(client\)/);
+  assert.equal(named.exit, 1);
+
+  const nameless = await authority.issue("", {});
+  const { address } = await startSubProgram(t, "grpc-proxy", [
+    ...[...toCluster, "--cert", nameless.cert, "--key", nameless.key],
+    ...[
+      "--cert-file",
+      server.cert,
+      "--key-file",
+      server.key,
+      "--trusted-ca-file",
+      authority.caFile,
+    ],
+  ]);
+  const ctl = (...args: readonly string[]) =>
+    runCommand(
+      officialEtcdctl,
+      ["--endpoints", `https://${address}`, "--cacert", authority.caFile, ...args],
+      { env: { ETCDCTL_API: "3" } },
+    );
+  const own = ["--cert", client.cert, "--key", client.key, "--insecure-skip-tls-verify"];
+  assert.equal((await ctl(...own, "put", "a", "1")).stdout, "OK\n");
+  assert.equal((await ctl(...own, "get", "a")).stdout, "a\n1\n");
+  assert.notEqual((await ctl("--insecure-skip-tls-verify", "get", "a")).exit, 0);
+});
+
+test("the flags are those of upstream etcd, with the same types and defaults", async (t) => {
+  if (requireOfficial(t, "etcd") === undefined) return;
+  const [program, ...args] = ownCommand("etcd");
+  for (const name of ["gateway", "grpc-proxy"]) {
+    const [own, official] = await Promise.all([
+      runCommand(program, [...args, name, "start", "--help"]),
+      runCommand(officialEtcd, [name, "start", "--help"]),
+    ]);
+    const known = flagsIn(own.stdout);
+    for (const [flag, form] of flagsIn(official.stdout)) assert.equal(known.get(flag), form, flag);
+  }
+});
+
+/** Each flag with its type and default. */
+function flagsIn(help: string): Map<string, string> {
+  const lines = help.matchAll(
+    /--([a-z-]+)( (?:strings?|duration|u?int)(?:32)?)? {2}.*?(\(default [^()]*\))?$/gm,
+  );
+  return new Map(
+    [...lines].map(([, name = "", type = "", initial = ""]) => {
+      return [name, `${type.replace("32", "")} ${initial}`];
+    }),
+  );
+}
+
+test("a mistake on the command line ends the proxy with a sentence that says where", async (t) => {
+  const [program, ...args] = ownCommand("etcd");
+  const own = ["--endpoints", await freeAddress(), "--listen-addr", await freeAddress()];
+  const missing = join(await temporaryDirectory(t), "missing");
+  const cases: readonly (readonly [flags: readonly string[], said: RegExp])[] = [
+    [["--resolver-ttl", "5"], /invalid resolver-prefix ""/],
+    [["--resolver-prefix", "/p"], /invalid resolver-ttl 0/],
+    [["--tls-min-version", "9"], /tls-min-version is invalid: unexpected TLS version "9"/],
+    [["--cert-file", missing], /must both be present.*--key-file/],
+    [["--trusted-ca-file", missing], /want --cert-file and --key-file/],
+    [["--cacert", missing], /missing/],
+    [["--user", "u"], /invalid password-file "": want one, as --user is set/],
+    [["--user", "u", "--password-file", missing], /Cannot read .*missing \(--password-file\)/],
+    [["--max-send-bytes", "0"], /invalid max-send-bytes 0/],
+    [["--listen-cipher-suites", "X"], /unexpected TLS cipher suite "X"/],
+    [["--metrics-addr", "x"], /Cannot listen on "x".*\(--metrics-addr\)/],
+  ];
+  for (const [flags, said] of cases) {
+    const result = await runCommand(program, [...args, "grpc-proxy", "start", ...own, ...flags]);
+    assert.match(result.stderr, said);
+    assert.equal(result.exit, 1);
+  }
+});

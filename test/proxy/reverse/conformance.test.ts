@@ -1,0 +1,110 @@
+// Goal: through a proxy, a server is indistinguishable from itself. Method: upstream's etcdctl, Python's client, random sequences and JSON
+// streams go to one upstream server directly and to another one through a proxy; all answers must be the same.
+
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { fc } from "../../../src/platform/base/testing/fast-check.ts";
+import { byTier, testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
+import { keyValueScenarios, proxiedInGate } from "../../bin/etcdctl/key-value-scenarios.ts";
+import { memberScenarios } from "../../bin/etcdctl/member-scenarios.ts";
+import { transcriptOf } from "../../bin/etcdctl/session.ts";
+import { scenariosByTier } from "../../bin/etcdctl/steps.ts";
+import { Lockstep } from "../../conformance/lockstep.ts";
+import { runSequence, sequences } from "../../conformance/random-sequences.ts";
+import { askJson } from "../../server/json-gateway/json-client.ts";
+import {
+  chunkedStream,
+  type LineStream,
+  websocketStream,
+} from "../../server/json-gateway/line-streams.ts";
+import { freeAddress } from "../../support/addresses.ts";
+import { runCommand } from "../../support/command.ts";
+import { requireOfficial } from "../../support/official.ts";
+import { type ServerKind, TestServer } from "../../support/server.ts";
+import { startHidden } from "./support/hidden-server.ts";
+
+const sequenceCount = byTier({ gate: 8, full: 75 });
+const scenarios = scenariosByTier([...keyValueScenarios, ...memberScenarios], proxiedInGate);
+
+interface Sides {
+  /** A server behind a proxy. */
+  readonly subject: { readonly endpoint: string };
+  /** Another one, without. */
+  readonly official: { readonly endpoint: string };
+}
+
+async function startSides(
+  t: TestContext,
+  { behind = "official", args = [] }: { behind?: ServerKind; args?: readonly string[] } = {},
+): Promise<Sides> {
+  // IDs follow from the advertised addresses, so both advertise the same.
+  const place = { client: await freeAddress(), peer: await freeAddress() };
+  const [{ proxy }, official] = await Promise.all([
+    startHidden(t, behind, { args, place }),
+    TestServer.start("official", args, { advertised: place }),
+  ]);
+  t.after(() => official.stop());
+  return { subject: proxy, official };
+}
+
+for (const scenario of scenarios) {
+  test(`etcdctl through a proxy: ${scenario.name}`, async (t) => {
+    if (requireOfficial(t, "etcd") === undefined) return;
+    if (requireOfficial(t, "etcdctl") === undefined) return;
+    const { subject, official } = await startSides(t, { args: scenario.serverArgs ?? [] });
+    const [through, direct] = await Promise.all([
+      transcriptOf(subject, scenario),
+      transcriptOf(official, scenario),
+    ]);
+    assert.equal(through, direct);
+  });
+}
+
+test("random sequences with watchers get the same answers and events through a proxy", async (t) => {
+  if (requireOfficial(t, "etcd") === undefined) return;
+  t.diagnostic(`TEST_SEED=${seed}`);
+  const lockstep = new Lockstep(await startSides(t));
+  t.after(() => lockstep.close());
+  let count = 0;
+  for (const operations of fc.sample(sequences.withWatch, { seed, numRuns: sequenceCount })) {
+    try {
+      await runSequence(lockstep, operations);
+    } catch (error) {
+      throw new Error(`sequence ${count}: ${error}\n${lockstep.journal}`, { cause: error });
+    }
+    count++;
+  }
+});
+
+test("Python's etcd3 gets the same answers through a proxy to the appliance", async (t) => {
+  if (requireOfficial(t, "etcd") === undefined) return;
+  const python = requireOfficial(t, "python3-etcd3");
+  if (python === undefined) return;
+  const { subject, official } = await startSides(t, { behind: "ours" });
+  const script = join(import.meta.dirname, "../../client/third-party/operations.py");
+  const [through, direct] = await Promise.all(
+    [subject, official].map(({ endpoint }) =>
+      runCommand(python, [script, ...endpoint.split(":")], { timeoutMs: 60_000 }),
+    ),
+  );
+  assert.equal(through!.stdout, direct!.stdout);
+  assert.deepEqual({ stderr: through!.stderr, exit: through!.exit }, { stderr: "", exit: 0 });
+});
+
+const base64 = (text: string) => Buffer.from(text).toString("base64");
+
+for (const [name, open] of Object.entries({ chunkedStream, websocketStream })) {
+  test(`JSON watches pass a proxy while they run: ${name}`, async (t) => {
+    const { proxy } = await startHidden(t, "ours");
+    const stream: LineStream = await open(proxy.endpoint, "/v3/watch");
+    t.after(() => stream.close());
+    for (const key of ["a", "b"]) {
+      stream.send({ create_request: { key: base64(key) } });
+      assert.match((await stream.next()) ?? "", /"created":true/);
+      const body = JSON.stringify({ key: base64(key), value: base64(`value of ${key}`) });
+      assert.equal((await askJson(proxy.endpoint, { path: "/v3/kv/put", body })).status, 200);
+      assert.match((await stream.next()) ?? "", new RegExp(base64(`value of ${key}`)));
+    }
+  });
+}

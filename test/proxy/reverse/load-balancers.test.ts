@@ -1,0 +1,125 @@
+// Goal: HAProxy and nginx before and behind a proxy change nothing for clients, over gRPC and JSON.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import {
+  type IssuedFiles,
+  TestAuthority,
+} from "../../../src/platform/tls/testing/test-authority.ts";
+import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
+import { freeAddress, loopbackHost } from "../../support/addresses.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import type { ClusterMember } from "../../support/cluster/member.ts";
+import { type ClientTls, EtcdClient } from "../../support/etcd-client.ts";
+import { getText } from "../../support/get-text.ts";
+import { joinedPem, requireBalancers, startBalancer } from "./support/load-balancer.ts";
+import { ProxyProcess } from "./support/proxy-process.ts";
+import { SteadyWatch } from "./support/steady-watch.ts";
+
+const { PutRequest } = etcdserverpb;
+const { Put } = services["etcdserverpb.KV"];
+
+/** What an ingress for etcd looks like: gRPC by its path, everything else over HTTP/1.1. */
+const nginxServer = (listen: string, to: string, { cert, key }: IssuedFiles): string => `server {
+  listen ${listen} ssl http2;
+  ssl_certificate ${cert};
+  ssl_certificate_key ${key};
+  location /etcdserverpb. {
+    grpc_pass grpc://${to};
+    grpc_read_timeout 1h;
+    grpc_send_timeout 1h;
+    client_max_body_size 0;
+    client_body_timeout 1h;
+  }
+  location / { proxy_pass http://${to}; }
+}`;
+
+/** Writes, watches and asks by HTTP. */
+async function checkFrom(endpoint: string, tls: ClientTls): Promise<void> {
+  const client = new EtcdClient(endpoint, tls);
+  const write = async () => {
+    const request = PutRequest.create({ key: Buffer.from("k"), value: Buffer.from("v") });
+    return (await client.ask(Put, request)).header!.revision;
+  };
+  const first = await write();
+  const watch = new SteadyWatch(client, first);
+  await watch.reached(first);
+  const last = await write();
+  await watch.reached(last);
+  assert.deepEqual(watch.revisions, [first, last]);
+  watch.stop();
+  client.close();
+  const version = await getText(`https://${endpoint}/version`, { tls });
+  assert.match(version?.body ?? "", /"etcdserver"/);
+}
+
+test("HAProxy and nginx terminate TLS before a proxy", async (t) => {
+  if (!requireBalancers(t)) return;
+  const authority = await TestAuthority.create(t);
+  const issued = await authority.issue("front", { hosts: [loopbackHost, "localhost"] });
+  const tls = { caFile: authority.caFile, ...issued };
+  await Cluster.with({ members: [{ kind: "ours" }] }, async ({ members: [member] }) => {
+    const proxy = await ProxyProcess.start({ args: ["--proxy-endpoints", member!.clientUrl] });
+    try {
+      const pem = await joinedPem(issued);
+      const { folder } = authority;
+      const haproxy = await freeAddress();
+      const configuration = `listen etcd
+  mode http
+  bind ${haproxy} ssl crt ${pem} alpn h2,http/1.1
+  server proxy ${proxy.endpoint} proto h2
+`;
+      await startBalancer(t, { program: "haproxy", folder, listen: haproxy, configuration });
+      await checkFrom(haproxy, tls);
+      const nginx = await freeAddress();
+      await startBalancer(t, {
+        ...{ program: "nginx", folder, listen: nginx },
+        configuration: nginxServer(nginx, proxy.endpoint, issued),
+      });
+      await checkFrom(nginx, tls);
+    } finally {
+      await proxy.dispose();
+    }
+  });
+});
+
+test("members are reached through HAProxy, which passes TLS on, and through nginx, which terminates it", async (t) => {
+  if (!requireBalancers(t)) return;
+  const authority = await TestAuthority.create(t);
+  const issued = await authority.issue("all", { hosts: [loopbackHost, "localhost"] });
+  const tls = { caFile: authority.caFile, ...issued };
+  const folder = authority.folder;
+  const check = async (member: ClusterMember, balancer: string): Promise<void> => {
+    const files = ["--client-cert-file", issued.cert, "--client-key-file", issued.key];
+    const args = ["--proxy-endpoints", `https://${balancer}`, ...files];
+    const proxy = await ProxyProcess.start({ tls, args });
+    try {
+      await checkFrom(proxy.endpoint, tls);
+      assert.doesNotMatch(proxy.log, new RegExp(`//${member.endpoint}`));
+    } finally {
+      await proxy.dispose();
+    }
+  };
+  // Members advertise the load balancer, as they can be reached only through it.
+  const haproxy = await freeAddress();
+  const secure = { kind: "ours", tls, args: advertised(haproxy) } as const;
+  await Cluster.with({ members: [secure] }, async ({ members: [member] }) => {
+    const configuration = `listen etcd
+  mode tcp
+  bind ${haproxy}
+  server member ${member!.endpoint}
+`;
+    await startBalancer(t, { program: "haproxy", folder, listen: haproxy, configuration });
+    await check(member!, haproxy);
+  });
+  const nginx = await freeAddress();
+  const plain = { kind: "ours", args: advertised(nginx) } as const;
+  await Cluster.with({ members: [plain] }, async ({ members: [member] }) => {
+    const configuration = nginxServer(nginx, member!.endpoint, issued);
+    await startBalancer(t, { program: "nginx", folder, listen: nginx, configuration });
+    await check(member!, nginx);
+  });
+});
+
+function advertised(address: string): readonly string[] {
+  return ["--advertise-client-urls", `https://${address}`];
+}

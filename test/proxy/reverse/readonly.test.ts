@@ -1,0 +1,99 @@
+// Goal: --proxy=readonly refuses what writes, as upstream etcd 3.4's own proxy does over HTTP, and serves the rest.
+import assert from "node:assert/strict";
+import { mkdtemp, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { test } from "node:test";
+import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
+import { askJson } from "../../server/json-gateway/json-client.ts";
+import { freeAddress } from "../../support/addresses.ts";
+import { eventually } from "../../support/cluster/eventually.ts";
+import { EtcdProcess, fastDataParent } from "../../support/etcd-process.ts";
+import { getText } from "../../support/get-text.ts";
+import { officialEtcd, requireOfficial } from "../../support/official.ts";
+import { startHidden } from "./support/hidden-server.ts";
+import { SteadyWatch } from "./support/steady-watch.ts";
+
+const { Compare, LeaseGrantRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } =
+  etcdserverpb;
+const { Put, Range, Txn } = services["etcdserverpb.KV"];
+const { LeaseGrant } = services["etcdserverpb.Lease"];
+const key = Buffer.from("k");
+const refusal = {
+  kind: "failed",
+  error: { code: 12, details: "etcdproxy: this proxy is read-only (--proxy=readonly)" },
+} as const;
+
+test("a read-only proxy reads, watches and refuses writes", async (t) => {
+  const { server, proxy } = await startHidden(t, "ours", { proxyArgs: ["--proxy=readonly"] });
+  const { client } = proxy;
+  const put = PutRequest.create({ key, value: Buffer.from("v") });
+  assert.deepEqual(await client.call(Put, put), refusal);
+  assert.deepEqual(await client.call(LeaseGrant, LeaseGrantRequest.create({ ttl: 9n })), refusal);
+  const requestRange = RangeRequest.create({ key });
+  const read = RequestOp.create({ requestRange });
+  const write = RequestOp.create({ requestPut: put });
+  const nested = (op: etcdserverpb.RequestOp) =>
+    RequestOp.create({ requestTxn: TxnRequest.create({ failure: [op] }) });
+  const compare = [Compare.create({ key })];
+  for (const op of [write, nested(write)]) {
+    const request = TxnRequest.create({ compare, success: [read, op] });
+    assert.deepEqual(await client.call(Txn, request), refusal);
+  }
+  const harmless = TxnRequest.create({ compare, success: [read, nested(read)] });
+  assert.equal((await client.call(Txn, harmless)).kind, "answered");
+  const watch = new SteadyWatch(client, 1);
+  const body = JSON.stringify({ key: key.toString("base64"), value: "dg==" });
+  const ask = (endpoint: string, path: string) => askJson(endpoint, { path, body });
+  assert.equal((await ask(proxy.endpoint, "/v3/kv/put")).status, 501);
+  assert.equal((await ask(server.endpoint, "/v3/kv/put")).status, 200);
+  await watch.reached(2);
+  watch.stop();
+  const range = await client.ask(Range, requestRange);
+  assert.equal(range.kvs[0]?.value.toString(), "v");
+  const found = await askJson(proxy.endpoint, {
+    ...{ path: "/v3/kv/range", body: JSON.stringify({ key: key.toString("base64") }) },
+  });
+  assert.match(found.body, /"value":"dg=="/);
+});
+
+test("plain HTTP gets the answers of upstream etcd's own proxy", async (t) => {
+  if (requireOfficial(t, "etcd") === undefined) return;
+  const peer = await freeAddress();
+  const place = { client: await freeAddress(), peer };
+  const { proxy } = await startHidden(t, "official", {
+    ...{ place, args: ["--enable-v2"], proxyArgs: ["--proxy=readonly"] },
+  });
+  const upstream = await freeAddress();
+  const dataDir = await mkdtemp(join(fastDataParent, "etcd-proxy-"));
+  const process = new EtcdProcess([
+    ...[officialEtcd, "--proxy=readonly", "--data-dir", dataDir],
+    ...["--listen-client-urls", `http://${upstream}`],
+    ...["--initial-cluster", `default=http://${peer}`],
+  ]);
+  t.after(async () => {
+    await process.kill();
+    await rm(dataDir, { recursive: true, force: true });
+  });
+  const configured = "/v2/config/local/proxy";
+  await eventually("upstream's proxy knows the member", async () =>
+    (await getText(`http://${upstream}${configured}`))?.body.includes(place.client),
+  );
+  const answers = (endpoint: string) =>
+    Promise.all(
+      [
+        ["GET", configured],
+        ["GET", "/v2/keys/nothing"],
+        ["GET", "/v2/members"],
+        ["GET", "/version"],
+        ["PUT", "/v2/keys/a?value=b"],
+        ["POST", "/v2/keys/a?value=b"],
+        ["DELETE", "/v2/keys/a"],
+        ["PUT", configured],
+      ].map(async ([method, path]) => {
+        const answer = await fetch(`http://${endpoint}${path}`, { method: method! });
+        const body = (await answer.text()).trim();
+        return [method, path, answer.status, answer.headers.get("content-type"), body];
+      }),
+    );
+  assert.deepEqual(await answers(proxy.endpoint), await answers(upstream));
+});

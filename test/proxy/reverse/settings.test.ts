@@ -1,0 +1,116 @@
+// Goal: settings about browsers and web proxies count on a proxy, too.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer, request as openRequest } from "node:http";
+import { type AddressInfo, connect } from "node:net";
+import { type TestContext, test } from "node:test";
+import { TestAuthority } from "../../../src/platform/tls/testing/test-authority.ts";
+import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
+import { loopbackHost } from "../../support/addresses.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import type { ClusterMember } from "../../support/cluster/member.ts";
+import { requireNamespaces } from "../../support/cluster/network/ip.ts";
+import { makeHosts } from "../../support/hosts.ts";
+import { startHidden } from "./support/hidden-server.ts";
+import { ProxyProcess } from "./support/proxy-process.ts";
+
+const { PutRequest } = etcdserverpb;
+const { Put } = services["etcdserverpb.KV"];
+
+test("--cors and --host-whitelist rule the proxy's own URL", async (t) => {
+  const origin = "https://console.test";
+  const { proxy } = await startHidden(t, "ours", {
+    proxyArgs: ["--cors", origin, "--host-whitelist", `etcd.test,${loopbackHost}`],
+  });
+  const ask = async (method: string, host: string, from: string) => {
+    const [address, port] = proxy.endpoint.split(":");
+    const headers = { host, origin: from };
+    const request = openRequest({ host: address, port, method, path: "/version", headers });
+    request.end();
+    const [response] = await once(request, "response");
+    response.resume();
+    return [response.statusCode, response.headers["access-control-allow-origin"]];
+  };
+  assert.deepEqual(await ask("GET", "etcd.test:2379", origin), [200, origin]);
+  assert.deepEqual(await ask("OPTIONS", "etcd.test", origin), [200, origin]);
+  assert.deepEqual(await ask("GET", "etcd.test", "https://other.test"), [200, undefined]);
+  assert.deepEqual(await ask("GET", "rebound.test", origin), [421, origin]);
+  assert.doesNotMatch(proxy.log, /have no effect on a proxy/);
+});
+
+/** A web proxy that notes what it is asked for. */
+async function startWebProxy(t: TestContext) {
+  const asked = new Set<string>();
+  const server = createServer((incoming, outgoing) => {
+    asked.add(`${incoming.method} ${incoming.url}`);
+    const { method, headers } = incoming;
+    const onward = openRequest(incoming.url!, { method, headers }, (response) => {
+      outgoing.writeHead(response.statusCode!, response.headers);
+      response.pipe(outgoing);
+    });
+    onward.on("error", () => outgoing.destroy());
+    incoming.pipe(onward);
+  });
+  server.on("connect", (incoming, socket, head) => {
+    asked.add(`CONNECT ${incoming.url}`);
+    const [host, port] = incoming.url!.split(":");
+    const onward = connect(Number(port), host);
+    for (const side of [socket, onward]) side.on("error", () => undefined);
+    onward.once("connect", () => {
+      socket.write("HTTP/1.1 200 OK\r\n\r\n");
+      onward.write(head);
+      onward.pipe(socket).pipe(onward);
+    });
+  });
+  server.listen(0, "127.0.0.1");
+  await once(server, "listening");
+  t.after(() => {
+    server.close();
+    server.closeAllConnections();
+  });
+  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, asked };
+}
+
+test("members are reached through the web proxy of http_proxy and https_proxy, but for no_proxy", async (t) => {
+  // Upstream etcd never uses one for this machine's own addresses.
+  if (!requireNamespaces(t)) return;
+  const [host] = makeHosts(t, 1);
+  const { address, launcher } = host!;
+  const place = { client: `${address}:2379`, peer: `${address}:2380`, launcher };
+  const web = await startWebProxy(t);
+  const authority = await TestAuthority.create(t);
+  // Members accept a peer only from an address in its certificate: here, that of the web proxy.
+  const hosts = [address, address.replace(/\d+$/, "1"), loopbackHost, "localhost"];
+  const tls = { caFile: authority.caFile, ...(await authority.issue("all", { hosts })) };
+  /** What the web proxy is asked for while a proxy starts and serves. */
+  const askedWith = async (member: ClusterMember, ...variables: readonly string[]) => {
+    web.asked.clear();
+    const { caFile, cert, key } = tls;
+    const files = ["--peer-trusted-ca-file", caFile, "--peer-cert-file", cert];
+    const proxy = await ProxyProcess.start({
+      ...(member.tls !== undefined && { tls }),
+      launcher: ["/usr/bin/env", ...variables],
+      args: ["--initial-cluster", member.initialEntry, ...files, "--peer-key-file", key],
+    });
+    try {
+      await proxy.client.ask(Put, PutRequest.create({ key: Buffer.from("k") }));
+      assert.equal((await proxy.get("/version"))?.status, 200);
+    } finally {
+      await proxy.dispose();
+    }
+    return [...web.asked].sort();
+  };
+  const both = [`http_proxy=${web.url}`, `https_proxy=${web.url}`];
+  await Cluster.with({ members: [{ kind: "ours", place }] }, async ({ members: [member] }) => {
+    assert.deepEqual(await askedWith(member!, ...both), [
+      `CONNECT ${place.client}`,
+      `GET http://${place.client}/version`,
+      `GET http://${place.peer}/members`,
+    ]);
+    assert.deepEqual(await askedWith(member!, ...both, `no_proxy=${address}/24`), []);
+  });
+  await Cluster.with({ members: [{ kind: "ours", place, tls }] }, async ({ members: [member] }) => {
+    const expected = [`CONNECT ${place.client}`, `CONNECT ${place.peer}`];
+    assert.deepEqual(await askedWith(member!, ...both), expected);
+  });
+});

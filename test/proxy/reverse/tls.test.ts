@@ -1,0 +1,59 @@
+// Goal: TLS on both sides of a proxy. Clients show their certificates to the proxy, the proxy shows its own to members, and tokens pass.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { TestAuthority } from "../../../src/platform/tls/testing/test-authority.ts";
+import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
+import { verdictOf } from "../../server/auth/support/users.ts";
+import { loopbackHost } from "../../support/addresses.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import { EtcdClient } from "../../support/etcd-client.ts";
+import { ProxyProcess } from "./support/proxy-process.ts";
+
+const { AuthenticateRequest, AuthEnableRequest, AuthUserAddRequest, AuthUserGrantRoleRequest } =
+  etcdserverpb;
+const { PutRequest, RangeRequest } = etcdserverpb;
+const { Put, Range } = services["etcdserverpb.KV"];
+const Auth = services["etcdserverpb.Auth"];
+const key = Buffer.from("k");
+const hosts = [loopbackHost, "127.0.0.1", "localhost"];
+
+test("a proxy uses certificates on both sides, and tokens pass", async (t) => {
+  const authority = await TestAuthority.create(t);
+  const tls = { caFile: authority.caFile, ...(await authority.issue("member", { hosts })) };
+  const members = [{ kind: "ours", tls }] as const;
+  await Cluster.with({ members }, async (cluster) => {
+    // Members would take a client with this certificate for root.
+    const own = await authority.issue("root", { hosts });
+    const proxy = await ProxyProcess.start({
+      tls,
+      args: [
+        ...["--proxy-endpoints", cluster.members[0]!.clientUrl],
+        ...["--client-cert-file", own.cert, "--client-key-file", own.key],
+      ],
+    });
+    cluster.beforeEnd(() => void proxy.dispose());
+    const { client } = proxy;
+    await client.ask(Put, PutRequest.create({ key, value: Buffer.from("v") }));
+    assert.match((await proxy.get("/version"))?.body ?? "", /etcdserver/);
+
+    const stranger = new EtcdClient(proxy.endpoint);
+    const range = RangeRequest.create({ key });
+    assert.equal((await stranger.call(Range, range, { withinMs: 2_000 })).kind, "failed");
+    stranger.close();
+
+    const root = { name: "root", password: "secret" };
+    await client.ask(Auth.UserAdd, AuthUserAddRequest.create(root));
+    const grant = AuthUserGrantRoleRequest.create({ user: "root", role: "root" });
+    await client.ask(Auth.UserGrantRole, grant);
+    await client.ask(Auth.AuthEnable, AuthEnableRequest.create());
+    const { token } = await client.ask(Auth.Authenticate, AuthenticateRequest.create(root));
+    const asked = (metadata: Record<string, string>) => client.call(Range, range, { metadata });
+    assert.equal(verdictOf(await asked({ token })), "allowed");
+    assert.equal(verdictOf(await asked({})), "3 etcdserver: user name is empty");
+    const { details } = await cluster.members[0]!.client.call(Range, range, {
+      metadata: { token: "wrong" },
+    }).then((outcome) => (outcome.kind === "failed" ? outcome.error : { details: "allowed" }));
+    assert.equal(verdictOf(await asked({ token: "wrong" })), `16 ${details}`);
+    await proxy.dispose();
+  });
+});

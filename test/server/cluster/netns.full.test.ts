@@ -1,0 +1,167 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
+import { eventually } from "../../support/cluster/eventually.ts";
+import type { ClusterMember } from "../../support/cluster/member.ts";
+import {
+  delayMs,
+  slowElections,
+  slowLoad,
+  type World,
+  withNetwork,
+} from "../../support/cluster/network/with-network.ts";
+import { agreedLeader, statusOf } from "../../support/cluster/observe.ts";
+import type { CallOptions, CallOutcome } from "../../support/etcd-client.ts";
+
+const { PutRequest, RangeRequest } = etcdserverpb;
+const { Put, Range } = services["etcdserverpb.KV"];
+
+const unavailable = 14;
+/** The load's clients write below "load/": this key is never written, as the writes to it are refused. */
+const refusedKey = Buffer.from("refused");
+const lostShare = 0.1;
+/** What a member could not even propose, or ask its peers, is refused with the code of its context: 2 in 3.4, 4 in later versions. */
+const refusal = /^([24] context deadline exceeded$|14 etcdserver: request timed out)/;
+/** The member's number in the network. */
+function numberOf({ cluster }: World, member: ClusterMember): number {
+  return cluster.members.indexOf(member) + 1;
+}
+
+function textOf(outcome: CallOutcome<unknown>): string {
+  return outcome.kind === "answered"
+    ? "answered"
+    : `${outcome.error.code} ${outcome.error.details}`;
+}
+
+/** A member without a quorum refuses requests that need one, and serves its own data. */
+async function knowsItsPlace(member: ClusterMember): Promise<void> {
+  await eventually(`${member.name} has no leader`, async () => {
+    return (await statusOf(member)).leader === 0n;
+  });
+  const put = (options: CallOptions) =>
+    member.client.call(Put, PutRequest.create({ key: refusedKey }), options);
+  const range = (options: CallOptions & { readonly serializable?: boolean }) => {
+    const { serializable = false } = options;
+    return member.client.call(
+      Range,
+      RangeRequest.create({ key: refusedKey, serializable }),
+      options,
+    );
+  };
+  const metadata = { hasleader: "true" };
+  const patient: CallOptions = { withinMs: 15_000 };
+  const [written, read, writtenToLeader, readOfLeader, local] = await Promise.all([
+    put(patient),
+    range(patient),
+    put({ ...patient, metadata }),
+    range({ ...patient, metadata }),
+    range({ ...patient, serializable: true }),
+  ]);
+  assert.match(textOf(written), refusal);
+  assert.match(textOf(read), refusal);
+  assert.equal(textOf(writtenToLeader), `${unavailable} etcdserver: no leader`);
+  assert.equal(textOf(readOfLeader), `${unavailable} etcdserver: no leader`);
+  assert.equal(local.kind, "answered");
+}
+
+async function isolate(world: World, member: ClusterMember): Promise<void> {
+  const { network, cluster, load } = world;
+  await network.isolate(numberOf(world, member));
+  const others = cluster.members.filter((other) => other !== member);
+  await eventually("the others have a leader", () => agreedLeader(others));
+  await load.goesOn();
+  await knowsItsPlace(member);
+  await load.goesOn();
+  await network.heal();
+  await cluster.leader();
+  await load.goesOn();
+}
+
+async function isolateLeader(world: World): Promise<void> {
+  await isolate(world, await world.cluster.leader());
+}
+
+async function isolateFollower(world: World): Promise<void> {
+  await isolate(world, (await world.cluster.followers())[0]!);
+}
+
+/** Nobody hears the leader, but it hears everybody. */
+async function muteLeader(world: World): Promise<void> {
+  const { network, cluster, load } = world;
+  const leader = await cluster.leader();
+  const others = cluster.members.filter((member) => member !== leader);
+  for (const other of others) {
+    await network.oneWay(numberOf(world, leader), numberOf(world, other), { loss: 1 });
+  }
+  await eventually("the others have a leader", () => agreedLeader(others));
+  await load.goesOn();
+  await network.heal();
+  await cluster.leader();
+  await load.goesOn();
+}
+
+/** A follower hears the leader, but not vice versa; then the other way round. */
+async function halfDeafFollower(world: World): Promise<void> {
+  const { network, cluster, load } = world;
+  for (const direction of ["to the leader", "from the leader"] as const) {
+    const leader = await cluster.leader();
+    const [follower] = await cluster.followers();
+    const [from, to] = direction === "to the leader" ? [follower!, leader] : [leader, follower!];
+    await network.oneWay(numberOf(world, from), numberOf(world, to), { loss: 1 });
+    await load.goesOn(300);
+    await network.heal();
+    await cluster.leader();
+    await load.goesOn();
+  }
+}
+
+async function lossEverywhere({ network, cluster, load }: World): Promise<void> {
+  await network.everywhere({ loss: lostShare });
+  await load.goesOn(500, 60_000);
+  await network.heal();
+  await cluster.leader();
+  await load.goesOn();
+}
+
+async function everyScenario(world: World): Promise<void> {
+  for (const scenario of [
+    isolateLeader,
+    isolateFollower,
+    muteLeader,
+    halfDeafFollower,
+    lossEverywhere,
+  ]) {
+    const startMs = performance.now();
+    try {
+      await scenario(world);
+    } catch (error) {
+      throw new Error(`${scenario.name}: ${error instanceof Error ? error.message : error}`, {
+        cause: error,
+      });
+    }
+    world.t.diagnostic(`${scenario.name}: ${Math.round(performance.now() - startMs)} ms`);
+  }
+}
+
+test("three members of the appliance survive partitions, one-way loss and 10 % packet loss", async (t) => {
+  await withNetwork(t, { kinds: ["ours", "ours", "ours"], args: [] }, everyScenario);
+});
+
+test("one upstream member and two of the appliance survive partitions, one-way loss and 10 % packet loss", async (t) => {
+  await withNetwork(t, { kinds: ["official", "ours", "ours"], args: [] }, everyScenario);
+});
+
+test("members 200 ms apart agree and elect another leader", async (t) => {
+  const kinds = ["official", "ours", "ours"] as const;
+  const options = { kinds, args: slowElections, load: slowLoad };
+  await withNetwork(t, options, async ({ network, cluster, load }) => {
+    await network.everywhere({ delayMs });
+    await load.goesOn(60);
+    const leader = await cluster.leader();
+    await leader.kill();
+    await load.goesOn(60);
+    leader.start();
+    await cluster.ready();
+    await load.goesOn(60);
+  });
+});

@@ -1,0 +1,43 @@
+// Goal: an earlier release of the appliance, this one and upstream members form one cluster, as while a cluster is migrated. Method: each
+// leads in turn, each is written through, and all must have the same data.
+
+import { type TestContext, test } from "node:test";
+import { buildRelease, releases } from "../../../scripts/official/build-release.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import { agreement } from "../../support/cluster/observe.ts";
+import { allSay } from "../../support/cluster/versions.ts";
+import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { leasesThroughEveryMember, writesThroughEveryMember } from "./mixed-scenarios.ts";
+
+type Kind = "earlier" | "ours" | "official";
+
+async function inTurn(t: TestContext, release: (typeof releases)[number], kinds: readonly Kind[]) {
+  if (requireOfficial(t, "etcd") === undefined) return;
+  const earlier = await buildRelease(release.commit);
+  const members = kinds.map((kind) =>
+    kind === "earlier" ? ({ kind: "ours", program: earlier } as const) : { kind },
+  );
+  const minors = kinds.includes("official") ? [release.minor, officialMinor()] : [release.minor];
+  await Cluster.with({ members }, async (cluster) => {
+    for (const member of cluster.members) {
+      await cluster.moveLeader(member);
+      await writesThroughEveryMember(cluster);
+      await leasesThroughEveryMember(cluster);
+    }
+    await allSay(cluster, `3.${Math.min(...minors)}.0`);
+    for (const member of [...cluster.members]) {
+      await member.stop();
+      member.start();
+      await cluster.ready();
+    }
+    await agreement(cluster.members);
+  });
+}
+
+for (const release of releases) {
+  test(`release ${release.commit}, this one and an upstream member are one cluster, whoever leads`, (t) =>
+    inTurn(t, release, ["earlier", "ours", "official"]));
+
+  test(`release ${release.commit} and this one are one cluster, whoever leads`, (t) =>
+    inTurn(t, release, ["earlier", "ours", "ours"]));
+}

@@ -1,0 +1,125 @@
+// Goal: clients decide by the status whether to retry, so a cluster in trouble must return upstream's. Method: every call to the last of
+// three members, upstream's and the appliance's, long after it has lost its leader.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { etcdserverpb, type MethodDescriptor, services } from "../../../src/wire/protobuf/index.ts";
+import { Cluster, quickElections } from "../../support/cluster/cluster.ts";
+import { eventually } from "../../support/cluster/eventually.ts";
+import type { ClusterMember, MemberKind } from "../../support/cluster/member.ts";
+import { statusOf } from "../../support/cluster/observe.ts";
+import { officialMinor, requireOfficial } from "../../support/official.ts";
+
+const KV = services["etcdserverpb.KV"];
+const Lease = services["etcdserverpb.Lease"];
+const Members = services["etcdserverpb.Cluster"];
+const Maintenance = services["etcdserverpb.Maintenance"];
+const key = Buffer.from("key");
+const answerWithinMs = 30_000;
+
+const {
+  AlarmAction,
+  AlarmRequest,
+  AlarmType,
+  CompactionRequest,
+  DefragmentRequest,
+  DeleteRangeRequest,
+  HashKVRequest,
+  HashRequest,
+  LeaseGrantRequest,
+  LeaseLeasesRequest,
+  LeaseRevokeRequest,
+  LeaseTimeToLiveRequest,
+  MemberAddRequest,
+  MemberListRequest,
+  MemberPromoteRequest,
+  MemberRemoveRequest,
+  MemberUpdateRequest,
+  MoveLeaderRequest,
+  PutRequest,
+  RangeRequest,
+  RequestOp,
+  StatusRequest,
+  TxnRequest,
+} = etcdserverpb;
+
+/** The server's message, which 3.4 sends with the code UNKNOWN; or the client's own, for calls that upstream does not answer. */
+const outOfTime = "deadline exceeded";
+
+interface Ask {
+  readonly what: string;
+  run(member: ClusterMember): Promise<string>;
+}
+
+function ask<Request, Response>(
+  what: string,
+  method: MethodDescriptor<Request, Response>,
+  request: Request,
+): Ask {
+  return {
+    what,
+    async run({ client }) {
+      const outcome = await client.call(method, request, { withinMs: answerWithinMs });
+      if (outcome.kind === "answered") return "answered";
+      const { code, details } = outcome.error;
+      return details.includes("eadline exceeded") ? outOfTime : `${code} ${details}`;
+    },
+  };
+}
+
+const put = PutRequest.create({ key });
+const reads = { success: [RequestOp.create({ requestRange: RangeRequest.create({ key }) })] };
+const writes = { success: [RequestOp.create({ requestPut: put })] };
+const peerUrls = ["http://127.0.0.1:9"];
+
+const asks: readonly Ask[] = [
+  ask("range", KV.Range, RangeRequest.create({ key })),
+  ask("serializable range", KV.Range, RangeRequest.create({ key, serializable: true })),
+  ask("put", KV.Put, put),
+  ask("delete", KV.DeleteRange, DeleteRangeRequest.create({ key })),
+  ask("reading txn", KV.Txn, TxnRequest.create(reads)),
+  ask("writing txn", KV.Txn, TxnRequest.create(writes)),
+  ask("compaction", KV.Compact, CompactionRequest.create({ revision: 1n })),
+  ask("lease grant", Lease.LeaseGrant, LeaseGrantRequest.create({ ttl: 60n })),
+  ask("lease revoke", Lease.LeaseRevoke, LeaseRevokeRequest.create({ id: 7n })),
+  ask("lease time", Lease.LeaseTimeToLive, LeaseTimeToLiveRequest.create({ id: 7n })),
+  ask("leases", Lease.LeaseLeases, LeaseLeasesRequest.create()),
+  ask("members", Members.MemberList, MemberListRequest.create({ linearizable: true })),
+  ask("members here", Members.MemberList, MemberListRequest.create()),
+  ask("member add", Members.MemberAdd, MemberAddRequest.create({ peerUrls })),
+  ask("member update", Members.MemberUpdate, MemberUpdateRequest.create({ id: 7n, peerUrls })),
+  ask("member remove", Members.MemberRemove, MemberRemoveRequest.create({ id: 7n })),
+  ask("member promote", Members.MemberPromote, MemberPromoteRequest.create({ id: 7n })),
+  ask("alarms", Maintenance.Alarm, AlarmRequest.create({ action: AlarmAction.GET })),
+  ask(
+    "alarm off",
+    Maintenance.Alarm,
+    AlarmRequest.create({ action: AlarmAction.DEACTIVATE, alarm: AlarmType.NOSPACE }),
+  ),
+  ask("status", Maintenance.Status, StatusRequest.create()),
+  ask("hash", Maintenance.Hash, HashRequest.create()),
+  ask("hash of keys", Maintenance.HashKV, HashKVRequest.create()),
+  ask("defragment", Maintenance.Defragment, DefragmentRequest.create()),
+  ask("move leader", Maintenance.MoveLeader, MoveLeaderRequest.create({ targetId: 7n })),
+];
+
+/** Responses of the last of three members, once it knows that there is no leader. */
+function withoutLeader(kind: MemberKind): Promise<Record<string, string>> {
+  const members = [{ kind }, { kind }, { kind }];
+  return Cluster.with({ members, args: quickElections }, async (cluster) => {
+    const [last, ...others] = cluster.members as [ClusterMember, ...ClusterMember[]];
+    await Promise.all(others.map((member) => member.kill()));
+    await eventually("nobody leads", async () => (await statusOf(last)).leader === 0n);
+    const answers = await Promise.all(
+      asks.map(async (one) => [one.what, await one.run(last)] as const),
+    );
+    return Object.fromEntries(answers);
+  });
+}
+
+test("without a leader each call fails as upstream's does", async (t) => {
+  if (requireOfficial(t, "etcd") === undefined) return;
+  const [upstream, own] = [await withoutLeader("official"), await withoutLeader("ours")];
+  // Before 3.5 lists of members were never linearizable.
+  if (officialMinor() === 4) upstream.members = own.members!;
+  assert.deepEqual(own, upstream);
+});

@@ -1,0 +1,119 @@
+// Goal: a cluster's version is that of its oldest member, and there is a way back. Method: members of both kinds are added and removed;
+// their responses at /version are compared, and the data at the end.
+// @mixed-versions
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import type { ClusterMember, MemberKind } from "../../support/cluster/member.ts";
+import { agreement, statusOf } from "../../support/cluster/observe.ts";
+import { allSay, makeRoomFor, ourMinor } from "../../support/cluster/versions.ts";
+import { officialMinor, requireOfficial } from "../../support/official.ts";
+
+const { DowngradeAction, DowngradeRequest, PutRequest } = etcdserverpb;
+const { Downgrade } = services["etcdserverpb.Maintenance"];
+const { Put } = services["etcdserverpb.KV"];
+type Action = keyof typeof DowngradeAction;
+
+async function downgrade({ client }: ClusterMember, action: Action, version = ""): Promise<string> {
+  const request = DowngradeRequest.create({ action: DowngradeAction[action], version });
+  try {
+    return (await client.ask(Downgrade, request)).version;
+  } catch (error) {
+    return error instanceof Error ? error.message : String(error);
+  }
+}
+
+async function put({ client }: ClusterMember, key: string): Promise<void> {
+  await client.ask(Put, PutRequest.create({ key: Buffer.from(key), value: Buffer.from("value") }));
+}
+
+async function withOfficial(t: TestContext, work: () => Promise<void>): Promise<void> {
+  if (requireOfficial(t, "etcd") !== undefined) await work();
+}
+
+const minor = officialMinor();
+const ourVersion = `3.${ourMinor}.0`;
+const officialCluster = `3.${minor}.0`;
+const ours = { kind: "ours" } as const;
+const official = { kind: "official" } as const;
+
+test("the cluster's version is that of its oldest member, whoever leads", async (t) => {
+  await withOfficial(t, () =>
+    Cluster.with({ members: [ours, ours, official] }, async (cluster) => {
+      const oldest = `3.${Math.min(minor, ourMinor)}.0`;
+      await allSay(cluster, oldest);
+      for (const member of cluster.members) await cluster.moveLeader(member);
+      await allSay(cluster, oldest);
+      const [one] = cluster.members;
+      assert.match(await downgrade(one!, "VALIDATE", "3.12"), /invalid downgrade target version/);
+      assert.match(await downgrade(one!, "ENABLE", "3.3"), /not capable|invalid downgrade target/);
+      await cluster.replace(cluster.of("official")[0]!, "ours");
+      await allSay(cluster, ourVersion);
+      await agreement(cluster.running);
+    }),
+  );
+});
+
+/** Members of another kind replace all members of a cluster that was downgraded for them. */
+async function wayBack(cluster: Cluster, kind: MemberKind): Promise<void> {
+  const places = [...cluster.members];
+  for (const member of places) {
+    await put(cluster.running.at(-1)!, `before ${member.name}`);
+    await cluster.replace(member, kind);
+  }
+  await put(cluster.running.at(-1)!, "after");
+  await agreement(cluster.running);
+}
+
+/** A cluster of the appliance is downgraded, cancels that, is downgraded again, and is replaced. */
+async function makesRoom(): Promise<void> {
+  await Cluster.with({ members: [ours, ours, ours] }, async (cluster) => {
+    await allSay(cluster, ourVersion);
+    const [one, two] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];
+    await put(one, "before");
+    assert.match(await downgrade(two, "CANCEL"), /no inflight downgrade job/);
+    assert.match(await downgrade(two, "VALIDATE", "x"), /wrong downgrade target/);
+    assert.match(await downgrade(two, "VALIDATE", `3.${ourMinor - 2}`), /invalid downgrade target/);
+    assert.equal(await downgrade(two, "VALIDATE", `3.${ourMinor - 1}`), `3.${ourMinor}`);
+    await makeRoomFor(cluster, minor);
+    await put(two, "between");
+    await downgrade(one, "CANCEL");
+    await allSay(cluster, ourVersion);
+    await makeRoomFor(cluster, minor);
+    const { storageVersion, downgradeInfo } = await statusOf(two);
+    assert.equal(storageVersion, `3.${Math.max(minor, 5)}.0`);
+    assert.deepEqual(
+      [downgradeInfo?.enabled, downgradeInfo?.targetVersion],
+      [true, officialCluster],
+    );
+    await two.stop();
+    two.start();
+    await cluster.ready();
+    await wayBack(cluster, "official");
+    await allSay(cluster, officialCluster);
+  });
+}
+
+/** Upstream members are replaced by the appliance directly, and the appliance by upstream members after a downgrade. */
+async function thereAndBack(): Promise<void> {
+  await Cluster.with({ members: [official, official, official] }, async (cluster) => {
+    await allSay(cluster, officialCluster);
+    await put(cluster.members[0]!, "before");
+    await wayBack(cluster, "ours");
+    await allSay(cluster, ourVersion);
+    await makeRoomFor(cluster, minor);
+    await wayBack(cluster, "official");
+    await allSay(cluster, officialCluster);
+  });
+}
+
+test("a cluster of upstream members accepts the appliance, is upgraded by it, and becomes upstream again", async (t) => {
+  await withOfficial(t, thereAndBack);
+});
+
+if (minor < ourMinor) {
+  test("a cluster of the appliance with a downgrade enabled accepts older members, and can cancel it", async (t) => {
+    await withOfficial(t, makesRoom);
+  });
+}

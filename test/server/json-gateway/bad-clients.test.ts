@@ -1,0 +1,115 @@
+// Goal: clients that are slow, greedy or suddenly gone get the right answer, cost little and disturb nobody.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { connect, constants } from "node:http2";
+import { after, before, test } from "node:test";
+import { readMetric } from "../../support/read-metric.ts";
+import { TestServer } from "../../support/server.ts";
+import { askJson } from "./json-client.ts";
+import { chunkedStream, websocketStream } from "./line-streams.ts";
+import { sendOversizedRequest } from "./oversized-request.ts";
+import { postHead, rawConnection } from "./raw-http.ts";
+
+const watchers = "etcd_debugging_mvcc_watcher_total";
+const range = '{"key":"YQ=="}';
+
+let server: TestServer;
+before(async () => {
+  server = await TestServer.start("ours");
+});
+after(() => server.stop());
+
+async function isWell(): Promise<void> {
+  const { status } = await askJson(server.endpoint, { path: "/v3/kv/range", body: range });
+  assert.equal(status, 200);
+}
+
+const metric = (name: string) => readMetric(server.endpoint, name);
+
+/** Resolves when the metric has this value; the test's time limit ends the wait. */
+async function becomes(name: string, value: number): Promise<void> {
+  while ((await metric(name)) !== value) await new Promise((resolve) => setImmediate(resolve));
+}
+
+test("a request that is too large is read past, and the connection goes on", async () => {
+  const socket = await sendOversizedRequest(server.endpoint);
+  socket.destroy();
+  await isWell();
+});
+
+test("a request without an end is answered once it is whole", async () => {
+  const { socket, until } = rawConnection(server.endpoint);
+  socket.write(postHead("/v3/kv/range", "Transfer-Encoding: chunked"));
+  for (const byte of range) socket.write(`1\r\n${byte}\r\n`);
+  assert.match(await until(/\}\}$/), /^HTTP\/1.1 200 OK/);
+  socket.destroy();
+});
+
+test("two lengths of one request are refused", async () => {
+  const both = rawConnection(server.endpoint);
+  both.socket.write(postHead("/v3/kv/range", "Content-Length: 4", "Transfer-Encoding: chunked"));
+  assert.match(await both.closed(), /^HTTP\/1.1 400 /);
+  const two = rawConnection(server.endpoint);
+  two.socket.write(postHead("/v3/kv/range", "Content-Length: 4", "Content-Length: 5"));
+  assert.match(await two.closed(), /^HTTP\/1.1 400 /);
+  await isWell();
+});
+
+test("a client that half-closes its connection gets its answer, but no stream", async () => {
+  const { socket, closed } = rawConnection(server.endpoint);
+  socket.end(`${postHead("/v3/kv/range", `Content-Length: ${range.length}`)}${range}`);
+  assert.match(await closed(), /^HTTP\/1.1 200 OK[\s\S]*\}\}$/);
+  const watching = rawConnection(server.endpoint);
+  const watch = `{"create_request":${range}}`;
+  watching.socket.end(`${postHead("/v3/watch", `Content-Length: ${watch.length}`)}${watch}`);
+  await watching.closed();
+  await becomes(watchers, 0);
+});
+
+test("watches end with their clients", async () => {
+  assert.equal(await metric(watchers), 0);
+  for (const open of [chunkedStream, websocketStream]) {
+    const stream = await open(server.endpoint, "/v3/watch");
+    stream.send({ create_request: { key: "YQ==" } });
+    await stream.next();
+    assert.equal(await metric(watchers), 1);
+    stream.close();
+    await becomes(watchers, 0);
+  }
+});
+
+test("a reset HTTP/2 stream ends its watch and nothing else", async (t) => {
+  const session = connect(`http://${server.endpoint}`);
+  t.after(() => session.destroy());
+  for (const body of [`{"create_request":${range}}`, '{"create_request":']) {
+    const watching = session.request({ ":method": "POST", ":path": "/v3/watch" });
+    watching.on("error", () => undefined);
+    await new Promise<void>((resolve) => watching.write(body, () => resolve()));
+    if (body.endsWith("}")) await once(watching, "data");
+    watching.close(constants.NGHTTP2_CANCEL);
+    await once(watching, "close");
+    await becomes(watchers, 0);
+  }
+  await isWell();
+});
+
+test("a stream that begins with something broken is told so", async () => {
+  const body = '{"create_request":{"key":"Zm9v!"}}';
+  assert.deepEqual(await askJson(server.endpoint, { path: "/v3/watch", body }), {
+    status: 400,
+    type: "application/json",
+    body: '{"code":3,"message":"proto: (line 1:26): invalid value for bytes field key: \\"Zm9v!\\""}',
+  });
+});
+
+test("websockets begin only where the gateway is", async () => {
+  await assert.rejects(websocketStream(server.endpoint, "/health"));
+  const strict = await TestServer.start("ours", ["--enable-grpc-gateway=false"]);
+  try {
+    await assert.rejects(websocketStream(strict.endpoint, "/v3/watch"));
+    const { status, body } = await askJson(strict.endpoint, { path: "/v3/kv/range", body: range });
+    assert.deepEqual([status, body], [404, "404 page not found\n"]);
+  } finally {
+    await strict.stop();
+  }
+});

@@ -1,0 +1,46 @@
+import { type ServerKind, TestServer } from "../../support/server.ts";
+import { conversation } from "./conversation.ts";
+import { askJson, type JsonAnswer, withoutWhims } from "./json-client.ts";
+
+/** What chance, the clock or the disk decides, and not the request. */
+const masks: readonly (readonly [RegExp, string])[] = [
+  [/"token":"[^"]*"/, '"token":"<token>"'],
+  [/"(dbSize|dbSizeInUse|raftIndex|raftAppliedIndex)":"\d+"/g, '"$1":"<$1>"'],
+  [/"(version|storageVersion)":"3\.7\.\d+"/g, '"$1":"<$1>"'],
+  // Of a whole database, which upstream etcd keeps as pages.
+  [/"hash":\d+\}/, '"hash":"<hash>"}'],
+  // Locks are named after leases, whose IDs are random.
+  [/"key":"bG9jay[^"]*"/, '"key":"<lock>"'],
+  [/\{(?:"remaining_bytes":"\d+",)?"blob":".*/s, "<snapshot>"],
+];
+
+/** Sends every request to a new member. */
+export async function holdConversation(kind: ServerKind): Promise<readonly JsonAnswer[]> {
+  const server = await TestServer.start(kind);
+  try {
+    return await sendRequests(server.endpoint);
+  } finally {
+    await server.stop();
+  }
+}
+
+async function sendRequests(endpoint: string): Promise<readonly JsonAnswer[]> {
+  const answers: JsonAnswer[] = [];
+  let token = "";
+  for (const request of conversation) {
+    const headers = Object.fromEntries(
+      Object.entries(request.headers ?? {}).map(([name, sent]) => [
+        name,
+        sent.replace("TOKEN", token),
+      ]),
+    );
+    const answer = withoutWhims(await askJson(endpoint, { ...request, headers }));
+    token = /"token":"([^"]*)"/.exec(answer.body)?.[1] ?? token;
+    const body = masks.reduce(
+      (text, [pattern, shown]) => text.replace(pattern, shown),
+      answer.body,
+    );
+    answers.push({ ...answer, body });
+  }
+  return answers;
+}

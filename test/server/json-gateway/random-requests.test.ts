@@ -1,0 +1,105 @@
+// Random JSON requests get the same status and body from both servers. A failure names what replays it:
+//
+//     TEST_SEED=<seed> ETCD_DIFFERENTIAL_PATH=<path> npm test -- test/server/json-gateway/random-requests.test.ts
+//
+// Beside upstream etcd 3.6 or later (ETCD_OFFICIAL) bodies are compared byte for byte, also those of broken requests. Earlier ones have
+// an older gateway: there errors have another form, and what is broken is a matter of taste.
+
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { fc } from "../../../src/platform/base/testing/fast-check.ts";
+import { byTier, testSeed } from "../../../src/platform/base/testing/test-run.ts";
+import { hideKnownDifferences } from "../../conformance/known-differences.ts";
+import type { World } from "../../conformance/random-requests.ts";
+import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { onBoth, startPair, stopPair } from "../../support/pair.ts";
+import { askJson, type JsonAnswer, withoutWhims } from "./json-client.ts";
+import { type RandomJson, randomJson } from "./random-json.ts";
+
+const scale = Number(process.env.ETCD_DIFFERENTIAL_SCALE ?? 1);
+const path = process.env.ETCD_DIFFERENTIAL_PATH;
+const sequenceCount = byTier({ gate: 12, full: 100 }) * scale;
+
+/** grpc-gateway 1 adds `error`, and has its own status for two codes. */
+function asToday(answer: JsonAnswer): JsonAnswer {
+  const { error, code, message } = JSON.parse(answer.body.split("\n")[0]!);
+  if (typeof error !== "string") return answer;
+  const status = answer.status === 412 ? 400 : answer.status === 408 ? 499 : answer.status;
+  return { ...answer, status, body: JSON.stringify({ code, message }) };
+}
+
+/** Where the methods themselves, not their JSON, are known to differ from those of 3.7. */
+function withoutLaterChanges(answer: JsonAnswer, rpc: string, request: string): JsonAnswer {
+  // Which of several mistakes in a transaction is named.
+  if (rpc.endsWith("/Txn") && answer.status !== 200 && answer.body.includes("etcdserver: ")) {
+    return { ...answer, status: 0, body: "refused" };
+  }
+  // Ranges of keys without values leave out leases.
+  if (!/keys_?only/i.test(request)) return answer;
+  return { ...answer, body: answer.body.replace(/,"lease":"\d+"/g, "") };
+}
+
+/** What a server calls a lease that has no ID in the request. */
+const chosenId = /"ID":"(?!9223372036854775807")\d{15,}"/;
+
+interface Asked {
+  readonly rpc: string;
+  readonly body: string;
+}
+
+function comparable(answer: JsonAnswer, { rpc, body }: Asked): JsonAnswer {
+  const isOld = officialMinor() < 6;
+  const whole = withoutWhims(isOld ? asToday(answer) : withoutLaterChanges(answer, rpc, body));
+  const same = { ...whole, body: whole.body.replace(chosenId, '"ID":"<random>"') };
+  if (!isOld && !rpc.endsWith("LeaseTimeToLive")) return same;
+  const lines = same.body.trimEnd().split("\n");
+  const shown = lines.map((line) => JSON.stringify(hideKnownDifferences(rpc, JSON.parse(line))));
+  return { ...same, body: shown.join("\n") };
+}
+
+async function compareRequests(
+  t: TestContext,
+  run: { readonly seed: number; readonly numRuns: number; readonly path?: string },
+): Promise<void> {
+  if (requireOfficial(t, "etcd") === undefined) return;
+  const pair = await startPair();
+  t.after(() => stopPair(pair));
+  const world: World = { revision: 1, compacted: 0 };
+  let asked = 0;
+  const ask = async ({ path, rpc, isBroken, build }: RandomJson): Promise<void> => {
+    if (isBroken && officialMinor() < 6) return;
+    asked += 1;
+    const body = build(world);
+    const answers = await onBoth(pair, ({ endpoint }) => askJson(endpoint, { path, body }));
+    const [ours, official] = [answers.subject, answers.official].map((one) =>
+      comparable(one, { rpc, body }),
+    );
+    assert.deepEqual(ours, official, `${path} ${body}`);
+    const revision = /"revision":"(\d+)"/.exec(official!.body)?.[1];
+    world.revision = Math.max(world.revision, Number(revision ?? 0));
+    if (path.endsWith("compaction") && official!.status === 200) {
+      world.compacted = Number(/"revision"\s*:\s*"?(\d+)/.exec(body)?.[1] ?? world.compacted);
+    }
+  };
+  t.diagnostic(`seed ${run.seed}`);
+  const result = await fc.check(
+    fc.asyncProperty(fc.array(randomJson, { minLength: 10, maxLength: 40 }), async (requests) => {
+      for (const request of requests) await ask(request);
+    }),
+    // What was asked before is part of the case, so a shorter one proves nothing.
+    { ...run, endOnFailure: true },
+  );
+  t.diagnostic(`${asked} requests`);
+  const replay = `TEST_SEED=${result.seed} ETCD_DIFFERENTIAL_PATH=${result.counterexamplePath}`;
+  assert.ok(!result.failed, `${replay}\n${result.errorInstance}`);
+}
+
+test("random JSON requests get the answers of upstream etcd", (t) =>
+  compareRequests(t, {
+    seed: testSeed,
+    numRuns: sequenceCount,
+    ...(path !== undefined && { path }),
+  }));
+
+test("the JSON requests of seed 806337489 get the answers of upstream etcd", (t) =>
+  compareRequests(t, { seed: 806_337_489, numRuns: byTier({ gate: 20, full: 100 }) }));

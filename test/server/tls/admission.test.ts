@@ -1,0 +1,90 @@
+// Which clients are accepted by the names in their certificate, here and at upstream etcd.
+import assert from "node:assert/strict";
+import { readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { test } from "node:test";
+import {
+  type IssuedFiles,
+  TestAuthority,
+} from "../../../src/platform/tls/testing/test-authority.ts";
+import { revocationList } from "../../../src/platform/tls/testing/test-revocations.ts";
+import { freeAddress, loopbackHost } from "../../support/addresses.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import { getText } from "../../support/get-text.ts";
+import { requireOfficial } from "../../support/official.ts";
+import { isServed } from "./is-served.ts";
+
+/** For members that connect from 127.0.0.1. */
+const memberHosts: readonly (readonly string[])[] = [
+  ["127.0.0.1"],
+  ["10.0.0.1"],
+  ["localhost"],
+  ["10.0.0.1", "localhost"],
+  ["other.invalid"],
+  ["other.invalid", "127.0.0.1"],
+  ["*.invalid"],
+  [],
+];
+const clientHosts = [["ok.test"], ["*.test"], ["a.ok.test"], ["other.test", "ok.test"], []];
+
+test("names and revocations admit the same clients and members as at upstream etcd", async (t) => {
+  if (requireOfficial(t, "etcd") === undefined) return;
+  const authority = await TestAuthority.create(t);
+  const { caFile, folder } = authority;
+  const hosts = [loopbackHost, "127.0.0.1", "localhost", "ok.test"];
+  const tls = { caFile, ...(await authority.issue("member", { hosts })) };
+  const revoked = await authority.issue("revoked", { hosts });
+  const list = join(folder, "revoked.crl");
+  await writeFile(list, revocationList(authority, [revoked.certificate.serialNumber]));
+  const args = [
+    "--client-cert-allowed-hostname=ok.test",
+    ...[`--client-crl-file=${list}`, `--peer-crl-file=${list}`],
+  ];
+  const issueAll = (side: string, all: readonly (readonly string[])[]) =>
+    Promise.all(all.map((some, n) => authority.issue(`${side}-${n}`, { hosts: some })));
+  const clients = [...(await issueAll("client", clientHosts)), revoked];
+  const members = [...(await issueAll("member", memberHosts)), revoked];
+  const outcomes = (kind: "ours" | "official") =>
+    Cluster.with({ members: [{ kind, tls }], args }, async ({ members: [member] }) => {
+      const ca = await readFile(caFile);
+      const ask = async (url: string, all: readonly IssuedFiles[]) => {
+        const { hostname: host, port } = new URL(url);
+        const served: boolean[] = [];
+        for (const { cert, key } of all) {
+          const own = { ca, cert: await readFile(cert), key: await readFile(key) };
+          served.push(await isServed({ host, port: Number(port), ...own }));
+        }
+        return served;
+      };
+      return {
+        clients: await ask(member!.clientUrl, clients),
+        members: await ask(member!.peerUrl, members),
+      };
+    });
+  const [ours, official] = await Promise.all([outcomes("ours"), outcomes("official")]);
+  assert.deepEqual(ours, official);
+  assert.deepEqual([official.clients.at(-1), official.members.at(-1)], [false, false]);
+  assert.ok(official.clients[0] && official.members[0]);
+});
+
+test("a revoked certificate is refused by every listener (GHSA-3wh4-j44w-pg92)", async (t) => {
+  const authority = await TestAuthority.create(t);
+  const { caFile, folder } = authority;
+  const hosts = [loopbackHost, "127.0.0.1", "localhost"];
+  const tls = { caFile, ...(await authority.issue("member", { hosts })) };
+  const revoked = { caFile, ...(await authority.issue("revoked", { hosts })) };
+  const list = join(folder, "revoked.crl");
+  await writeFile(list, revocationList(authority, [revoked.certificate.serialNumber]));
+  const [http, metrics] = [`https://${await freeAddress()}`, `https://${await freeAddress()}`];
+  const args = [
+    ...[`--listen-client-http-urls=${http}`, `--listen-metrics-urls=${metrics}`],
+    ...[`--client-crl-file=${list}`, `--peer-crl-file=${list}`],
+  ];
+  await Cluster.with({ members: [{ kind: "ours", tls }], args }, async ({ members: [member] }) => {
+    const versions = [member!.clientUrl, member!.peerUrl, http].map((url) => `${url}/version`);
+    for (const url of [...versions, `${metrics}/metrics`]) {
+      assert.equal((await getText(url, { tls, withinMs: 30_000 }))?.status, 200, url);
+      assert.equal(await getText(url, { tls: revoked, withinMs: 30_000 }), undefined, url);
+    }
+  });
+});

@@ -1,0 +1,169 @@
+// Common kinds of certificates and keys, at this server and at upstream etcd.
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { createPublicKey } from "node:crypto";
+import { once } from "node:events";
+import { readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { test } from "node:test";
+import { issueCertificate } from "../../../src/platform/tls/index.ts";
+import { TestAuthority } from "../../../src/platform/tls/testing/test-authority.ts";
+import { heard, openKeeper, openTlsPort } from "../../../src/platform/tls/testing/tls-port.ts";
+import { loopbackHost } from "../../support/addresses.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import { requireOfficial } from "../../support/official.ts";
+import { isServed } from "./is-served.ts";
+import { type MadeFiles, OpensslAuthority, openssl, type Profile } from "./openssl-authority.ts";
+
+const names = "subjectAltName=DNS:localhost,IP:127.0.0.1";
+const members = `${names},IP:${loopbackHost}`;
+const clientOnly = ["extendedKeyUsage=clientAuth"];
+
+/** By the tools that write them, and by what is missing. */
+const clients: Readonly<Record<string, Profile>> = {
+  "kubeadm: client only": { extensions: ["keyUsage=critical,digitalSignature", ...clientOnly] },
+  "cfssl: both usages, ECDSA": {
+    keyKind: "ecdsa",
+    extensions: ["extendedKeyUsage=serverAuth,clientAuth", "basicConstraints=critical,CA:false"],
+  },
+  "Vault: Ed25519, names in alternatives": { keyKind: "ed25519", extensions: [names] },
+  "no common name": { subject: ["O=ops"], extensions: [...clientOnly, "subjectAltName=DNS:a"] },
+  "no name at all": { subject: [], extensions: ["subjectAltName=critical,DNS:a"] },
+  "no extensions": {},
+  "an address only": { subject: [], extensions: ["subjectAltName=critical,IP:10.0.0.1"] },
+  "a server's": { extensions: ["extendedKeyUsage=serverAuth", names] },
+  "an authority's": { extensions: ["basicConstraints=critical,CA:true"] },
+  "several common names": { subject: ["0.CN=a", "1.CN=b"], extensions: clientOnly },
+  "any usage": { extensions: ["extendedKeyUsage=anyExtendedKeyUsage"] },
+};
+
+/** OpenSSL wants the use itself to be named. */
+const known = { "any usage": false };
+
+test("client certificates of all kinds are accepted or refused as by upstream etcd", async (t) => {
+  if (requireOfficial(t, "etcd") === undefined) return;
+  const authority = await OpensslAuthority.create(t);
+  const extensions = ["extendedKeyUsage=serverAuth,clientAuth", members];
+  const tls = { caFile: authority.caFile, ...(await authority.issue("member", { extensions })) };
+  const below = await authority.intermediate("below");
+  const shown = Object.entries(clients).map(async ([name, profile]) => {
+    const files = await authority.issue(name.replace(/\W+/g, "-"), profile);
+    return [name, files] as const;
+  });
+  const lower = await below.issue("lower", { extensions: clientOnly });
+  const chain = join(authority.folder, "chain.crt");
+  await writeFile(chain, (await readFile(lower.cert, "utf8")) + (await readFile(below.caFile)));
+  const all: (readonly [string, MadeFiles])[] = [
+    ...(await Promise.all(shown)),
+    ["of an authority below, with it", { cert: chain, key: lower.key }],
+    ["of an authority below, without it", lower],
+    ["of somebody else", await (await OpensslAuthority.create(t, "other")).issue("x")],
+  ];
+  const outcomes = async (kind: "ours" | "official") =>
+    Cluster.with({ members: [{ kind, tls }] }, async ({ members: [member] }) => {
+      const [host, port] = member!.endpoint.split(":");
+      const found: Record<string, boolean> = {};
+      const ca = await readFile(authority.caFile);
+      for (const [name, files] of all) {
+        const own = { ca, cert: await readFile(files.cert), key: await readFile(files.key) };
+        found[name] = await isServed({ host: host!, port: Number(port), ...own });
+      }
+      return found;
+    });
+  const [ours, official] = await Promise.all([outcomes("ours"), outcomes("official")]);
+  assert.deepEqual(ours, { ...official, ...known });
+  assert.equal(official["kubeadm: client only"], true);
+  assert.equal(official["a server's"], false);
+});
+
+test("an expired authority beside its successor does no harm, and a client may change its keys", async (t) => {
+  const authority = await TestAuthority.create(t);
+  const { subject, privateKey } = authority.issuer;
+  const [from, to] = [new Date(Date.now() - 7_200_000), new Date(Date.now() - 3_600_000)];
+  const publicKey = createPublicKey(privateKey);
+  const expired = await issueCertificate(
+    { from, to, subject, publicKey, isAuthority: true },
+    authority.issuer,
+  );
+  const caFile = join(authority.folder, "bundle.pem");
+  await writeFile(
+    caFile,
+    `${expired}# its successor, twice\n${authority.certificate}${authority.certificate}`,
+  );
+  const hosts = [loopbackHost, "localhost"];
+  const tls = { caFile, ...(await authority.issue("member", { hosts })) };
+  await Cluster.with({ members: [{ kind: "ours", tls }] }, async ({ members: [member] }) => {
+    const files = ["-cert", tls.cert, "-key", tls.key, "-CAfile", authority.caFile];
+    const client = spawn("openssl", ["s_client", "-connect", member!.endpoint, ...files]);
+    t.after(() => client.kill());
+    const ask = (): void => {
+      client.stdin.write("GET /version HTTP/1.1\r\nHost: a\r\n\r\n");
+    };
+    const isAnswered = async (): Promise<void> => {
+      for (let text = ""; !text.includes('"etcdserver"'); ) {
+        const [chunk] = await once(client.stdout, "data");
+        text += chunk;
+      }
+    };
+    ask();
+    await isAnswered();
+    // A line with K changes the client's keys and asks for others of the server.
+    client.stderr.on("data", (chunk) => {
+      if (String(chunk).includes("KEYUPDATE")) ask();
+    });
+    client.stdin.write("K\n");
+    await isAnswered();
+  });
+});
+
+test("files with certificates and keys of all forms are read", async (t) => {
+  const authority = await OpensslAuthority.create(t);
+  const { folder } = authority;
+  const ca = await readFile(authority.caFile);
+  const file = async (name: string, content: string | Buffer) => {
+    await writeFile(join(folder, name), content);
+    return join(folder, name);
+  };
+  const [rsa, ecdsa, ed25519] = await Promise.all(
+    (["rsa", "ecdsa", "ed25519"] as const).map((keyKind) =>
+      authority.issue(keyKind, { keyKind, extensions: [names] }),
+    ),
+  );
+  const pem = await readFile(rsa!.cert, "utf8");
+  const crlf = (text: string) => text.replaceAll("\n", "\r\n");
+  const rsaKey = await readFile(rsa!.key, "utf8");
+  const pkcs1 = await openssl("rsa", "-in", rsa!.key, "-traditional");
+  const sec1 = await openssl("ec", "-in", ecdsa!.key);
+  const withParameters = `${await openssl("ecparam", "-name", "prime256v1")}${sec1}`;
+  const described = await openssl("x509", "-in", rsa!.cert, "-text");
+  const forms: Readonly<Record<string, MadeFiles>> = {
+    RSA: rsa!,
+    ECDSA: ecdsa!,
+    Ed25519: ed25519!,
+    "PKCS#1": { cert: rsa!.cert, key: await file("pkcs1.key", pkcs1) },
+    "SEC1 behind its parameters": {
+      cert: ecdsa!.cert,
+      key: await file("sec1.key", withParameters),
+    },
+    "CRLF and a byte-order mark": {
+      cert: await file("crlf.crt", `\ufeff${crlf(pem)}`),
+      key: await file("crlf.key", `\ufeff${crlf(rsaKey)}`),
+    },
+    "text around it, and the authority before it": {
+      cert: await file(
+        "text.crt",
+        `Bag Attributes\n    friendlyName: x\n${ca}# mine\n${described}`,
+      ),
+      key: rsa!.key,
+    },
+    "certificate and key in one file": {
+      cert: await file("both.pem", rsaKey + pem),
+      key: join(folder, "both.pem"),
+    },
+  };
+  for (const [name, files] of Object.entries(forms)) {
+    const keeper = await openKeeper(t, { ...files, authorities: authority.caFile });
+    const { port } = await openTlsPort(t, keeper);
+    assert.equal(await heard(port, { ca }), "hello", name);
+  }
+});

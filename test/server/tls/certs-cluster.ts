@@ -1,0 +1,146 @@
+// Three machines, simulated by loopback addresses with a directory each. The printed commands copy the files there, without ssh.
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { once } from "node:events";
+import { cp, mkdir, readFile, rename, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { TestContext } from "node:test";
+import { connect } from "node:tls";
+import { promisify } from "node:util";
+import { freeAddress, loopbackHost, otherLoopbackHosts } from "../../support/addresses.ts";
+import type { Cluster } from "../../support/cluster/cluster.ts";
+import type { ClusterMember } from "../../support/cluster/member.ts";
+import { runCommand } from "../../support/command.ts";
+import type { ClientTls } from "../../support/etcd-client.ts";
+import { getText } from "../../support/get-text.ts";
+import { ownCommand } from "../../support/own-command.ts";
+import { temporaryDirectory } from "../../support/temporary-directory.ts";
+
+const hosts = [loopbackHost, ...otherLoopbackHosts];
+const names = ["m1", "m2", "m3"];
+const carrying = /^ {2}tar -cC (\S+) (.+) \| ssh root@(\S+) tar -xC \S+$/gm;
+
+class Machines {
+  readonly #folder: string;
+
+  constructor(folder: string) {
+    this.#folder = folder;
+  }
+
+  /** A path on a machine. The authority is on the first one. */
+  at(name: string, ...path: readonly string[]): string {
+    return join(this.#folder, name, ...path);
+  }
+
+  tls(name: string): ClientTls {
+    const [caFile, cert, key] = ["ca.crt", `${name}.crt`, `${name}.key`].map((file) =>
+      this.at(name, "pki", file),
+    );
+    return { caFile: caFile!, cert: cert!, key: key! };
+  }
+
+  /** Runs etcdctl on the first machine. @returns standard output */
+  ctl(...args: readonly string[]): Promise<string> {
+    return this.ctlOn("m1", ...args);
+  }
+
+  async ctlOn(name: string, ...args: readonly string[]): Promise<string> {
+    const { exit, stdout, stderr } = await this.tryCtl(name, ...args);
+    assert.equal(exit, 0, stderr);
+    return stdout;
+  }
+
+  tryCtl(name: string, ...args: readonly string[]) {
+    const [program, ...own] = ownCommand("etcdctl");
+    return runCommand(program, [...own, ...args, "--file", this.at(name, "etcd.conf")]);
+  }
+
+  /** Runs the printed commands. */
+  async carry(printed: string): Promise<void> {
+    for (const [, from, files, host] of printed.matchAll(carrying)) {
+      const name = names[hosts.indexOf(host!)]!;
+      await mkdir(this.at(name), { recursive: true });
+      const script = `tar -cC "$1" ${files} | tar -xC "$2"`;
+      await promisify(execFile)("sh", ["-c", script, "sh", from!, this.at(name)]);
+      if (!files!.includes("etcd.conf")) continue;
+      // Real machines use the same path; here they share a file system.
+      const conf = await readFile(this.at(name, "etcd.conf"), "utf8");
+      const moved = conf.replaceAll(this.at("m1", "pki"), this.at(name, "pki"));
+      await writeFile(this.at(name, "etcd.conf"), moved);
+    }
+  }
+
+  /** Copies a client's current files, as for another machine. */
+  async clientFiles(name: string, folder: string): Promise<ClientTls> {
+    const [from, to] = [this.at("m1", "ca", "clients", name), this.at("clients", folder)];
+    await cp(from, `${to}.new`, { recursive: true });
+    await rename(`${to}.new`, to);
+    const [caFile, cert, key] = ["ca.crt", `${name}.crt`, `${name}.key`].map((file) =>
+      join(to, file),
+    );
+    return { caFile: caFile!, cert: cert!, key: key! };
+  }
+}
+
+export async function initialize(t: TestContext) {
+  const machines = new Machines(await temporaryDirectory(t));
+  await mkdir(machines.at("clients"));
+  const [client, peer] = [await freeAddress(), await freeAddress()].map(
+    (address) => address.split(":")[1]!,
+  );
+  const cluster = names.map((name, n) => `${name}=${hosts[n]}`).join(",");
+  const ports = ["--client-port", client!, "--peer-port", peer!];
+  const place = ["--name", "m1", "--data-dir", machines.at("data"), ...ports];
+  const printed = await machines.ctl("init", "--tls", "--cluster", cluster, ...place);
+  await machines.carry(printed);
+  const members = names.map((name, n) => ({
+    ...{ kind: "ours" as const, name, tls: machines.tls(name) },
+    place: { client: `${hosts[n]}:${client}`, peer: `${hosts[n]}:${peer}`, launcher: [] },
+    args: ["--config-file", machines.at(name, "etcd.conf")],
+  }));
+  return { machines, printed, members, ports };
+}
+
+/** Resolves when both ports of all members use the new files. */
+export async function readAgain(members: readonly ClusterMember[], change: () => Promise<void>) {
+  const from = members.map((member) => member.logEnd);
+  await change();
+  for (const side of ["client", "peer"]) {
+    const read = new RegExp(`read the TLS files again","side":"${side}"`);
+    await Promise.all(members.map((member, n) => member.logShows(read, from[n]!)));
+  }
+}
+
+/** An open connection to a member. */
+async function openConnection(member: ClusterMember, { caFile, cert, key }: ClientTls) {
+  const [host, port] = member.endpoint.split(":");
+  const files = {
+    ca: await readFile(caFile),
+    cert: await readFile(cert),
+    key: await readFile(key),
+  };
+  const socket = connect({ host: host!, port: Number(port), ...files });
+  socket.on("error", () => {});
+  socket.write("GET /version HTTP/1.1\r\nHost: localhost\r\n\r\n");
+  await once(socket, "data");
+  return socket;
+}
+
+/**
+ * Revokes the certificate of a client that is connected to every member, and checks that it is rejected from then on.
+ * @returns the milliseconds from the start of copying the CRL until all its connections were closed
+ */
+export async function revokeClient(machines: Machines, cluster: Cluster): Promise<number> {
+  await machines.ctl("certs", "issue", "client", "alice");
+  const alice = await machines.clientFiles("alice", "alice");
+  const sockets = await Promise.all(cluster.members.map((one) => openConnection(one, alice)));
+  const ends = sockets.map((socket) => once(socket, "close"));
+  const list = await machines.ctl("certs", "revoke", "alice");
+  const sinceMs = performance.now();
+  await machines.carry(list);
+  await Promise.all(ends);
+  const tookMs = performance.now() - sinceMs;
+  const { clientUrl } = cluster.members[2]!;
+  assert.equal(await getText(`${clientUrl}/version`, { tls: alice }), undefined);
+  return tookMs;
+}

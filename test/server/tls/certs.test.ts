@@ -1,0 +1,156 @@
+// A secure cluster made with `etcdctl init --tls` and `etcdctl certs` only.
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { test } from "node:test";
+import { otherLoopbackHosts } from "../../support/addresses.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import { eventually } from "../../support/cluster/eventually.ts";
+import { Load, longTimeouts } from "../../support/cluster/load.ts";
+import { runCommand } from "../../support/command.ts";
+import type { ClientTls } from "../../support/etcd-client.ts";
+import { EtcdProcess } from "../../support/etcd-process.ts";
+import { getText } from "../../support/get-text.ts";
+import { requireOfficial } from "../../support/official.ts";
+import { ownCommand } from "../../support/own-command.ts";
+import { initialize, readAgain, revokeClient } from "./certs-cluster.ts";
+import { newConnections } from "./new-connections.ts";
+
+test("certificates and the authority of a new cluster are replaced under load, and a revoked client is disconnected", async (t) => {
+  const etcdctl = requireOfficial(t, "etcdctl");
+  if (etcdctl === undefined) return;
+  const { machines, printed, members } = await initialize(t);
+  await Cluster.with({ members }, async (cluster) => {
+    const credentials = /export (ETCDCTL_CACERT=.*)/.exec(printed)![1]!;
+    const env = Object.fromEntries(credentials.split(" ").map((pair) => pair.split("=")));
+    const endpoints = ["--endpoints", cluster.members[0]!.clientUrl];
+    const official = (...args: string[]) =>
+      runCommand(etcdctl, [...args, ...endpoints], { env: { ...env, ETCDCTL_API: "3" } });
+    const health = await official("endpoint", "health", "--cluster");
+    assert.equal((health.stdout + health.stderr).match(/is healthy/g)?.length, 3);
+    assert.equal((await official("put", "a", "1")).stdout, "OK\n");
+
+    const load = await Load.start(cluster, longTimeouts);
+    const change = async (command: string) => {
+      await readAgain(cluster.members, async () => {
+        await machines.carry(await machines.ctl("certs", ...command.split(" ")));
+      });
+      await load.goesOn(50);
+    };
+    await change("renew --all");
+
+    // Revocation.
+    await machines.ctl("certs", "issue", "client", "app");
+    const tookMs = await revokeClient(machines, cluster);
+    const { clientUrl } = cluster.members[2]!;
+
+    // A new authority.
+    const fresh = newConnections(cluster, await machines.clientFiles("app", "app-0"));
+    for (const step of [1, 2, 3]) {
+      await change("rotate-ca");
+      fresh.use(await machines.clientFiles("app", `app-${step}`));
+      await load.goesOn(50);
+    }
+    await eventually("there were enough new connections", async () => fresh.made > 30);
+    const { made, failures } = await fresh.end();
+    assert.deepEqual(failures, []);
+    t.diagnostic(`revoked client out after ${Math.round(tookMs)} ms; ${made} new connections`);
+    assert.equal((await load.finish()).unknown, 0);
+    const [member] = cluster.members;
+    await member!.stop();
+    member!.secure(machines.tls("m1"));
+    member!.start();
+    await member!.ready();
+    assert.equal((await official("get", "a")).stdout, "a\n1\n");
+    const old = await machines.clientFiles("app", "latest");
+    const stale = { ...old, ...pairOf(machines.at("clients", "app-0")) };
+    assert.equal(await getText(`${clientUrl}/version`, { tls: stale }), undefined);
+  });
+});
+
+function pairOf(folder: string): Pick<ClientTls, "cert" | "key"> {
+  return { cert: join(folder, "app.crt"), key: join(folder, "app.key") };
+}
+
+test("a new authority does not sign before all members trust it", async (t) => {
+  const { machines, members } = await initialize(t);
+  await Cluster.with({ members }, async (cluster) => {
+    const first = await machines.ctl("certs", "rotate-ca");
+    const refused = await machines.tryCtl("m1", "certs", "rotate-ca");
+    assert.equal(refused.exit, 1);
+    assert.match(
+      refused.stderr,
+      /not all members are ready: m2 \(https:.*, m3 \(https:.*copy the files/,
+    );
+    await machines.carry(first);
+    const second = await machines.ctl("certs", "rotate-ca");
+    assert.match(second, /^Step 2 of 3/);
+    const early = await machines.tryCtl("m1", "certs", "rotate-ca");
+    assert.match(early.stderr, /not all members are ready: m2/);
+    await machines.carry(second);
+    assert.match(await machines.ctl("certs", "rotate-ca"), /^Step 3 of 3/);
+    // Clients cannot connect to the peer port.
+    await machines.ctl("certs", "issue", "client", "app");
+    const app = await machines.clientFiles("app", "app");
+    const peerUrl = `${cluster.members[0]!.peerUrl}/version`;
+    assert.equal(await getText(peerUrl, { tls: app }), undefined);
+    assert.equal((await getText(peerUrl, { tls: machines.tls("m1") }))?.status, 200);
+  });
+});
+
+test("another machine joins with its certificate", async (t) => {
+  const { machines, members, ports } = await initialize(t);
+  await Cluster.with({ members: members.slice(0, 1) }, async (cluster) => {
+    const [host] = otherLoopbackHosts;
+    const url = cluster.members[0]!.clientUrl;
+    await machines.carry(await machines.ctl("certs", "issue", "member", `m2=${host}`));
+    const data = machines.at("m2", "data");
+    const place = ["--name", "m2", "--address", host, "--data-dir", data, "--endpoints", url];
+    const printed = await machines.ctlOn(
+      ...(["m2", "init", "--tls", "--join", "--add", "--force", ...place, ...ports] as const),
+    );
+    const [program, ...own] = ownCommand("etcd");
+    const conf = machines.at("m2", "etcd.conf");
+    const joined = new EtcdProcess([program, ...own, "--config-file", conf]);
+    try {
+      await eventually("the new member answers", async () => {
+        const answer = await getText(`${printed.match(/https:\S+/g)!.at(-1)}/health`, {
+          tls: machines.tls("m2"),
+        });
+        return answer?.status === 200;
+      });
+    } finally {
+      await joined.kill();
+    }
+  });
+});
+
+test("members of upstream etcd can use the same files", async (t) => {
+  if (requireOfficial(t, "etcd") === undefined) return;
+  const { machines, members } = await initialize(t);
+  const others = members.map((member) => {
+    if (member.name === "m1") return member;
+    const list = machines.at(member.name, "pki", "revoked.crl");
+    const lists = ["--client-crl-file", list, "--peer-crl-file", list];
+    const args = [...lists, "--peer-cert-allowed-hostname", "etcd-member"];
+    return { ...member, kind: "official" as const, args };
+  });
+  await Cluster.with({ members: others }, async (cluster) => {
+    await machines.ctl("certs", "issue", "client", "alice", "bob");
+    const [alice, bob] = [
+      await machines.clientFiles("alice", "alice"),
+      await machines.clientFiles("bob", "bob"),
+    ];
+    await machines.carry(await machines.ctl("certs", "revoke", "alice"));
+    for (const { clientUrl } of cluster.members.slice(1)) {
+      assert.equal(await getText(`${clientUrl}/version`, { tls: alice }), undefined);
+      assert.equal((await getText(`${clientUrl}/version`, { tls: bob }))?.status, 200);
+    }
+    await machines.carry(await machines.ctl("certs", "renew", "--all"));
+    for (const member of cluster.members) {
+      await member.stop();
+      member.secure(machines.tls(member.name));
+      member.start();
+      await cluster.ready();
+    }
+  });
+});

@@ -1,0 +1,67 @@
+// Goal: a crash leaves no password, token or private key on the disk. Method: a member that has all of them in its memory gets the signals of
+// crashes; then the core file that the kernel wrote is searched. With the limit of the shipped unit there is none.
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { readdir, readFile, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { test } from "node:test";
+import { TestAuthority } from "../../../src/platform/tls/testing/test-authority.ts";
+import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
+import { loopbackHost } from "../../support/addresses.ts";
+import { ClusterMember, loopbackPlace } from "../../support/cluster/member.ts";
+import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { addUsers, logIn, UserClient } from "../auth/support/users.ts";
+
+const { AuthEnableRequest } = etcdserverpb;
+const Auth = services["etcdserverpb.Auth"];
+/** Longer than the registers of the processor, which core files always have, with parts of what was copied last. */
+const user = "Sesame-and-so-on".repeat(5).slice(0, 70);
+
+/** Into the process's directory, unless this machine hands them to a program or collects them elsewhere. */
+const isWrittenInPlace = !/^\||\//.test(await readFile("/proc/sys/kernel/core_pattern", "latin1"));
+
+test("a core file has no password, token or private key", async (t) => {
+  const authority = await TestAuthority.create(t);
+  const files = await authority.issue("m1", { hosts: [loopbackHost, "localhost"] });
+  const folder = await temporaryDirectory(t);
+  const member = await ClusterMember.create({
+    kind: "ours",
+    name: "m1",
+    place: { ...(await loopbackPlace()), launcher: ["env", `--chdir=${folder}`] },
+    tls: { caFile: authority.caFile, ...files },
+  });
+  t.after(() => member.dispose());
+  const privateKey = Buffer.from(files.privateKey.export({ format: "jwk" }).d!, "base64url");
+
+  /** The secrets in the files that the crash leaves in the member's directory. */
+  async function crash(signal: "SIGABRT" | "SIGSEGV", coreLimit: string) {
+    const pid = `${member.pid}`;
+    assert.equal(spawnSync("prlimit", ["--pid", pid, `--core=${coreLimit}`]).status, 0);
+    const { token } = (await logIn(member.client, user)).options.metadata as { token: string };
+    const filter = await readFile(`/proc/${pid}/coredump_filter`, "latin1");
+    process.kill(member.pid!, signal);
+    assert.equal((await member.exited).signal, signal);
+    const names = await readdir(folder);
+    const left = await Promise.all(names.map((name) => readFile(join(folder, name))));
+    await Promise.all(names.map((name) => rm(join(folder, name))));
+    const found = [user, token, privateKey].filter((secret) =>
+      left.some((bytes) => bytes.includes(secret)),
+    );
+    return { filter: Number.parseInt(filter, 16), files: left.length, found };
+  }
+
+  member.start([`--initial-cluster=${member.initialEntry}`]);
+  await member.ready();
+  const admin = new UserClient(member.client);
+  await addUsers(admin, { root: [], [user]: [] });
+  await admin.ask(Auth.AuthEnable, AuthEnableRequest.create());
+  const written = isWrittenInPlace ? 1 : 0;
+  const clean = { filter: 0, found: [] };
+  assert.deepEqual(await crash("SIGABRT", "unlimited"), { ...clean, files: written });
+  member.start();
+  await member.ready();
+  assert.deepEqual(await crash("SIGSEGV", "unlimited"), { ...clean, files: written });
+  member.start();
+  await member.ready();
+  assert.deepEqual(await crash("SIGABRT", "0"), { ...clean, files: 0 });
+});

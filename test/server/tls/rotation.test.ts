@@ -1,0 +1,69 @@
+import assert from "node:assert/strict";
+import { copyFile, readFile, rename, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { test } from "node:test";
+import { TestAuthority } from "../../../src/platform/tls/testing/test-authority.ts";
+import { loopbackHost } from "../../support/addresses.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import { Load, longTimeouts } from "../../support/cluster/load.ts";
+import type { ClientTls } from "../../support/etcd-client.ts";
+import { newConnections } from "./new-connections.ts";
+
+const hosts = [loopbackHost, "127.0.0.1", "localhost"];
+
+/** Replaces files as tools do: whole, under their names. */
+async function replace(path: string, content: string | Buffer): Promise<void> {
+  await writeFile(`${path}.new`, content);
+  await rename(`${path}.new`, path);
+}
+
+test("certificates and authorities are replaced under load with no failed request", async (t) => {
+  const old = await TestAuthority.create(t, "old");
+  const next = await TestAuthority.createIn(old.folder, "next");
+  const [first, second] = [
+    await old.issue("first", { hosts }),
+    await next.issue("second", { hosts }),
+  ];
+  const tls: ClientTls = {
+    caFile: join(old.folder, "trusted.pem"),
+    cert: join(old.folder, "member.crt"),
+    key: join(old.folder, "member.key"),
+  };
+  await copyFile(old.caFile, tls.caFile);
+  await copyFile(first.cert, tls.cert);
+  await copyFile(first.key, tls.key);
+  const members = [1, 2, 3].map(() => ({ kind: "ours" as const, tls }));
+  await Cluster.with({ members }, async (cluster) => {
+    const load = await Load.start(cluster, longTimeouts);
+    const everybody = join(old.folder, "both.pem");
+    await writeFile(everybody, `${old.certificate}${next.certificate}`);
+    const fresh = newConnections(cluster, { ...first, caFile: everybody });
+    /** Both sides of each member have read them. */
+    const change = async (replacing: () => Promise<void>) => {
+      const from = cluster.members.map((member) => member.logEnd);
+      await replacing();
+      for (const side of ["client", "peer"]) {
+        const read = new RegExp(`read the TLS files again","side":"${side}"`);
+        await Promise.all(cluster.members.map((member, n) => member.logShows(read, from[n]!)));
+      }
+      await load.goesOn(50);
+    };
+    await change(async () => replace(tls.caFile, await readFile(everybody)));
+    fresh.use({ ...second, caFile: everybody });
+    await change(async () => {
+      await replace(tls.cert, await readFile(second.cert));
+      await load.goesOn(20);
+      await replace(tls.key, await readFile(second.key));
+    });
+    await change(() => replace(tls.caFile, next.certificate.toString()));
+    assert.deepEqual((await fresh.end()).failures, []);
+    // A member that restarts knows only the new ones.
+    const [member] = cluster.members;
+    const { unknown } = await load.finish();
+    assert.equal(unknown, 0);
+    await member!.stop();
+    member!.secure(tls);
+    member!.start();
+    await member!.ready();
+  });
+});

@@ -1,0 +1,84 @@
+import assert from "node:assert/strict";
+import { copyFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { test } from "node:test";
+import {
+  type IssuedFiles,
+  TestAuthority,
+} from "../../../src/platform/tls/testing/test-authority.ts";
+import { ClusterMember } from "../../support/cluster/member.ts";
+import { openssl } from "./openssl-authority.ts";
+
+test("unusable files stop the start, and the last line says which and why", async (t) => {
+  const authority = await TestAuthority.create(t);
+  const [good, other] = [await authority.issue("good"), await authority.issue("other")];
+  const encrypted = join(authority.folder, "encrypted.key");
+  const cipher = ["-aes256", "-passout", "pass:x"];
+  await openssl("pkey", "-in", good.key, ...cipher, "-out", encrypted);
+  const junk = join(authority.folder, "junk.crt");
+  await writeFile(junk, "-----BEGIN CERTIFICATE-----\nhello\n-----END CERTIFICATE-----\n");
+  const mistakes: readonly (readonly [Pick<IssuedFiles, "cert" | "key">, RegExp])[] = [
+    [{ cert: good.cert, key: encrypted }, /encrypted\.key \(--key-file\): the key is encrypted/],
+    [{ cert: good.cert, key: other.key }, /other\.key \(--key-file\): it is not the key of the/],
+    [{ cert: junk, key: good.key }, /junk\.crt \(--cert-file\): the certificate in it is damaged/],
+    [{ cert: "none", key: good.key }, /none \(--cert-file\): there is no such file/],
+  ];
+  for (const [files, reason] of mistakes) {
+    const member = await ClusterMember.create({
+      kind: "ours",
+      name: "m1",
+      tls: { caFile: good.cert, cert: good.cert, key: good.key },
+      args: [`--cert-file=${files.cert}`, `--key-file=${files.key}`],
+    });
+    t.after(() => member.dispose());
+    member.start([`--initial-cluster=${member.initialEntry}`]);
+    assert.equal((await member.exited).code, 1);
+    assert.match(member.log.trimEnd().split("\n").at(-1)!, reason);
+  }
+});
+
+test("what others will refuse is logged at the start, and SIGHUP reads the files again", async (t) => {
+  const authority = await TestAuthority.create(t);
+  const [from, to] = [new Date(Date.now() - 7_200_000), new Date(Date.now() - 3_600_000)];
+  const old = await authority.issue("old", { from, to, usages: ["clientAuth"] });
+  const next = await authority.issue("next");
+  const args = [`--cert-file=${old.cert}`, `--key-file=${old.key}`];
+  const member = await ClusterMember.create({ kind: "ours", name: "m1", args });
+  t.after(() => member.dispose());
+  const secure = `${member.clientUrl.replace("http:", "https:").replace(/\d+$/, "0")}`;
+  member.start([
+    `--initial-cluster=${member.initialEntry}`,
+    `--listen-client-urls=${member.clientUrl},${secure}`,
+  ]);
+  await member.ready();
+  assert.match(member.log, /the certificate \(CN=old\) has ended: others refuse it/);
+  assert.match(member.log, /the certificate \(CN=old\) lacks serverAuth/);
+  const metrics = await member.get("/metrics");
+  const seconds = Math.floor(to.getTime() / 1_000);
+  const name = "etcd_server_certificate_expiry_timestamp_seconds";
+  assert.ok(metrics!.body.includes(`${name}{setting="--cert-file"} ${seconds}\n`));
+  const end = member.logEnd;
+  await copyFile(next.key, old.key);
+  await copyFile(next.cert, old.cert);
+  process.kill(member.pid!, "SIGHUP");
+  await member.logShows(/read the TLS files again/, end);
+});
+
+test("a member whose clock is an hour behind starts, and says what it makes of that", async (t) => {
+  const authority = await TestAuthority.create(t);
+  const [from, to] = [new Date(Date.now() + 3_600_000), new Date(Date.now() + 7_200_000)];
+  const coming = await authority.issue("m1", { from, to });
+  const args = [`--cert-file=${coming.cert}`, `--key-file=${coming.key}`];
+  const member = await ClusterMember.create({ kind: "ours", name: "m1", args });
+  t.after(() => member.dispose());
+  const secure = `${member.clientUrl.replace("http:", "https:").replace(/\d+$/, "0")}`;
+  member.start([
+    `--initial-cluster=${member.initialEntry}`,
+    `--listen-client-urls=${member.clientUrl},${secure}`,
+  ]);
+  await member.ready();
+  assert.match(
+    member.log,
+    /the certificate \(CN=m1\) is not valid yet: others refuse it.*clock-says/,
+  );
+});

@@ -1,0 +1,54 @@
+// Goal: large trees do not hold the event loop. Method: as test/server/json-gateway/event-loop.timing.test.ts.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { fileURLToPath } from "node:url";
+import { TestServer } from "../../support/server.ts";
+import { holdMsMax } from "../hostile/hold-meter.ts";
+import { askV2, type V2Request } from "./v2-client.ts";
+
+const keys = 30_000;
+const writesAtATime = 50;
+
+const large = "x".repeat(1_400_000);
+const requests: readonly (readonly [string, V2Request, number])[] = [
+  ["a list", { method: "GET", path: "/v2/keys/many" }, 200],
+  ["a sorted list", { method: "GET", path: "/v2/keys/?recursive=true&sorted=true" }, 200],
+  ["an agreed list", { method: "GET", path: "/v2/keys/many?quorum=true" }, 200],
+  [
+    "a write while lists are frozen",
+    { method: "PUT", path: "/v2/keys/many/k1", body: "value=" },
+    200,
+  ],
+  ["a large value", { method: "PUT", path: "/v2/keys/large", body: `value=${large}` }, 201],
+  ["many fields", { method: "PUT", path: "/v2/keys/k", body: "a&".repeat(200_000) }, 400],
+  ["many invalid fields", { method: "PUT", path: "/v2/keys/k", body: ";&".repeat(200_000) }, 400],
+  ["a deep key", { method: "PUT", path: `/v2/keys${"/a".repeat(200)}`, body: "value=" }, 201],
+  ["too deep a key", { method: "PUT", path: `/v2/keys${"/b".repeat(201)}`, body: "value=" }, 400],
+  ["the end of a directory", { method: "DELETE", path: "/v2/keys/many?recursive=true" }, 200],
+];
+
+test("large trees do not hold the event loop", async (t) => {
+  const monitor = fileURLToPath(new URL("../hostile/hold-monitor.ts", import.meta.url));
+  const nodeArgs = ["--import", monitor];
+  const server = await TestServer.start("ours", ["--enable-v2"], { nodeArgs });
+  t.after(() => server.stop());
+  const put = (n: number) =>
+    askV2(server.endpoint, {
+      method: "PUT",
+      path: `/v2/keys/many/k${n}`,
+      body: "value=1&ttl=9999",
+    });
+  for (let n = 0; n < keys; n += writesAtATime) {
+    await Promise.all(Array.from({ length: writesAtATime }, (_, place) => put(n + place)));
+  }
+  // The first time, code is compiled.
+  for (const [, request] of requests.slice(0, 3)) await askV2(server.endpoint, request);
+  await server.ask("worst hold of the start");
+  for (const [what, request, wanted] of requests) {
+    const { status } = await askV2(server.endpoint, request);
+    assert.equal(status, wanted, what);
+    const heldMs = (await server.ask("worst hold")) as number;
+    t.diagnostic(`${what}: ${heldMs.toFixed(1)} ms`);
+    assert.ok(heldMs < holdMsMax, `${what} held it ${heldMs} ms`);
+  }
+});

@@ -1,0 +1,82 @@
+// The keys of the v2 API stay with a member: through crashes, in backups, and on the way between upstream etcd and the appliance.
+
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { test } from "node:test";
+import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
+import { testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
+import { etcdutl, saidBy, startOn } from "../../bin/etcdutl/etcdutl.ts";
+import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { v2StateOf, writeV2 } from "./v2-data.ts";
+
+/** Raft snapshots come often, and only some of the keys are in the last one. */
+const flags = ["--enable-v2", "--snapshot-count", "400"];
+const requests = 1_500;
+
+test("v2 keys survive kills at any moment", async (t) => {
+  t.diagnostic(`TEST_SEED=${seed}`);
+  const random = new SeededRandom(seed);
+  const dataDir = await temporaryDirectory(t);
+  for (let round = 0; round < 4; round++) {
+    const { server } = await startOn(t, "ours", dataDir, flags);
+    await writeV2(server.endpoint, random, 300);
+    const before = await v2StateOf(server.endpoint);
+    await server.kill();
+    const again = await startOn(t, "ours", dataDir, flags);
+    const after = await v2StateOf(again.server.endpoint);
+    assert.deepEqual(withoutIndex(after), withoutIndex(before), `round ${round}`);
+    await again.server.kill();
+  }
+});
+
+test("v2 keys move to the appliance and back", async (t) => {
+  if (requireOfficial(t, "etcd") === undefined || officialMinor() > 5) return;
+  t.diagnostic(`TEST_SEED=${seed}`);
+  const random = new SeededRandom(seed);
+  const dir = await temporaryDirectory(t);
+  const [theirs, ours, again] = ["official", "ours", "again"].map((name) => join(dir, name));
+  const first = await startOn(t, "official", theirs!, flags);
+  await writeV2(first.server.endpoint, random, requests);
+  const before = await v2StateOf(first.server.endpoint);
+  await first.server.kill();
+
+  await saidBy("import", theirs!, "--data-dir", ours!);
+  const second = await startOn(t, "ours", ours!, flags);
+  // A member writes its attributes when it starts.
+  assert.deepEqual(withoutIndex(await v2StateOf(second.server.endpoint)), withoutIndex(before));
+  await writeV2(second.server.endpoint, random, requests);
+  const later = await v2StateOf(second.server.endpoint);
+  await second.server.stop();
+
+  const target = ["--target-version", `3.${officialMinor()}`];
+  await saidBy("export", ours!, "--data-dir", again!, ...target);
+  const third = await startOn(t, "official", again!, flags);
+  assert.deepEqual(withoutIndex(await v2StateOf(third.server.endpoint)), withoutIndex(later));
+});
+
+test("backups of the appliance contain v2 keys", async (t) => {
+  t.diagnostic(`TEST_SEED=${seed}`);
+  const random = new SeededRandom(seed);
+  const dir = await temporaryDirectory(t);
+  const [ours, restored] = ["ours", "restored"].map((name) => join(dir, name));
+  const first = await startOn(t, "ours", ours!, flags);
+  await writeV2(first.server.endpoint, random, 300);
+  const before = await v2StateOf(first.server.endpoint);
+  await first.server.stop();
+  const { stderr } = await etcdutl("check", "v2store", "--data-dir", ours!);
+  assert.match(stderr, /detected custom v2 content/);
+  await saidBy("snapshot", "restore", join(ours!, "member", "store"), "--data-dir", restored!);
+  const second = await startOn(t, "ours", restored!, flags);
+  assert.deepEqual(withoutIndex(await v2StateOf(second.server.endpoint)), withoutIndex(before));
+});
+
+/** Bodies have the store's index only in errors. */
+function withoutIndex(state: unknown): unknown {
+  return JSON.parse(
+    JSON.stringify(state, (name, value) => {
+      if (name === "index") return undefined;
+      return typeof value === "string" ? value.replace(/"index":\d+/, '"index":0') : value;
+    }),
+  );
+}

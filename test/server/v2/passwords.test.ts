@@ -1,0 +1,38 @@
+// Goal: every v2 request carries its password, and a flood of them neither fills the memory nor outlasts its clients.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { eventually } from "../../support/cluster/eventually.ts";
+import { TestServer } from "../../support/server.ts";
+import { askV2 } from "./v2-client.ts";
+
+/** More than may wait. */
+const crowd = 1_500;
+const headers = { Authorization: `Basic ${btoa("root:secret")}` };
+
+test("too many waiting passwords are refused, and those of clients that leave are dropped", async (t) => {
+  const server = await TestServer.start("ours", ["--enable-v2", "--bcrypt-cost=10"]);
+  t.after(() => server.stop());
+  const { endpoint } = server;
+  await askV2(endpoint, {
+    method: "PUT",
+    path: "/v2/auth/users/root",
+    headers: { "Content-Type": "application/json" },
+    body: '{"user":"root","password":"secret"}',
+  });
+  assert.equal((await askV2(endpoint, { method: "PUT", path: "/v2/auth/enable" })).status, 200);
+  const path = "/v2/auth/users";
+  const clients = Array.from({ length: crowd }, () => new AbortController());
+  const refusal = await Promise.any(
+    clients.map(async ({ signal }) => {
+      const answer = await fetch(`http://${endpoint}${path}`, { headers, signal });
+      assert.equal(answer.status, 503);
+      return answer.json();
+    }),
+  );
+  assert.deepEqual(refusal, { message: "etcdserver: too many requests" });
+  for (const client of clients) client.abort();
+  // To check them all would take a minute, and this request would time out.
+  await eventually("root is served", async () => {
+    return (await askV2(endpoint, { method: "GET", path, headers })).status === 200;
+  });
+});

@@ -1,0 +1,62 @@
+// A member whose data directory outlives its process: it can be killed at any moment and started again.
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { freeAddress } from "../../support/addresses.ts";
+import { EtcdProcess, loneMemberFlags } from "../../support/etcd-process.ts";
+import { getText } from "../../support/get-text.ts";
+import { officialEtcd } from "../../support/official.ts";
+import { ownCommand } from "../../support/own-command.ts";
+
+const readyWithinMs = 30_000;
+const readyPollMs = 5;
+
+/** ETCD_TEST_SUBJECT=official checks the tests themselves: upstream etcd must pass those that only need durability. */
+const command: readonly string[] =
+  process.env.ETCD_TEST_SUBJECT === "official" ? [officialEtcd] : ownCommand("etcd");
+
+export class MemberProcess extends EtcdProcess {
+  /** `<host>:<port>` of the client listener. */
+  readonly endpoint: string;
+
+  private constructor(args: readonly string[], endpoint: string) {
+    super([...command, ...args]);
+    this.endpoint = endpoint;
+  }
+
+  /** Starts the program and returns at once. The caller has to end it. */
+  static async spawn(dataDir: string, extraArgs: readonly string[] = []): Promise<MemberProcess> {
+    const endpoint = await freeAddress();
+    const flags = loneMemberFlags(endpoint, await freeAddress());
+    return new MemberProcess(["--data-dir", dataDir, ...flags, ...extraArgs], endpoint);
+  }
+
+  /** Starts it and waits until it is healthy. */
+  static async start(dataDir: string, extraArgs: readonly string[] = []): Promise<MemberProcess> {
+    const member = await MemberProcess.spawn(dataDir, extraArgs);
+    try {
+      await member.ready();
+    } catch (error) {
+      await member.kill();
+      throw error;
+    }
+    return member;
+  }
+
+  /** @throws {Error} With its log, if it ends or is not healthy in time. */
+  async ready(): Promise<void> {
+    const deadline = performance.now() + readyWithinMs;
+    while ((await getText(`http://${this.endpoint}/health`))?.status !== 200) {
+      if (!this.isRunning)
+        throw new Error(`The member ended before it was ready:\n${this.log.tail}`);
+      if (performance.now() > deadline) throw new Error(`Not ready in time:\n${this.log.tail}`);
+      await new Promise((resolve) => setTimeout(resolve, readyPollMs));
+    }
+  }
+}
+
+/** A directory for one test's data, on the disk with the machine's temporary files. */
+export async function temporaryDirectory(): Promise<{ path: string; remove(): Promise<void> }> {
+  const path = await mkdtemp(join(tmpdir(), "etcd-durability-"));
+  return { path, remove: () => rm(path, { recursive: true, force: true }) };
+}
