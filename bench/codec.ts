@@ -1,5 +1,6 @@
-// The appliance's codecs against protobufjs, an independent implementation, with the same .proto files, in one process, in turn.
-// Run: node bench/codec.ts. Prints nanoseconds per call (best of several rounds) and how many times faster the appliance is.
+// The appliance's codecs against protobufjs, an independent implementation, with the same .proto files, in one process,
+// in turn. Run: node bench/codec.ts. Prints nanoseconds per call (best of several rounds) and how many times faster the
+// appliance is.
 import { join } from "node:path";
 import { loadRoot } from "../scripts/codegen/schema.ts";
 import { type Codec, etcdserverpb, mvccpb, raftpb } from "../src/wire/protobuf/index.ts";
@@ -77,11 +78,7 @@ both(etcdserverpb.PutRequest, "256 B value", put);
 both(etcdserverpb.PutRequest, "and a lease", etcdserverpb.PutRequest.create({ ...put, lease }));
 both(etcdserverpb.PutResponse, "header", etcdserverpb.PutResponse.create({ header }));
 both(etcdserverpb.RangeRequest, "one key", etcdserverpb.RangeRequest.create({ key }));
-both(
-  etcdserverpb.RangeResponse,
-  "one key",
-  etcdserverpb.RangeResponse.create({ header, kvs: [kv], count: 1 }),
-);
+both(etcdserverpb.RangeResponse, "one key", etcdserverpb.RangeResponse.create({ header, kvs: [kv], count: 1 }));
 both(
   etcdserverpb.RangeResponse,
   "1000 keys",
@@ -98,11 +95,7 @@ both(
 both(
   etcdserverpb.WatchResponse,
   "10 events",
-  etcdserverpb.WatchResponse.create({
-    header,
-    watchId: 3n,
-    events: Array(10).fill(mvccpb.Event.create({ kv })),
-  }),
+  etcdserverpb.WatchResponse.create({ header, watchId: 3n, events: Array(10).fill(mvccpb.Event.create({ kv })) }),
 );
 both(
   etcdserverpb.InternalRaftRequest,

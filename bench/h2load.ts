@@ -44,9 +44,19 @@ async function runOne(load: H2load, port: number, dir: string): Promise<Part> {
   const log = join(dir, `log-${port}`);
   const parts = load.ports.length;
   const { stdout } = await execute("h2load", [
-    ...["-n", `${Math.round(load.requests / parts)}`, "-c", `${load.connections / parts}`],
-    ...["-m", `${load.concurrency / load.connections}`, "-d", join(dir, "body")],
-    ...["-H", "content-type: application/grpc", "-H", "te: trailers", `--log-file=${log}`],
+    "-n",
+    `${Math.round(load.requests / parts)}`,
+    "-c",
+    `${load.connections / parts}`,
+    "-m",
+    `${load.concurrency / load.connections}`,
+    "-d",
+    join(dir, "body"),
+    "-H",
+    "content-type: application/grpc",
+    "-H",
+    "te: trailers",
+    `--log-file=${log}`,
     `${load.isTls ? "https" : "http"}://127.0.0.1:${port}${load.path}`,
   ]);
   return parse(stdout, readFileSync(log, "utf8"));

@@ -19,8 +19,7 @@ export async function used(
   const before = subject.usage();
   const result = await load();
   const after = subject.usage();
-  if (result.failed > 0)
-    throw new Error(`${result.failed} requests to the ${subject.kind} servers failed`);
+  if (result.failed > 0) throw new Error(`${result.failed} requests to the ${subject.kind} servers failed`);
   return {
     result,
     value: result.requestsPerSecond,

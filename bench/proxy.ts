@@ -1,4 +1,5 @@
-// What is measured of a proxy: `etcd --proxy=on` beside upstream's `etcd grpc-proxy start`, each in front of the same appliance.
+// What is measured of a proxy: `etcd --proxy=on` beside upstream's `etcd grpc-proxy start`, each in front of the same
+// appliance.
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -38,13 +39,19 @@ class ProxyProcess {
     const flags =
       kind === "appliance"
         ? [
-            ...["--proxy=on", `--data-dir=${dir}/data`, "--log-level=error"],
-            ...[`--proxy-endpoints=http://${member}`],
+            "--proxy=on",
+            `--data-dir=${dir}/data`,
+            "--log-level=error",
+            `--proxy-endpoints=http://${member}`,
             `--listen-client-urls=http://127.0.0.1:${port}`,
           ]
         : [
-            ...["grpc-proxy", "start", `--endpoints=${member}`, `--data-dir=${dir}/data`],
-            ...[`--listen-addr=127.0.0.1:${port}`, `--advertise-client-url=127.0.0.1:${port}`],
+            "grpc-proxy",
+            "start",
+            `--endpoints=${member}`,
+            `--data-dir=${dir}/data`,
+            `--listen-addr=127.0.0.1:${port}`,
+            `--advertise-client-url=127.0.0.1:${port}`,
           ];
     const child = spawn(programOf(kind), flags, { stdio: "ignore" });
     const proxy = new ProxyProcess(kind, port, { child, dir });
@@ -127,9 +134,7 @@ function idle(clients: number): Row["run"] {
   return (kind) =>
     withProxy(kind, async (proxy) => {
       const opened = await Promise.all(
-        Array.from({ length: clients }, () =>
-          H2Client.open(proxy.port, { path: "/etcdserverpb.Watch/Watch" }),
-        ),
+        Array.from({ length: clients }, () => H2Client.open(proxy.port, { path: "/etcdserverpb.Watch/Watch" })),
       );
       let created = 0;
       await new Promise<void>((resolve) => {

@@ -13,20 +13,12 @@ function outcomeOf(name: string, value: number): Outcome {
 }
 
 const empty = `# Benchmarks\n\n${resultsMark}\n`;
-const run = {
-  conditions: "On Monday.",
-  machine: "small",
-  command: "bench",
-  order: ["puts", "puts with TLS"],
-};
+const run = { conditions: "On Monday.", machine: "small", command: "bench", order: ["puts", "puts with TLS"] };
 
 test("a line has the ratio, and says whether it reaches the target", () => {
   assert.match(lineOf(outcomeOf("puts", 200)), /\| 2\.00 x \| >= 2 x \| reached \|/);
   assert.match(lineOf(outcomeOf("puts", 199)), /\| 1\.99 x \| >= 2 x \| MISSED \|/);
-  assert.match(
-    lineOf({ ...outcomeOf("puts", 199), upstream: undefined }),
-    /\| - \| >= 2 x \| - \|/,
-  );
+  assert.match(lineOf({ ...outcomeOf("puts", 199), upstream: undefined }), /\| - \| >= 2 x \| - \|/);
 });
 
 test("a page has the newest result of each row in the rows' order, and every command", () => {
@@ -35,10 +27,7 @@ test("a page has the newest result of each row in the rows' order, and every com
   page = pageWith(page, { ...run, outcome: outcomeOf("puts", 200) });
   page = pageWith(page, { ...run, command: "bench again", outcome: puts });
   const table = [tableHead, lineOf(puts), lineOf(secure)].join("\n");
-  assert.equal(
-    page,
-    `${empty}\nOn Monday.\n\nMachine 1: small\n\n    bench\n    bench again\n\n${table}\n`,
-  );
+  assert.equal(page, `${empty}\nOn Monday.\n\nMachine 1: small\n\n    bench\n    bench again\n\n${table}\n`);
 });
 
 test("each row names the machine that it was measured on", () => {

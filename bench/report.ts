@@ -11,9 +11,20 @@ export interface Outcome {
 }
 
 const columns = [
-  ...["work", "upstream", "appliance", "ratio", "target", ""],
-  ...["p50 / p99 ms upstream", "appliance", "CPU s upstream", "appliance"],
-  ...["RSS MB upstream", "appliance", "runs", "machine"],
+  "work",
+  "upstream",
+  "appliance",
+  "ratio",
+  "target",
+  "",
+  "p50 / p99 ms upstream",
+  "appliance",
+  "CPU s upstream",
+  "appliance",
+  "RSS MB upstream",
+  "appliance",
+  "runs",
+  "machine",
 ];
 
 export const tableHead: string = `${tableLine(columns)}\n${tableLine(columns.map(() => "---"))}`;
@@ -77,9 +88,7 @@ interface Result {
 /** The machines of a page in the order of their numbers, each with the commands that ran on it. */
 function machinesOf(results: string): Map<string, Set<string>> {
   const blocks = results.matchAll(/^Machine \d+: (.*)\n\n((?: {4}.*\n)+)/gm);
-  return new Map(
-    blocks.map(([, machine, commands]) => [machine!, new Set(commands!.trimEnd().split("\n"))]),
-  );
+  return new Map(blocks.map(([, machine, commands]) => [machine!, new Set(commands!.trimEnd().split("\n"))]));
 }
 
 /** The page with one more result. Its other rows stay only if they were measured under the same conditions. */

@@ -6,7 +6,10 @@ export interface Row {
   readonly name: string;
   readonly unit: string;
   readonly better: "more" | "less";
-  /** Target for the ratio of the appliance's value to upstream etcd's or, with `targetOf`, for the appliance's value itself. */
+  /**
+   * Target for the ratio of the appliance's value to upstream etcd's or, with `targetOf`, for the appliance's value
+   * itself.
+   */
   readonly target: number;
   readonly targetOf?: "ratio" | "appliance";
   readonly rounds?: number;

@@ -53,12 +53,7 @@ const better = "more";
 
 const ofPuts = sharedRun(
   onServer((server) =>
-    h2loadRow(server, {
-      path: paths.put,
-      message: putMessage(1),
-      requests: 200_000,
-      concurrency: 100,
-    }),
+    h2loadRow(server, { path: paths.put, message: putMessage(1), requests: 200_000, concurrency: 100 }),
   ),
 );
 const ofSnapshot = sharedRun(onServer((server) => takeSnapshot(server, { withPuts: false })));
@@ -72,25 +67,14 @@ const ofMillion = sharedRun(
 );
 
 export const rows: readonly Row[] = [
-  {
-    name: "puts 256 B, 100 concurrent (h2load)",
-    unit,
-    better,
-    target: 2,
-    run: ofPuts((puts) => puts),
-  },
+  { name: "puts 256 B, 100 concurrent (h2load)", unit, better, target: 2, run: ofPuts((puts) => puts) },
   {
     name: "puts 256 B, 100 concurrent, 100,000 keys",
     unit,
     better,
     target: 2,
     run: onServer((server) =>
-      loopRow(server, {
-        path: paths.put,
-        message: ordered(100_000, putMessage),
-        requests: 200_000,
-        concurrency: 100,
-      }),
+      loopRow(server, { path: paths.put, message: ordered(100_000, putMessage), requests: 200_000, concurrency: 100 }),
     ),
   },
   {
@@ -108,12 +92,7 @@ export const rows: readonly Row[] = [
     better,
     target: 4,
     run: onServer((server) =>
-      h2loadRow(server, {
-        path: paths.range,
-        message: rangeMessage(1),
-        requests: 200_000,
-        concurrency: 100,
-      }),
+      h2loadRow(server, { path: paths.range, message: rangeMessage(1), requests: 200_000, concurrency: 100 }),
     ),
   },
   {
@@ -122,12 +101,7 @@ export const rows: readonly Row[] = [
     better,
     target: 2,
     run: onServer((server) =>
-      loopRow(server, {
-        path: paths.txn,
-        message: txnMessage,
-        requests: 100_000,
-        concurrency: 100,
-      }),
+      loopRow(server, { path: paths.txn, message: txnMessage, requests: 100_000, concurrency: 100 }),
     ),
   },
   {
@@ -140,13 +114,7 @@ export const rows: readonly Row[] = [
       const key = Buffer.from("bench/key/");
       const rangeEnd = Buffer.from("bench/key0");
       const message = RangeRequest.encode(RangeRequest.create({ key, rangeEnd }));
-      const load = {
-        path: paths.range,
-        message: () => message,
-        requests: 100,
-        connections: 1,
-        concurrency: 1,
-      };
+      const load = { path: paths.range, message: () => message, requests: 100, connections: 1, concurrency: 1 };
       await runLoad({ ports: [server.port], ...load });
       return used(server, () => runLoad({ ports: [server.port], ...load }));
     }),
@@ -197,9 +165,7 @@ export const rows: readonly Row[] = [
     target: 64,
     targetOf: "appliance",
     rounds: 1,
-    run: onServer(
-      async (server) => (await takeSnapshot(server, { withPuts: false, atOnce: 4 })).growth,
-    ),
+    run: onServer(async (server) => (await takeSnapshot(server, { withPuts: false, atOnce: 4 })).growth),
   },
   {
     name: "snapshot of 1 GB: p99 of 1,000 puts a second, of that before",

@@ -1,5 +1,5 @@
-// `npm run bench`: the appliance beside upstream etcd in one run, on the same machine, with the same load and fsync on. Prints each row as
-// soon as it is measured. docs/benchmarks.md explains the options.
+// `npm run bench`: the appliance beside upstream etcd in one run, on the same machine, with the same load and fsync on.
+// Prints each row as soon as it is measured. docs/benchmarks.md explains the options.
 import { readFileSync, writeFileSync } from "node:fs";
 import { cpus, release, totalmem } from "node:os";
 import { applianceVersion } from "../src/platform/base/index.ts";
@@ -50,9 +50,7 @@ function describeConditions(): string {
 }
 
 function describeCommand(): string {
-  const words = process.argv
-    .slice(2)
-    .map((word) => (/^[\w./=-]+$/.test(word) ? word : `"${word}"`));
+  const words = process.argv.slice(2).map((word) => (/^[\w./=-]+$/.test(word) ? word : `"${word}"`));
   return ["npm run bench --", ...words].join(" ");
 }
 
@@ -63,21 +61,12 @@ function figuresOf(outcome: Outcome): object {
 }
 
 const order = allRows.map(({ name }) => name);
-const chosen = allRows.filter(
-  ({ name, isLeftOut }) => !isLeftOut && options.only.some((text) => name.includes(text)),
-);
+const chosen = allRows.filter(({ name, isLeftOut }) => !isLeftOut && options.only.some((text) => name.includes(text)));
 if (chosen.length === 0) {
-  console.error(
-    `--only matches no row. Those of ten million keys need --large. The rows are:\n${order.join("\n")}`,
-  );
+  console.error(`--only matches no row. Those of ten million keys need --large. The rows are:\n${order.join("\n")}`);
   process.exit(2);
 }
-const run = {
-  conditions: describeConditions(),
-  machine: describeMachine(),
-  command: describeCommand(),
-  order,
-};
+const run = { conditions: describeConditions(), machine: describeMachine(), command: describeCommand(), order };
 console.log(`${run.conditions}\nMachine 1: ${run.machine}\n${run.command}\n\n${tableHead}`);
 const figures: object[] = [];
 for (const row of chosen) {

@@ -12,8 +12,7 @@ import { reservePort } from "../src/platform/base/testing/reserve-port.ts";
 export type ServerKind = "upstream" | "appliance";
 
 /** ETCD_APPLIANCE selects another build to compare with. */
-const applianceProgram =
-  process.env.ETCD_APPLIANCE ?? fileURLToPath(new URL("../dist/bin/etcd", import.meta.url));
+const applianceProgram = process.env.ETCD_APPLIANCE ?? fileURLToPath(new URL("../dist/bin/etcd", import.meta.url));
 /** The program built by `npm run official`. */
 const builtVersion = "3.6.16";
 const upstreamProgram =
@@ -71,8 +70,7 @@ export class Server {
     { members, flags, hasTls = false, started }: ClusterOptions,
   ): Promise<Server[]> {
     const program = programOf(kind);
-    if (!existsSync(program))
-      throw new Error(`Cannot start the ${kind} server: ${program} is missing`);
+    if (!existsSync(program)) throw new Error(`Cannot start the ${kind} server: ${program} is missing`);
     const servers: Server[] = [];
     for (let n = 0; n < members; n++) {
       const ports = [await reservePort(), await reservePort(), await reservePort()] as const;
@@ -106,19 +104,15 @@ export class Server {
         `--initial-advertise-peer-urls=${this.peerUrl}`,
         "--quota-backend-bytes=8589934592",
         ...this.#clusterFlags,
-        ...(this.kind === "appliance"
-          ? ["--log-level=error"]
-          : ["--logger=zap", "--log-level=error"]),
+        ...(this.kind === "appliance" ? ["--log-level=error"] : ["--logger=zap", "--log-level=error"]),
       ],
       // Upstream etcd logs every disconnected client, thousands of times.
       { stdio: ["ignore", "ignore", this.kind === "appliance" ? "inherit" : "ignore"] },
     );
     if (this.#child.pid !== undefined) this.#started(this.#child.pid);
     while (!(await isHealthy(client))) {
-      if (this.#child.exitCode !== null)
-        throw new Error(`The ${this.kind} server exited at its start`);
-      if (performance.now() - startedMs > startTimeoutMs)
-        throw new Error(`The ${this.kind} server did not start`);
+      if (this.#child.exitCode !== null) throw new Error(`The ${this.kind} server exited at its start`);
+      if (performance.now() - startedMs > startTimeoutMs) throw new Error(`The ${this.kind} server did not start`);
       await new Promise((resolve) => setTimeout(resolve, 5));
     }
     return (performance.now() - startedMs) / 1000;
@@ -165,9 +159,7 @@ export class Server {
 }
 
 /** One member is started for the work, and removed after it. */
-export function onServer<Figures>(
-  work: (server: Server) => Promise<Figures>,
-): (kind: ServerKind) => Promise<Figures> {
+export function onServer<Figures>(work: (server: Server) => Promise<Figures>): (kind: ServerKind) => Promise<Figures> {
   return async (kind) => {
     const server = await Server.start(kind);
     return work(server).finally(() => server.remove());

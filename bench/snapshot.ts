@@ -1,5 +1,5 @@
-// A backup of a running member, taken by upstream etcdctl into memory: its duration, its effect on concurrent writes, and the memory that
-// the server uses for it.
+// A backup of a running member, taken by upstream etcdctl into memory: its duration, its effect on concurrent writes,
+// and the memory that the server uses for it.
 import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -82,9 +82,7 @@ async function save(
       ownBytes = Math.max(ownBytes, server.ownBytes);
     }, memoryLookMs);
     const startedMs = performance.now();
-    const { ratio = Number.NaN, ...puts } = await watch(
-      Promise.all(files.map((file) => saveTo(server, file))),
-    );
+    const { ratio = Number.NaN, ...puts } = await watch(Promise.all(files.map((file) => saveTo(server, file))));
     const seconds = (performance.now() - startedMs) / 1000;
     clearInterval(looking);
     for (const file of files) {
@@ -108,9 +106,7 @@ function saveTo(server: Server, path: string): Promise<unknown> {
 }
 
 function tmpdirInMemory(): string {
-  return statSync(memoryDirectory, { throwIfNoEntry: false }) === undefined
-    ? tmpdir()
-    : memoryDirectory;
+  return statSync(memoryDirectory, { throwIfNoEntry: false }) === undefined ? tmpdir() : memoryDirectory;
 }
 
 function sleep(ms: number): Promise<void> {

@@ -48,11 +48,7 @@ export async function storeLife(kind: ServerKind, keys: number): Promise<StoreLi
   }
 }
 
-async function send(
-  server: Server,
-  keys: number,
-  message: (n: number) => Buffer,
-): Promise<Partial<LoadResult>> {
+async function send(server: Server, keys: number, message: (n: number) => Buffer): Promise<Partial<LoadResult>> {
   const requests = Math.ceil(keys / operationsPerTxn);
   const load = { ports: [server.port], path: paths.txn, connections: 4, concurrency: 16 };
   const result = await runLoad({ ...load, requests, message });
@@ -82,9 +78,7 @@ async function whenIdle(server: Server): Promise<Omit<Measured, "value">> {
 /** @returns the revision of the store */
 async function expectKeys(server: Server, keys: number): Promise<number> {
   const request = RangeRequest.create({ ...everyPod, countOnly: true });
-  const { count, header } = await ask(server, (client) =>
-    client.unary(KV.Range, request, { timeoutMs }),
-  );
+  const { count, header } = await ask(server, (client) => client.unary(KV.Range, request, { timeoutMs }));
   if (Number(count) !== keys) throw new Error(`the store has ${count} keys instead of ${keys}`);
   return Number(header!.revision);
 }

@@ -108,9 +108,7 @@ async function main(): Promise<void> {
   });
   report("loaded", await memory());
   report("range", { microseconds: rangeMicroseconds(store, 200_000, 0) });
-  report("range at an old revision", {
-    microseconds: rangeMicroseconds(store, 10_000, Math.max(2, keys)),
-  });
+  report("range at an old revision", { microseconds: rangeMicroseconds(store, 10_000, Math.max(2, keys)) });
   report("overwrite", { putMicroseconds: ((await putAll(store, backend)) * 1000) / keys });
   report("overwritten", await memory());
   const compactMs = performance.now();

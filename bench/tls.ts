@@ -23,10 +23,7 @@ interface Files {
 }
 
 /** `etcdctl certs` makes the first kind, kubeadm the second. */
-const keyKinds = {
-  "ECDSA P-256": ["ec", "-pkeyopt", "ec_paramgen_curve:P-256"],
-  "RSA 2048": ["rsa:2048"],
-} as const;
+const keyKinds = { "ECDSA P-256": ["ec", "-pkeyopt", "ec_paramgen_curve:P-256"], "RSA 2048": ["rsa:2048"] } as const;
 type KeyKind = keyof typeof keyKinds;
 
 /** An authority, and one certificate for the server and its clients. */
@@ -36,10 +33,22 @@ async function makeFiles(keys: KeyKind): Promise<Files> {
   const issue = (args: string[]) => execute("openssl", [...request, ...args], { cwd: folder });
   await issue(["-subj", "/CN=bench", "-out", "ca", "-keyout", "ca-key"]);
   await issue([
-    ...["-subj", "/CN=member", "-out", "cert", "-keyout", "key", "-CA", "ca", "-CAkey", "ca-key"],
-    ...["-addext", "subjectAltName=IP:127.0.0.1,DNS:localhost"],
-    ...["-addext", "extendedKeyUsage=serverAuth,clientAuth"],
-    ...["-addext", "basicConstraints=CA:FALSE"],
+    "-subj",
+    "/CN=member",
+    "-out",
+    "cert",
+    "-keyout",
+    "key",
+    "-CA",
+    "ca",
+    "-CAkey",
+    "ca-key",
+    "-addext",
+    "subjectAltName=IP:127.0.0.1,DNS:localhost",
+    "-addext",
+    "extendedKeyUsage=serverAuth,clientAuth",
+    "-addext",
+    "basicConstraints=CA:FALSE",
   ]);
   return { folder, ca: join(folder, "ca"), cert: join(folder, "cert"), key: join(folder, "key") };
 }
@@ -96,8 +105,17 @@ function newConnections(keys: KeyKind, protocol: "gRPC" | "HTTP/1.1"): Row {
       await execute("go", ["build", "-C", clientSource, "-o", program, "."]);
       const connect = async (seconds: number) => {
         const { stdout } = await execute(program, [
-          ...["-address", `127.0.0.1:${server.securePort}`, "-duration", `${seconds}s`],
-          ...["-ca", ca, "-cert", cert, "-key", key, `-grpc=${protocol === "gRPC"}`],
+          "-address",
+          `127.0.0.1:${server.securePort}`,
+          "-duration",
+          `${seconds}s`,
+          "-ca",
+          ca,
+          "-cert",
+          cert,
+          "-key",
+          key,
+          `-grpc=${protocol === "gRPC"}`,
         ]);
         const { made, ...rest } = JSON.parse(stdout) as Connections;
         return { ...rest, requestsPerSecond: made / rest.seconds };
@@ -110,8 +128,7 @@ function newConnections(keys: KeyKind, protocol: "gRPC" | "HTTP/1.1"): Row {
     unit: "connections/s",
     better: "more",
     target: 1,
-    unavailable: () =>
-      spawnSync("go", ["version"]).status === 0 ? undefined : "go is not installed",
+    unavailable: () => (spawnSync("go", ["version"]).status === 0 ? undefined : "go is not installed"),
     run,
   };
 }

@@ -43,11 +43,7 @@ interface ToolRow extends Omit<Row, "run" | "unit" | "better" | "targetOf"> {
 
 const toolRows: readonly ToolRow[] = [
   { name: "etcdctl version, start to end", target: 1.5, args: () => ["version"] },
-  {
-    name: "etcdctl get, start to end",
-    target: 2.5,
-    args: (endpoint) => ["get", "key", "--endpoints", endpoint],
-  },
+  { name: "etcdctl get, start to end", target: 2.5, args: (endpoint) => ["get", "key", "--endpoints", endpoint] },
 ];
 
 export const rows: readonly Row[] = toolRows.map(({ args, ...row }) => ({

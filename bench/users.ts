@@ -55,10 +55,7 @@ async function tokenOf(client: LightClient, { user, password }: typeof root): Pr
 /** In turn, so that a machine that gets slower or faster meanwhile does so for both. */
 async function shareWithToken(server: Server): Promise<number> {
   const endpoints = [`127.0.0.1:${server.port}`];
-  const [nobody, admin] = [
-    new LightClient({ endpoints }),
-    new LightClient({ endpoints, credentials: root }),
-  ];
+  const [nobody, admin] = [new LightClient({ endpoints }), new LightClient({ endpoints, credentials: root })];
   try {
     await addUsers(nobody);
     const seconds = { without: 0, with: 0 };
@@ -108,9 +105,7 @@ async function lateHeartbeats(kind: Server["kind"]): Promise<Measured> {
     const pages = await Promise.all(
       ports.map(async (port) => (await fetch(`http://127.0.0.1:${port}/metrics`)).text()),
     );
-    const counts = pages.map((page) =>
-      /^etcd_server_heartbeat_send_failures_total (\d+)/m.exec(page),
-    );
+    const counts = pages.map((page) => /^etcd_server_heartbeat_send_failures_total (\d+)/m.exec(page));
     return counts.reduce((sum, found) => sum + Number(found?.[1] ?? 0), 0);
   };
   try {
@@ -134,7 +129,11 @@ async function delayByLogins(server: Server): Promise<Measured> {
     await client.unary(Auth.AuthEnable, AuthEnableRequest.create());
     const token = await tokenOf(client, writer);
     const puts = await PacedLoad.start({
-      ...{ ports, path: paths.put, token, connections: 10, perSecond: 1_000 },
+      ports,
+      path: paths.put,
+      token,
+      connections: 10,
+      perSecond: 1_000,
       message: (n) => putMessage(n % 10_000),
     });
     const quiet = () => new Promise((resolve) => setTimeout(resolve, quietMs));
@@ -144,8 +143,7 @@ async function delayByLogins(server: Server): Promise<Measured> {
     const { p50Ms, p99Ms } = await puts.during(stormOfLogins(ports));
     await puts.stop();
     // Upstream etcd refuses some on a busy machine.
-    if (puts.failed > 0 && server.kind === "appliance")
-      throw new Error(`${puts.failed} puts failed`);
+    if (puts.failed > 0 && server.kind === "appliance") throw new Error(`${puts.failed} puts failed`);
     return { value: p99Ms / before.p99Ms, p50Ms, p99Ms, ...server.usage() };
   } finally {
     client.close();

@@ -1,6 +1,6 @@
-// Requests per second of an empty unary call with three servers: the appliance's engine, node:http2 and @grpc/grpc-js. Each server runs in
-// its own process; h2load (package nghttp2-client) sends requests to them in turn. The figures of one run are comparable with each other,
-// but not with those of another machine or time.
+// Requests per second of an empty unary call with three servers: the appliance's engine, node:http2 and @grpc/grpc-js.
+// Each server runs in its own process; h2load (package nghttp2-client) sends requests to them in turn. The figures of
+// one run are comparable with each other, but not with those of another machine or time.
 import { type ChildProcess, fork, spawn } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import http2 from "node:http2";
@@ -10,12 +10,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import * as grpc from "@grpc/grpc-js";
 import { RealClock } from "../src/platform/host/index.ts";
-import {
-  createGrpcServer,
-  type MessageCodec,
-  type UnaryHandler,
-  unary,
-} from "../src/wire/grpc/index.ts";
+import { createGrpcServer, type MessageCodec, type UnaryHandler, unary } from "../src/wire/grpc/index.ts";
 
 const path = "/bench.Echo/Echo";
 const messageBytes = 256;
@@ -74,10 +69,7 @@ const servers: Readonly<Record<string, Serve>> = {
       const pieces: Buffer[] = [];
       stream.on("data", (piece: Buffer) => pieces.push(piece));
       stream.on("end", () => {
-        stream.respond(
-          { ":status": 200, "content-type": "application/grpc" },
-          { waitForTrailers: true },
-        );
+        stream.respond({ ":status": 200, "content-type": "application/grpc" }, { waitForTrailers: true });
         stream.on("wantTrailers", () => stream.sendTrailers({ "grpc-status": "0" }));
         stream.end(Buffer.concat(pieces));
       });
@@ -99,10 +91,8 @@ const servers: Readonly<Record<string, Serve>> = {
     server.addService(
       { Echo: echo },
       {
-        Echo: (
-          call: grpc.ServerUnaryCall<Buffer, Buffer>,
-          reply: grpc.sendUnaryData<Buffer>,
-        ): void => reply(null, call.request),
+        Echo: (call: grpc.ServerUnaryCall<Buffer, Buffer>, reply: grpc.sendUnaryData<Buffer>): void =>
+          reply(null, call.request),
       },
     );
     return new Promise((resolve, reject) =>

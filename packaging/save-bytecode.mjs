@@ -1,6 +1,6 @@
-// Loaded before a program (`NODE_OPTIONS=--import=<this file> etcd`), it saves V8's bytecode of all functions that the program has run, for
-// its next starts: see start-program.cjs. Further runs add what they need. Without arguments, etcd starts a member without data until it
-// serves. Nobody can connect to it, and nothing is left behind.
+// Loaded before a program (`NODE_OPTIONS=--import=<this file> etcd`), it saves V8's bytecode of all functions that the
+// program has run, for its next starts: see start-program.cjs. Further runs add what they need. Without arguments, etcd
+// starts a member without data until it serves. Nobody can connect to it, and nothing is left behind.
 import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
@@ -51,10 +51,19 @@ if (isBrief) {
   process.on("exit", () => rmSync(folder, { recursive: true, force: true }));
   const nobody = "http://localhost:0";
   process.argv.push(
-    ...["--data-dir", join(folder, "data"), "--log-outputs", "/dev/null"],
-    ...["--listen-client-urls", `unix://${join(folder, "clients")}`],
-    ...["--listen-peer-urls", `unix://${join(folder, "peers")}`],
-    ...["--advertise-client-urls", nobody, "--initial-advertise-peer-urls", nobody],
-    ...["--initial-cluster", `default=${nobody}`],
+    "--data-dir",
+    join(folder, "data"),
+    "--log-outputs",
+    "/dev/null",
+    "--listen-client-urls",
+    `unix://${join(folder, "clients")}`,
+    "--listen-peer-urls",
+    `unix://${join(folder, "peers")}`,
+    "--advertise-client-urls",
+    nobody,
+    "--initial-advertise-peer-urls",
+    nobody,
+    "--initial-cluster",
+    `default=${nobody}`,
   );
 }

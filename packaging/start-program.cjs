@@ -1,10 +1,12 @@
-// The main file of each program, etcd.js and so on: runs the code beside it. Node's own cache holds the bytecode of what runs while a file is
-// loaded; compiling the functions that are called later would take a third of a start. So save-bytecode.mjs saves that of a whole run.
+// The main file of each program, etcd.js and so on: runs the code beside it. Node's own cache holds the bytecode of
+// what runs while a file is loaded; compiling the functions that are called later would take a third of a start. So
+// save-bytecode.mjs saves that of a whole run.
 const { readFileSync } = require("node:fs");
 const { join, parse } = require("node:path");
 const vm = require("node:vm");
 
-// A launcher may give V8 an initial heap size, which V8 reads only once. It rejects bytecode made under other flags, Node's own included.
+// A launcher may give V8 an initial heap size, which V8 reads only once. It rejects bytecode made under other flags,
+// Node's own included.
 if (process.execArgv.some((flag) => flag.startsWith("--initial-heap-size"))) {
   require("node:v8").setFlagsFromString("--initial-heap-size=0");
 }

@@ -11,17 +11,7 @@
 //   dist/lib/etcd/THIRD-PARTY-LICENSES
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
-import {
-  chmod,
-  copyFile,
-  link,
-  mkdir,
-  readdir,
-  readFile,
-  rename,
-  rm,
-  writeFile,
-} from "node:fs/promises";
+import { chmod, copyFile, link, mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
@@ -36,12 +26,13 @@ const packages = join(root, "node_modules");
 const programs = ["etcd", "etcdctl", "etcdutl"];
 
 /**
- * A script rather than a binary, because it costs only 1 ms and is readable. readlink is called only if the launcher was started
- * through a link. Threads: the log's disk, the store and DNS look-ups share Node's pool, whose four threads are too few when one
- * waits for a slow disk. Memory: two malloc arenas instead of one per thread, and a young generation that fits the processor's
- * cache, save 60 to 80 MB of resident memory after a million puts, without costing processor time. V8 collects its whole heap when
- * that exceeds a limit, which is low at first: starting at 64 MB, it does so a fifth as often while many keys are written, which
- * takes a tenth less processor time. etcdctl does without: the flag costs a tenth of a short command's time.
+ * A script rather than a binary, because it costs only 1 ms and is readable. readlink is called only if the launcher
+ * was started through a link. Threads: the log's disk, the store and DNS look-ups share Node's pool, whose four threads
+ * are too few when one waits for a slow disk. Memory: two malloc arenas instead of one per thread, and a young
+ * generation that fits the processor's cache, save 60 to 80 MB of resident memory after a million puts, without costing
+ * processor time. V8 collects its whole heap when that exceeds a limit, which is low at first: starting at 64 MB, it
+ * does so a fifth as often while many keys are written, which takes a tenth less processor time. etcdctl does without:
+ * the flag costs a tenth of a short command's time.
  */
 function launcher(program: string): string {
   const heap = program === "etcdctl" ? "" : " --initial-heap-size=64";
@@ -75,15 +66,15 @@ const shippedConfInside: Plugin = {
   setup({ onLoad }) {
     onLoad({ filter: /\/admin\/init\/shipped-conf\.ts$/ }, async () => {
       const conf = await readFile(join(root, "etc", "etcd.conf"), "utf8");
-      return {
-        contents: `export const shippedConf = () => ${JSON.stringify(conf)};`,
-        loader: "js",
-      };
+      return { contents: `export const shippedConf = () => ${JSON.stringify(conf)};`, loader: "js" };
     });
   },
 };
 
-/** Embeds what threads run: `x-code.ts` exports the code of `x-work.ts` as `xCode`. See `server/tokens/password-code.ts`. */
+/**
+ * Embeds what threads run: `x-code.ts` exports the code of `x-work.ts` as `xCode`. See
+ * `server/tokens/password-code.ts`.
+ */
 const threadCodeInside: Plugin = {
   name: "thread-code-inside",
   setup({ onLoad }) {
@@ -138,8 +129,8 @@ word that etcd is ready, so that systemd stops it again, the watchdog and the st
 To have it: ${howToHaveSdNotify}`;
 
 /**
- * The module that talks to systemd; undefined if it cannot be compiled. If the dependencies were installed with another Node, it is
- * compiled again.
+ * The module that talks to systemd; undefined if it cannot be compiled. If the dependencies were installed with another
+ * Node, it is compiled again.
  */
 export function compiledSdNotify(root = dirname(packages)): string | undefined {
   const folder = join(root, "node_modules", "sd-notify");
@@ -148,11 +139,7 @@ export function compiledSdNotify(root = dirname(packages)): string | undefined {
   if (!existsSync(folder)) return undefined;
   console.error("Compiling sd-notify for the shipped Node ...");
   const env = { ...process.env, npm_config_nodedir: dirname(dirname(shippedNode())) };
-  const { status } = spawnSync("npm", ["rebuild", "sd-notify"], {
-    cwd: root,
-    env,
-    stdio: "ignore",
-  });
+  const { status } = spawnSync("npm", ["rebuild", "sd-notify"], { cwd: root, env, stdio: "ignore" });
   return status === 0 && existsSync(compiled) && isLoadable(compiled) ? compiled : undefined;
 }
 
@@ -195,10 +182,7 @@ async function writeLicenses(lib: string, names: readonly string[]): Promise<voi
     const text = file === undefined ? "" : await readFile(join(folder, file), "utf8");
     parts.push(`${name} ${manifest.version} (${manifest.license ?? "see text"})\n\n${text.trim()}`);
   }
-  await writeFile(
-    join(lib, "THIRD-PARTY-LICENSES"),
-    `${parts.join(`\n\n${"-".repeat(80)}\n\n`)}\n`,
-  );
+  await writeFile(join(lib, "THIRD-PARTY-LICENSES"), `${parts.join(`\n\n${"-".repeat(80)}\n\n`)}\n`);
 }
 
 export interface BuildOptions {
@@ -252,9 +236,7 @@ export async function buildFromSource(outDir: string): Promise<string[]> {
 }
 
 async function main(): Promise<void> {
-  const { values } = parseArgs({
-    options: { out: { type: "string", default: join(root, "dist") } },
-  });
+  const { values } = parseArgs({ options: { out: { type: "string", default: join(root, "dist") } } });
   const names = await buildFromSource(values.out);
   const built = names.map((name) => relative(root, join(values.out, "bin", name)));
   console.log(`built ${built.join(", ")}`);

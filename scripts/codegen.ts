@@ -1,5 +1,5 @@
-// Generates src/wire/protobuf/generated/ from proto/*.proto. Run by `npm run codegen`; a test compares the result with the
-// committed files.
+// Generates src/wire/protobuf/generated/ from proto/*.proto. Run by `npm run codegen`; a test compares the result with
+// the committed files.
 import { spawnSync } from "node:child_process";
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";

@@ -1,5 +1,6 @@
-// `node scripts/console-kubernetes-fields.ts` writes the names of the fields of Kubernetes' stored objects, for the console, which shows such
-// objects as YAML. They come from the .proto files of Kubernetes' Go modules (Copyright The Kubernetes Authors, Apache-2.0). Needs Go.
+// `node scripts/console-kubernetes-fields.ts` writes the names of the fields of Kubernetes' stored objects, for the
+// console, which shows such objects as YAML. They come from the .proto files of Kubernetes' Go modules (Copyright The
+// Kubernetes Authors, Apache-2.0). Needs Go.
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -10,10 +11,7 @@ import type { FieldTable } from "../src/console/page/kubernetes/field-table.ts";
 
 const version = "v0.37.4";
 const modules = ["k8s.io/api", "k8s.io/apimachinery", "k8s.io/apiextensions-apiserver"];
-const output = join(
-  dirname(fileURLToPath(import.meta.url)),
-  "../src/console/page/kubernetes/generated/fields.json",
-);
+const output = join(dirname(fileURLToPath(import.meta.url)), "../src/console/page/kubernetes/generated/fields.json");
 
 /** Group and version as objects name them, and the package of their messages. */
 const packages: Readonly<Record<string, string>> = {
@@ -125,8 +123,7 @@ class TableWriter {
 
   #fieldText(field: protobuf.Field): string {
     const { resolvedType } = field;
-    const code =
-      resolvedType instanceof protobuf.Type ? this.indexOf(resolvedType) : scalarCodes[field.type];
+    const code = resolvedType instanceof protobuf.Type ? this.indexOf(resolvedType) : scalarCodes[field.type];
     if (code === undefined) throw new Error(`${field.fullName} has the unknown type ${field.type}`);
     const isInline = inlineFields.has(`${field.parent?.name}.${field.name}`);
     const many = isInline ? "!" : field.map ? "%" : field.repeated ? "*" : "";
@@ -144,9 +141,7 @@ const root = loadMessages();
 const writer = new TableWriter();
 const kinds: Record<string, number> = {};
 for (const [apiVersion, path] of Object.entries(packages)) {
-  const namespace = root.lookup(
-    path.replaceAll("/", ".").replaceAll("-", "_"),
-  ) as protobuf.Namespace;
+  const namespace = root.lookup(path.replaceAll("/", ".").replaceAll("-", "_")) as protobuf.Namespace;
   for (const type of namespace.nestedArray) {
     if (!(type instanceof protobuf.Type)) continue;
     const isObject = type.fields.metadata?.resolvedType?.name === "ObjectMeta";

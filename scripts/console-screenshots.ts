@@ -1,5 +1,5 @@
-// `node scripts/console-screenshots.ts` makes the pictures of the console in docs/images, with the data of a small shop. Needs Debian's
-// chromium.
+// `node scripts/console-screenshots.ts` makes the pictures of the console in docs/images, with the data of a small
+// shop. Needs Debian's chromium.
 import { mkdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -12,8 +12,7 @@ const folder = process.argv[2] ?? fileURLToPath(new URL("../docs/images", import
 const bytesMax = 150_000;
 const size = { width: 1200, height: 680 };
 
-const limits = (cpu: number) =>
-  JSON.stringify({ cpu, memory: "4Gi", burst: { cpu: 8, seconds: 30 } });
+const limits = (cpu: number) => JSON.stringify({ cpu, memory: "4Gi", burst: { cpu: 8, seconds: 30 } });
 
 const entries: readonly (readonly [string, string])[] = [
   ["/config/checkout/limits.json", limits(2)],
@@ -44,11 +43,7 @@ async function fill(endpoint: string): Promise<void> {
     const name = (lease: string) => `/locks/nightly-report/${lease}`;
     await putLeased(endpoint, { name, value: `worker-${number + 1}`, seconds });
   }
-  await putLeased(endpoint, {
-    name: (id) => `/election/billing/${id}`,
-    value: "billing-2",
-    seconds: 60,
-  });
+  await putLeased(endpoint, { name: (id) => `/election/billing/${id}`, value: "billing-2", seconds: 60 });
 }
 
 const views: readonly {
@@ -73,11 +68,7 @@ const views: readonly {
       await page.locator(".line.added").first().waitFor();
     },
   },
-  {
-    file: "console-leases.png",
-    address: "/leases",
-    show: (page) => page.getByText("/services/web/2").waitFor(),
-  },
+  { file: "console-leases.png", address: "/leases", show: (page) => page.getByText("/services/web/2").waitFor() },
   {
     file: "console-cluster.png",
     address: "/cluster",

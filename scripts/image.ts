@@ -1,5 +1,6 @@
-// `npm run image [-- --arch amd64] [-- --out <dir>] [-- --compression none]`: creates dist/images/etcd-appliance_<version>_<arch>.tar, an OCI
-// image with the programs of the packages. It needs no daemon, and the same commit and Debian packages give the same bytes.
+// `npm run image [-- --arch amd64] [-- --out <dir>] [-- --compression none]`: creates
+// dist/images/etcd-appliance_<version>_<arch>.tar, an OCI image with the programs of the packages. It needs no daemon,
+// and the same commit and Debian packages give the same bytes.
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join, relative, resolve } from "node:path";
 import { parseArgs } from "node:util";
@@ -21,8 +22,7 @@ const repository = "etcd-appliance";
 const leftOut =
   /^usr\/lib\/etcd\/(node_modules\/sd-notify\/|(import-official-data|make-compile-cache|own-data|save-bytecode\.mjs|say-restart)$)/;
 
-const isInImage = ({ path }: Entry): boolean =>
-  /^usr\/(bin|lib\/etcd)\//.test(path) && !leftOut.test(path);
+const isInImage = ({ path }: Entry): boolean => /^usr\/(bin|lib\/etcd)\//.test(path) && !leftOut.test(path);
 
 /** Where people's files expect the programs: first upstream's image, then Bitnami's. */
 const links = {
@@ -45,22 +45,16 @@ interface BuildOptions {
 async function programFiles({ machine, dist, work, epoch }: BuildOptions): Promise<TarEntry[]> {
   const parts = await platformParts(machine, work);
   const entries = await packageContents({ format: "deb", machine, dist, parts, epoch });
-  const fromPackage = entries
-    .filter(isInImage)
-    .map(async ({ path, mode, content }): Promise<TarEntry> => {
-      const bytes = Buffer.isBuffer(content) ? content : await readFile(content.file);
-      return { kind: "file", path, mode, content: bytes };
-    });
+  const fromPackage = entries.filter(isInImage).map(async ({ path, mode, content }): Promise<TarEntry> => {
+    const bytes = Buffer.isBuffer(content) ? content : await readFile(content.file);
+    return { kind: "file", path, mode, content: bytes };
+  });
   const own = { "enter-container": join(root, "src/bin/enter-container.ts") };
   await bundleFiles({ root, entryPoints: own, outDir: work, plugins: [] });
   const added = [
     ["usr/lib/etcd/enter-container.cjs", join(work, "enter-container.cjs"), 0o644],
     ["usr/local/bin/etcd", join(root, "packaging/container/etcd"), 0o755],
-    [
-      "opt/bitnami/scripts/etcd/healthcheck.sh",
-      join(root, "packaging/container/healthcheck.sh"),
-      0o755,
-    ],
+    ["opt/bitnami/scripts/etcd/healthcheck.sh", join(root, "packaging/container/healthcheck.sh"), 0o755],
     [`usr/share/doc/${repository}/copyright`, join(root, "LICENSE"), 0o644],
   ] as const;
   return [
@@ -81,10 +75,7 @@ function configOf(versions: readonly string[]): object {
     WorkingDir: "/var/lib/etcd",
     ExposedPorts: { "2379/tcp": {}, "2380/tcp": {} },
     // Data that upstream's images have left in a volume are taken over, and kept beside it.
-    Env: [
-      "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
-      "ETCD_IMPORT_OFFICIAL_DATA=true",
-    ],
+    Env: ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "ETCD_IMPORT_OFFICIAL_DATA=true"],
     StopSignal: "SIGTERM",
     Labels: {
       "org.opencontainers.image.title": repository,
@@ -98,11 +89,7 @@ function configOf(versions: readonly string[]): object {
 
 async function main(): Promise<void> {
   const { values } = parseArgs({
-    options: {
-      out: { type: "string" },
-      arch: { type: "string" },
-      compression: { type: "string", default: "gzip" },
-    },
+    options: { out: { type: "string" }, arch: { type: "string" }, compression: { type: "string", default: "gzip" } },
   });
   const names = architectures.map(({ deb }) => deb);
   const archs = chosen("architecture", values.arch, names);
@@ -119,7 +106,10 @@ async function main(): Promise<void> {
     const packages = await debianPackages(usedPackages, { machine, work: folder });
     const isRuntime = ({ path }: TarEntry): boolean => path === "usr/lib/etcd/node";
     const archive = ociArchive({
-      ...{ machine, compression, epoch, name: `${repository}:${identity.version}` },
+      machine,
+      compression,
+      epoch,
+      name: `${repository}:${identity.version}`,
       // What changes least comes first: an upgrade transfers only the last one.
       layers: [
         { purpose: "parts of Debian", entries: await systemFiles(packages) },

@@ -30,10 +30,7 @@ interface Place {
 
 async function run(place: Place, ...command: readonly [string, ...string[]]): Promise<string> {
   const [program, ...args] = command;
-  const { stdout } = await promisify(execFile)(program, args, {
-    cwd: place.cwd,
-    env: environment(place),
-  });
+  const { stdout } = await promisify(execFile)(program, args, { cwd: place.cwd, env: environment(place) });
   return stdout;
 }
 
@@ -63,17 +60,25 @@ async function assertWorking(place: Place): Promise<string> {
   const version = await run(place, join(bin, "etcd"), "--version");
   assert.match(version, /^etcd Version: 3\.\d+\.\d+$/m);
   assert.match(await run(place, join(bin, "etcdutl"), "version"), /^etcdutl version: 3\./);
-  const [client, peer] = [await reservePort(), await reservePort()].map(
-    (n) => `http://127.0.0.1:${n}`,
-  );
+  const [client, peer] = [await reservePort(), await reservePort()].map((n) => `http://127.0.0.1:${n}`);
   // So long that a thread reads it.
   const limits = join(place.cwd, "limits.yaml");
   await writeFile(limits, `${"# comment\n".repeat(10_000)}default:\n  watches: 1000\n`);
   const flags = [
-    ...["--limits-file", limits],
-    ...["--listen-client-urls", client!, "--advertise-client-urls", client!],
-    ...["--listen-peer-urls", peer!, "--initial-advertise-peer-urls", peer!],
-    ...["--initial-cluster", `default=${peer}`, "--data-dir", join(place.cwd, "data")],
+    "--limits-file",
+    limits,
+    "--listen-client-urls",
+    client!,
+    "--advertise-client-urls",
+    client!,
+    "--listen-peer-urls",
+    peer!,
+    "--initial-advertise-peer-urls",
+    peer!,
+    "--initial-cluster",
+    `default=${peer}`,
+    "--data-dir",
+    join(place.cwd, "data"),
   ];
   const server = spawn(join(bin, "etcd"), flags, { env: environment(place), stdio: "ignore" });
   const exited = once(server, "exit");
@@ -97,9 +102,7 @@ async function assertUsable(place: Place, node: string): Promise<void> {
   const browsers = ["--types", "", "--lib", "es2022,dom", "--noEmit"];
   await run(place, process.execPath, compiler, ...browsers);
   const printed = await run(place, node, join("built", "main.js"));
-  assert.deepEqual(printed.trim().split("\n"), [
-    ...["stored 5", "seen 5", "locked 42", "refused FUTURE_REVISION useless"],
-  ]);
+  assert.deepEqual(printed.trim().split("\n"), ["stored 5", "seen 5", "locked 42", "refused FUTURE_REVISION useless"]);
   assert.equal(await run(place, node, join("built", "common.cjs")), "closed\n");
 }
 
@@ -116,8 +119,13 @@ test("a tarball contains the programs, which run on the machine's own Node, and 
   assert.deepEqual(
     extra.map(({ name }) => name).sort(),
     [
-      ...["LICENSE", "README.md", "etcd.conf", "package.json"],
-      ...["member.cjs", "member.code", "save-bytecode.mjs"],
+      "LICENSE",
+      "README.md",
+      "etcd.conf",
+      "package.json",
+      "member.cjs",
+      "member.code",
+      "save-bytecode.mjs",
       ...programs,
       ...consoleFiles,
     ].sort(),
@@ -136,9 +144,7 @@ test("an installation from git builds the programs, and brings a Node if the mac
   const manifest = JSON.parse(await readFile(join(root, "package.json"), "utf8")) as Manifest;
   // Development dependencies take minutes to install, and only these are needed to build.
   const isForBuilding = /^(esbuild|typescript|preact|@codemirror\/.*|@lezer\/.*)$/;
-  const needed = Object.entries(manifest.devDependencies).filter(([name]) =>
-    isForBuilding.test(name),
-  );
+  const needed = Object.entries(manifest.devDependencies).filter(([name]) => isForBuilding.test(name));
   const building = { ...manifest, devDependencies: Object.fromEntries(needed) };
   await writeFile(join(source, "package.json"), JSON.stringify(building));
   const git = (...args: string[]) =>

@@ -1,5 +1,5 @@
-// `npm run package [-- --arch amd64] [-- --format deb] [-- --out <dir>] [-- --compression none]`: creates dist/packages/*.deb and
-// *.rpm, which are identical to the byte for the same commit and tools.
+// `npm run package [-- --arch amd64] [-- --format deb] [-- --out <dir>] [-- --compression none]`: creates
+// dist/packages/*.deb and *.rpm, which are identical to the byte for the same commit and tools.
 import { mkdir, rm, stat } from "node:fs/promises";
 import { join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -39,14 +39,7 @@ async function main(): Promise<void> {
     for (const format of formats) {
       const entries = await packageContents({ format, machine, dist, parts, epoch });
       const folder = join(work, `${format}-${machine.node}`);
-      const made = await packers[format]({
-        machine,
-        entries,
-        epoch,
-        compression,
-        outDir,
-        work: folder,
-      });
+      const made = await packers[format]({ machine, entries, epoch, compression, outDir, work: folder });
       const { size } = await stat(made);
       console.log(`${relative(root, made)}  ${(size / 1e6).toFixed(1)} MB`);
     }

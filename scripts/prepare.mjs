@@ -1,5 +1,6 @@
-// Builds what npm installs of this repository, from a tarball or from git: dist/npm, in JavaScript, as Node runs no TypeScript from
-// an installed package. npm runs this after every installation here and before packing (script `prepare`), on any Node >= 20.
+// Builds what npm installs of this repository, from a tarball or from git: dist/npm, in JavaScript, as Node runs no
+// TypeScript from an installed package. npm runs this after every installation here and before packing (script
+// `prepare`), on any Node >= 20.
 import { chmod, copyFile, mkdir, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -30,10 +31,7 @@ const threadCodeBeside = {
 await rm(target, { recursive: true, force: true });
 await build({
   absWorkingDir: root,
-  entryPoints: {
-    ...Object.fromEntries(programs.map((name) => [name, `src/bin/${name}.ts`])),
-    ...threadSources,
-  },
+  entryPoints: { ...Object.fromEntries(programs.map((name) => [name, `src/bin/${name}.ts`])), ...threadSources },
   // At the depth of the sources, as etc/etcd.conf is read from there.
   outdir: join(target, "lib"),
   bundle: true,

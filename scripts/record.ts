@@ -1,7 +1,7 @@
 // npm run record [-- <directory>]
 //
-// Records the transcripts of upstream etcd that tests compare with. With a directory, they are written below it and not into the
-// repository. 3.4.23 is Debian's; 3.7.4 is built if it is not in the cache.
+// Records the transcripts of upstream etcd that tests compare with. With a directory, they are written below it and not
+// into the repository. 3.4.23 is Debian's; 3.7.4 is built if it is not in the cache.
 import { spawnSync } from "node:child_process";
 import { join, resolve } from "node:path";
 import { buildOfficial } from "./official/build-official.ts";

@@ -1,5 +1,5 @@
-// An upgrade replaces the files of a running member, which continues until it is restarted: once it serves, it must load nothing
-// more, whatever the request.
+// An upgrade replaces the files of a running member, which continues until it is restarted: once it serves, it must
+// load nothing more, whatever the request.
 
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
@@ -74,15 +74,24 @@ test("a member without its program files serves everything, and stops cleanly", 
   const outDir = join(folder, "dist");
   const source = join(import.meta.dirname, "../src/bin/etcd.ts");
   await buildPrograms({ outDir, entryPoints: { etcd: source } });
-  const [url, peer] = [
-    `http://127.0.0.1:${await reservePort()}`,
-    `http://127.0.0.1:${await reservePort()}`,
-  ];
+  const [url, peer] = [`http://127.0.0.1:${await reservePort()}`, `http://127.0.0.1:${await reservePort()}`];
   const member = new BuiltMember(join(outDir, "bin/etcd"), url, [
-    ...["--data-dir", join(folder, "data"), "--name", "m1"],
-    ...["--listen-client-urls", url, "--advertise-client-urls", url],
-    ...["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer],
-    ...["--initial-cluster", `m1=${peer}`, "--snapshot-count", "20"],
+    "--data-dir",
+    join(folder, "data"),
+    "--name",
+    "m1",
+    "--listen-client-urls",
+    url,
+    "--advertise-client-urls",
+    url,
+    "--listen-peer-urls",
+    peer,
+    "--initial-advertise-peer-urls",
+    peer,
+    "--initial-cluster",
+    `m1=${peer}`,
+    "--snapshot-count",
+    "20",
   ]);
   t.after(() => member.stop("SIGKILL"));
   await member.ready();

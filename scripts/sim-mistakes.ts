@@ -1,5 +1,5 @@
-// `npm run sim:mistakes [-- part of a name]`: plants known mistakes in the source, one at a time, and checks that the simulation finds
-// each. Prints a table; exit 1 if one was not found within its runs.
+// `npm run sim:mistakes [-- part of a name]`: plants known mistakes in the source, one at a time, and checks that the
+// simulation finds each. Prints a table; exit 1 if one was not found within its runs.
 import { spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { allMistakes } from "../test/sim/mistakes/all.ts";

@@ -8,27 +8,18 @@ import { root } from "./package/identity.ts";
 import { isThere } from "./package/tools.ts";
 
 test("shellcheck finds no errors in the test of the packages", (t) => {
-  if (!isThere("shellcheck"))
-    return skipOutsideCi(t, "shellcheck is missing: apt-get install shellcheck");
+  if (!isThere("shellcheck")) return skipOutsideCi(t, "shellcheck is missing: apt-get install shellcheck");
   const appliance = join(root, "test/appliance");
   const sections = readdirSync(join(appliance, "sections")).map((name) => `sections/${name}`);
   const files = ["checks", "host", "in-container", "load", "run-section", ...sections];
-  const paths = [
-    join(root, "scripts/test-appliance"),
-    ...files.map((name) => join(appliance, name)),
-  ];
-  const { stdout, status } = spawnSync("shellcheck", ["--external-sources", ...paths], {
-    cwd: root,
-    encoding: "utf8",
-  });
+  const paths = [join(root, "scripts/test-appliance"), ...files.map((name) => join(appliance, name))];
+  const { stdout, status } = spawnSync("shellcheck", ["--external-sources", ...paths], { cwd: root, encoding: "utf8" });
   assert.equal(status, 0, stdout);
 });
 
 test("the test of the packages names a wrong argument and the allowed ones", () => {
   const said = (...args: string[]) => {
-    const { stderr, status } = spawnSync(join(root, "scripts/test-appliance"), args, {
-      encoding: "utf8",
-    });
+    const { stderr, status } = spawnSync(join(root, "scripts/test-appliance"), args, { encoding: "utf8" });
     assert.equal(status, 2);
     return stderr;
   };

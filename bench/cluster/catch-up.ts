@@ -23,7 +23,9 @@ export interface CatchUp {
   readonly perSecond: Measured;
   /** The same, in per cent of the rate before. */
   readonly keptPercent: Measured;
-  /** The same, in per cent of the rate at the same two members of a complete cluster, where each put costs them more. */
+  /**
+   * The same, in per cent of the rate at the same two members of a complete cluster, where each put costs them more.
+   */
   readonly ofThreePercent: Measured;
 }
 
@@ -69,30 +71,21 @@ export interface PacedCatchUp {
 }
 
 /** The same with a fixed number of puts per second, whatever their results. */
-export async function catchUpAtPace(
-  cluster: Cluster,
-  missed: Missed,
-  perSecond: number,
-): Promise<PacedCatchUp> {
+export async function catchUpAtPace(cluster: Cluster, missed: Missed, perSecond: number): Promise<PacedCatchUp> {
   const { leader, away, load } = await leaveBehind(cluster, missed);
   const message = (n: number) => putMessage(n % 10_000);
   const paced = await PacedLoad.start({ ...load, perSecond, message });
   await sleep(beforeMs);
   const usageBefore = cluster.usage();
   const startedMs = performance.now();
-  const { answeredPercent, ...latencies } = await paced.during(
-    away.run().then(() => caughtUp(away, leader)),
-  );
+  const { answeredPercent, ...latencies } = await paced.during(away.run().then(() => caughtUp(away, leader)));
   const seconds = (performance.now() - startedMs) / 1000;
   const usage = cluster.usage();
   await paced.stop();
   if (paced.failed > 0) throw new Error(`${paced.failed} puts failed`);
   const cpuSeconds = usage.cpuSeconds - usageBefore.cpuSeconds;
   const used = { ...latencies, cpuSeconds, rssBytes: usage.rssBytes };
-  return {
-    seconds: { ...used, value: seconds },
-    keptPercent: { ...used, value: answeredPercent },
-  };
+  return { seconds: { ...used, value: seconds }, keptPercent: { ...used, value: answeredPercent } };
 }
 
 function sleep(ms: number): Promise<void> {

@@ -76,7 +76,5 @@ export async function caughtUp(behind: Server, ahead: Server): Promise<void> {
 export function statusOf(server: Server): Promise<etcdserverpb.StatusResponse> {
   const client = new LightClient({ endpoints: [`127.0.0.1:${server.port}`] });
   const timeoutMs = askTimeoutMs;
-  return client
-    .unary(Status, StatusRequest.create({}), { timeoutMs })
-    .finally(() => client.close());
+  return client.unary(Status, StatusRequest.create({}), { timeoutMs }).finally(() => client.close());
 }

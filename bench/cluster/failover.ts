@@ -17,9 +17,7 @@ export async function failover(cluster: Cluster): Promise<Measured> {
   for (let n = 0; n < times; n++) {
     const leader = await cluster.leader();
     const others = cluster.servers.filter((server) => server !== leader);
-    const clients = await Promise.all(
-      others.map(({ port }) => H2Client.open(port, { path: paths.put })),
-    );
+    const clients = await Promise.all(others.map(({ port }) => H2Client.open(port, { path: paths.put })));
     const killedMs = performance.now();
     const gone = leader.kill();
     await firstAcknowledged(clients, putMessage(n));

@@ -20,9 +20,7 @@ export interface FollowerReads {
 
 /** Each put goes to one member, and the read to the next one. */
 export async function followerReads(cluster: Cluster): Promise<FollowerReads> {
-  const clients = cluster.ports.map(
-    (port) => new LightClient({ endpoints: [`127.0.0.1:${port}`] }),
-  );
+  const clients = cluster.ports.map((port) => new LightClient({ endpoints: [`127.0.0.1:${port}`] }));
   const key = Buffer.from("service");
   const read = RangeRequest.create({ key, serializable: true });
   const visibleMs: number[] = [];

@@ -28,8 +28,7 @@ export async function largeDelete(cluster: Cluster): Promise<LargeDelete> {
   await runLoad({
     ports: cluster.ports,
     path: paths.txn,
-    message: (n) =>
-      putsMessage(keyOrder(keys).subarray(n * putsPerTransaction, (n + 1) * putsPerTransaction)),
+    message: (n) => putsMessage(keyOrder(keys).subarray(n * putsPerTransaction, (n + 1) * putsPerTransaction)),
     requests: keys / putsPerTransaction,
     connections: 3,
     concurrency: 12,
@@ -67,8 +66,5 @@ export async function largeDelete(cluster: Cluster): Promise<LargeDelete> {
     cpuSeconds: usage.cpuSeconds - usageBefore.cpuSeconds,
     rssBytes: usage.rssBytes,
   };
-  return {
-    longestRangeMs: { ...used, value: waits.at(-1)! },
-    seconds: { ...used, value: seconds },
-  };
+  return { longestRangeMs: { ...used, value: waits.at(-1)! }, seconds: { ...used, value: seconds } };
 }

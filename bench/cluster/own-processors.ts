@@ -1,5 +1,5 @@
-// Real members have their own machines. Here they share one, unless each has a control group whose processor time others cannot
-// use, nor it theirs.
+// Real members have their own machines. Here they share one, unless each has a control group whose processor time
+// others cannot use, nor it theirs.
 import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
@@ -29,9 +29,7 @@ export class OwnProcessors {
   /** @throws {Error} if this process may not create control groups, or they are of version 2. */
   static make(count: number): OwnProcessors {
     const own = join(mount, ownGroup());
-    const groups = Array.from({ length: count }, (_, n) =>
-      join(own, `etcd-bench-${process.pid}-${n}`),
-    );
+    const groups = Array.from({ length: count }, (_, n) => join(own, `etcd-bench-${process.pid}-${n}`));
     const made = new OwnProcessors(own, groups);
     const quotaUs = Math.round(OwnProcessors.shareOf(count) * periodUs);
     try {

@@ -1,5 +1,5 @@
-// Measurements of three members. Connections are distributed evenly over all of them, as upstream etcd's own benchmark does with several
-// endpoints, except in rows that say that they go to the leader.
+// Measurements of three members. Connections are distributed evenly over all of them, as upstream etcd's own benchmark
+// does with several endpoints, except in rows that say that they go to the leader.
 import { runH2load } from "../h2load.ts";
 import { runLoad } from "../load/closed-loop.ts";
 import { ordered } from "../load/key-order.ts";
@@ -131,12 +131,7 @@ export const clusterRows: readonly Row[] = [
     better,
     target: 1.5,
     run: onCluster((cluster) =>
-      h2loadPuts(cluster, {
-        ports: cluster.ports,
-        requests: 99_000,
-        connections: 9,
-        concurrency: 99,
-      }),
+      h2loadPuts(cluster, { ports: cluster.ports, requests: 99_000, connections: 9, concurrency: 99 }),
     ),
   },
   {
@@ -145,12 +140,7 @@ export const clusterRows: readonly Row[] = [
     better,
     target: 1.5,
     run: onCluster((cluster) =>
-      h2loadPuts(cluster, {
-        ports: cluster.ports,
-        requests: 149_850,
-        connections: 27,
-        concurrency: 999,
-      }),
+      h2loadPuts(cluster, { ports: cluster.ports, requests: 149_850, connections: 27, concurrency: 999 }),
     ),
   },
   {
@@ -185,7 +175,8 @@ export const clusterRows: readonly Row[] = [
       await warmUp(cluster);
       const ports = [(await cluster.leader()).port];
       const load = { ports, path: paths.put, message: putMessage, connections: 1, concurrency: 1 };
-      // With many clients at once, code that runs once per turn of the event loop rather than per request is hardly compiled.
+      // With many clients at once, code that runs once per turn of the event loop rather than per request is hardly
+      // compiled.
       await runLoad({ ...load, requests: warmUpInSequence });
       return used(cluster, () => runLoad({ ...load, requests: 5_000 }));
     }),
@@ -231,19 +222,11 @@ export const clusterRows: readonly Row[] = [
   },
   ...catchUps.flatMap(({ behind, how, missed, flags }): Row[] => {
     const seconds = { unit: "s", better: "less", target: 1, rounds: 1 } as const;
-    const kept = {
-      unit: "%",
-      better: "more",
-      target: 80,
-      targetOf: "appliance",
-      rounds: 1,
-    } as const;
+    const kept = { unit: "%", better: "more", target: 80, targetOf: "appliance", rounds: 1 } as const;
     const atFullLoad = (cluster: Cluster) => catchUp(cluster, missed);
     const ofFull = sharedRun(onCluster(atFullLoad, { flags }));
     const ofApart = sharedRun(onCluster(atFullLoad, { flags, ownProcessors: true }));
-    const ofPaced = sharedRun(
-      onCluster((cluster) => catchUpAtPace(cluster, missed, pace), { flags }),
-    );
+    const ofPaced = sharedRun(onCluster((cluster) => catchUpAtPace(cluster, missed, pace), { flags }));
     return [
       {
         ...seconds,
@@ -256,7 +239,10 @@ export const clusterRows: readonly Row[] = [
         run: ofFull((figures) => figures.keptPercent),
       },
       {
-        ...{ unit, better, target: 1, rounds: 1 },
+        unit,
+        better,
+        target: 1,
+        rounds: 1,
         name: `cluster: puts a second while one catches up with ${behind}, by ${how}`,
         run: ofFull((figures) => figures.perSecond),
       },

@@ -25,9 +25,7 @@ export interface LoadResult {
 /** Keeps `concurrency` requests running until `requests` are answered. */
 export async function runLoad(load: Load): Promise<LoadResult> {
   const clients = await Promise.all(
-    Array.from({ length: load.connections }, (_, n) =>
-      H2Client.open(load.ports[n % load.ports.length]!, load),
-    ),
+    Array.from({ length: load.connections }, (_, n) => H2Client.open(load.ports[n % load.ports.length]!, load)),
   );
   const latencies = new Float64Array(load.requests);
   let sent = 0;

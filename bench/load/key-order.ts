@@ -4,7 +4,8 @@ import { options } from "../options.ts";
 const orders = new Map<string, Uint32Array>();
 
 /**
- * Every number below `count` once. The same seed gives the same order; another `pass` gives another order of the same keys.
+ * Every number below `count` once. The same seed gives the same order; another `pass` gives another order of the same
+ * keys.
  */
 export function keyOrder(count: number, pass = 0): Uint32Array {
   const name = `${count} ${pass}`;

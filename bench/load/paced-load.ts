@@ -6,6 +6,7 @@ export interface PacedLoadOptions {
   /** Endpoints; connections are distributed in turn. */
   readonly ports: readonly number[];
   readonly path: string;
+  readonly token?: string;
   readonly message: (n: number) => Buffer;
   readonly connections: number;
   readonly perSecond: number;
@@ -22,8 +23,8 @@ export interface PacedResult {
 const tickMs = 1;
 
 /**
- * Sends a fixed number of requests per second, whatever their results, until it is stopped. Latency is measured from the moment at which
- * a request was due: a stalled server cannot hide behind requests that were not sent.
+ * Sends a fixed number of requests per second, whatever their results, until it is stopped. Latency is measured from
+ * the moment at which a request was due: a stalled server cannot hide behind requests that were not sent.
  */
 export class PacedLoad {
   failed = 0;

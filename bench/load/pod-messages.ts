@@ -1,5 +1,6 @@
-// Transactions like those of Kubernetes' storage: keys of 34 bytes with many prefixes, incompressible values of 256 bytes. A message is
-// copied from a template and then gets its keys and values, so that creating one costs next to nothing.
+// Transactions like those of Kubernetes' storage: keys of 34 bytes with many prefixes, incompressible values of 256
+// bytes. A message is copied from a template and then gets its keys and values, so that creating one costs next to
+// nothing.
 import { randomBytes } from "node:crypto";
 import { etcdserverpb } from "../../src/wire/protobuf/index.ts";
 
@@ -9,10 +10,7 @@ export const operationsPerTxn = 128;
 const podsPerNamespace = 1_000;
 const valueBytes = 256;
 const values = randomBytes(1 << 20);
-export const everyPod = {
-  key: Buffer.from("/registry/pods/"),
-  rangeEnd: Buffer.from("/registry/pods0"),
-};
+export const everyPod = { key: Buffer.from("/registry/pods/"), rangeEnd: Buffer.from("/registry/pods0") };
 
 function podKey(n: number): string {
   const namespace = String(Math.floor(n / podsPerNamespace)).padStart(5, "0");
@@ -67,7 +65,6 @@ export function podPuts(pods: Uint32Array): (n: number) => Buffer {
 }
 
 export function podDeletes(pods: Uint32Array): (n: number) => Buffer {
-  const remove = (key: Buffer) =>
-    RequestOp.create({ requestDeleteRange: DeleteRangeRequest.create({ key }) });
+  const remove = (key: Buffer) => RequestOp.create({ requestDeleteRange: DeleteRangeRequest.create({ key }) });
   return messagesOf(pods, remove, () => undefined);
 }

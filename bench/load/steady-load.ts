@@ -30,10 +30,7 @@ export class SteadyLoad {
   }
 
   static async start(load: SteadyLoadOptions): Promise<SteadyLoad> {
-    const ports = Array.from(
-      { length: load.connections },
-      (_, n) => load.ports[n % load.ports.length]!,
-    );
+    const ports = Array.from({ length: load.connections }, (_, n) => load.ports[n % load.ports.length]!);
     const clients = await Promise.all(ports.map((port) => H2Client.open(port, load)));
     return new SteadyLoad(clients, load);
   }

@@ -53,11 +53,5 @@ export async function watchFanOut(
   times.sort();
   const p50Ms = quantile(times, 0.5);
   const cpuSeconds = after.cpuSeconds - before.cpuSeconds;
-  return {
-    value: p50Ms,
-    p50Ms,
-    p99Ms: quantile(times, 0.99),
-    cpuSeconds,
-    rssBytes: after.rssBytes,
-  };
+  return { value: p50Ms, p50Ms, p99Ms: quantile(times, 0.99), cpuSeconds, rssBytes: after.rssBytes };
 }

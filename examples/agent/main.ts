@@ -50,10 +50,6 @@ async function followSettings(): Promise<void> {
 
 const following = followSettings();
 // Outside of the settings: otherwise every agent would hear of every other one.
-await announce(
-  program,
-  `/monitoring/alive/${program.args[0]}`,
-  `since ${new Date().toISOString()}`,
-);
+await announce(program, `/monitoring/alive/${program.args[0]}`, `since ${new Date().toISOString()}`);
 await following;
 await program.client.close();

@@ -22,9 +22,7 @@ async function lead(signal: AbortSignal): Promise<void> {
 }
 
 const observing = forever("observing the election", stop, observe);
-await forever("campaign", stop, () =>
-  election.lead(node, lead, { ttlSeconds: leaseSeconds, signal: stop }),
-);
+await forever("campaign", stop, () => election.lead(node, lead, { ttlSeconds: leaseSeconds, signal: stop }));
 await observing;
 await client.close();
 console.log(`${node} stopped`);

@@ -32,10 +32,7 @@ async function nextStep(signal: AbortSignal, lock: Lock): Promise<number | undef
   const known = await client.get(key, { signal });
   const step = Number(known?.value ?? 0) + 1;
   const { succeeded } = await client.transaction(
-    {
-      if: [lock.isOwned, compare(key).modRevision("=", known?.modRevision ?? 0)],
-      do: [op.put(key, String(step))],
-    },
+    { if: [lock.isOwned, compare(key).modRevision("=", known?.modRevision ?? 0)], do: [op.put(key, String(step))] },
     { signal },
   );
   return succeeded ? step : undefined;

@@ -1,16 +1,13 @@
 import { forever, type Program, pause } from "./program.ts";
 
 /**
- * How long keys outlive a program that has crashed or is cut off. Shorter leases could expire while etcd elects a leader of its own.
+ * How long keys outlive a program that has crashed or is cut off. Shorter leases could expire while etcd elects a
+ * leader of its own.
  */
 export const leaseSeconds = 10;
 
 /** Keeps a key in etcd until the program stops, and puts it back after its lease was lost. */
-export async function announce(
-  { client, stop }: Program,
-  key: string,
-  value: string,
-): Promise<void> {
+export async function announce({ client, stop }: Program, key: string, value: string): Promise<void> {
   await forever(`announcing ${key}`, stop, async () => {
     const lease = await client.lease({ ttlSeconds: leaseSeconds, signal: stop });
     try {

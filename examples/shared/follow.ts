@@ -9,12 +9,9 @@ export interface Snapshot {
 }
 
 /** Everything below a prefix, first at once and then after each change, until the program stops. */
-export async function* follow(
-  { client, stop }: Program,
-  prefix: string,
-): AsyncGenerator<Snapshot, void> {
-  // It begins before the read, so that nothing is missed in between. After a lost connection it continues where it was, and after a
-  // compaction it says so.
+export async function* follow({ client, stop }: Program, prefix: string): AsyncGenerator<Snapshot, void> {
+  // It begins before the read, so that nothing is missed in between. After a lost connection it continues where it was,
+  // and after a compaction it says so.
   const changes = client.watch({ prefix }, { signal: stop });
   let known: ReadonlyMap<string, string> | undefined;
   try {

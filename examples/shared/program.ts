@@ -33,11 +33,7 @@ export async function pause(ms: number, signal: AbortSignal): Promise<void> {
 }
 
 /** Repeats what ends by an error, such as a lost lease, until the program stops. */
-export async function forever(
-  what: string,
-  stop: AbortSignal,
-  once: () => Promise<void>,
-): Promise<void> {
+export async function forever(what: string, stop: AbortSignal, once: () => Promise<void>): Promise<void> {
   while (!stop.aborted) {
     try {
       await once();

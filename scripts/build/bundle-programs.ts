@@ -1,7 +1,8 @@
-// Programs have to start fast: each is one file, as every imported file costs Node half a millisecond, and in CommonJS, whose loader is
-// faster. Code that a command does not need is included but not run, and large libraries that few commands need are separate files: gRPC for
-// streams, node-forge for new certificates, and the console's server. Classes of a file that is apart are not those of the program, so no
-// error of theirs may be recognized by `instanceof`.
+// Programs have to start fast: each is one file, as every imported file costs Node half a millisecond, and in CommonJS,
+// whose loader is faster. Code that a command does not need is included but not run, and large libraries that few
+// commands need are separate files: gRPC for streams, node-forge for new certificates, and the console's server.
+// Classes of a file that is apart are not those of the program, so no error of theirs may be recognized by
+// `instanceof`.
 import { copyFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { build as bundle, type Metafile, type Plugin } from "esbuild";
@@ -26,9 +27,7 @@ const apart: Plugin = {
   name: "libraries-apart",
   setup({ onResolve }) {
     onResolve({ filter: /^(@grpc\/grpc-js|node-forge)$/ }, ({ kind, path }) =>
-      kind === "entry-point"
-        ? undefined
-        : { path: `./${path.replace("@grpc/", "")}.cjs`, external: true },
+      kind === "entry-point" ? undefined : { path: `./${path.replace("@grpc/", "")}.cjs`, external: true },
     );
     onResolve({ filter: /\/console\/backend\/cluster\/index\.ts$/ }, ({ kind }) =>
       kind === "entry-point" ? undefined : { path: "./console.cjs", external: true },
@@ -62,7 +61,8 @@ export async function bundleFiles(
     target: "node26",
     // createRequire accepts a path as well as a URL.
     define: { "import.meta.url": "__filename", "import.meta.dirname": "__dirname" },
-    // Less to parse, but names are kept for stack traces. For an error that nobody catches, Node prints the line where it was thrown.
+    // Less to parse, but names are kept for stack traces. For an error that nobody catches, Node prints the line where
+    // it was thrown.
     minifyWhitespace: true,
     minifySyntax: true,
     lineLimit: 200,

@@ -1,4 +1,5 @@
-// Bundles the console's page: `node scripts/build/console-page.mjs <folder>`. Plain JavaScript, as the npm package is built on any Node.
+// Bundles the console's page: `node scripts/build/console-page.mjs <folder>`. Plain JavaScript, as the npm package is
+// built on any Node.
 import { cp, mkdir, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";

@@ -1,5 +1,5 @@
-// Modules of Node that most starts do not need: each is loaded when the first of its exports is used, not where it is imported. `node:tls`
-// alone takes 25 ms of processor time, as Node also reads all well-known authorities then.
+// Modules of Node that most starts do not need: each is loaded when the first of its exports is used, not where it is
+// imported. `node:tls` alone takes 25 ms of processor time, as Node also reads all well-known authorities then.
 import type { Plugin } from "esbuild";
 
 const namespace = "lazy-builtins";
@@ -23,9 +23,6 @@ export const lazyBuiltins: Plugin = {
   name: namespace,
   setup({ onLoad, onResolve }) {
     onResolve({ filter: lazy }, ({ path }) => ({ path: lazy.exec(path)![1]!, namespace }));
-    onLoad({ filter: /.*/, namespace }, ({ path }) => ({
-      contents: contentsOf(path),
-      loader: "js",
-    }));
+    onLoad({ filter: /.*/, namespace }, ({ path }) => ({ contents: contentsOf(path), loader: "js" }));
   },
 };

@@ -62,9 +62,7 @@ async function copyTypes(file, { all, target, done }) {
     throw new Error(`The library's types need ${name}, which is not public`, { cause });
   });
   // Older compilers know `AsyncDisposable` only if they are told.
-  const head = text.includes("AsyncDisposable")
-    ? '/// <reference lib="esnext.disposable" />\n'
-    : "";
+  const head = text.includes("AsyncDisposable") ? '/// <reference lib="esnext.disposable" />\n' : "";
   const into = join(target, relative(all, file));
   await mkdir(dirname(into), { recursive: true });
   await writeFile(into, head + text.replace(imported, '$1"$2.js"'));

@@ -63,10 +63,7 @@ async function startStandIn(): Promise<Http2Server> {
     stream.on("error", () => undefined);
     const head = Buffer.alloc(5);
     head.writeUInt32BE(message.length, 1);
-    stream.respond(
-      { ":status": 200, "content-type": "application/grpc" },
-      { waitForTrailers: true },
-    );
+    stream.respond({ ":status": 200, "content-type": "application/grpc" }, { waitForTrailers: true });
     stream.on("wantTrailers", () => stream.sendTrailers({ "grpc-status": "0" }));
     stream.end(Buffer.concat([head, message]));
     stream.resume();

@@ -1,5 +1,5 @@
-// The TypeScript code for each type of field: its type, its default, when it is written, and the statements to size, write and read
-// one value. `value` is always an expression for the value.
+// The TypeScript code for each type of field: its type, its default, when it is written, and the statements to size,
+// write and read one value. `value` is always an expression for the value.
 import type { FieldSchema, FieldType } from "./schema.ts";
 
 interface FieldCode {

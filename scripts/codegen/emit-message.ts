@@ -93,8 +93,7 @@ function emitFieldSize(field: FieldSchema): string {
       size += ${tagLength} + sizeDelimited(length);
     }`;
   }
-  if (field.repeated)
-    return `for (const item of ${value}) size += ${tagLength} + ${code.size("item")};`;
+  if (field.repeated) return `for (const item of ${value}) size += ${tagLength} + ${code.size("item")};`;
   const step = code.size(value) === "1" ? `${tagLength + 1}` : `${tagLength} + ${code.size(value)}`;
   return guarded(field, `size += ${step};`);
 }
@@ -103,11 +102,8 @@ function emitFieldSize(field: FieldSchema): string {
 function guarded(field: FieldSchema, statement: string): string {
   const value = `message.${field.name}`;
   if (field.presence === "always") return scoped(statement);
-  const condition =
-    field.presence === "explicit" ? `${value} !== undefined` : codeOf(field.type).isSet(value);
-  return /;./.test(statement)
-    ? `if (${condition}) { ${statement} }`
-    : `if (${condition}) ${statement}`;
+  const condition = field.presence === "explicit" ? `${value} !== undefined` : codeOf(field.type).isSet(value);
+  return /;./.test(statement) ? `if (${condition}) { ${statement} }` : `if (${condition}) ${statement}`;
 }
 
 function emitWriteBefore(message: MessageSchema): string {
@@ -183,9 +179,7 @@ function emitCase(message: MessageSchema, field: FieldSchema): string {
   const code = codeOf(field.type);
   const where = JSON.stringify(`${message.fullName}.${field.protoName}`);
   const value = field.recursive ? `reader.recurse(${code.tsType})` : code.read(where);
-  const store = field.repeated
-    ? `(${field.name} ??= []).push(${value});`
-    : `${field.name} = ${value};`;
+  const store = field.repeated ? `(${field.name} ??= []).push(${value});` : `${field.name} = ${value};`;
   const enter = `const outer = reader.enter(${where});`;
   const body = field.type.kind === "message" ? `${enter} ${store} reader.leave(outer);` : store;
   const statements = `${forgetRivals(message, field)} ${body} break;`;

@@ -9,10 +9,7 @@ const runtime: readonly (readonly [string, readonly string[]])[] = [
   ["../empty.ts", ["emptyBytes", "emptyList"]],
   ["../reader.ts", ["type Reader", "type UnknownRuns"]],
   ["../text.ts", ["sizeText", "writeTextBefore"]],
-  [
-    "../varint.ts",
-    ["sizeDelimited", "sizeVarint", "sizeVarint64", "writeVarint64Before", "writeVarintBefore"],
-  ],
+  ["../varint.ts", ["sizeDelimited", "sizeVarint", "sizeVarint64", "writeVarint64Before", "writeVarintBefore"]],
 ];
 
 function header(sources: string): string {
@@ -25,9 +22,7 @@ export function packageAlias(name: string): string {
 }
 
 function emitEnum(schema: EnumSchema): string {
-  const values = schema.values.map(
-    (value) => `${docComment(value.comment)}${value.name}: ${value.number},`,
-  );
+  const values = schema.values.map((value) => `${docComment(value.comment)}${value.name}: ${value.number},`);
   return `${docComment(schema.comment)}export const ${schema.tsName} = { ${values.join("\n")} } as const;
 /** A decoder keeps numbers that have no name here. */
 export type ${schema.tsName} = (typeof ${schema.tsName})[keyof typeof ${schema.tsName}];
@@ -46,16 +41,12 @@ function foreignImports(schema: PackageSchema): string {
   }
   return [...wanted]
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(
-      ([name, types]) =>
-        `import { ${[...types].sort().join(", ")} } from "./${packageAlias(name)}.ts";`,
-    )
+    .map(([name, types]) => `import { ${[...types].sort().join(", ")} } from "./${packageAlias(name)}.ts";`)
     .join("\n");
 }
 
 function runtimeImports(body: string): string {
-  const used = (name: string): boolean =>
-    new RegExp(`\\b${name.replace("type ", "")}\\b`).test(body);
+  const used = (name: string): boolean => new RegExp(`\\b${name.replace("type ", "")}\\b`).test(body);
   return runtime
     .map(([file, names]) => [file, names.filter(used)] as const)
     .filter(([, names]) => names.length > 0)
@@ -78,8 +69,7 @@ export const messages: readonly AnyCodec[] = [${list}];
 
 export function emitServices(packages: readonly PackageSchema[]): string {
   const withServices = packages.filter((schema) => schema.services.length > 0);
-  const typeName = ({ packageName, tsName }: TypeReference): string =>
-    `${packageAlias(packageName)}.${tsName}`;
+  const typeName = ({ packageName, tsName }: TypeReference): string => `${packageAlias(packageName)}.${tsName}`;
   const services = withServices
     .flatMap((schema) => schema.services)
     .map((service) => {

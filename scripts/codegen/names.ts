@@ -16,7 +16,10 @@ export function messageName(protoName: string): string {
   return capitalise(protoName);
 }
 
-/** A nested enum with two words or more keeps its name (`SortOrder`); others get their message's as prefix (`PermissionType`). */
+/**
+ * A nested enum with two words or more keeps its name (`SortOrder`); others get their message's as prefix
+ * (`PermissionType`).
+ */
 export function enumName(protoName: string, parent: string | undefined): string {
   const words = protoName.match(word) ?? [];
   return parent === undefined || words.length > 1 ? protoName : parent + protoName;

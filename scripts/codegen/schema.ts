@@ -45,11 +45,7 @@ export interface EnumSchema {
   readonly fullName: string;
   readonly tsName: string;
   readonly comment: string | undefined;
-  readonly values: readonly {
-    readonly name: string;
-    readonly number: number;
-    readonly comment: string | undefined;
-  }[];
+  readonly values: readonly { readonly name: string; readonly number: number; readonly comment: string | undefined }[];
 }
 
 interface MethodSchema {
@@ -169,9 +165,7 @@ function fieldType(field: protobuf.FieldBase, scalarName: string): FieldType {
       return { kind: "scalar", scalar: scalarName, held };
     }
     default:
-      throw new Error(
-        `Cannot generate ${field.fullName}: type ${scalarName} is not used by etcd's API`,
-      );
+      throw new Error(`Cannot generate ${field.fullName}: type ${scalarName} is not used by etcd's API`);
   }
 }
 

@@ -6,7 +6,9 @@ const randomBytesMax = 600;
 /** Bytes that decoders treat specially: the ends of ranges, and protobuf's and HPACK's markers. */
 const tellingBytes = [0x00, 0x01, 0x0a, 0x12, 0x1a, 0x22, 0x3f, 0x40, 0x7f, 0x80, 0x82, 0xbe, 0xff];
 
-/** Input for a decoder: a valid sample with bytes changed, removed, duplicated or inserted; sometimes only random bytes. */
+/**
+ * Input for a decoder: a valid sample with bytes changed, removed, duplicated or inserted; sometimes only random bytes.
+ */
 export function mutated(samples: readonly Buffer[], random: SeededRandom): Buffer {
   if (samples.length === 0 || random.below(8) === 0) {
     return random.bytes(random.below(randomBytesMax));

@@ -8,13 +8,7 @@ import { readCommandLine } from "../../src/platform/config/readers/flags.ts";
 import { readYamlFile } from "../../src/platform/config/readers/yaml-file.ts";
 import { boundedTxnCodec } from "../../src/server/api/txn-request.ts";
 import { BoltError, openBolt, planBolt } from "../../src/store/backend/bolt/index.ts";
-import {
-  bucketOf,
-  bytesOf,
-  numberedPairs,
-  pairsOf,
-  sourceOf,
-} from "../../src/store/backend/bolt/testing/fixture.ts";
+import { bucketOf, bytesOf, numberedPairs, pairsOf, sourceOf } from "../../src/store/backend/bolt/testing/fixture.ts";
 import { CorruptPageError } from "../../src/store/mvcc/index.ts";
 import { checkPage, pageKey, writeRecordHeader } from "../../src/store/mvcc/page.ts";
 import { SnapshotFiles, WalCorruptionError } from "../../src/store/wal/index.ts";
@@ -41,9 +35,7 @@ export interface FuzzTarget {
 
 const { PutRequest, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;
 
-const put = PutRequest.encode(
-  PutRequest.create({ key: Buffer.from("key"), value: Buffer.alloc(40, 7), lease: 300n }),
-);
+const put = PutRequest.encode(PutRequest.create({ key: Buffer.from("key"), value: Buffer.alloc(40, 7), lease: 300n }));
 const txn = TxnRequest.encode(
   TxnRequest.create({
     success: [RequestOp.create({ requestPut: PutRequest.decode(put) })],
@@ -75,10 +67,7 @@ function wire(): readonly FuzzTarget[] {
     },
     {
       name: "HPACK",
-      samples: [
-        block.subarray(9),
-        Buffer.from("82868441 8cf1e3c2e5f23a6ba0ab90f4ff".replace(" ", ""), "hex"),
-      ],
+      samples: [block.subarray(9), Buffer.from("82868441 8cf1e3c2e5f23a6ba0ab90f4ff".replace(" ", ""), "hex")],
       refusals: [ConnectionError],
       decode: (bytes) => new HpackDecoder(http2Limits).decode(bytes, 0, bytes.length),
     },
@@ -134,13 +123,7 @@ async function disk(): Promise<readonly FuzzTarget[]> {
     return made;
   };
   const saved = await snapshotDisk();
-  const confState = {
-    voters: [1n],
-    learners: [],
-    votersOutgoing: [],
-    learnersNext: [],
-    autoLeave: false,
-  };
+  const confState = { voters: [1n], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
   const metadata = { ...snapshotAt, confState };
   await new SnapshotFiles(saved, { dir: "/snap", clock }).save({ data: put, metadata });
   const page = Buffer.alloc(17 + put.length);
@@ -161,9 +144,7 @@ async function disk(): Promise<readonly FuzzTarget[]> {
       samples: [await saved.readFile(snapshotName)],
       refusals: [WalCorruptionError],
       decode: async (bytes) =>
-        new SnapshotFiles(await snapshotDisk(bytes), { dir: "/snap", clock }).loadNewest([
-          snapshotAt,
-        ]),
+        new SnapshotFiles(await snapshotDisk(bytes), { dir: "/snap", clock }).loadNewest([snapshotAt]),
     },
     {
       name: "revision pages",
@@ -200,8 +181,7 @@ async function bolt(): Promise<readonly FuzzTarget[]> {
 
 function config(): readonly FuzzTarget[] {
   const text = (bytes: Buffer): string => bytes.toString("utf8");
-  const yaml =
-    "name: 'a'\ndata-dir: /x\nlog-outputs: [stderr]\nclient-transport-security:\n  cert-file: c\n";
+  const yaml = "name: 'a'\ndata-dir: /x\nlog-outputs: [stderr]\nclient-transport-security:\n  cert-file: c\n";
   const env = "# a comment\nETCD_NAME=\"a b\"\nETCD_DATA_DIR=/x \\\n  y\nexport Z='1'\n";
   return [
     {
@@ -226,11 +206,5 @@ function config(): readonly FuzzTarget[] {
 }
 
 export async function fuzzTargets(): Promise<readonly FuzzTarget[]> {
-  return [
-    ...wire(),
-    ...(await disk()),
-    ...(await bolt()),
-    ...config(),
-    ...everyMessage.map(protobuf),
-  ];
+  return [...wire(), ...(await disk()), ...(await bolt()), ...config(), ...everyMessage.map(protobuf)];
 }

@@ -1,4 +1,5 @@
-// The Debian packages that an image contains parts of, for any architecture, from the archive of one release whatever this machine runs.
+// The Debian packages that an image contains parts of, for any architecture, from the archive of one release whatever
+// this machine runs.
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Architecture } from "../package/identity.ts";
@@ -7,16 +8,15 @@ import { requireTools, run } from "../package/tools.ts";
 const release = "bookworm";
 const keyring = "/usr/share/keyrings/debian-archive-keyring.gpg";
 
-/** Lines for apt with the mirrors that this machine uses, whatever its own release is. @throws {Error} if there are none */
+/**
+ * Lines for apt with the mirrors that this machine uses, whatever its own release is.
+ * @throws {Error} if there are none
+ */
 async function debianSources(): Promise<string[]> {
   const format = "$(REPO_URI) $(RELEASE) $(COMPONENT)";
   const targets = ["indextargets", "--format", format, "Created-By: Packages"];
-  const found = (await run("apt-get", targets)).matchAll(
-    /^(\S+) [a-z]+(-updates|-security|) main$/gm,
-  );
-  const lines = [...found].map(
-    ([, mirror, suite]) => `deb [signed-by=${keyring}] ${mirror} ${release}${suite} main\n`,
-  );
+  const found = (await run("apt-get", targets)).matchAll(/^(\S+) [a-z]+(-updates|-security|) main$/gm);
+  const lines = [...found].map(([, mirror, suite]) => `deb [signed-by=${keyring}] ${mirror} ${release}${suite} main\n`);
   if (lines.length > 0) return [...new Set(lines)];
   throw new Error("Cannot find Debian's archive among the sources of apt: want a Debian machine");
 }
@@ -30,7 +30,10 @@ export interface DebianPackage {
   readonly folder: string;
 }
 
-/** Newest versions of the packages, checked by apt's signatures. @param work folder for this architecture; lists of apt are kept there */
+/**
+ * Newest versions of the packages, checked by apt's signatures.
+ * @param work folder for this architecture; lists of apt are kept there
+ */
 export async function debianPackages(
   names: readonly string[],
   { machine, work }: { readonly machine: Architecture; readonly work: string },
@@ -46,10 +49,15 @@ export async function debianPackages(
   await writeFile(join(state, "sources.list"), (await debianSources()).join(""));
   await writeFile(join(state, "status"), "");
   const options = [
-    ...[`Dir::State=${state}`, `Dir::State::status=${state}/status`, `Dir::Cache=${state}/cache`],
-    ...[`Dir::Etc::sourcelist=${state}/sources.list`, "Dir::Etc::sourceparts=-"],
-    ...[`APT::Architecture=${machine.deb}`, `APT::Architectures=${machine.deb}`],
-    ...["Acquire::Languages=none", "Acquire::IndexTargets::deb::DEP-11::DefaultEnabled=false"],
+    `Dir::State=${state}`,
+    `Dir::State::status=${state}/status`,
+    `Dir::Cache=${state}/cache`,
+    `Dir::Etc::sourcelist=${state}/sources.list`,
+    "Dir::Etc::sourceparts=-",
+    `APT::Architecture=${machine.deb}`,
+    `APT::Architectures=${machine.deb}`,
+    "Acquire::Languages=none",
+    "Acquire::IndexTargets::deb::DEP-11::DefaultEnabled=false",
     // The folder may be one that apt's own user cannot enter.
     ...(process.getuid?.() === 0 ? ["APT::Sandbox::User=root"] : []),
   ].flatMap((option) => ["-o", option]);
@@ -63,7 +71,6 @@ async function unpack(archive: string): Promise<DebianPackage> {
   const folder = archive.replace(/\.deb$/, "");
   await run("dpkg-deb", ["--extract", archive, folder]);
   const control = await run("dpkg-deb", ["--field", archive]);
-  const field = (name: string): string =>
-    new RegExp(`^${name}: (.+)$`, "m").exec(control)?.[1] ?? "unknown";
+  const field = (name: string): string => new RegExp(`^${name}: (.+)$`, "m").exec(control)?.[1] ?? "unknown";
   return { name: field("Package"), version: field("Version"), control, folder };
 }

@@ -1,4 +1,5 @@
-// An image as one archive: the image layout of OCI, and beside it the manifest.json by which `docker load` has always found its way.
+// An image as one archive: the image layout of OCI, and beside it the manifest.json by which `docker load` has always
+// found its way.
 import { createHash } from "node:crypto";
 import { gzipSync } from "node:zlib";
 import type { Architecture } from "../package/identity.ts";
@@ -42,8 +43,7 @@ export function ociArchive(options: ImageOptions): Buffer {
     blobs.set(path, { kind: "file", path, mode: 0o644, content });
     return { mediaType, digest: `sha256:${digest}`, size: content.length };
   };
-  const addJson = (value: object, mediaType: string): Descriptor =>
-    add(Buffer.from(JSON.stringify(value)), mediaType);
+  const addJson = (value: object, mediaType: string): Descriptor => add(Buffer.from(JSON.stringify(value)), mediaType);
   const created = new Date(epoch * 1000).toISOString();
   const tars = layers.map(({ entries }) => tarOf(entries, epoch));
   const layerType = `${media}.layer.v1.tar${compression === "gzip" ? "+gzip" : ""}`;
@@ -63,10 +63,7 @@ export function ociArchive(options: ImageOptions): Buffer {
     `${media}.config.v1+json`,
   );
   const manifest = { schemaVersion: 2, mediaType: `${media}.manifest.v1+json` };
-  const described = addJson(
-    { ...manifest, config: configured, layers: packed },
-    manifest.mediaType,
-  );
+  const described = addJson({ ...manifest, config: configured, layers: packed }, manifest.mediaType);
   const index = {
     schemaVersion: 2,
     mediaType: `${media}.index.v1+json`,

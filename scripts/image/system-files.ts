@@ -7,29 +7,87 @@ import type { TarEntry } from "./tar.ts";
 
 /** Packages whose files are in the image. gcc-12-base has the licence of the three libraries before it. */
 export const usedPackages = [
-  ...["libc6", "libstdc++6", "libgcc-s1", "libatomic1", "gcc-12-base"],
-  ...["busybox-static", "ca-certificates", "base-files"],
+  "libc6",
+  "libstdc++6",
+  "libgcc-s1",
+  "libatomic1",
+  "gcc-12-base",
+  "busybox-static",
+  "ca-certificates",
+  "base-files",
 ];
 
 /** Of the C library only what Node loads: no converters between character sets, for example. */
 const libraries =
   /\/(ld-linux[\w-]*|lib(c|m|dl|pthread|rt|resolv|nss_dns|nss_files|gcc_s|stdc\+\+|atomic))\.so\.[\d.]+$/;
 const texts = /^usr\/share\/(doc\/[^/]+\/copyright|common-licenses\/[^/]+)$/;
-const others = new Set([
-  "bin/busybox",
-  "usr/lib/os-release",
-  "etc/os-release",
-  "etc/debian_version",
-]);
+const others = new Set(["bin/busybox", "usr/lib/os-release", "etc/os-release", "etc/debian_version"]);
 
 /** Commands that scripts in manifests call. */
 const commands = [
-  ...["[", "awk", "basename", "cat", "chmod", "chown", "cp", "cut", "date", "df", "dirname", "du"],
-  ...["echo", "env", "expr", "false", "find", "getopt", "grep", "head", "hostname", "id", "ip"],
-  ...["kill", "ln", "ls", "mkdir", "mktemp", "mv", "nc", "netstat", "nslookup", "pidof", "ping"],
-  ...["printf", "ps", "pwd", "readlink", "realpath", "rm", "rmdir", "sed", "seq", "sh", "sleep"],
-  ...["sort", "stat", "sync", "tail", "tar", "tee", "test", "timeout", "touch", "tr", "true"],
-  ...["uname", "uniq", "vi", "wc", "wget", "which", "xargs"],
+  "[",
+  "awk",
+  "basename",
+  "cat",
+  "chmod",
+  "chown",
+  "cp",
+  "cut",
+  "date",
+  "df",
+  "dirname",
+  "du",
+  "echo",
+  "env",
+  "expr",
+  "false",
+  "find",
+  "getopt",
+  "grep",
+  "head",
+  "hostname",
+  "id",
+  "ip",
+  "kill",
+  "ln",
+  "ls",
+  "mkdir",
+  "mktemp",
+  "mv",
+  "nc",
+  "netstat",
+  "nslookup",
+  "pidof",
+  "ping",
+  "printf",
+  "ps",
+  "pwd",
+  "readlink",
+  "realpath",
+  "rm",
+  "rmdir",
+  "sed",
+  "seq",
+  "sh",
+  "sleep",
+  "sort",
+  "stat",
+  "sync",
+  "tail",
+  "tar",
+  "tee",
+  "test",
+  "timeout",
+  "touch",
+  "tr",
+  "true",
+  "uname",
+  "uniq",
+  "vi",
+  "wc",
+  "wget",
+  "which",
+  "xargs",
 ];
 
 /** Where people's files put the data: upstream's working folder, Bitnami's volume, and the folders of tutorials. */
@@ -42,10 +100,7 @@ export async function systemFiles(packages: readonly DebianPackage[]): Promise<T
     ...found.flat(),
     ...(await authorities(packages)),
     ...commands.map((name) => ({ kind: "link", path: `bin/${name}`, target: "busybox" }) as const),
-    text(
-      "etc/passwd",
-      `root:x:0:0:root:/root:/bin/sh\netcd:x:${uid}:${gid}:etcd:/var/lib/etcd:/bin/sh\n`,
-    ),
+    text("etc/passwd", `root:x:0:0:root:/root:/bin/sh\netcd:x:${uid}:${gid}:etcd:/var/lib/etcd:/bin/sh\n`),
     text("etc/group", `root:x:0:\netcd:x:${gid}:\n`),
     text("etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files dns\n"),
     // Scanners find here which packages to look up.
@@ -53,9 +108,7 @@ export async function systemFiles(packages: readonly DebianPackage[]): Promise<T
     // A platform that starts the image as a user of its own gives it group 0.
     ...dataFolders.map((path) => ({ kind: "folder", path, mode: 0o770, owner: [uid, 0] }) as const),
     // A runtime mounts something there, also if the root file system is read-only.
-    ...["dev", "proc", "run", "sys"].map(
-      (path) => ({ kind: "folder", path, mode: 0o755 }) as const,
-    ),
+    ...["dev", "proc", "run", "sys"].map((path) => ({ kind: "folder", path, mode: 0o755 }) as const),
     ...["hostname", "hosts", "resolv.conf"].map((name) => text(`etc/${name}`, "")),
     { kind: "folder", path: "tmp", mode: 0o1777 },
     { kind: "folder", path: "root", mode: 0o700 },
@@ -68,9 +121,7 @@ function text(path: string, content: string): TarEntry {
 
 async function filesOf({ folder }: DebianPackage): Promise<TarEntry[]> {
   const names = (await readdir(folder, { recursive: true })).sort();
-  const wanted = names.filter(
-    (path) => libraries.test(`/${path}`) || texts.test(path) || others.has(path),
-  );
+  const wanted = names.filter((path) => libraries.test(`/${path}`) || texts.test(path) || others.has(path));
   return Promise.all(
     wanted.map(async (path): Promise<TarEntry> => {
       const source = join(folder, path);

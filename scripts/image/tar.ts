@@ -1,4 +1,5 @@
-// Archives in the ustar format (POSIX.1-1988) that depend on nothing but their entries: sorted by path, with one time, owned by numbers.
+// Archives in the ustar format (POSIX.1-1988) that depend on nothing but their entries: sorted by path, with one time,
+// owned by numbers.
 //
 //   each entry: a header of 512 bytes, then the content, filled up to 512; the end: 1,024 zero bytes
 
@@ -65,8 +66,7 @@ const prefixBytesMax = 155;
 function splitPath(path: string): readonly [prefix: string, name: string] {
   if (Buffer.byteLength(path) <= nameBytesMax) return ["", path];
   const at = path.indexOf("/", path.length - nameBytesMax - 1);
-  if (at < 0 || at > prefixBytesMax)
-    throw new Error(`Cannot put ${path} into an archive: too long`);
+  if (at < 0 || at > prefixBytesMax) throw new Error(`Cannot put ${path} into an archive: too long`);
   return [path.slice(0, at), checked(path.slice(at + 1))];
 }
 

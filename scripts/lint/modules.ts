@@ -14,7 +14,10 @@ export const topLevelDirectories: readonly string[] = [
   "bin",
 ];
 
-/** Every module and those it may import, besides itself and `platform/base`. "*" stands for all that the order above allows. */
+/**
+ * Every module and those it may import, besides itself and `platform/base`. "*" stands for all that the order above
+ * allows.
+ */
 export const allowedImports: Readonly<Record<string, readonly string[]>> = {
   "platform/base": [],
   "platform/host": [],
@@ -106,14 +109,7 @@ export const allowedImports: Readonly<Record<string, readonly string[]>> = {
     "client/core",
   ],
   console: ["wire/protobuf", "wire/grpc", "wire/http", "client/light", "admin", "bin"],
-  "console/backend/cluster": [
-    "wire/protobuf",
-    "wire/grpc",
-    "wire/http",
-    "client/light",
-    "proxy/grpc",
-    "console",
-  ],
+  "console/backend/cluster": ["wire/protobuf", "wire/grpc", "wire/http", "client/light", "proxy/grpc", "console"],
   "server/peer": ["wire/protobuf", "wire/http2", "raft"],
   "server/core": [
     "platform/host",
@@ -135,39 +131,11 @@ export const allowedImports: Readonly<Record<string, readonly string[]>> = {
   ],
   "server/tokens": [],
   "server/tracing": ["platform/host", "wire/protobuf", "wire/grpc", "client/light"],
-  "server/bootstrap": [
-    "platform/config",
-    "wire/protobuf",
-    "store/membership",
-    "client/light",
-    "client/core",
-  ],
-  "server/api/http": [
-    "platform/host",
-    "wire/protobuf",
-    "wire/grpc",
-    "wire/http",
-    "store/v2store",
-    "server/core",
-  ],
-  "server/api": [
-    "platform/host",
-    "wire/protobuf",
-    "wire/http2",
-    "wire/grpc",
-    "wire/http",
-    "store/auth",
-    "server/core",
-  ],
+  "server/bootstrap": ["platform/config", "wire/protobuf", "store/membership", "client/light", "client/core"],
+  "server/api/http": ["platform/host", "wire/protobuf", "wire/grpc", "wire/http", "store/v2store", "server/core"],
+  "server/api": ["platform/host", "wire/protobuf", "wire/http2", "wire/grpc", "wire/http", "store/auth", "server/core"],
   "server/limits-file": ["platform/config", "server/api"],
-  "server/service": [
-    "platform/host",
-    "platform/config",
-    "platform/tls",
-    "store/wal",
-    "client/light",
-    "server/peer",
-  ],
+  "server/service": ["platform/host", "platform/config", "platform/tls", "store/wal", "client/light", "server/peer"],
   "server/check-config": [
     "platform/host",
     "platform/config",
@@ -181,14 +149,10 @@ export const allowedImports: Readonly<Record<string, readonly string[]>> = {
   bin: ["*"],
 };
 
-/** Modules that are imported file by file, so that a command loads only what it needs. All others have an `index.ts`. */
-export const modulesWithoutIndex = new Set([
-  "admin",
-  "bin",
-  "console",
-  "server/check-config",
-  "server/startup",
-]);
+/**
+ * Modules that are imported file by file, so that a command loads only what it needs. All others have an `index.ts`.
+ */
+export const modulesWithoutIndex = new Set(["admin", "bin", "console", "server/check-config", "server/startup"]);
 
 /** Modules that use no clock, socket, file or randomness. */
 export const pureModules = new Set([

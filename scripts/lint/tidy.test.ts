@@ -11,10 +11,7 @@ test("moduleOf finds the innermost module that holds a path", () => {
 
 test("tidy rejects an import that is not allowed", () => {
   const text = 'import { propose } from "../lease/index.ts";\n';
-  assert.match(
-    tidy([{ path: "src/store/mvcc/store.ts", text }])[0]!,
-    /store\/mvcc may not import store\/lease/,
-  );
+  assert.match(tidy([{ path: "src/store/mvcc/store.ts", text }])[0]!, /store\/mvcc may not import store\/lease/);
 });
 
 test("tidy rejects an import of a higher top-level directory, even a dynamic one from a module that may import all", () => {
@@ -32,10 +29,7 @@ test("tidy rejects a source file outside the modules", () => {
 
 test("tidy rejects a static import that bypasses the index of a module", () => {
   const text = 'import { Batch } from "../backend/batch.ts";\n';
-  assert.match(
-    tidy([{ path: "src/store/mvcc/store.ts", text }])[0]!,
-    /expected src\/store\/backend\/index\.ts/,
-  );
+  assert.match(tidy([{ path: "src/store/mvcc/store.ts", text }])[0]!, /expected src\/store\/backend\/index\.ts/);
 });
 
 test("tidy rejects clocks, randomness and node modules in pure modules, but not in their tests", () => {

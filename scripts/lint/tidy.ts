@@ -1,5 +1,6 @@
-// The rules that Biome and knip do not have: the module table of `modules.ts`, no cycles between directories, no clock, randomness or I/O in
-// pure modules, unique type names within a member, and no markers of unfinished work. Run by `npm run lint`.
+// The rules that Biome and knip do not have: the module table of `modules.ts`, no cycles between directories, no clock,
+// randomness or I/O in pure modules, unique type names within a member, and no markers of unfinished work. Run by `npm
+// run lint`.
 import { globSync, readFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { findRelativeImports, findStaticImports, type SourceFile } from "./imports.ts";
@@ -27,10 +28,7 @@ const impurities: readonly LineRule[] = [
   [/\bDate\.now\(/, "take a Clock"],
   [/\bMath\.random\(/, "take a Random"],
   [/\bset(Timeout|Interval|Immediate)\(/, "take a Clock"],
-  [
-    /\bprocess\.(env|exit|hrtime|on|pid|memoryUsage)\b/,
-    "have it passed in by the composition root",
-  ],
+  [/\bprocess\.(env|exit|hrtime|on|pid|memoryUsage)\b/, "have it passed in by the composition root"],
 ];
 
 function isTest(path: string): boolean {
@@ -41,9 +39,7 @@ function isTest(path: string): boolean {
 export function moduleOf(path: string): string | undefined {
   if (!path.startsWith("src/")) return undefined;
   const directory = posix.dirname(path).slice("src/".length);
-  const candidates = Object.keys(allowedImports).filter(
-    (r) => directory === r || directory.startsWith(`${r}/`),
-  );
+  const candidates = Object.keys(allowedImports).filter((r) => directory === r || directory.startsWith(`${r}/`));
   return candidates.sort((a, b) => b.length - a.length)[0];
 }
 
@@ -57,8 +53,7 @@ function checkDependencies(file: SourceFile, module: string): string[] {
     const other = moduleOf(target);
     if (other === undefined || other === module) return [];
     const problem = `${file.path}: ${module} may not import ${other}`;
-    if (rankOf(other) > rankOf(module) && !allowed.includes(other))
-      return [`${problem}, which is in a higher layer`];
+    if (rankOf(other) > rankOf(module) && !allowed.includes(other)) return [`${problem}, which is in a higher layer`];
     if (allowed.includes("*") || allowed.includes(other)) return [];
     return [`${problem} (allowed: ${allowed.join(", ")})`];
   });
@@ -112,8 +107,8 @@ function cyclesOf(graph: ReadonlyMap<string, Iterable<string>>): string[][] {
 }
 
 /**
- * Import cycles between directories, without tests. Imports between a directory and its ancestors do not count: a parent holds both
- * shared code and the wiring of its subdirectories.
+ * Import cycles between directories, without tests. Imports between a directory and its ancestors do not count: a
+ * parent holds both shared code and the wiring of its subdirectories.
  */
 export function findDirectoryCycles(files: readonly SourceFile[]): string[][] {
   const graph = new Map<string, Set<string>>();
@@ -134,8 +129,7 @@ function checkLines(file: SourceFile, rules: readonly LineRule[]): string[] {
   const errors: string[] = [];
   for (const [index, line] of file.text.split("\n").entries()) {
     for (const [pattern, advice] of rules) {
-      if (pattern.test(line))
-        errors.push(`${file.path}:${index + 1}: ${pattern.source}: ${advice}`);
+      if (pattern.test(line)) errors.push(`${file.path}:${index + 1}: ${pattern.source}: ${advice}`);
     }
   }
   return errors;
@@ -161,12 +155,10 @@ export function tidy(files: readonly SourceFile[]): string[] {
     if (!file.path.startsWith("scripts/lint/")) errors.push(...checkLines(file, markers));
     const module = moduleOf(file.path);
     if (module === undefined) {
-      if (file.path.startsWith("src/"))
-        errors.push(`${file.path}: not in a module of scripts/lint/modules.ts`);
+      if (file.path.startsWith("src/")) errors.push(`${file.path}: not in a module of scripts/lint/modules.ts`);
       continue;
     }
-    for (const check of [checkDependencies, checkEntryPoints, checkLayers])
-      errors.push(...check(file, module));
+    for (const check of [checkDependencies, checkEntryPoints, checkLayers]) errors.push(...check(file, module));
     if (isTest(file.path)) continue;
     if (injectedModules.has(module)) errors.push(...checkLines(file, impurities));
     if (pureModules.has(module)) errors.push(...checkLines(file, [nodeImport]));

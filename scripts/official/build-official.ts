@@ -1,5 +1,5 @@
-// Upstream etcd, etcdctl and etcdutl of any version from 3.5 on, built by Go from their published modules into a cache outside the
-// repository. (The packages of 3.4 cannot be required as modules; Debian has 3.4.)
+// Upstream etcd, etcdctl and etcdutl of any version from 3.5 on, built by Go from their published modules into a cache
+// outside the repository. (The packages of 3.4 cannot be required as modules; Debian has 3.4.)
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
@@ -13,8 +13,7 @@ const compilersMax = 2;
 
 /** Folder for the Go programs: ETCD_OFFICIAL_CACHE, or a folder of the user's cache. */
 export function cacheFolder(): string {
-  const { ETCD_OFFICIAL_CACHE: own, XDG_CACHE_HOME: cache = join(homedir(), ".cache") } =
-    process.env;
+  const { ETCD_OFFICIAL_CACHE: own, XDG_CACHE_HOME: cache = join(homedir(), ".cache") } = process.env;
   return own ?? join(cache, "etcd-appliance", "official");
 }
 
@@ -39,16 +38,14 @@ function go(folder: string, args: readonly string[]): void {
 }
 
 /**
- * Returns the folder with `etcd`, `etcdctl` and `etcdutl` of the version. If needed they are built first, which takes minutes and
- * some hundred megabytes in Go's own caches.
+ * Returns the folder with `etcd`, `etcdctl` and `etcdutl` of the version. If needed they are built first, which takes
+ * minutes and some hundred megabytes in Go's own caches.
  *
  * @throws {Error} If the version is invalid, Go is missing, or the build fails; the cache is then unchanged.
  */
 export function buildOfficial(version: string): string {
   if (!/^3\.([5-9]|\d\d)\.\d+$/.test(version)) {
-    throw new Error(
-      `Cannot build upstream etcd ${version}: wanted a version from 3.5.0 on, such as 3.6.16`,
-    );
+    throw new Error(`Cannot build upstream etcd ${version}: wanted a version from 3.5.0 on, such as 3.6.16`);
   }
   const folder = officialFolder(version);
   if (existsSync(folder)) return folder;
@@ -56,7 +53,8 @@ export function buildOfficial(version: string): string {
   mkdirSync(cacheFolder(), { recursive: true });
   const work = mkdtempSync(join(cacheFolder(), `building-${version}-`));
   try {
-    // `go install <package>@<version>` refuses modules with `replace`, as etcd's are; as dependencies they are accepted.
+    // `go install <package>@<version>` refuses modules with `replace`, as etcd's are; as dependencies they are
+    // accepted.
     writeFileSync(join(work, "go.mod"), "module official\n");
     for (const module of Object.values(programs)) {
       go(work, ["get", `go.etcd.io/etcd/${module}@v${version}`]);

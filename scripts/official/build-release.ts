@@ -1,4 +1,5 @@
-// Released versions of the appliance, built from this repository's history into the cache that has the upstream programs.
+// Released versions of the appliance, built from this repository's history into the cache that has the upstream
+// programs.
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, rename, rm } from "node:fs/promises";
@@ -16,7 +17,8 @@ export const releases = [
 ] as const;
 
 /**
- * Returns the path of the release's `etcd`. The first call installs its dependencies and builds it, which takes about a minute.
+ * Returns the path of the release's `etcd`. The first call installs its dependencies and builds it, which takes about a
+ * minute.
  * @throws {Error} If the commit is missing, as in a shallow clone, or the build fails; the cache is then unchanged.
  */
 export async function buildRelease(commit: string): Promise<string> {

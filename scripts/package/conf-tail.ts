@@ -1,12 +1,8 @@
-// The second half of etc/etcd.conf: every setting that is missing in the first half, which is written by hand. It is generated from
-// the table, so that none is missing and no default is wrong.
+// The second half of etc/etcd.conf: every setting that is missing in the first half, which is written by hand. It is
+// generated from the table, so that none is missing and no default is wrong.
 import { notesOf } from "../../src/platform/config/help.ts";
 import { type Group, groups, variableOf } from "../../src/platform/config/table/setting.ts";
-import {
-  rowOf,
-  type SettingName,
-  settingNames,
-} from "../../src/platform/config/table/settings-table.ts";
+import { rowOf, type SettingName, settingNames } from "../../src/platform/config/table/settings-table.ts";
 
 const lineCharsMax = 120;
 

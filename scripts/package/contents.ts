@@ -4,10 +4,7 @@ import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { etcdctl } from "../../src/bin/etcdctl/commands.ts";
 import { etcdutl } from "../../src/bin/etcdutl/commands.ts";
-import {
-  completionScript,
-  type Shell,
-} from "../../src/platform/cli/completion/completion-script.ts";
+import { completionScript, type Shell } from "../../src/platform/cli/completion/completion-script.ts";
 import { type Entry, fileEntry, folderEntries, textEntry } from "./entries.ts";
 import { type Architecture, identity, root } from "./identity.ts";
 import { backupPage } from "./man/backup-page.ts";
@@ -54,8 +51,8 @@ async function programs({ dist, parts, machine }: ContentsOptions): Promise<Entr
     join(dist, "lib", "etcd"),
     (name) => replaced.has(name) || name.startsWith("compile-cache"),
   );
-  const scripts = ["import-official-data", "make-compile-cache", "own-data", "say-restart"].map(
-    (name) => fileEntry(`${libDir}/${name}`, join(root, "packaging", name), 0o755),
+  const scripts = ["import-official-data", "make-compile-cache", "own-data", "say-restart"].map((name) =>
+    fileEntry(`${libDir}/${name}`, join(root, "packaging", name), 0o755),
   );
   const saver = join(root, "packaging/save-bytecode.mjs");
   const texts = await readFile(join(dist, "lib", "etcd", licenses), "utf8");
@@ -87,14 +84,13 @@ const service: Readonly<Record<string, string>> = {
 };
 
 async function serviceFiles(): Promise<Entry[]> {
-  return Promise.all(
-    Object.entries(service).map(([path, file]) => fileEntry(path, join(root, file))),
-  );
+  return Promise.all(Object.entries(service).map(([path, file]) => fileEntry(path, join(root, file))));
 }
 
 /**
- * dpkg stops an upgrade to ask about a changed configuration file, also if `etcdctl init` has changed it. So the Debian package carries the
- * defaults elsewhere, and its scripts put them in place where no settings would be lost. rpm never asks.
+ * dpkg stops an upgrade to ask about a changed configuration file, also if `etcdctl init` has changed it. So the Debian
+ * package carries the defaults elsewhere, and its scripts put them in place where no settings would be lost. rpm never
+ * asks.
  */
 function settingsFiles(format: Format): Promise<Entry[]> {
   const files = ["etcd.conf", "backup.conf"].map(async (name) => {
@@ -144,22 +140,28 @@ function zipped(path: string, text: string): Entry {
 
 function monitoring(): Promise<Entry[]> {
   const files = ["prometheus/etcd-alerts.yml", "grafana/etcd.json"];
-  return Promise.all(
-    files.map((name) => fileEntry(`usr/share/etcd/${name}`, join(root, "packaging", name))),
-  );
+  return Promise.all(files.map((name) => fileEntry(`usr/share/etcd/${name}`, join(root, "packaging", name))));
 }
 
 async function documents({ format, epoch }: ContentsOptions): Promise<Entry[]> {
   const changes = await readFile(join(root, "CHANGELOG.md"), "utf8");
   const license = await readFile(join(root, "LICENSE"), "utf8");
   const guides = [
-    ...["operations.md", "tls.md", "users.md", "audit.md", "user-limits.md", "json-gateway.md"],
-    ...["console.md", "proxy.md", "grpc-proxy.md", "gateway.md", "v2-api.md"],
-    ...["compatibility.md", "settings.md"],
+    "operations.md",
+    "tls.md",
+    "users.md",
+    "audit.md",
+    "user-limits.md",
+    "json-gateway.md",
+    "console.md",
+    "proxy.md",
+    "grpc-proxy.md",
+    "gateway.md",
+    "v2-api.md",
+    "compatibility.md",
+    "settings.md",
   ];
-  const texts = guides.map(
-    async (name) => [name, await readFile(join(root, "docs", name), "utf8")] as const,
-  );
+  const texts = guides.map(async (name) => [name, await readFile(join(root, "docs", name), "utf8")] as const);
   if (format === "rpm") {
     const doc = `usr/share/doc/${identity.rpmName}`;
     return [

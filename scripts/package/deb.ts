@@ -80,21 +80,16 @@ export async function buildDeb(options: PackageOptions): Promise<string> {
     control: debControl(machine, Math.ceil(bytes / 1024)),
     md5sums: sums.join(""),
   };
-  for (const [name, text] of Object.entries(texts))
-    await writeFile(join(control, name), text, { mode: 0o644 });
+  for (const [name, text] of Object.entries(texts)) await writeFile(join(control, name), text, { mode: 0o644 });
   for (const name of scripts) {
     await copyFile(join(root, "packaging", "deb", name), join(control, name));
     await chmod(join(control, name), 0o755);
   }
-  for (const name of [...Object.keys(texts), ...scripts])
-    await utimes(join(control, name), epoch, epoch);
+  for (const name of [...Object.keys(texts), ...scripts]) await utimes(join(control, name), epoch, epoch);
   await chmod(control, 0o755);
   await utimes(control, epoch, epoch);
   await utimes(work, epoch, epoch);
-  const target = join(
-    outDir,
-    `${identity.debName}_${identity.version}-${identity.release}_${machine.deb}.deb`,
-  );
+  const target = join(outDir, `${identity.debName}_${identity.version}-${identity.release}_${machine.deb}.deb`);
   const env = { ...process.env, SOURCE_DATE_EPOCH: String(epoch) };
   const args = [...flagsOf[compression], "--root-owner-group", "--build", work, target];
   await run("dpkg-deb", args, { env });

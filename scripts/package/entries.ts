@@ -17,11 +17,7 @@ export function textEntry(path: string, text: string, mode: Entry["mode"] = 0o64
   return { path, mode, content: Buffer.from(text) };
 }
 
-export async function fileEntry(
-  path: string,
-  file: string,
-  mode: Entry["mode"] = 0o644,
-): Promise<Entry> {
+export async function fileEntry(path: string, file: string, mode: Entry["mode"] = 0o644): Promise<Entry> {
   return { path, mode, content: await readFile(file) };
 }
 
@@ -37,19 +33,11 @@ export async function folderEntries(
     .map((entry) => join(entry.parentPath, entry.name).slice(folder.length + 1))
     .filter((name) => !isLeftOut(name))
     .sort();
-  return names.map((name) => ({
-    path: `${path}/${name}`,
-    mode: 0o644,
-    content: { file: join(folder, name) },
-  }));
+  return names.map((name) => ({ path: `${path}/${name}`, mode: 0o644, content: { file: join(folder, name) } }));
 }
 
 /** Writes the files under a folder, all with the same time. @param epoch seconds since 1970 */
-export async function writeTree(
-  folder: string,
-  entries: readonly Entry[],
-  epoch: number,
-): Promise<void> {
+export async function writeTree(folder: string, entries: readonly Entry[], epoch: number): Promise<void> {
   for (const { path, mode, content } of entries) {
     const target = join(folder, path);
     await mkdir(dirname(target), { recursive: true, mode: 0o755 });

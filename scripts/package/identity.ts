@@ -1,5 +1,5 @@
-// Names and descriptions of the packages. They have the names of Debian's and Fedora's packages, so that the appliance replaces them
-// by an upgrade; the epoch keeps later versions of those from replacing the appliance.
+// Names and descriptions of the packages. They have the names of Debian's and Fedora's packages, so that the appliance
+// replaces them by an upgrade; the epoch keeps later versions of those from replacing the appliance.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 

@@ -49,9 +49,7 @@ function machineOf({ folder }: Official, place: string, conf: (at: Paths) => str
   cpSync(folder, place, { recursive: true });
   // Present if the log is on its own disk.
   mkdirSync(join(at.walDir, "lost+found"));
-  const [etcdConf, defaults, bin] = ["etcd.conf", "default", "bin"].map((name) =>
-    join(place, name),
-  );
+  const [etcdConf, defaults, bin] = ["etcd.conf", "default", "bin"].map((name) => join(place, name));
   writeFileSync(etcdConf!, "ETCD_NAME=default\n");
   writeFileSync(defaults!, conf(at));
   mkdirSync(bin!);
@@ -71,18 +69,11 @@ function machineOf({ folder }: Official, place: string, conf: (at: Paths) => str
   }
   const script = join(place, "import-official-data");
   const text = readFileSync(join(root, "packaging/import-official-data"), "utf8");
-  put(
-    script,
-    text.replaceAll("/etc/etcd/etcd.conf", etcdConf!).replaceAll("/etc/default/etcd", defaults!),
-  );
+  put(script, text.replaceAll("/etc/etcd/etcd.conf", etcdConf!).replaceAll("/etc/default/etcd", defaults!));
   return {
     ...at,
     run(failingMove = 0) {
-      const env = {
-        ...process.env,
-        PATH: `${bin}:${process.env.PATH}`,
-        FAILING_MOVE: `${failingMove}`,
-      };
+      const env = { ...process.env, PATH: `${bin}:${process.env.PATH}`, FAILING_MOVE: `${failingMove}` };
       const { status, stdout, stderr } = spawnSync(script, { encoding: "utf8", env });
       return { status, said: stdout + stderr };
     },
@@ -107,8 +98,7 @@ test("data and log are found through flags and variables, and both originals are
   const settings: readonly ((at: Paths) => string)[] = [
     ({ dataDir, walDir }) =>
       `ETCD_DATA_DIR=/nowhere\nETCD_WAL_DIR="${walDir}/"\nDAEMON_ARGS="--name default --data-dir ${dataDir}"\n`,
-    ({ dataDir, walDir }) =>
-      `ETCD_DATA_DIR='${dataDir}'\nDAEMON_ARGS='-wal-dir=/nowhere --wal-dir=${walDir}'\n`,
+    ({ dataDir, walDir }) => `ETCD_DATA_DIR='${dataDir}'\nDAEMON_ARGS='-wal-dir=/nowhere --wal-dir=${walDir}'\n`,
   ];
   for (const [n, conf] of settings.entries()) {
     const machine = machineOf(theirs, join(place, `${n}`), conf);
@@ -173,10 +163,7 @@ test("data are not changed if the settings are unclear", async (t) => {
   const cases: readonly (readonly [(at: Paths) => string, RegExp])[] = [
     [() => `DAEMON_ARGS="--config-file /etc/etcd.yml"\n`, /settings are in a file of their own/],
     [() => `DAEMON_ARGS="--data-dir data"\n`, /data is no path from the root/],
-    [
-      ({ dataDir }) => `ETCD_DATA_DIR=${dataDir}\nETCD_WAL_DIR=${dataDir}/member/log\n`,
-      /inside of what is set aside/,
-    ],
+    [({ dataDir }) => `ETCD_DATA_DIR=${dataDir}\nETCD_WAL_DIR=${dataDir}/member/log\n`, /inside of what is set aside/],
     [
       ({ dataDir }) => `ETCD_DATA_DIR=${dataDir}\nETCD_WAL_DIR=${dataDir}/nowhere\n`,
       /cannot import .*, which is as it was/,

@@ -22,29 +22,21 @@ interface Dashboard {
 }
 interface Panel {
   readonly title: string;
-  readonly gridPos: {
-    readonly x: number;
-    readonly y: number;
-    readonly w: number;
-    readonly h: number;
-  };
+  readonly gridPos: { readonly x: number; readonly y: number; readonly w: number; readonly h: number };
   readonly targets: readonly { readonly expr: string }[];
 }
 
-const rules = (
-  parse(readFileSync(join(root, "packaging/prometheus/etcd-alerts.yml"), "utf8")) as Rules
-).groups.flatMap((group) => group.rules);
-const { panels } = JSON.parse(
-  readFileSync(join(root, "packaging/grafana/etcd.json"), "utf8"),
-) as Dashboard;
+const rules = (parse(readFileSync(join(root, "packaging/prometheus/etcd-alerts.yml"), "utf8")) as Rules).groups.flatMap(
+  (group) => group.rules,
+);
+const { panels } = JSON.parse(readFileSync(join(root, "packaging/grafana/etcd.json"), "utf8")) as Dashboard;
 
 /** Names of all metrics: of the metrics page, of backups, and those that no request has incremented yet. */
 async function catalogue(): Promise<ReadonlySet<string>> {
   const { text } = await new Metrics().scrape();
   const names = new Set<string>(["up", ...Object.keys(backupMetrics)]);
   for (const [, name, type] of text.matchAll(/^# TYPE (\S+) (\S+)$/gm)) {
-    if (type === "histogram")
-      for (const end of ["bucket", "sum", "count"]) names.add(`${name}_${end}`);
+    if (type === "histogram") for (const end of ["bucket", "sum", "count"]) names.add(`${name}_${end}`);
     else names.add(name!);
   }
   return names;
@@ -54,19 +46,14 @@ async function catalogue(): Promise<ReadonlySet<string>> {
 function metricsIn(expr: string): string[] {
   const bare = expr.replaceAll(/"[^"]*"/g, "").replaceAll(/\{[^}]*\}/g, "");
   return (
-    bare
-      .match(/\b(etcd|grpc_server|process|up)(_[a-z_]+)?\b/g)
-      ?.filter((name) => !name.startsWith("grpc_method")) ?? []
+    bare.match(/\b(etcd|grpc_server|process|up)(_[a-z_]+)?\b/g)?.filter((name) => !name.startsWith("grpc_method")) ?? []
   );
 }
 
 test("every metric in alerts and panels exists", async () => {
   const known = await catalogue();
   assert.ok(Object.keys(services).length > 0 && known.size > 100);
-  const exprs = [
-    ...rules.map(({ expr }) => expr),
-    ...panels.flatMap(({ targets }) => targets.map(({ expr }) => expr)),
-  ];
+  const exprs = [...rules.map(({ expr }) => expr), ...panels.flatMap(({ targets }) => targets.map(({ expr }) => expr))];
   assert.ok(exprs.length > 30);
   for (const expr of exprs) {
     const names = metricsIn(expr);
@@ -78,9 +65,7 @@ test("every metric in alerts and panels exists", async () => {
 test("counters used by alerts start with 0", async () => {
   const { text } = await new Metrics().scrape();
   const counted = rules.flatMap(({ expr }) =>
-    /\b(?:increase|rate)\(/.test(expr) && !expr.includes("histogram_quantile")
-      ? metricsIn(expr)
-      : [],
+    /\b(?:increase|rate)\(/.test(expr) && !expr.includes("histogram_quantile") ? metricsIn(expr) : [],
   );
   assert.ok(counted.length >= 3);
   for (const name of counted) assert.match(text, new RegExp(`^${name}(\\{.*\\})? 0$`, "m"));
@@ -91,10 +76,7 @@ test("every alert has a name, a severity, a summary and a description", () => {
   for (const { alert, labels, annotations } of rules) {
     assert.match(alert, /^Etcd[A-Z]/);
     assert.ok(["warning", "critical"].includes(labels.severity), alert);
-    assert.ok(
-      annotations.summary.startsWith("etcd: ") && annotations.description.endsWith("."),
-      alert,
-    );
+    assert.ok(annotations.summary.startsWith("etcd: ") && annotations.description.endsWith("."), alert);
   }
 });
 

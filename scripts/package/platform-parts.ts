@@ -1,6 +1,6 @@
-// The platform-dependent parts of a package: Node, LevelDB, and the module that talks to systemd. For this machine npm has already
-// installed them; for another one they come from the same packages at the same versions, checked against package-lock.json, and the
-// module is built by a cross compiler.
+// The platform-dependent parts of a package: Node, LevelDB, and the module that talks to systemd. For this machine npm
+// has already installed them; for another one they come from the same packages at the same versions, checked against
+// package-lock.json, and the module is built by a cross compiler.
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { copyFile, mkdir, readFile, rm, writeFile } from "node:fs/promises";
@@ -24,19 +24,13 @@ export async function platformParts(machine: Architecture, work: string): Promis
   const isThisMachine = machine.node === process.arch;
   const strip = isThisMachine ? "strip" : `${machine.gnu}-strip`;
   requireTools([strip]);
-  const runtime = isThisMachine
-    ? join(modules, `node-linux-${machine.node}`)
-    : await fetchRuntime(machine, work);
+  const runtime = isThisMachine ? join(modules, `node-linux-${machine.node}`) : await fetchRuntime(machine, work);
   const node = join(work, "node");
   const sdNotify = join(work, "notify.node");
   await run(strip, ["--strip-unneeded", "-o", node, join(runtime, "bin", "node")]);
-  const compiled = isThisMachine
-    ? compiledSdNotify()
-    : await crossCompileNotify(machine, { runtime, work });
+  const compiled = isThisMachine ? compiledSdNotify() : await crossCompileNotify(machine, { runtime, work });
   if (compiled === undefined) {
-    throw new Error(
-      `Cannot make packages without sd-notify, as their units are of Type=notify: ${howToHaveSdNotify}`,
-    );
+    throw new Error(`Cannot make packages without sd-notify, as their units are of Type=notify: ${howToHaveSdNotify}`);
   }
   await run(strip, ["--strip-unneeded", "-o", sdNotify, compiled]);
   const prebuilt = prebuiltClassicLevel(machine.node);
@@ -67,9 +61,7 @@ async function fetchRuntime(machine: Architecture, work: string): Promise<string
     .digest("base64");
   if (`sha512-${digest}` !== locked.integrity) {
     await rm(archive);
-    throw new Error(
-      `Cannot use ${name} ${locked.version}: its sum is not that of package-lock.json`,
-    );
+    throw new Error(`Cannot use ${name} ${locked.version}: its sum is not that of package-lock.json`);
   }
   const folder = join(work, name);
   await rm(folder, { recursive: true, force: true });
@@ -78,7 +70,10 @@ async function fetchRuntime(machine: Architecture, work: string): Promise<string
   return folder;
 }
 
-/** The functions of libsystemd that the module calls. It is linked with a stub, which the real library replaces at run time. */
+/**
+ * The functions of libsystemd that the module calls. It is linked with a stub, which the real library replaces at run
+ * time.
+ */
 const systemdFunctions = [
   "sd_pid_notify",
   "sd_pid_notifyf",

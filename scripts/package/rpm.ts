@@ -1,4 +1,5 @@
-// Builds a package for Fedora, RHEL and their derivatives, with rpmbuild. The files already exist: the recipe only packs them.
+// Builds a package for Fedora, RHEL and their derivatives, with rpmbuild. The files already exist: the recipe only
+// packs them.
 import { copyFile, mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -43,18 +44,8 @@ function folderLines(entries: readonly Entry[]): string[] {
 
 /** @param recipe packaging/rpm/etcd.spec.in */
 function rpmSpec(recipe: string, entries: readonly Entry[], epoch: number): string {
-  const {
-    rpmName,
-    epoch: versionEpoch,
-    version,
-    release,
-    maintainer,
-    summary,
-    description,
-  } = identity;
-  const date = new Date(epoch * 1000)
-    .toUTCString()
-    .replace(/^(\w+), (\d+) (\w+) (\d+).*$/, "$1 $3 $2 $4");
+  const { rpmName, epoch: versionEpoch, version, release, maintainer, summary, description } = identity;
+  const date = new Date(epoch * 1000).toUTCString().replace(/^(\w+), (\d+) (\w+) (\d+).*$/, "$1 $3 $2 $4");
   const values: Readonly<Record<string, string>> = {
     name: rpmName,
     epoch: String(versionEpoch),

@@ -30,9 +30,7 @@ export function requireTools(programs: readonly string[]): void {
   const command = `apt-get install --no-install-recommends ${packages.join(" ")}`;
   const mayInstall = process.env.CI === "true" && process.getuid?.() === 0 && isThere("apt-get");
   if (!mayInstall) {
-    throw new Error(
-      `Cannot build packages without ${missing.join(", ")}: run "${command}" as root`,
-    );
+    throw new Error(`Cannot build packages without ${missing.join(", ")}: run "${command}" as root`);
   }
   console.log(`installing ${packages.join(", ")}`);
   const args = ["install", "-y", "-qq", "--no-install-recommends", ...packages];

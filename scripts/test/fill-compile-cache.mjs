@@ -1,5 +1,5 @@
-// `fill-compile-cache.mjs <file>...`: compiles these test files and all that they import, without running them. Otherwise the
-// process of each file would load Node's type stripper, which takes longer than most unit tests.
+// `fill-compile-cache.mjs <file>...`: compiles these test files and all that they import, without running them.
+// Otherwise the process of each file would load Node's type stripper, which takes longer than most unit tests.
 import { globSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 

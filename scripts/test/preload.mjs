@@ -1,5 +1,6 @@
-// Loaded first in the process of each test file. All of them share the bytecode of sources and tests, which saves almost half of the CPU
-// time of a unit test. At exit, the file's duration and CPU time are appended to the file that TEST_COSTS names.
+// Loaded first in the process of each test file. All of them share the bytecode of sources and tests, which saves
+// almost half of the CPU time of a unit test. At exit, the file's duration and CPU time are appended to the file that
+// TEST_COSTS names.
 import { appendFileSync, readFileSync } from "node:fs";
 import { enableCompileCache } from "node:module";
 import { join, relative } from "node:path";

@@ -71,10 +71,7 @@ async function runBatch({ files, concurrency }: Batch, options: Required<RunOpti
 }
 
 /** Runs all batches, also after a failure. @returns whether every test passed */
-export async function runFiles(
-  files: readonly string[],
-  { env = {}, flags = [] }: RunOptions = {},
-): Promise<boolean> {
+export async function runFiles(files: readonly string[], { env = {}, flags = [] }: RunOptions = {}): Promise<boolean> {
   using scratch = mkdtempDisposableSync(join(tmpdir(), "etcd-tests-"));
   const costs = join(scratch.path, "costs");
   const testEnv = {
@@ -84,11 +81,11 @@ export async function runFiles(
     TEST_COMPILE_CACHE: compileCache,
     TEST_COSTS: costs,
   };
-  spawnSync(
-    process.execPath,
-    [...nodeFlags, join(import.meta.dirname, "fill-compile-cache.mjs"), ...files],
-    { cwd: root, env: { ...process.env, NODE_COMPILE_CACHE: compileCache }, stdio: "inherit" },
-  );
+  spawnSync(process.execPath, [...nodeFlags, join(import.meta.dirname, "fill-compile-cache.mjs"), ...files], {
+    cwd: root,
+    env: { ...process.env, NODE_COMPILE_CACHE: compileCache },
+    stdio: "inherit",
+  });
   let isPassed = true;
   for (const batch of schedule(root, files, availableParallelism())) {
     console.log(`\n-- ${batch.files.length} test files, ${batch.name} --`);

@@ -1,4 +1,5 @@
-// `run.ts quick|gate|full` runs a tier, and `run.ts files [--test-... flag] <pattern>...` some test files. See CONTRIBUTING.md.
+// `run.ts quick|gate|full` runs a tier, and `run.ts files [--test-... flag] <pattern>...` some test files. See
+// CONTRIBUTING.md.
 import { randomInt } from "node:crypto";
 import { globSync, mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -11,8 +12,7 @@ import { findTestFiles, type Tier, tierOf } from "./tiers.ts";
 const root = join(import.meta.dirname, "../..");
 const packageSuite = "test/appliance";
 
-const filesOf = (...tiers: Tier[]): string[] =>
-  findTestFiles(root).filter((path) => tiers.includes(tierOf(path)));
+const filesOf = (...tiers: Tier[]): string[] => findTestFiles(root).filter((path) => tiers.includes(tierOf(path)));
 
 const lint = (): Promise<boolean> => succeeds(process.execPath, ["scripts/run.mjs", "lint"]);
 
@@ -59,9 +59,7 @@ async function full(steps: Steps): Promise<void> {
   const testPackages = preparePackages(cache.path, "all");
   const mutants = startInBackground(process.execPath, ["scripts/sim-mistakes.ts"]);
   await steps.run(`tests with ${seed}`, () => runFiles(filesOf("quick", "gate", "full")));
-  await steps.run("mixed versions", () =>
-    succeeds(process.execPath, ["scripts/mixed-versions.ts"]),
-  );
+  await steps.run("mixed versions", () => succeeds(process.execPath, ["scripts/mixed-versions.ts"]));
   await steps.run("packages under systemd (all)", testPackages);
   await steps.run("mutants in the simulator", mutants);
   await steps.run("timing tests", () => runFiles(filesOf("timing")));

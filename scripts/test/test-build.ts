@@ -4,7 +4,12 @@ import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 
 const buildInputs = [
-  ...["src", "packaging", "etc", "scripts/build", "scripts/build.ts", "package-lock.json"],
+  "src",
+  "packaging",
+  "etc",
+  "scripts/build",
+  "scripts/build.ts",
+  "package-lock.json",
   "node_modules/.installed-lock-sha256",
 ];
 

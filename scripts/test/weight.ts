@@ -1,5 +1,6 @@
-// Scheduling by weight. Members of a cluster hold elections when they are starved of CPU, so a test that starts a cluster gets a
-// core, as does one with a browser. The launcher has the line `// @weight core`, which holds for every test that imports it, directly or not.
+// Scheduling by weight. Members of a cluster hold elections when they are starved of CPU, so a test that starts a
+// cluster gets a core, as does one with a browser. The launcher has the line `// @weight core`, which holds for every
+// test that imports it, directly or not.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { findRelativeImports } from "../lint/imports.ts";
@@ -26,7 +27,10 @@ function needsCore(root: string, testFile: string): boolean {
   return false;
 }
 
-/** Splits the files into batches, to be run one after another. In each, the full tier's files are first, as they take longest. */
+/**
+ * Splits the files into batches, to be run one after another. In each, the full tier's files are first, as they take
+ * longest.
+ */
 export function schedule(root: string, files: readonly string[], cores: number): Batch[] {
   const { timing = [], full = [] } = Object.groupBy(files, tierOf);
   const rest = files.filter((path) => !timing.includes(path) && !full.includes(path));

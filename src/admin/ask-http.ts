@@ -2,13 +2,7 @@
 import type { IncomingMessage, RequestOptions } from "node:http";
 import { isIP } from "node:net";
 import type { TLSSocket } from "node:tls";
-import {
-  authorityOf,
-  type ClientOptions,
-  type Endpoint,
-  settingsOf,
-  tlsFor,
-} from "../client/light/index.ts";
+import { authorityOf, type ClientOptions, type Endpoint, settingsOf, tlsFor } from "../client/light/index.ts";
 import type { Settings } from "../platform/config/index.ts";
 import { namesOf } from "../platform/tls/index.ts";
 
@@ -64,9 +58,7 @@ export async function askHttp(
 }
 
 function addressOf(endpoint: Endpoint): RequestOptions {
-  return endpoint.kind === "unix"
-    ? { socketPath: endpoint.path }
-    : { host: endpoint.host, port: endpoint.port };
+  return endpoint.kind === "unix" ? { socketPath: endpoint.path } : { host: endpoint.host, port: endpoint.port };
 }
 
 type Get = (onAnswer: (answer: IncomingMessage) => void) => NodeJS.EventEmitter;
@@ -144,8 +136,8 @@ export function quantileOf(metrics: Metrics, name: string, share: number): numbe
   return bounds.find(({ count }) => count >= total * share)?.bound;
 }
 
-// Queries members at their peer addresses, which respond even without a quorum. No user is needed: with TLS, the certificate of this
-// machine's member is enough.
+// Queries members at their peer addresses, which respond even without a quorum. No user is needed: with TLS, the
+// certificate of this machine's member is enough.
 
 const answerMs = 3_000;
 
@@ -161,11 +153,7 @@ export function peerTlsOf({ peerCertFile, peerKeyFile, peerTrustedCaFile }: Sett
 }
 
 /** @throws {Error} if there is no response */
-export function askPeer(
-  tls: PeerTls | undefined,
-  peerUrl: string,
-  path: string,
-): Promise<HttpAnswer> {
+export function askPeer(tls: PeerTls | undefined, peerUrl: string, path: string): Promise<HttpAnswer> {
   const isSecure = tls !== undefined && peerUrl.startsWith("https:");
   const options = { endpoints: [peerUrl], ...(isSecure ? { tls } : {}) };
   return askHttp(options, { path, timeoutMs: answerMs });
@@ -196,10 +184,7 @@ export interface ListedMember {
 }
 
 /** The member list according to the member at `peerUrl`. @throws {Error} */
-export async function membersAt(
-  tls: PeerTls | undefined,
-  peerUrl: string,
-): Promise<readonly ListedMember[]> {
+export async function membersAt(tls: PeerTls | undefined, peerUrl: string): Promise<readonly ListedMember[]> {
   const { status, text } = await askPeer(tls, peerUrl, "/members");
   if (status !== 200) throw new Error(`${peerUrl} answers with status ${status}`);
   return (await import("../store/membership/index.ts")).decodeMembers(text);
@@ -231,10 +216,7 @@ export interface PeerState {
 }
 
 /** "silent": no response. "unknown": the member does not report its state, as with upstream etcd. */
-export async function stateAt(
-  tls: PeerTls | undefined,
-  peerUrl: string,
-): Promise<PeerState | "silent" | "unknown"> {
+export async function stateAt(tls: PeerTls | undefined, peerUrl: string): Promise<PeerState | "silent" | "unknown"> {
   try {
     const { clusterId, status, text } = await askPeer(tls, peerUrl, "/appliance/state");
     if (status !== 200) return "unknown";
@@ -245,10 +227,7 @@ export async function stateAt(
 }
 
 /** The version of an upstream etcd member, such as `3.5.35`. Undefined for an appliance. @throws {Error} */
-export async function upstreamVersionAt(
-  tls: PeerTls | undefined,
-  peerUrl: string,
-): Promise<string | undefined> {
+export async function upstreamVersionAt(tls: PeerTls | undefined, peerUrl: string): Promise<string | undefined> {
   const { text } = await askPeer(tls, peerUrl, "/version");
   const versions = JSON.parse(text) as { readonly etcdserver: string; readonly appliance?: string };
   return versions.appliance === undefined ? versions.etcdserver : undefined;

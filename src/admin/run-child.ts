@@ -17,10 +17,7 @@ export function runChild(
   { world, env }: { world: CliWorld; env: Readonly<Record<string, string>> },
 ): Promise<ChildEnd> {
   return new Promise((resolve) => {
-    const child = spawn(program, args, {
-      env: { ...world.env, ...env },
-      stdio: ["ignore", "inherit", "inherit"],
-    });
+    const child = spawn(program, args, { env: { ...world.env, ...env }, stdio: ["ignore", "inherit", "inherit"] });
     child.once("error", (error: NodeJS.ErrnoException) => {
       resolve({ kind: "not started", text: startFailure(program, error) });
     });

@@ -1,23 +1,12 @@
-// The `etcd` entry point of the container image. Prepares the container, then execs the server under the same process ID.
+// The `etcd` entry point of the container image. Prepares the container, then execs the server under the same process
+// ID.
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { LightClient } from "../client/light/index.ts";
-import {
-  ConfigError,
-  type RunResolution,
-  resolveSettings,
-  type Settings,
-  tlsPairs,
-} from "../platform/config/index.ts";
-import {
-  dataDirLockName,
-  keepAliveDuring,
-  Log,
-  lookAtDataDir,
-  RealClock,
-} from "../platform/host/index.ts";
+import { ConfigError, type RunResolution, resolveSettings, type Settings, tlsPairs } from "../platform/config/index.ts";
+import { dataDirLockName, keepAliveDuring, Log, lookAtDataDir, RealClock } from "../platform/host/index.ts";
 import { guardKeys } from "../platform/tls/index.ts";
 import {
   becomeOwnUser,
@@ -52,18 +41,14 @@ async function main(): Promise<void> {
   const { env, notes } = translateBitnami(given, configFiles.find(existsSync));
   for (const note of notes) logger.warn(note);
   const resolution = await settingsOf(argv, env);
-  const changed =
-    resolution === undefined ? env : { ...env, ...(await prepare(resolution, given)) };
+  const changed = resolution === undefined ? env : { ...env, ...(await prepare(resolution, given)) };
   await log.close();
   const defined = Object.entries(changed).filter(([, value]) => value !== undefined);
   process.execve!(join(programs, "etcd"), ["etcd", ...argv], Object.fromEntries(defined));
 }
 
 /** undefined if no server starts. The server itself reports mistakes. */
-async function settingsOf(
-  argv: readonly string[],
-  env: Environment,
-): Promise<RunResolution | undefined> {
+async function settingsOf(argv: readonly string[], env: Environment): Promise<RunResolution | undefined> {
   try {
     const resolution = await resolveSettings({ argv, env, readFile });
     return resolution.kind === "run" ? resolution : undefined;
@@ -99,8 +84,12 @@ function neededPaths({ settings, provenance }: RunResolution) {
   const { dataDir, walDir, configFile } = settings;
   const keys = tlsPairs.filter(({ key }) => settings[key] !== "");
   const files = [
-    ...[configFile, settings.limitsFile, settings.trustedCaFile, settings.peerTrustedCaFile],
-    ...[settings.clientCrlFile, settings.peerCrlFile],
+    configFile,
+    settings.limitsFile,
+    settings.trustedCaFile,
+    settings.peerTrustedCaFile,
+    settings.clientCrlFile,
+    settings.peerCrlFile,
     ...keys.flatMap(({ cert, key }) => [settings[cert], settings[key]]),
   ];
   return {
@@ -108,10 +97,7 @@ function neededPaths({ settings, provenance }: RunResolution) {
     files: files.filter((path) => path !== ""),
     async check() {
       for (const { key } of keys) {
-        await guardKeys(
-          { key: { setting: `--${provenance[key].flag}`, path: settings[key] } },
-          logger,
-        );
+        await guardKeys({ key: { setting: `--${provenance[key].flag}`, path: settings[key] } }, logger);
       }
     },
   };
@@ -119,8 +105,7 @@ function neededPaths({ settings, provenance }: RunResolution) {
 
 /** Warns if all client listeners are on loopback, where a published port does not reach them. */
 function warnUnreachable({ listenClientUrls }: Settings): void {
-  const isLocal = ({ href }: { readonly href: string }): boolean =>
-    /^https?:\/\/(localhost|127\.|\[::1\])/.test(href);
+  const isLocal = ({ href }: { readonly href: string }): boolean => /^https?:\/\/(localhost|127\.|\[::1\])/.test(href);
   if (!listenClientUrls.every(isLocal)) return;
   logger.warn("clients outside of this container cannot reach the server", {
     "listen-client-urls": listenClientUrls.map(({ href }) => href),
@@ -133,7 +118,9 @@ async function isEmpty({ dataDir }: Settings): Promise<boolean> {
   return (await lookAtDataDir(dataDir, options)).holds === "empty";
 }
 
-/** Initializes a member without data as Bitnami's variables specify: restores a snapshot, or joins a running cluster. */
+/**
+ * Initializes a member without data as Bitnami's variables specify: restores a snapshot, or joins a running cluster.
+ */
 async function fill(settings: Settings, given: Environment): Promise<Environment> {
   if (isYes(given.ETCD_START_FROM_SNAPSHOT)) {
     restoreSnapshot(settings, given);
@@ -182,13 +169,19 @@ function clientUrlsOfOthers({ name, initialCluster, advertiseClientUrls }: Setti
 function restoreSnapshot(settings: Settings, given: Environment): void {
   const { ETCD_INIT_SNAPSHOTS_DIR: folder, ETCD_INIT_SNAPSHOT_FILENAME: name = "" } = given;
   const file = join(folder || "/init-snapshot", name);
-  const pairs = settings.initialCluster.flatMap(({ name, peerUrls }) =>
-    peerUrls.map(({ href }) => `${name}=${href}`),
-  );
+  const pairs = settings.initialCluster.flatMap(({ name, peerUrls }) => peerUrls.map(({ href }) => `${name}=${href}`));
   const args = [
-    ...["snapshot", "restore", file, "--data-dir", settings.dataDir, "--name", settings.name],
-    ...["--initial-cluster", pairs.join(",")],
-    ...["--initial-cluster-token", settings.initialClusterToken],
+    "snapshot",
+    "restore",
+    file,
+    "--data-dir",
+    settings.dataDir,
+    "--name",
+    settings.name,
+    "--initial-cluster",
+    pairs.join(","),
+    "--initial-cluster-token",
+    settings.initialClusterToken,
     "--initial-advertise-peer-urls",
     settings.initialAdvertisePeerUrls.map(({ href }) => href).join(","),
   ];

@@ -12,13 +12,15 @@
 //   api/backups                   GET   ConsoleBackups
 //   api/writers                   POST  ConsoleWritersRequest: ConsoleWriters
 //
-// Every request of the page, also to ../v3/, has the header `X-Etcd-Console: page`, and `Content-Type: application/json` if it has a body.
-// After a login it has `Authorization: <token>` too. Other pages cannot send these headers.
+// Every request of the page, also to ../v3/, has the header `X-Etcd-Console: page`, and `Content-Type:
+// application/json` if it has a body. After a login it has `Authorization: <token>` too. Other pages cannot send these
+// headers.
 //
 // The page's policy refuses inline styles: CodeMirror needs a shadow root, where it uses constructed ones.
 //
-// An error has a status from 400 on and the body ConsoleError, in the form of the API's errors. 401 with `login: "visitor"` means that the
-// visitor must show etcdctl's password again: reload the page. Times are ISO 8601, identifiers and revisions decimal texts.
+// An error has a status from 400 on and the body ConsoleError, in the form of the API's errors. 401 with `login:
+// "visitor"` means that the visitor must show etcdctl's password again: reload the page. Times are ISO 8601,
+// identifiers and revisions decimal texts.
 
 export const consoleHeader = "X-Etcd-Console";
 
@@ -51,7 +53,10 @@ export interface ConsoleHost {
   readonly user?: string;
   /** Prefix for equivalent commands, without secrets: `etcdctl --endpoints=10.0.0.1:2379 --cacert=ca.crt`. */
   readonly command: string;
-  /** Why each unsupported query is unavailable, or for `writers` the command to run instead. Queries not listed are supported. */
+  /**
+   * Why each unsupported query is unavailable, or for `writers` the command to run instead. Queries not listed are
+   * supported.
+   */
   readonly unanswered: Readonly<Partial<Record<ConsoleQuestion, string>>>;
 }
 

@@ -1,12 +1,7 @@
 import type { Core } from "./core.ts";
 import { hex } from "./core.ts";
 import { votersOf } from "./membership.ts";
-import {
-  becomeCandidate,
-  becomeFollower,
-  becomeLeader,
-  becomePreCandidate,
-} from "./transitions.ts";
+import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from "./transitions.ts";
 import { type Message, MessageType, noMember } from "./types.ts";
 
 /** Context of vote requests in a leadership transfer: voters grant them although they still hear the old leader. */
@@ -59,9 +54,9 @@ const contexts = {
 } as const satisfies Record<CampaignKind, Buffer | undefined>;
 
 /**
- * Two simultaneous pre-candidates would grant each other's pre-vote, and then each vote for itself. So one withdraws: the one
- * with the higher id or, if the other does not know this rule, the one that does. That changes neither term nor vote, as if
- * all answers had been lost. Call it with a pre-vote request that is granted.
+ * Two simultaneous pre-candidates would grant each other's pre-vote, and then each vote for itself. So one withdraws:
+ * the one with the higher id or, if the other does not know this rule, the one that does. That changes neither term nor
+ * vote, as if all answers had been lost. Call it with a pre-vote request that is granted.
  */
 export function withdrawFor(core: Core, { from, context }: Message): void {
   if (core.role.kind !== "preCandidate") return;
@@ -76,10 +71,7 @@ export function recordBallot(core: Core, from: bigint, granted: boolean): "lost"
   const role = core.role;
   if (role.kind !== "candidate" && role.kind !== "preCandidate") return "open";
   if (!role.ballots.has(from)) role.ballots.set(from, granted);
-  core.info(granted ? "received a vote" : "received a rejection", {
-    from: hex(from),
-    role: role.kind,
-  });
+  core.info(granted ? "received a vote" : "received a rejection", { from: hex(from), role: role.kind });
   const result = core.tally(role.ballots);
   if (result === "lost") return "lost";
   if (result === "won") {

@@ -29,14 +29,12 @@ const changes = fc.array(
   }),
   { minLength: 1, maxLength: 12 },
 );
-const start = fc
-  .tuple(fc.subarray([2n, 3n, 4n, 5n, 6n]), fc.subarray([2n, 3n, 4n, 5n, 6n]))
-  .map(([voters, others]) =>
-    membership(
-      [1n, ...voters],
-      others.filter((id) => !voters.includes(id)),
-    ),
-  );
+const start = fc.tuple(fc.subarray([2n, 3n, 4n, 5n, 6n]), fc.subarray([2n, 3n, 4n, 5n, 6n])).map(([voters, others]) =>
+  membership(
+    [1n, ...voters],
+    others.filter((id) => !voters.includes(id)),
+  ),
+);
 
 test("single changes and a joint configuration lead to the same result", () => {
   fc.assert(
@@ -99,10 +97,7 @@ test("changes that do not fit the configuration are refused with their reason", 
     [() => enterJoint(joint, [single("addNode", 3n)], false), /already joint/],
     [() => enterJoint(membership([]), [single("addNode", 3n)], false), /without voters/],
     [() => leaveJoint(membership([1n])), /not joint cannot be left/],
-    [
-      () => changeSimply(membership([1n]), [single("addNode", 2n), single("addNode", 3n)]),
-      /more than one voter/,
-    ],
+    [() => changeSimply(membership([1n]), [single("addNode", 2n), single("addNode", 3n)]), /more than one voter/],
   ];
   for (const [change, message] of cases) {
     assert.throws(change, (error) => error instanceof RaftError && message.test(error.message));

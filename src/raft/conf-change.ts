@@ -29,7 +29,8 @@ export function leavesJoint(change: ConfChangeV2): boolean {
 
 /**
  * The configuration after a committed change.
- * @throws {RaftError} `invalidConfChange` if the change does not fit the configuration; proposing should have refused it.
+ * @throws {RaftError} `invalidConfChange` if the change does not fit the configuration; proposing should have refused
+ * it.
  */
 export function changeMembership(membership: Membership, change: ConfChangeV2): Membership {
   if (leavesJoint(change)) return leaveJoint(membership);
@@ -41,10 +42,7 @@ export function changeMembership(membership: Membership, change: ConfChangeV2): 
   return changeSimply(membership, change.changes);
 }
 
-export function changeSimply(
-  membership: Membership,
-  changes: readonly ConfChangeSingle[],
-): Membership {
+export function changeSimply(membership: Membership, changes: readonly ConfChangeSingle[]): Membership {
   if (isJoint(membership)) refuse("a simple change cannot be applied to a joint configuration");
   const next = withChanges(membership, changes);
   if (membership.voters.symmetricDifference(next.voters).size > 1) {
@@ -80,7 +78,10 @@ export function leaveJoint(membership: Membership): Membership {
   return next;
 }
 
-/** Applies `changes` to the incoming half; a demoted outgoing voter waits in learnersNext until the outgoing half is gone. */
+/**
+ * Applies `changes` to the incoming half; a demoted outgoing voter waits in learnersNext until the outgoing half is
+ * gone.
+ */
 function withChanges(membership: Membership, changes: readonly ConfChangeSingle[]): Membership {
   const voters = new Set(membership.voters);
   const learners = new Set(membership.learners);
@@ -104,8 +105,5 @@ function withChanges(membership: Membership, changes: readonly ConfChangeSingle[
 }
 
 function refuse(reason: string): never {
-  throw new RaftError(
-    "invalidConfChange",
-    `Cannot apply the configuration change because ${reason}`,
-  );
+  throw new RaftError("invalidConfChange", `Cannot apply the configuration change because ${reason}`);
 }

@@ -12,11 +12,7 @@ export class RaftError extends Error {
   readonly code: RaftErrorCode;
   readonly facts: { readonly [name: string]: number | bigint | string };
 
-  constructor(
-    code: RaftErrorCode,
-    message: string,
-    facts: { readonly [name: string]: number | bigint | string } = {},
-  ) {
+  constructor(code: RaftErrorCode, message: string, facts: { readonly [name: string]: number | bigint | string } = {}) {
     super(message);
     this.code = code;
     this.facts = facts;

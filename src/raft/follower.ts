@@ -27,10 +27,7 @@ export function stepFollower(core: Core, follower: FollowerState, message: Messa
       return;
     case MessageType.readIndexResp:
       if (message.entries.length !== 1) return;
-      core.readStates.push({
-        index: message.index,
-        context: message.entries[0]?.data ?? emptyData,
-      });
+      core.readStates.push({ index: message.index, context: message.entries[0]?.data ?? emptyData });
   }
 }
 

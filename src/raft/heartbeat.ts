@@ -2,11 +2,7 @@ import type { Core, LeaderState } from "./core.ts";
 import { MessageType } from "./types.ts";
 
 /** Heartbeats carry the commit index, as far as the follower has the entries, and ask to confirm a read. */
-export function broadcastHeartbeat(
-  core: Core,
-  leader: LeaderState,
-  context: Buffer | undefined,
-): void {
+export function broadcastHeartbeat(core: Core, leader: LeaderState, context: Buffer | undefined): void {
   for (const [to, progress] of leader.progress) {
     if (to === core.id) continue;
     const commit = Math.min(progress.match, core.log.committed);

@@ -10,8 +10,8 @@ export interface InflightsLimits {
 const slotNumbers = 2;
 
 /**
- * Last indexes and sizes of the appends sent to a follower and not yet acknowledged, oldest first: a ring that grows up to
- * the limit.
+ * Last indexes and sizes of the appends sent to a follower and not yet acknowledged, oldest first: a ring that grows up
+ * to the limit.
  */
 export class Inflights {
   readonly #limits: InflightsLimits;

@@ -1,4 +1,5 @@
-// With `lazyCommit` a leader does not tell every follower at once how far the log is committed: who learns it, and when.
+// With `lazyCommit` a leader does not tell every follower at once how far the log is committed: who learns it, and
+// when.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -113,9 +114,7 @@ test("a follower that gets a read index learns at once that it is committed", ()
   ]);
   const answered = leader.receive(3, 1, { type: heartbeatResp, context: Buffer.from("r") });
   assert.deepEqual(
-    answered
-      .filter(({ type }) => type === MessageType.readIndexResp)
-      .map(({ to, index }) => [to, index]),
+    answered.filter(({ type }) => type === MessageType.readIndexResp).map(({ to, index }) => [to, index]),
     [[2n, 2]],
   );
   assert.deepEqual(toldOnly(answered), [[2n, 2]]);

@@ -40,7 +40,9 @@ export function stepLeader(core: Core, leader: LeaderState, message: Message): v
   }
 }
 
-/** Finds the next place where the logs may agree, skipping whole terms of either log (raft paper 5.3, last paragraphs). */
+/**
+ * Finds the next place where the logs may agree, skipping whole terms of either log (raft paper 5.3, last paragraphs).
+ */
 function handleRejection(core: Core, progress: Progress, message: Message): void {
   const { from, index, rejectHint, logTerm } = message;
   const hint = logTerm > 0 ? core.log.lastIndexUpToTerm(rejectHint, logTerm) : rejectHint;
@@ -143,10 +145,7 @@ export function tickLeader(core: Core, leader: LeaderState): void {
 
 /** Whether a quorum was heard since the last call (raft thesis 6.2). Starts the next round. */
 function quorumActive(core: Core, leader: LeaderState): boolean {
-  const vote = quorumVote(
-    core.membership,
-    (id) => id === core.id || leader.progress.get(id)?.recentActive === true,
-  );
+  const vote = quorumVote(core.membership, (id) => id === core.id || leader.progress.get(id)?.recentActive === true);
   for (const [id, progress] of leader.progress) progress.recentActive = id === core.id;
   return vote === "won";
 }

@@ -1,4 +1,5 @@
-// The limits of the core, with their etcd source. A caller may lower most of them; the inequalities hold for any setting.
+// The limits of the core, with their etcd source. A caller may lower most of them; the inequalities hold for any
+// setting.
 
 /** etcd `election-timeout` / `heartbeat-interval` (1000 ms / 100 ms) at one tick a heartbeat. */
 export const electionTicksDefault = 10;
@@ -8,8 +9,8 @@ export const heartbeatTicksDefault = 1;
 export const inflightMessagesMax = 512;
 
 /**
- * Entry bytes in flight to one follower; the last append may exceed it. Without it a follower that is far behind would be
- * sent hundreds of megabytes at once: more than a transport can queue, and what it drops has to be sent again. raft:
+ * Entry bytes in flight to one follower; the last append may exceed it. Without it a follower that is far behind would
+ * be sent hundreds of megabytes at once: more than a transport can queue, and what it drops has to be sent again. raft:
  * MaxInflightBytes, which etcd leaves unlimited.
  */
 export const inflightBytesMax = 32 * 1024 * 1024;
@@ -17,16 +18,23 @@ export const inflightBytesMax = 32 * 1024 * 1024;
 /** Entry bytes in one append. etcd server `maxSizePerMsg`. One entry is always sent, however large. */
 export const messageBytesMax = 1024 * 1024;
 
-/** Entry bytes handed out for applying in one Ready. etcd: MaxCommittedSizePerReady, which is MaxSizePerMsg by default. */
+/**
+ * Entry bytes handed out for applying in one Ready. etcd: MaxCommittedSizePerReady, which is MaxSizePerMsg by default.
+ */
 export const committedBytesMax = 1024 * 1024;
 
 /** Entry bytes handed out for applying and not yet reported as applied. */
 export const applyingBytesMax = 64 * 1024 * 1024;
 
-/** Data bytes proposed by a leader and not yet committed; past it proposals are dropped. etcd: MaxUncommittedEntriesSize. */
+/**
+ * Data bytes proposed by a leader and not yet committed; past it proposals are dropped. etcd:
+ * MaxUncommittedEntriesSize.
+ */
 export const uncommittedBytesMax = 1024 * 1024 * 1024;
 
-/** Read requests waiting for a quorum, and as many waiting for the first commit of the term; further ones are dropped. */
+/**
+ * Read requests waiting for a quorum, and as many waiting for the first commit of the term; further ones are dropped.
+ */
 export const pendingReadsMax = 65_536;
 
 /** Bytes an entry counts besides its data: term, index, type and their tags on the wire, rounded up. */

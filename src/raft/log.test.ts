@@ -49,9 +49,7 @@ test("an append of entries already present truncates nothing", () => {
 
 test("committed entries are never replaced", () => {
   const log = logOf([1, 1], 2);
-  assert.throws(() => log.maybeAppend({ index: 0, term: 0 }, [entry(2, 1)]), {
-    name: "InvariantError",
-  });
+  assert.throws(() => log.maybeAppend({ index: 0, term: 0 }, [entry(2, 1)]), { name: "InvariantError" });
 });
 
 test("a write does not make the entries durable that have replaced its own", () => {

@@ -57,8 +57,8 @@ export class RaftLog {
   }
 
   /**
-   * The log as it was on disk. `snapshot` is the one the log starts after; `entries` follow it without a gap. All of it is
-   * durable. `committed` and `applied` may lie anywhere in the log.
+   * The log as it was on disk. `snapshot` is the one the log starts after; `entries` follow it without a gap. All of it
+   * is durable. `committed` and `applied` may lie anywhere in the log.
    */
   static restored(
     from: {
@@ -173,10 +173,7 @@ export class RaftLog {
    * to agree with the leader; undefined if the logs differ at `prevIndex` already.
    * The entries must be contiguous and must not contradict a committed one: see `firstConflict`.
    */
-  maybeAppend(
-    prev: { readonly index: number; readonly term: number },
-    entries: readonly Entry[],
-  ): number | undefined {
+  maybeAppend(prev: { readonly index: number; readonly term: number }, entries: readonly Entry[]): number | undefined {
     if (!this.matches(prev.index, prev.term)) return undefined;
     const conflict = this.firstConflict(entries);
     if (conflict !== undefined) {
@@ -221,8 +218,8 @@ export class RaftLog {
   }
 
   /**
-   * The disk has everything up to (index, term). Ignored if the entry was replaced in the meantime: its replacement is not
-   * durable, and is still unstable.
+   * The disk has everything up to (index, term). Ignored if the entry was replaced in the meantime: its replacement is
+   * not durable, and is still unstable.
    */
   stableTo(index: number, term: number): void {
     if (index > this.#durable && this.matches(index, term)) this.#durable = index;

@@ -5,8 +5,8 @@ import { assert } from "../platform/base/index.ts";
 import type { ConfState } from "./types.ts";
 
 /**
- * Invariants: learners are disjoint from both voter sets; learnersNext is a subset of votersOutgoing; learnersNext is empty
- * and autoLeave false unless the configuration is joint.
+ * Invariants: learners are disjoint from both voter sets; learnersNext is a subset of votersOutgoing; learnersNext is
+ * empty and autoLeave false unless the configuration is joint.
  */
 export interface Membership {
   readonly voters: ReadonlySet<bigint>;
@@ -35,9 +35,7 @@ export function votersOf(membership: Membership): bigint[] {
 
 /** Voters and learners, ascending. */
 export function membersOf(membership: Membership): bigint[] {
-  return sorted(
-    new Set([...membership.voters, ...membership.votersOutgoing, ...membership.learners]),
-  );
+  return sorted(new Set([...membership.voters, ...membership.votersOutgoing, ...membership.learners]));
 }
 
 export function membershipFrom(state: ConfState): Membership {

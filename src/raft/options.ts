@@ -4,7 +4,11 @@ import * as limits from "./limits.ts";
 export interface RaftOptions {
   /** This member's id; not 0n. */
   readonly id: bigint;
-  /** Ticks without a leader after which a follower campaigns; the actual wait is drawn from [electionTicks, 2 x electionTicks). @default 10 */
+  /**
+   * Ticks without a leader after which a follower campaigns; the actual wait is drawn from [electionTicks, 2 x
+   * electionTicks).
+   * @default 10
+   */
   readonly electionTicks?: number;
   /** Ticks between a leader's heartbeats; less than electionTicks. @default 1 */
   readonly heartbeatTicks?: number;
@@ -12,13 +16,20 @@ export interface RaftOptions {
   readonly random: { below(bound: number): number };
   /** Ask whether an election could be won before disturbing anyone with a new term (raft thesis 9.6). @default true */
   readonly preVote?: boolean;
-  /** A leader that cannot reach a quorum steps down, and members that hear a leader refuse to vote (6.2, 4.2.3). @default true */
+  /**
+   * A leader that cannot reach a quorum steps down, and members that hear a leader refuse to vote (6.2, 4.2.3).
+   * @default true
+   */
   readonly checkQuorum?: boolean;
-  /** A leader removed or demoted by a change steps down when it applies it, instead of waiting to be stopped. @default false, as etcd 3.5 */
+  /**
+   * A leader removed or demoted by a change steps down when it applies it, instead of waiting to be stopped.
+   * @default false, as etcd 3.5
+   */
   readonly stepDownOnRemoval?: boolean;
   /**
-   * A new commit index alone is not sent at once to a follower that does not wait for it: it goes with the next append, or when
-   * the caller asks for it (`RaftNode.owesCommit`, `tellCommit`). Halves the messages of a leader that has one client.
+   * A new commit index alone is not sent at once to a follower that does not wait for it: it goes with the next append,
+   * or when the caller asks for it (`RaftNode.owesCommit`, `tellCommit`). Halves the messages of a leader that has one
+   * client.
    * @default false, as etcd
    */
   readonly lazyCommit?: boolean;
@@ -35,8 +46,9 @@ export interface RaftOptions {
   /** @default 1 GiB */
   readonly uncommittedBytesMax?: number;
   /**
-   * True if these bytes are an encoded ConfChangeV2 that only asks to leave a joint configuration. Needed for proposals that
-   * other members forward; the core does not know the codec. @default empty bytes, which is how a leader proposes it by itself
+   * True if these bytes are an encoded ConfChangeV2 that only asks to leave a joint configuration. Needed for proposals
+   * that other members forward; the core does not know the codec. @default empty bytes, which is how a leader proposes
+   * it by itself
    */
   readonly isLeaveJoint?: (data: Buffer) => boolean;
   /** @default nothing is logged */

@@ -32,9 +32,9 @@ const forwarded: ReadonlySet<number> = new Set<number>([
 ]);
 
 /**
- * Messages that depend on the term, but not on log entries that might still be lost: a leader may send entries while its own
- * disk writes them (raft thesis 10.2.1). Only the term must be durable: a member that forgot it could lead, or follow another
- * leader, in the same term again.
+ * Messages that depend on the term, but not on log entries that might still be lost: a leader may send entries while
+ * its own disk writes them (raft thesis 10.2.1). Only the term must be durable: a member that forgot it could lead, or
+ * follow another leader, in the same term again.
  */
 const promisingTermOnly: ReadonlySet<number> = new Set<number>([
   MessageType.app,
@@ -46,8 +46,8 @@ const promisingTermOnly: ReadonlySet<number> = new Set<number>([
 ]);
 
 /**
- * Messages to send, in two queues: those that may go out before the local disk has caught up, and those that must wait for it
- * (votes, acknowledgements of entries, everything while the term is not durable).
+ * Messages to send, in two queues: those that may go out before the local disk has caught up, and those that must wait
+ * for it (votes, acknowledgements of entries, everything while the term is not durable).
  * Bounded by what one turn of the core produces: each follower gets at most its inflight window, each input one answer.
  */
 export class Outbox {
@@ -55,8 +55,7 @@ export class Outbox {
   #afterSync: Message[] = [];
 
   add(message: Message, termIsDurable: boolean): void {
-    const free =
-      forwarded.has(message.type) || (termIsDurable && promisingTermOnly.has(message.type));
+    const free = forwarded.has(message.type) || (termIsDurable && promisingTermOnly.has(message.type));
     (free ? this.#beforeSync : this.#afterSync).push(message);
   }
 

@@ -1,5 +1,5 @@
-// Statements of the raft paper ("In Search of an Understandable Consensus Algorithm", extended version, "§") and of the raft
-// thesis ("thesis"), one test each.
+// Statements of the raft paper ("In Search of an Understandable Consensus Algorithm", extended version, "§") and of the
+// raft thesis ("thesis"), one test each.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -217,12 +217,7 @@ test("§5.3: a follower refuses entries if it has no entry with the preceding in
     const lone = new LoneMember(3);
     const log = [entry(1, 1), entry(1, 2)];
     lone.receive(2, 1, { type: MessageType.app, entries: log });
-    const [answer] = lone.receive(2, 2, {
-      type: MessageType.app,
-      index,
-      logTerm,
-      entries: [entry(2, index + 1)],
-    });
+    const [answer] = lone.receive(2, 2, { type: MessageType.app, index, logTerm, entries: [entry(2, index + 1)] });
     assert.equal(answer?.reject, true);
     assert.equal(lone.node.lastIndex, 2);
   }
@@ -239,12 +234,7 @@ test("§5.3: conflicting entries in a follower's log are overwritten with the le
   ] as const) {
     const lone = new LoneMember(3);
     lone.receive(2, 1, { type: MessageType.app, entries: first });
-    lone.receive(3, 2, {
-      type: MessageType.app,
-      index: prev,
-      logTerm: prev === 0 ? 0 : 1,
-      entries: [...entries],
-    });
+    lone.receive(3, 2, { type: MessageType.app, index: prev, logTerm: prev === 0 ? 0 : 1, entries: [...entries] });
     const log = lone.node.entries(1, lone.node.lastIndex + 1, Number.POSITIVE_INFINITY);
     assert.equal(log.map(({ data }) => data.toString()).join(" "), expected);
   }
@@ -369,10 +359,7 @@ test("thesis 3.10: the prior leader stops accepting new client requests during a
   cluster.campaign(1);
   cluster.cutOff(3);
   cluster.node(1).transferLeader(3n);
-  assert.deepEqual(cluster.node(1).propose(Buffer.from("x")), {
-    kind: "dropped",
-    reason: "transferring",
-  });
+  assert.deepEqual(cluster.node(1).propose(Buffer.from("x")), { kind: "dropped", reason: "transferring" });
 });
 
 test("thesis 4.1: a second configuration change waits until the first is applied", () => {
@@ -389,12 +376,7 @@ test("thesis 4.1: a second configuration change waits until the first is applied
 test("thesis 4.2.1: a learner receives the log but is not counted for votes or commitment", () => {
   const cluster = new SmallCluster(2);
   cluster.campaign(1);
-  cluster
-    .node(1)
-    .proposeConfChange(
-      { type: 3, nodeId: 2n, context: undefined, id: 0n },
-      Buffer.from("v1 learner 2"),
-    );
+  cluster.node(1).proposeConfChange({ type: 3, nodeId: 2n, context: undefined, id: 0n }, Buffer.from("v1 learner 2"));
   cluster.exchange();
   cluster.cutOff(2);
   cluster.propose(1, "alone");
@@ -408,12 +390,7 @@ test("thesis 4.2.3: a removed server cannot disrupt a cluster whose members hear
   const cluster = new SmallCluster(3, { checkQuorum: true });
   cluster.campaign(1);
   cluster.cutOff(3);
-  cluster
-    .node(1)
-    .proposeConfChange(
-      { type: 1, nodeId: 3n, context: undefined, id: 0n },
-      Buffer.from("v1 remove 3"),
-    );
+  cluster.node(1).proposeConfChange({ type: 1, nodeId: 3n, context: undefined, id: 0n }, Buffer.from("v1 remove 3"));
   cluster.exchange();
   cluster.cutOff();
   for (let i = 0; i < 5; i++) cluster.campaign(3);

@@ -3,7 +3,10 @@ import { RaftLog } from "./log.ts";
 import type { RaftSettings } from "./options.ts";
 import type { ConfState, Entry, HardState, Snapshot } from "./types.ts";
 
-/** A member's state on disk when it starts. The caller writes a new cluster's first entries: the ConfChanges of its members. */
+/**
+ * A member's state on disk when it starts. The caller writes a new cluster's first entries: the ConfChanges of its
+ * members.
+ */
 export interface PersistedState {
   readonly hardState: HardState;
   /** The configuration at `applied`: that of the snapshot, and of the changes applied since. */
@@ -35,21 +38,11 @@ export function restoreLog(settings: RaftSettings, from: PersistedState): RaftLo
   const applied = Math.max(from.applied, base.index);
   require(committed <= index, "committed entries are missing", { committed, lastIndex: index });
   require(applied <= index, "applied entries are missing", { applied, lastIndex: index });
-  require(from.hardState.term >= term, "the log is ahead of the term", {
-    term: from.hardState.term,
-    lastTerm: term,
-  });
-  return RaftLog.restored(
-    { base, entries: from.entries, committed: Math.max(committed, applied), applied },
-    settings,
-  );
+  require(from.hardState.term >= term, "the log is ahead of the term", { term: from.hardState.term, lastTerm: term });
+  return RaftLog.restored({ base, entries: from.entries, committed: Math.max(committed, applied), applied }, settings);
 }
 
-function require(
-  condition: boolean,
-  reason: string,
-  facts: { readonly [name: string]: number },
-): void {
+function require(condition: boolean, reason: string, facts: { readonly [name: string]: number }): void {
   if (condition) return;
   throw new RaftError("corruptState", `Cannot restore the raft log as ${reason}`, facts);
 }

@@ -50,7 +50,10 @@ export class Progress {
     return state.kind === "snapshot" || state.paused;
   }
 
-  /** After sending a snapshot the follower is assumed to have it, so that a lost acknowledgement does not cost another one. */
+  /**
+   * After sending a snapshot the follower is assumed to have it, so that a lost acknowledgement does not cost another
+   * one.
+   */
   becomeProbe(): void {
     const pending = this.#state.kind === "snapshot" ? this.#state.pendingIndex : 0;
     this.#next = Math.max(this.#match, pending) + 1;
@@ -82,10 +85,7 @@ export class Progress {
   }
 
   /** Records that an append went out; `entries` is undefined if it carried none. */
-  appendSent(
-    entries: { readonly lastIndex: number; readonly bytes: number } | undefined,
-    commit: number,
-  ): void {
+  appendSent(entries: { readonly lastIndex: number; readonly bytes: number } | undefined, commit: number): void {
     this.sentCommit = Math.max(this.sentCommit, commit);
     assert(this.#state.kind !== "snapshot", "no append is sent while a snapshot is pending");
     if (this.#state.kind === "probe") this.#state.paused = true;
@@ -107,8 +107,8 @@ export class Progress {
   }
 
   /**
-   * Takes a rejection of the append that followed `rejectedIndex`; `hintIndex` is the highest index at which the logs may
-   * agree. Returns false if it is stale: an answer to a message sent before the last acknowledgement.
+   * Takes a rejection of the append that followed `rejectedIndex`; `hintIndex` is the highest index at which the logs
+   * may agree. Returns false if it is stale: an answer to a message sent before the last acknowledgement.
    */
   maybeDecrease(rejectedIndex: number, hintIndex: number): boolean {
     if (this.#state.kind === "replicate") {

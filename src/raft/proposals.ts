@@ -52,12 +52,7 @@ export function proposeHere(core: Core, proposal: ProposedEntry): ProposeResult 
   if (role.kind === "leader") return proposeAsLeader(core, role, proposal);
   if (role.kind !== "follower" || role.leader === noMember) return drops.noLeader;
   const { type, data } = proposal;
-  core.send({
-    type: MessageType.prop,
-    to: role.leader,
-    term: 0,
-    entries: [{ term: 0, index: 0, type, data }],
-  });
+  core.send({ type: MessageType.prop, to: role.leader, term: 0, entries: [{ term: 0, index: 0, type, data }] });
   return { kind: "forwarded", to: role.leader };
 }
 
@@ -84,7 +79,9 @@ function proposeAsLeader(core: Core, leader: LeaderState, proposal: ProposedEntr
   return { kind: "accepted", index, term };
 }
 
-/** Takes a proposal forwarded by a follower. A configuration change not allowed now becomes an empty entry, as in etcd. */
+/**
+ * Takes a proposal forwarded by a follower. A configuration change not allowed now becomes an empty entry, as in etcd.
+ */
 export function proposeForwarded(
   core: Core,
   leader: LeaderState,

@@ -46,11 +46,7 @@ test("the quorum index is the highest that more than half of the voters have rea
 test("a joint configuration commits what both halves commit", () => {
   fc.assert(
     fc.property(idSets, idSets, matches, (incoming, outgoing, stored) => {
-      const membership = membershipFrom({
-        ...emptyConfState,
-        voters: incoming,
-        votersOutgoing: outgoing,
-      });
+      const membership = membershipFrom({ ...emptyConfState, voters: incoming, votersOutgoing: outgoing });
       const matchOf = (id: bigint): number => stored[Number(id)]!;
       const halves = [incoming, outgoing].map((ids) => majorityIndex(new Set(ids), matchOf));
       assert.equal(quorumIndex(membership, matchOf), Math.min(...halves));

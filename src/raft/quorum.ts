@@ -8,10 +8,7 @@ export type VoteResult = "won" | "lost" | "pending";
  * The highest index that a majority of `voters` has stored. Infinity for no voters, so that the empty half of a
  * configuration which is not joint never holds the other half back.
  */
-export function majorityIndex(
-  voters: ReadonlySet<bigint>,
-  matchOf: (id: bigint) => number,
-): number {
+export function majorityIndex(voters: ReadonlySet<bigint>, matchOf: (id: bigint) => number): number {
   if (voters.size === 0) return Number.POSITIVE_INFINITY;
   const matches: number[] = [];
   for (const id of voters) matches.push(matchOf(id));
@@ -21,17 +18,11 @@ export function majorityIndex(
 
 /** The highest index that both halves of the configuration have stored. */
 export function quorumIndex(membership: Membership, matchOf: (id: bigint) => number): number {
-  return Math.min(
-    majorityIndex(membership.voters, matchOf),
-    majorityIndex(membership.votersOutgoing, matchOf),
-  );
+  return Math.min(majorityIndex(membership.voters, matchOf), majorityIndex(membership.votersOutgoing, matchOf));
 }
 
 /** The vote among `voters`; undefined stands for one that has not answered. Without voters it is won. */
-export function majorityVote(
-  voters: ReadonlySet<bigint>,
-  ballotOf: (id: bigint) => boolean | undefined,
-): VoteResult {
+export function majorityVote(voters: ReadonlySet<bigint>, ballotOf: (id: bigint) => boolean | undefined): VoteResult {
   const needed = Math.floor(voters.size / 2) + 1;
   let granted = 0;
   let missing = 0;
@@ -45,10 +36,7 @@ export function majorityVote(
 }
 
 /** Both halves must win; one lost half loses the vote. */
-export function quorumVote(
-  membership: Membership,
-  ballotOf: (id: bigint) => boolean | undefined,
-): VoteResult {
+export function quorumVote(membership: Membership, ballotOf: (id: bigint) => boolean | undefined): VoteResult {
   const incoming = majorityVote(membership.voters, ballotOf);
   const outgoing = majorityVote(membership.votersOutgoing, ballotOf);
   if (incoming === outgoing) return incoming;

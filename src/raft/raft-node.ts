@@ -36,9 +36,9 @@ export type ReadIndexResult =
   | "dropped";
 
 /**
- * One member's consensus: inputs in (`tick`, `step`, `propose` ...), decisions out (`ready`). Synchronous, without IO, clock or
- * randomness of its own. After any number of inputs the caller takes `ready()` while `hasReady()`; `Ready` describes what the
- * caller must do with it.
+ * One member's consensus: inputs in (`tick`, `step`, `propose` ...), decisions out (`ready`). Synchronous, without IO,
+ * clock or randomness of its own. After any number of inputs the caller takes `ready()` while `hasReady()`; `Ready`
+ * describes what the caller must do with it.
  */
 export class RaftNode {
   readonly #core: Core;
@@ -94,8 +94,8 @@ export class RaftNode {
   }
 
   /**
-   * Some followers were not told the commit index yet and do not wait for it. They learn it with the next append, heartbeat,
-   * or `tellCommit`.
+   * Some followers were not told the commit index yet and do not wait for it. They learn it with the next append,
+   * heartbeat, or `tellCommit`.
    */
   get owesCommit(): boolean {
     const { role } = this.#core;
@@ -172,7 +172,9 @@ export class RaftNode {
     return "forwarded";
   }
 
-  /** Asks the leader, on any member, to transfer leadership to the voter `target`. May fail silently: watch the leader. */
+  /**
+   * Asks the leader, on any member, to transfer leadership to the voter `target`. May fail silently: watch the leader.
+   */
   transferLeader(target: bigint): void {
     const core = this.#core;
     const { role } = core;
@@ -236,7 +238,9 @@ export class RaftNode {
     if (own?.maybeUpdate(log.durable)) maybeCommit(this.#core, role);
   }
 
-  /** Everything handed out as committed up to `index` has been applied. Makes room for more: `hasReady` may become true. */
+  /**
+   * Everything handed out as committed up to `index` has been applied. Makes room for more: `hasReady` may become true.
+   */
   applied(index: number): void {
     this.#core.log.appliedTo(index);
     if (this.#core.role.kind === "leader") maybeLeaveJoint(this.#core, this.#core.role);
@@ -251,7 +255,9 @@ export class RaftNode {
     return confStateOf(this.#core.membership);
   }
 
-  /** Makes `snapshot` the one to send to followers that the log cannot serve. Its index must be applied and in the log. */
+  /**
+   * Makes `snapshot` the one to send to followers that the log cannot serve. Its index must be applied and in the log.
+   */
   recordSnapshot(snapshot: Snapshot): void {
     const { index, term } = snapshot.metadata;
     assert(index <= this.#core.log.applying, "a snapshot holds only what was applied");

@@ -19,8 +19,8 @@ interface PendingRead extends ConfirmedRead {
 }
 
 /**
- * A leader's reads that wait until a quorum has confirmed its leadership by answering a heartbeat sent after the read arrived
- * (raft thesis 6.4). Answering a later heartbeat confirms all earlier reads too.
+ * A leader's reads that wait until a quorum has confirmed its leadership by answering a heartbeat sent after the read
+ * arrived (raft thesis 6.4). Answering a later heartbeat confirms all earlier reads too.
  */
 export class ReadOnlyQueue {
   /** Insertion order is arrival order. */

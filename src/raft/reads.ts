@@ -1,5 +1,5 @@
-// Linearizable reads without a log entry (raft thesis 6.4): a leader notes its commit index, makes sure that it still leads,
-// and returns the index.
+// Linearizable reads without a log entry (raft thesis 6.4): a leader notes its commit index, makes sure that it still
+// leads, and returns the index.
 
 import type { Core, LeaderState } from "./core.ts";
 import { broadcastHeartbeat } from "./heartbeat.ts";

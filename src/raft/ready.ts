@@ -14,22 +14,24 @@ export interface SoftState {
  * What the caller must do, in this order:
  *
  * 1. `messagesBeforeSync` may be sent at once.
- * 2. `snapshot`, `entries` and `hardState` are written; if there is any of them, `RaftNode.persisted(ready)` must follow once
- *    they are durable (or, if `mustSync` is false, once they are written so that no later synced write can precede them).
+ * 2. `snapshot`, `entries` and `hardState` are written; if there is any of them, `RaftNode.persisted(ready)` must
+ *    follow once they are durable (or, if `mustSync` is false, once they are written so that no later synced write can
+ *    precede them).
  * 3. `messages` may be sent only after that.
  *
- * Meanwhile the core goes on: further inputs and further Readies are allowed, and until `persisted` is called those carry
- * nothing to write and no `messages`. So at most one write is in flight, and what arrives meanwhile goes into the next one.
+ * Meanwhile the core goes on: further inputs and further Readies are allowed, and until `persisted` is called those
+ * carry nothing to write and no `messages`. So at most one write is in flight, and what arrives meanwhile goes into the
+ * next one.
  *
- * `committed` may be applied at any time, in order, with `RaftNode.applied` reporting progress. If `snapshot` is set, the state
- * machine is first replaced by it (and `applied` called with its index).
+ * `committed` may be applied at any time, in order, with `RaftNode.applied` reporting progress. If `snapshot` is set,
+ * the state machine is first replaced by it (and `applied` called with its index).
  */
 export interface Ready {
   /** undefined: unchanged since the last Ready. */
   readonly softState: SoftState | undefined;
   /**
-   * undefined: unchanged since the last one handed out. A new commit index alone does not cause a write, since it can be
-   * learned again: it goes with the next write or the next tick.
+   * undefined: unchanged since the last one handed out. A new commit index alone does not cause a write, since it can
+   * be learned again: it goes with the next write or the next tick.
    */
   readonly hardState: HardState | undefined;
   /** To append to the log on disk, replacing everything stored at or after entries[0].index. */
@@ -40,7 +42,9 @@ export interface Ready {
   readonly messagesBeforeSync: readonly Message[];
   /** Votes and acknowledgements: promises that require durable state. */
   readonly messages: readonly Message[];
-  /** Stored by a quorum and durable here; never entries of this Ready's own write. Bounded batches, no gaps, no repeats. */
+  /**
+   * Stored by a quorum and durable here; never entries of this Ready's own write. Bounded batches, no gaps, no repeats.
+   */
   readonly committed: readonly Entry[];
   /** Reads that may be answered once their index is applied. */
   readonly readStates: readonly ReadState[];

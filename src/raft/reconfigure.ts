@@ -31,12 +31,13 @@ function reconfigureLeader(core: Core, leader: LeaderState): void {
   // Fewer members may mean a smaller quorum, which has stored more.
   maybeCommit(core, leader);
   leader.broadcastDue = true;
-  const transfereeVotes =
-    membership.voters.has(leader.transferee) || membership.votersOutgoing.has(leader.transferee);
+  const transfereeVotes = membership.voters.has(leader.transferee) || membership.votersOutgoing.has(leader.transferee);
   if (!transfereeVotes) leader.transferee = noMember;
 }
 
-/** A new member is probed from the end of the log. It counts as active, so that check-quorum gives it time to answer. */
+/**
+ * A new member is probed from the end of the log. It counts as active, so that check-quorum gives it time to answer.
+ */
 function followMembership(core: Core, leader: LeaderState, membership: Membership): void {
   for (const id of leader.progress.keys()) {
     if (!isMember(membership, id)) leader.progress.delete(id);

@@ -62,20 +62,11 @@ export function maybeSendAppend(core: Core, target: AppendTarget): boolean {
   if (prevTerm === undefined) return maybeSendSnapshot(core, to, progress);
   const hasEntries = progress.next <= log.lastIndex;
   if (!hasEntries && !target.evenIfEmpty) return false;
-  const entries = hasEntries
-    ? log.slice(progress.next, log.lastIndex + 1, core.settings.messageBytesMax)
-    : [];
+  const entries = hasEntries ? log.slice(progress.next, log.lastIndex + 1, core.settings.messageBytesMax) : [];
   const lastIndex = prevIndex + entries.length;
   const sent = hasEntries ? { lastIndex, bytes: bytesOf(entries) } : undefined;
   progress.appendSent(sent, Math.min(log.committed, lastIndex));
-  core.send({
-    type: MessageType.app,
-    to,
-    index: prevIndex,
-    logTerm: prevTerm,
-    entries,
-    commit: log.committed,
-  });
+  core.send({ type: MessageType.app, to, index: prevIndex, logTerm: prevTerm, entries, commit: log.committed });
   return true;
 }
 
@@ -91,8 +82,8 @@ function maybeSendSnapshot(core: Core, to: bigint, progress: Progress): boolean 
 }
 
 /**
- * Commits what a quorum has stored, if it is of this term: an entry of an earlier term is committed only through a later one
- * of this term (raft paper 5.4.2). Returns true if the commit index moved.
+ * Commits what a quorum has stored, if it is of this term: an entry of an earlier term is committed only through a
+ * later one of this term (raft paper 5.4.2). Returns true if the commit index moved.
  */
 export function maybeCommit(core: Core, leader: LeaderState): boolean {
   const index = quorumIndex(core.membership, (id) => leader.progress.get(id)?.match ?? 0);

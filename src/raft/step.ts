@@ -1,5 +1,5 @@
-// The entry point for messages from other members. Checks their shape, then their term (raft paper 5.1); then handles votes,
-// which are the same in every role, and passes the rest to the role.
+// The entry point for messages from other members. Checks their shape, then their term (raft paper 5.1); then handles
+// votes, which are the same in every role, and passes the rest to the role.
 
 import { campaignTransfer, withdrawFor } from "./campaign.ts";
 import { stepCandidate } from "./candidate.ts";
@@ -10,10 +10,7 @@ import { becomeFollower } from "./transitions.ts";
 import { emptyData, type Message, MessageType, noMember, type ReceivedMessage } from "./types.ts";
 
 /** Types that other members send, and whether they may come without a term, as forwarded requests do. */
-const remoteTypes: ReadonlyMap<number, "termRequired" | "termless"> = new Map<
-  number,
-  "termRequired" | "termless"
->([
+const remoteTypes: ReadonlyMap<number, "termRequired" | "termless"> = new Map<number, "termRequired" | "termless">([
   [MessageType.prop, "termless"],
   [MessageType.readIndex, "termless"],
   [MessageType.app, "termRequired"],
@@ -77,9 +74,7 @@ function withData(received: ReceivedMessage): Message {
   };
 }
 
-function hasData<T extends { readonly data: Buffer | undefined }>(
-  holder: T,
-): holder is T & { readonly data: Buffer } {
+function hasData<T extends { readonly data: Buffer | undefined }>(holder: T): holder is T & { readonly data: Buffer } {
   return holder.data !== undefined;
 }
 
@@ -109,26 +104,24 @@ function admitNewerTerm(core: Core, message: Message): boolean {
   // A pre-vote, or a grant of one, does not start a new term: only the election does.
   if (type === MessageType.preVote) return true;
   if (type === MessageType.preVoteResp && !message.reject) return true;
-  const fromLeader =
-    type === MessageType.app || type === MessageType.heartbeat || type === MessageType.snap;
+  const fromLeader = type === MessageType.app || type === MessageType.heartbeat || type === MessageType.snap;
   becomeFollower(core, term, fromLeader ? from : noMember);
   return true;
 }
 
-/** A member that heard its leader within the shortest election timeout does not help to replace it (raft thesis 4.2.3). */
+/**
+ * A member that heard its leader within the shortest election timeout does not help to replace it (raft thesis 4.2.3).
+ */
 function inLease(core: Core): boolean {
-  return (
-    core.settings.checkQuorum &&
-    core.leader !== noMember &&
-    core.electionElapsed < core.settings.electionTicks
-  );
+  return core.settings.checkQuorum && core.leader !== noMember && core.electionElapsed < core.settings.electionTicks;
 }
 
 function answerOlderTerm(core: Core, message: Message): void {
   const { type, from } = message;
   const { checkQuorum, preVote } = core.settings;
   if ((type === MessageType.heartbeat || type === MessageType.app) && (checkQuorum || preVote)) {
-    // An old leader learns the newer term from this; vote requests, which would have told it, are ignored under its lease.
+    // An old leader learns the newer term from this; vote requests, which would have told it, are ignored under its
+    // lease.
     core.send({ type: MessageType.appResp, to: from });
   } else if (type === MessageType.preVote) {
     // A candidate of a lower term but with a longer log must learn this term, or nobody could ever be elected.
@@ -141,9 +134,7 @@ function handleVoteRequest(core: Core, message: Message): void {
   const { type, from, term } = message;
   const isPreVote = type === MessageType.preVote;
   const free =
-    core.vote === from ||
-    (core.vote === noMember && core.leader === noMember) ||
-    (isPreVote && term > core.term);
+    core.vote === from || (core.vote === noMember && core.leader === noMember) || (isPreVote && term > core.term);
   const granted = free && core.log.isUpToDate(message.index, message.logTerm);
   core.info(granted ? "granted a vote" : "refused a vote", {
     to: hex(from),

@@ -15,10 +15,7 @@ for (const name of readdirSync(folder).sort()) {
     const path = join(folder, name);
     const text = readFileSync(path, "utf8");
     const interaction = new Interaction();
-    const steps: Step[] = parseTranscript(text).map((step) => ({
-      ...step,
-      expected: interaction.run(step.command),
-    }));
+    const steps: Step[] = parseTranscript(text).map((step) => ({ ...step, expected: interaction.run(step.command) }));
     const actual = printTranscript(steps);
     if (process.env.REWRITE === "1") writeFileSync(path, actual);
     else assert.equal(actual, text);

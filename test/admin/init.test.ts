@@ -1,5 +1,5 @@
-// `etcdctl init` as a program with the etcd beside it: what it writes a member starts with, and what no member could start
-// with is not written.
+// `etcdctl init` as a program with the etcd beside it: what it writes a member starts with, and what no member could
+// start with is not written.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -18,8 +18,8 @@ function run(name: "etcd" | "etcdctl", args: readonly string[]) {
   let [stdout, stderr] = ["", ""];
   child.stdout.on("data", (piece: Buffer) => (stdout += piece));
   child.stderr.on("data", (piece: Buffer) => (stderr += piece));
-  const ended = new Promise<{ exitCode: number | null; stdout: string; stderr: string }>(
-    (resolve) => child.once("close", (exitCode) => resolve({ exitCode, stdout, stderr })),
+  const ended = new Promise<{ exitCode: number | null; stdout: string; stderr: string }>((resolve) =>
+    child.once("close", (exitCode) => resolve({ exitCode, stdout, stderr })),
   );
   return { child, ended };
 }
@@ -79,12 +79,7 @@ test("a single member starts with what was written, and another one joins it", a
 test("a proxy starts with what was written, and keeps to its cluster", async (t) => {
   const path = await temporaryDirectory(t);
   const [member, proxy] = [await ports(), await ports()];
-  const place = (name: string) => [
-    "--data-dir",
-    join(path, name),
-    "--file",
-    join(path, `${name}.conf`),
-  ];
+  const place = (name: string) => ["--data-dir", join(path, name), "--file", join(path, `${name}.conf`)];
   const host = ["--cluster", "one=127.0.0.1", "--name", "one", ...place("one"), ...member.flags];
   assert.equal((await ctl("init", ...host)).exitCode, 0);
   start(t, join(path, "one.conf"));

@@ -86,9 +86,7 @@ test("the units are as closed as V8 lets them be", (t) => {
   // In tenths; 1.5 is what is left with sockets to the world, and without MemoryDenyWriteExecute.
   for (const name of ["etcd.service", "etcd@.service"]) {
     const args = ["security", "--offline=true", "--threshold=15", "--no-pager"];
-    const result = spawnSync("systemd-analyze", [...args, join(path, "..", name)], {
-      encoding: "utf8",
-    });
+    const result = spawnSync("systemd-analyze", [...args, join(path, "..", name)], { encoding: "utf8" });
     assert.equal(result.status, 0, result.stdout + result.stderr);
   }
 });

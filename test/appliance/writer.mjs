@@ -1,6 +1,6 @@
-// writer.mjs <file> <endpoint>...: puts keys, eight at a time, until SIGTERM, and writes a line into the file for each acknowledged one:
-// its time (milliseconds since 1970) and the key. A put that is not acknowledged is not repeated: the next key follows, at the next
-// endpoint. gRPC is written out here, so that nothing of the tested code is used.
+// writer.mjs <file> <endpoint>...: puts keys, eight at a time, until SIGTERM, and writes a line into the file for each
+// acknowledged one: its time (milliseconds since 1970) and the key. A put that is not acknowledged is not repeated: the
+// next key follows, at the next endpoint. gRPC is written out here, so that nothing of the tested code is used.
 import { openSync, writeSync } from "node:fs";
 import { connect } from "node:http2";
 
@@ -29,12 +29,7 @@ function sessionTo(endpoint) {
 /** etcdserverpb.PutRequest: 1 key, 2 value, both shorter than 128 bytes. */
 function putRequest(key) {
   const value = Buffer.from("v".repeat(100));
-  const fields = [
-    Buffer.from([0x0a, key.length]),
-    Buffer.from(key),
-    Buffer.from([0x12, value.length]),
-    value,
-  ];
+  const fields = [Buffer.from([0x0a, key.length]), Buffer.from(key), Buffer.from([0x12, value.length]), value];
   const message = Buffer.concat(fields);
   const head = Buffer.alloc(headBytes);
   head.writeUInt32BE(message.length, 1);

@@ -1,4 +1,5 @@
-// `etcdctl snapshot save` that is interrupted in any way: no file has the final name, and the next snapshot is complete.
+// `etcdctl snapshot save` that is interrupted in any way: no file has the final name, and the next snapshot is
+// complete.
 import assert from "node:assert/strict";
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
@@ -37,7 +38,12 @@ async function filledServer(t: TestContext, kind: ServerKind): Promise<TestServe
 }
 
 const argsOf = (endpoint: string, path: string): readonly string[] => [
-  ...[...own, "--endpoints", endpoint, "snapshot", "save", path],
+  ...own,
+  "--endpoints",
+  endpoint,
+  "snapshot",
+  "save",
+  path,
 ];
 
 /** The complete file has the final name, and there is nothing else. */

@@ -1,5 +1,5 @@
-// Memory used by clients' snapshots: pages that were read and chunks that were made, until they are freed. It is counted, not measured,
-// with a store that is generated while it is read, so that it may have any size.
+// Memory used by clients' snapshots: pages that were read and chunks that were made, until they are freed. It is
+// counted, not measured, with a store that is generated while it is read, so that it may have any size.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type ClientHttp2Stream, connect } from "node:http2";
@@ -69,8 +69,7 @@ function madeUpStore(storeBytes: number, live: LiveBytes): BackendSnapshot {
       if (bucket !== "key") return;
       for (let revision = 2; (revision - 2) * valueBytes < storeBytes; ) {
         const chunk: BucketEntry[] = [];
-        for (let n = 0; n < pagesOfChunk; n++, revision += recordsOfPage)
-          chunk.push(page(revision));
+        for (let n = 0; n < pagesOfChunk; n++, revision += recordsOfPage) chunk.push(page(revision));
         live.hold(chunk.map(({ value }) => value.buffer));
         yield chunk;
       }
@@ -94,11 +93,7 @@ async function serve(t: TestContext, storeBytes: number, live: LiveBytes): Promi
         yield chunk;
       }
     }
-    return {
-      prepare: () => snapshot.prepare(),
-      chunks: counted,
-      close: () => snapshot.close(),
-    };
+    return { prepare: () => snapshot.prepare(), chunks: counted, close: () => snapshot.close() };
   };
   const server = createGrpcServer({ clock, logger: silent, maxReceiveBytes: 1_000 });
   const member = { storageVersion: "3.7.0", snapshots: { open } };
@@ -144,10 +139,7 @@ test("four snapshots at once use a few megabytes, whether the store is large or 
   const large = await highestOf(t, 96 << 20);
   assert.ok(large <= memoryBytesMax, `${large} bytes were held`);
   // The order of events may double it; the store is four times as large.
-  assert.ok(
-    large <= 2 * small,
-    `${small} bytes were held of the small store, ${large} of the large`,
-  );
+  assert.ok(large <= 2 * small, `${small} bytes were held of the small store, ${large} of the large`);
 });
 
 test("four snapshots that nobody reads use no more than their queues", async (t) => {

@@ -1,5 +1,5 @@
-// Snapshots that clients take: the same file as upstream etcd's, except for the differences below; upstream tools and upstream etcd accept
-// it.
+// Snapshots that clients take: the same file as upstream etcd's, except for the differences below; upstream tools and
+// upstream etcd accept it.
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -21,14 +21,7 @@ import { onBoth, startPair, stopPair } from "../support/pair.ts";
 import { TestServer } from "../support/server.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
-const {
-  CompactionRequest,
-  DeleteRangeRequest,
-  LeaseGrantRequest,
-  PutRequest,
-  RequestOp,
-  TxnRequest,
-} = etcdserverpb;
+const { CompactionRequest, DeleteRangeRequest, LeaseGrantRequest, PutRequest, RequestOp, TxnRequest } = etcdserverpb;
 const { Compact, DeleteRange, Put, Txn } = services["etcdserverpb.KV"];
 const { LeaseGrant } = services["etcdserverpb.Lease"];
 const { HashKV, Snapshot } = services["etcdserverpb.Maintenance"];
@@ -71,8 +64,7 @@ async function statusOf(path: string): Promise<Status> {
 
 async function open(path: string): Promise<BoltFile> {
   const bytes = await readFile(path);
-  const read = (offset: number, length: number) =>
-    Promise.resolve(bytes.subarray(offset, offset + length));
+  const read = (offset: number, length: number) => Promise.resolve(bytes.subarray(offset, offset + length));
   return openBolt({ sizeBytes: bytes.length, read });
 }
 
@@ -130,10 +122,7 @@ test("after the same requests the file is upstream etcd's, and upstream tools re
   assert.equal(subject.status.revision, official.status.revision);
   if (!isSame) return;
   // The hash covers all pairs of all buckets, so it can only be the same if they are.
-  assert.deepEqual(
-    [subject.status.hash, subject.status.totalKey],
-    [official.status.hash, official.status.totalKey],
-  );
+  assert.deepEqual([subject.status.hash, subject.status.totalKey], [official.status.hash, official.status.totalKey]);
 });
 
 async function startOurs(t: TestContext): Promise<TestServer> {
@@ -164,10 +153,7 @@ test("upstream etcd verifies and restores the file, and has the same hash", asyn
   const { exit, stderr } = await runCommand(officialSnapshotTool, args, { env });
   assert.equal(exit, 0, stderr);
   const official = await startOfficialEtcd(t, ["--data-dir", dataDir]);
-  assert.deepEqual(
-    await hashOf(official.clientUrl.replace("http://", "")),
-    await hashOf(server.endpoint),
-  );
+  assert.deepEqual(await hashOf(official.clientUrl.replace("http://", "")), await hashOf(server.endpoint));
 });
 
 test("a file taken during writes is of one revision, and complete up to it", async (t) => {
@@ -181,9 +167,7 @@ test("a file taken during writes is of one revision, and complete up to it", asy
   /** Each transaction puts two pairs in one revision. */
   const writer = async (lane: number): Promise<void> => {
     for (let n = 0; isSaving; n++) {
-      const success = [requestPut(n, `a ${lane}`), requestPut(n, `b ${n % 200}`)].map((op) =>
-        RequestOp.create(op),
-      );
+      const success = [requestPut(n, `a ${lane}`), requestPut(n, `b ${n % 200}`)].map((op) => RequestOp.create(op));
       await client.call(Txn, TxnRequest.create({ success }));
     }
   };

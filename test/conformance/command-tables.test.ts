@@ -1,5 +1,5 @@
-// Compares the commands and flags of upstream etcdctl and etcdutl 3.4 to 3.6 with the tables from which the appliance's programs, their
-// help and their completions are made.
+// Compares the commands and flags of upstream etcdctl and etcdutl 3.4 to 3.6 with the tables from which the appliance's
+// programs, their help and their completions are made.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
@@ -61,10 +61,9 @@ const additional: readonly string[] = [
   "etcdutl export",
   "etcdutl snapshot export",
   "etcdutl help",
-  ...[
-    ...["running-endpoints", "cacert", "cert", "key", "insecure-skip-tls-verify"],
-    ...["user", "password"],
-  ].map((flag) => `etcdutl snapshot restore --${flag}`),
+  ...["running-endpoints", "cacert", "cert", "key", "insecure-skip-tls-verify", "user", "password"].map(
+    (flag) => `etcdutl snapshot restore --${flag}`,
+  ),
 ];
 
 /** From the program to the command; names must be complete. */

@@ -13,7 +13,10 @@ import { type Operation, runSequence } from "./random-sequences.ts";
 
 const scale = Number(process.env.ETCD_DIFFERENTIAL_SCALE ?? 1);
 const path = process.env.ETCD_DIFFERENTIAL_PATH;
-/** Time for the search for the shortest failing sequence, at scale 1. It starts at the first failure, so it cannot change the result. */
+/**
+ * Time for the search for the shortest failing sequence, at scale 1. It starts at the first failure, so it cannot
+ * change the result.
+ */
 const shrinkTimeoutMs = 60_000;
 
 /** Two servers with equal, new data. */
@@ -72,11 +75,7 @@ export async function compareSequences(
   t.diagnostic(`seed ${seed}`);
   const result = await fc.check(
     fc.asyncProperty(operations, (sequence) => bench.run(sequence)),
-    {
-      seed,
-      numRuns: count * scale,
-      ...(path === undefined ? {} : { path }),
-    },
+    { seed, numRuns: count * scale, ...(path === undefined ? {} : { path }) },
   );
   t.diagnostic(`${bench.sequencesRun} sequences`);
   const replay = `TEST_SEED=${result.seed} ETCD_DIFFERENTIAL_PATH=${result.counterexamplePath}`;

@@ -1,4 +1,5 @@
-// Random sequences of operations must get the same responses and events from both servers. A failure shows how to repeat it:
+// Random sequences of operations must get the same responses and events from both servers. A failure shows how to
+// repeat it:
 //
 //     TEST_SEED=<seed> ETCD_DIFFERENTIAL_PATH=<path> npm test -- test/conformance/differential.test.ts
 import { test } from "node:test";
@@ -21,10 +22,7 @@ async function start(): Promise<ComparedPair> {
 
 test("random sequences on keys and leases get the same answers as from upstream etcd", async (t) => {
   if (requireOfficial(t, "etcd") === undefined) return;
-  await compareSequences(t, sequences.withoutWatch, {
-    count: byTier({ gate: 40, full: 1_000 }),
-    start,
-  });
+  await compareSequences(t, sequences.withoutWatch, { count: byTier({ gate: 40, full: 1_000 }), start });
 });
 
 test("random sequences with watchers get the same answers and events as from upstream etcd", async (t) => {

@@ -1,5 +1,5 @@
-// Fixed sequences of gRPC requests, and the responses and watch events of a server. `npm run record` writes those of upstream etcd:
-// a line `> <request>`, then a line `< <response>` for each response.
+// Fixed sequences of gRPC requests, and the responses and watch events of a server. `npm run record` writes those of
+// upstream etcd: a line `> <request>`, then a line `< <response>` for each response.
 import { join } from "node:path";
 import { fc } from "../../src/platform/base/testing/fast-check.ts";
 import type { Answer } from "../support/grpc-client.ts";
@@ -9,7 +9,10 @@ import { runSequence, sequences } from "./random-sequences.ts";
 
 export const grpcRecordingFile = join(import.meta.dirname, "testdata/grpc-3.7.4.txt");
 
-/** Independent of TEST_SEED. A change of the generators, or of fast-check, changes the requests and needs a new recording. */
+/**
+ * Independent of TEST_SEED. A change of the generators, or of fast-check, changes the requests and needs a new
+ * recording.
+ */
 const sample = { seed: 37, numRuns: 18 } as const;
 
 /** Every header of a single member with default addresses. Any other header stays as it is. */

@@ -50,10 +50,7 @@ async function startOfficial(t: TestContext): Promise<Official | undefined> {
   const { clientUrl } = await startOfficialEtcd(t);
   return {
     post: async (path, body) => {
-      const response = await fetch(`${clientUrl}/v3/${path}`, {
-        method: "POST",
-        body: JSON.stringify(body),
-      });
+      const response = await fetch(`${clientUrl}/v3/${path}`, { method: "POST", body: JSON.stringify(body) });
       const answer = await response.json();
       assert.ok(response.ok, JSON.stringify(answer));
       return answer;
@@ -79,9 +76,7 @@ function toRequest(operation: Operation): object {
   }
   const { delete: key, end } = operation;
   const fields = { key: base64(key) };
-  return {
-    request_delete_range: end === undefined ? fields : { ...fields, range_end: base64(end) },
-  };
+  return { request_delete_range: end === undefined ? fields : { ...fields, range_end: base64(end) } };
 }
 
 function applyTo(store: Store, operations: readonly Operation[]): void {
@@ -114,10 +109,7 @@ test("HashKV equals upstream etcd's at every revision, before and after compacti
   const official = await startOfficial(t);
   if (official === undefined) return;
   await official.post("lease/grant", { ID: leaseId, TTL: 3600 });
-  const store = await openStore({
-    backend: await createMemoryBackend(),
-    clock: new EagerClock(),
-  });
+  const store = await openStore({ backend: await createMemoryBackend(), clock: new EagerClock() });
   for (const operations of transactions) {
     await official.post("kv/txn", { success: operations.map(toRequest) });
     applyTo(store, operations);

@@ -33,8 +33,14 @@ const knownDifferences: readonly KnownDifference[] = [
     hide: (answer) =>
       without(
         answer,
-        ...["version", "dbSize", "dbSizeInUse", "raftIndex", "raftAppliedIndex"],
-        ...["dbSizeQuota", "downgradeInfo", "storageVersion"],
+        "version",
+        "dbSize",
+        "dbSizeInUse",
+        "raftIndex",
+        "raftAppliedIndex",
+        "dbSizeQuota",
+        "downgradeInfo",
+        "storageVersion",
       ),
   },
   {
@@ -53,10 +59,7 @@ const knownDifferences: readonly KnownDifference[] = [
     what: "remaining seconds and the order of keys",
     reason:
       "The two are asked a moment apart, perhaps across a full second; keys come in the random order of a Go map.",
-    hide: (answer) => ({
-      ...without(answer, Number(answer.TTL) > 0 ? "TTL" : ""),
-      keys: sorted(answer.keys),
-    }),
+    hide: (answer) => ({ ...without(answer, Number(answer.TTL) > 0 ? "TTL" : ""), keys: sorted(answer.keys) }),
   },
   {
     rpc: "/etcdserverpb.KV/Range",

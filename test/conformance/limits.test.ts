@@ -44,8 +44,7 @@ withLockstep("transactions are refused from the same number of operations on", a
     Array.from({ length: count }, (_, n) =>
       RequestOp.create({ requestPut: PutRequest.create({ key: Buffer.from(prefix + n) }) }),
     );
-  const txn = (fields: Partial<etcdserverpb.TxnRequest>) =>
-    lockstep.call(KV.Txn, TxnRequest.create(fields));
+  const txn = (fields: Partial<etcdserverpb.TxnRequest>) => lockstep.call(KV.Txn, TxnRequest.create(fields));
   const nested = (fields: Partial<etcdserverpb.TxnRequest>) =>
     RequestOp.create({ requestTxn: TxnRequest.create(fields) });
   await txn({ success: puts(128, "a") });
@@ -54,48 +53,40 @@ withLockstep("transactions are refused from the same number of operations on", a
   await txn({ success: [...puts(63, "a"), nested({ success: puts(64, "b") })] });
   await txn({ success: [...puts(63, "a"), nested({ success: puts(65, "b") })] });
   await txn({ success: [RequestOp.create()] });
-  const compare = Array.from({ length: 129 }, () =>
-    etcdserverpb.Compare.create({ key: Buffer.from("a") }),
-  );
+  const compare = Array.from({ length: 129 }, () => etcdserverpb.Compare.create({ key: Buffer.from("a") }));
   await txn({ compare });
 });
 
-withLockstep(
-  "ranges of thousands of keys are limited, sorted and counted alike",
-  async (lockstep) => {
-    for (let batch = 0; batch < 40; batch++) {
-      const success = Array.from({ length: 128 }, (_, n) => {
-        const key = Buffer.from(`key-${(batch * 128 + n) % 4_000}`);
-        return RequestOp.create({ requestPut: PutRequest.create({ key, value: key }) });
-      });
-      await lockstep.call(KV.Txn, TxnRequest.create({ success }));
-    }
-    const { SortOrder, SortTarget } = etcdserverpb;
-    const ranges: Partial<etcdserverpb.RangeRequest>[] = [
-      {},
-      { limit: 1n },
-      { limit: 2_500n },
-      { limit: 4_000n },
-      { limit: 3_999n, keysOnly: true },
-      { countOnly: true },
-      { countOnly: true, limit: 10n },
-      { sortOrder: SortOrder.DESCEND },
-      { sortOrder: SortOrder.DESCEND, limit: 3n },
-      // Values are unique here, so that their order does not depend on the sort algorithm.
-      { sortOrder: SortOrder.DESCEND, sortTarget: SortTarget.VALUE, limit: 100n },
-      { minModRevision: 20n, maxModRevision: 30n },
-      { maxCreateRevision: 3n, revision: 10n },
-      { revision: 20n, limit: 2_100n },
-    ];
-    for (const range of ranges) {
-      await lockstep.call(KV.Range, RangeRequest.create({ ...everything, ...range }));
-    }
-    await lockstep.call(
-      KV.DeleteRange,
-      etcdserverpb.DeleteRangeRequest.create({ ...everything, prevKv: true }),
-    );
-  },
-);
+withLockstep("ranges of thousands of keys are limited, sorted and counted alike", async (lockstep) => {
+  for (let batch = 0; batch < 40; batch++) {
+    const success = Array.from({ length: 128 }, (_, n) => {
+      const key = Buffer.from(`key-${(batch * 128 + n) % 4_000}`);
+      return RequestOp.create({ requestPut: PutRequest.create({ key, value: key }) });
+    });
+    await lockstep.call(KV.Txn, TxnRequest.create({ success }));
+  }
+  const { SortOrder, SortTarget } = etcdserverpb;
+  const ranges: Partial<etcdserverpb.RangeRequest>[] = [
+    {},
+    { limit: 1n },
+    { limit: 2_500n },
+    { limit: 4_000n },
+    { limit: 3_999n, keysOnly: true },
+    { countOnly: true },
+    { countOnly: true, limit: 10n },
+    { sortOrder: SortOrder.DESCEND },
+    { sortOrder: SortOrder.DESCEND, limit: 3n },
+    // Values are unique here, so that their order does not depend on the sort algorithm.
+    { sortOrder: SortOrder.DESCEND, sortTarget: SortTarget.VALUE, limit: 100n },
+    { minModRevision: 20n, maxModRevision: 30n },
+    { maxCreateRevision: 3n, revision: 10n },
+    { revision: 20n, limit: 2_100n },
+  ];
+  for (const range of ranges) {
+    await lockstep.call(KV.Range, RangeRequest.create({ ...everything, ...range }));
+  }
+  await lockstep.call(KV.DeleteRange, etcdserverpb.DeleteRangeRequest.create({ ...everything, prevKv: true }));
+});
 
 interface WatchedStream {
   readonly fragment: boolean;
@@ -109,11 +100,7 @@ async function watchNow(
   { fragment, events }: WatchedStream,
 ): Promise<{ readonly responses: Promise<PlainMessage[]> }> {
   const stream = client.stream(Watch);
-  const createRequest = etcdserverpb.WatchCreateRequest.create({
-    ...everything,
-    prevKv: true,
-    fragment,
-  });
+  const createRequest = etcdserverpb.WatchCreateRequest.create({ ...everything, prevKv: true, fragment });
   stream.send(WatchRequest.create({ createRequest }));
   await stream.next();
   const collect = async (): Promise<PlainMessage[]> => {
@@ -142,37 +129,26 @@ withLockstep("large watch responses are split into the same fragments", async (l
   for (const letter of ["x", "y"]) {
     const success = ["a", "b", "c"].map((name) =>
       RequestOp.create({
-        requestPut: PutRequest.create({
-          key: Buffer.from(name),
-          value: Buffer.alloc(500_000, letter),
-        }),
+        requestPut: PutRequest.create({ key: Buffer.from(name), value: Buffer.alloc(500_000, letter) }),
       }),
     );
     await lockstep.call(KV.Txn, TxnRequest.create({ success }));
   }
-  const [subject, official, subjectWhole, officialWhole] = await Promise.all(
-    watches.map(({ responses }) => responses),
-  );
+  const [subject, official, subjectWhole, officialWhole] = await Promise.all(watches.map(({ responses }) => responses));
   assert.ok(official?.some((response) => response.fragment === true));
   assert.deepEqual(subject, official);
   assert.deepEqual(subjectWhole, officialWhole);
 });
 
-withLockstep(
-  "methods and services that do not exist are named in the refusal",
-  async (lockstep) => {
-    const unknownPaths = [
-      "/etcdserverpb.KV/Nonsense",
-      "/etcdserverpb.Nonsense/Range",
-      "/nonsense.KV/Range",
-      "/etcdserverpb.KV/",
-    ];
-    for (const path of unknownPaths) {
-      const method: MethodDescriptor<etcdserverpb.RangeRequest, etcdserverpb.RangeResponse> = {
-        ...KV.Range,
-        path,
-      };
-      await lockstep.call(method, RangeRequest.create({ key: Buffer.from("k") }));
-    }
-  },
-);
+withLockstep("methods and services that do not exist are named in the refusal", async (lockstep) => {
+  const unknownPaths = [
+    "/etcdserverpb.KV/Nonsense",
+    "/etcdserverpb.Nonsense/Range",
+    "/nonsense.KV/Range",
+    "/etcdserverpb.KV/",
+  ];
+  for (const path of unknownPaths) {
+    const method: MethodDescriptor<etcdserverpb.RangeRequest, etcdserverpb.RangeResponse> = { ...KV.Range, path };
+    await lockstep.call(method, RangeRequest.create({ key: Buffer.from("k") }));
+  }
+});

@@ -13,10 +13,7 @@ const Election = services["v3electionpb.Election"];
 const Lease = services["etcdserverpb.Lease"];
 const KV = services["etcdserverpb.KV"];
 
-const everything = etcdserverpb.RangeRequest.create({
-  key: Buffer.from([0]),
-  rangeEnd: Buffer.from([0]),
-});
+const everything = etcdserverpb.RangeRequest.create({ key: Buffer.from([0]), rangeEnd: Buffer.from([0]) });
 
 async function withLockstep(
   t: Parameters<typeof requireOfficial>[0],
@@ -33,7 +30,8 @@ async function withLockstep(
     await lockstep.call(Lease.LeaseGrant, grant);
   }
   await body(lockstep);
-  // Upstream's services renew the lease of a call in the background, or not if the call is over sooner. Leases are listed by their end.
+  // Upstream's services renew the lease of a call in the background, or not if the call is over sooner. Leases are
+  // listed by their end.
   for (const id of leases) {
     await lockstep.keepAlive(etcdserverpb.LeaseKeepAliveRequest.create({ id }));
   }
@@ -59,8 +57,7 @@ function keyOf(answer: Answer): Buffer {
 test("the Lock service gives a lock to one client at a time", (t) =>
   withLockstep(t, async (lockstep) => {
     const name = Buffer.from("lock");
-    const lock = (lease: bigint) =>
-      lockstep.call(Lock.Lock, v3lockpb.LockRequest.create({ name, lease }));
+    const lock = (lease: bigint) => lockstep.call(Lock.Lock, v3lockpb.LockRequest.create({ name, lease }));
     const first = await lock(1n);
     await lock(1n);
     const second = lock(0xabcdefn);
@@ -86,10 +83,7 @@ test("the Lock service creates its own session if no lease is given", async (t) 
     const key = keyOf(await client.call(Lock.Lock, request));
     // The key ends with the lease's ID, which the server chooses.
     const id = BigInt(`0x${/^own\/([0-9a-f]+)$/.exec(key.toString())?.[1]}`);
-    const info = await client.call(
-      Lease.LeaseTimeToLive,
-      etcdserverpb.LeaseTimeToLiveRequest.create({ id }),
-    );
+    const info = await client.call(Lease.LeaseTimeToLive, etcdserverpb.LeaseTimeToLiveRequest.create({ id }));
     assert.ok("message" in info);
     assert.equal(info.message.grantedTTL, "60");
   }
@@ -99,12 +93,8 @@ test("the Election service elects, proclaims and resigns in turn", (t) =>
   withLockstep(t, async (lockstep) => {
     const name = Buffer.from("race");
     const campaign = (lease: bigint, value: string) =>
-      lockstep.call(
-        Election.Campaign,
-        v3electionpb.CampaignRequest.create({ name, lease, value: Buffer.from(value) }),
-      );
-    const leaderNow = () =>
-      lockstep.call(Election.Leader, v3electionpb.LeaderRequest.create({ name }));
+      lockstep.call(Election.Campaign, v3electionpb.CampaignRequest.create({ name, lease, value: Buffer.from(value) }));
+    const leaderNow = () => lockstep.call(Election.Leader, v3electionpb.LeaderRequest.create({ name }));
     const leaderKey = async () => {
       const answer = await leaderNow();
       assert.ok("message" in answer);
@@ -125,10 +115,7 @@ test("the Election service elects, proclaims and resigns in turn", (t) =>
     await untilKeys(lockstep, 2);
     await leaderNow();
     const proclaim = (fields: Partial<v3electionpb.ProclaimRequest>) =>
-      lockstep.call(
-        Election.Proclaim,
-        v3electionpb.ProclaimRequest.create({ value: Buffer.from("said"), ...fields }),
-      );
+      lockstep.call(Election.Proclaim, v3electionpb.ProclaimRequest.create({ value: Buffer.from("said"), ...fields }));
     await proclaim({ leader });
     await leaderNow();
     await proclaim({});

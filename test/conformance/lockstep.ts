@@ -20,11 +20,14 @@ export interface Compared {
   readonly subject: { readonly endpoint: string };
   readonly official: { readonly endpoint: string };
   /**
-   * The subject's keys have a prefix in its store. That changes hashes. And a deletion without an end gets one, with which upstream etcd
-   * refuses to change the same key twice in a transaction; without an end it does not notice.
+   * The subject's keys have a prefix in its store. That changes hashes. And a deletion without an end gets one, with
+   * which upstream etcd refuses to change the same key twice in a transaction; without an end it does not notice.
    */
   readonly isNamespaced?: boolean;
-  /** An upstream proxy turns the codes of most errors into "unknown", and answers serializable reads from an outdated cache. */
+  /**
+   * An upstream proxy turns the codes of most errors into "unknown", and answers serializable reads from an outdated
+   * cache.
+   */
   readonly isOfficialProxied?: boolean;
 }
 
@@ -87,20 +90,14 @@ export class Lockstep {
     const leases = await this.call(Lease.LeaseLeases, etcdserverpb.LeaseLeasesRequest.create());
     if ("message" in leases && Array.isArray(leases.message.leases)) {
       for (const { ID } of leases.message.leases as PlainMessage[]) {
-        await this.call(
-          Lease.LeaseRevoke,
-          etcdserverpb.LeaseRevokeRequest.create({ id: BigInt(String(ID)) }),
-        );
+        await this.call(Lease.LeaseRevoke, etcdserverpb.LeaseRevokeRequest.create({ id: BigInt(String(ID)) }));
       }
     }
     this.#journal = [];
   }
 
   /** @throws {assert.AssertionError} If the answers differ. */
-  async call<Request, Response>(
-    method: MethodDescriptor<Request, Response>,
-    request: Request,
-  ): Promise<Answer> {
+  async call<Request, Response>(method: MethodDescriptor<Request, Response>, request: Request): Promise<Answer> {
     this.note(method.name, plainOf(method.request, request));
     const responses = await Promise.all(this.clients.map((client) => client.call(method, request)));
     return this.compare(method.path, responses);
@@ -143,18 +140,15 @@ export class Lockstep {
   }
 
   /**
-   * Upstream etcd's hash includes compacted data until it is removed and committed, if no key lives at that revision, so this must be done
-   * first. A physical compaction of the same revision is refused, but only after the previous one has finished; a defragmentation would not
-   * wait for one that has not started yet.
+   * Upstream etcd's hash includes compacted data until it is removed and committed, if no key lives at that revision,
+   * so this must be done first. A physical compaction of the same revision is refused, but only after the previous one
+   * has finished; a defragmentation would not wait for one that has not started yet.
    */
   async hash(request: etcdserverpb.HashKVRequest): Promise<void> {
     if (this.#isNamespaced) return;
     if (this.#isRemovalPending) {
       const revision = BigInt(this.world.compacted);
-      await this.call(
-        KV.Compact,
-        etcdserverpb.CompactionRequest.create({ revision, physical: true }),
-      );
+      await this.call(KV.Compact, etcdserverpb.CompactionRequest.create({ revision, physical: true }));
       this.#isRemovalPending = false;
     }
     await this.call(Maintenance.HashKV, request);

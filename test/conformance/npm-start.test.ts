@@ -34,10 +34,16 @@ test("npm start in a copy of the repository serves the given ports", async (t) =
   const endpoint = `127.0.0.1:${await reservePort()}`;
   const peerUrl = `http://127.0.0.1:${await reservePort()}`;
   const flags = [
-    ...["--listen-client-urls", `http://${endpoint}`],
-    ...["--advertise-client-urls", `http://${endpoint}`],
-    ...["--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", peerUrl],
-    ...["--initial-cluster", `default=${peerUrl}`],
+    "--listen-client-urls",
+    `http://${endpoint}`,
+    "--advertise-client-urls",
+    `http://${endpoint}`,
+    "--listen-peer-urls",
+    peerUrl,
+    "--initial-advertise-peer-urls",
+    peerUrl,
+    "--initial-cluster",
+    `default=${peerUrl}`,
   ];
   // In its own process group, as npm does not pass signals on.
   const npm = spawn("npm", ["start", "--", ...flags], { cwd: copy, detached: true });

@@ -1,5 +1,5 @@
-// Raft and the transport with an upstream member: a cluster of two, whose other member is only src/raft and src/server/peer. Neither can commit
-// anything alone.
+// Raft and the transport with an upstream member: a cluster of two, whose other member is only src/raft and
+// src/server/peer. Neither can commit anything alone.
 // @weight core
 // @mixed-versions
 
@@ -14,13 +14,7 @@ import { etcdserverpb } from "../../src/wire/protobuf/index.ts";
 import { BareMember, type BareMemberOptions, bareMinor } from "../support/bare-member.ts";
 import { eventually } from "../support/cluster/eventually.ts";
 import { runCommand } from "../support/command.ts";
-import {
-  officialEtcd,
-  officialEtcdctl,
-  officialMinor,
-  officialVersion,
-  requireOfficial,
-} from "../support/official.ts";
+import { officialEtcd, officialEtcdctl, officialMinor, officialVersion, requireOfficial } from "../support/official.ts";
 
 const token = "two-of-a-kind";
 
@@ -60,10 +54,24 @@ class Pair {
     const peerUrl = this.#urls.get("official")!;
     const cluster = [...this.#urls].map(([name, url]) => `${name}=${url}`).join(",");
     const args = [
-      ...["--name", "official", "--data-dir", dataDir, "--initial-cluster-token", token],
-      ...["--listen-client-urls", this.#clientUrl, "--advertise-client-urls", this.#clientUrl],
-      ...["--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", peerUrl],
-      ...["--initial-cluster", cluster, "--logger=zap", ...extraArgs],
+      "--name",
+      "official",
+      "--data-dir",
+      dataDir,
+      "--initial-cluster-token",
+      token,
+      "--listen-client-urls",
+      this.#clientUrl,
+      "--advertise-client-urls",
+      this.#clientUrl,
+      "--listen-peer-urls",
+      peerUrl,
+      "--initial-advertise-peer-urls",
+      peerUrl,
+      "--initial-cluster",
+      cluster,
+      "--logger=zap",
+      ...extraArgs,
     ];
     const official = new Official(spawn(officialEtcd, args, { stdio: "ignore" }));
     this.#t.after(async () => {
@@ -82,9 +90,7 @@ class Pair {
   /** etcdctl, connected to the upstream member. */
   async ctl(...words: string[]): Promise<string> {
     const args = ["--endpoints", this.#clientUrl, ...words];
-    const { stdout, stderr, exit } = await runCommand(officialEtcdctl, args, {
-      env: { ETCDCTL_API: "3" },
-    });
+    const { stdout, stderr, exit } = await runCommand(officialEtcdctl, args, { env: { ETCDCTL_API: "3" } });
     assert.equal(exit, 0, stderr);
     return stdout;
   }
@@ -112,11 +118,15 @@ class Official {
 /** A member that campaigns long after the other one has. */
 const follows = { electionTicks: 100 };
 const officialFollows = [
-  ...["--heartbeat-interval=100", "--election-timeout=5000"],
+  "--heartbeat-interval=100",
+  "--election-timeout=5000",
   "--initial-election-tick-advance=false",
 ];
 
-/** A condition for `until`, which asks after every message. To search all entries each time would delay the member's heartbeats. */
+/**
+ * A condition for `until`, which asks after every message. To search all entries each time would delay the member's
+ * heartbeats.
+ */
 function hasApplied({ applied }: BareMember, text: string): () => boolean {
   let next = 0;
   return () => {
@@ -170,19 +180,12 @@ test("an upstream member answers this member's queries", async (t) => {
   const lease = await queries.leaseTimeToLive(official, { leaseId, keys: true });
   assert.deepEqual([lease.grantedTtl, lease.keys.map(String)], [60n, ["leased"]]);
   const none = { leaseId: 1n, keys: false };
-  assert.deepEqual(await queries.leaseTimeToLive(official, none), {
-    ttl: -1n,
-    grantedTtl: 0n,
-    keys: [],
-  });
+  assert.deepEqual(await queries.leaseTimeToLive(official, none), { ttl: -1n, grantedTtl: 0n, keys: [] });
   await assert.rejects(queries.renewLease(official, 1n), { kind: "LeaseNotFound" });
   await assert.rejects(queries.promote(official, 1n), { kind: "MemberNotFound" });
   await assert.rejects(queries.promote(official, official), { kind: "MemberNotLearner" });
   const { hash, revision, compactRevision } = await queries.hashKv(official, 2);
-  assert.ok(
-    hash > 0 && revision === 2 && compactRevision <= 0,
-    `${hash} ${revision} ${compactRevision}`,
-  );
+  assert.ok(hash > 0 && revision === 2 && compactRevision <= 0, `${hash} ${revision} ${compactRevision}`);
   await assert.rejects(queries.hashKv(official, 99), { kind: "FutureRev" });
 });
 
@@ -190,10 +193,7 @@ test("an upstream member answers this member's queries", async (t) => {
 const catchUpEntries = 5_000;
 
 function putRequest(id: number, value: string): Buffer {
-  const put = etcdserverpb.PutRequest.create({
-    key: Buffer.from("key"),
-    value: Buffer.from(value),
-  });
+  const put = etcdserverpb.PutRequest.create({ key: Buffer.from("key"), value: Buffer.from(value) });
   const { InternalRaftRequest } = etcdserverpb;
   return InternalRaftRequest.encode(InternalRaftRequest.create({ id: BigInt(id), put }));
 }

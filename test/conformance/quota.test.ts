@@ -1,6 +1,6 @@
-// Goal: a full key space refuses only what would make it grow, reports this everywhere, and is writable again after a compaction and a
-// disarm, without a defragmentation. Method: a member with a small quota, filled by overwriting one key; upstream etcd's responses for the
-// refusals, its own program for the alarm.
+// Goal: a full key space refuses only what would make it grow, reports this everywhere, and is writable again after a
+// compaction and a disarm, without a defragmentation. Method: a member with a small quota, filled by overwriting one
+// key; upstream etcd's responses for the refusals, its own program for the alarm.
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";

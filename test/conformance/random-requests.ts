@@ -1,5 +1,5 @@
-// Random requests for few keys, so that they interact. Revisions are relative to that of the servers when the request is sent: an arbitrary
-// returns a function of the world, not a message.
+// Random requests for few keys, so that they interact. Revisions are relative to that of the servers when the request
+// is sent: an arbitrary returns a function of the world, not a message.
 import { fc } from "../../src/platform/base/testing/fast-check.ts";
 import { etcdserverpb } from "../../src/wire/protobuf/index.ts";
 
@@ -26,10 +26,7 @@ const key = fc.oneof(
 const rangeEnd = fc.oneof(
   { weight: 4, arbitrary: fc.constant(Buffer.alloc(0)) },
   { weight: 2, arbitrary: fc.constant(bytes("\0")) },
-  {
-    weight: 5,
-    arbitrary: fc.constantFrom(...keys, bytes("b\0"), bytes("z"), bytes("\xff\xff\xff")),
-  },
+  { weight: 5, arbitrary: fc.constantFrom(...keys, bytes("b\0"), bytes("z"), bytes("\xff\xff\xff")) },
 );
 
 const value = fc.constantFrom("", "1", "2", "two words", "\0\xff\0").map(bytes);
@@ -59,10 +56,7 @@ const readRevision = fc.oneof(
   { weight: 1, arbitrary: fc.constant<Build<bigint>>(() => -1n) },
 );
 
-const filterRevision = fc.oneof(
-  { weight: 5, arbitrary: now },
-  { weight: 1, arbitrary: nearCurrent },
-);
+const filterRevision = fc.oneof({ weight: 5, arbitrary: now }, { weight: 1, arbitrary: nearCurrent });
 
 export const range: fc.Arbitrary<Build<etcdserverpb.RangeRequest>> = fc
   .record({
@@ -152,51 +146,31 @@ const compare: fc.Arbitrary<Build<etcdserverpb.Compare>> = fc
 function requestOpOf(levels: number): fc.Arbitrary<Build<etcdserverpb.RequestOp>> {
   const { RequestOp } = etcdserverpb;
   const flat = [
-    {
-      weight: 5,
-      arbitrary: put.map(
-        (build) => (world: World) => RequestOp.create({ requestPut: build(world) }),
-      ),
-    },
-    {
-      weight: 4,
-      arbitrary: range.map(
-        (build) => (world: World) => RequestOp.create({ requestRange: build(world) }),
-      ),
-    },
+    { weight: 5, arbitrary: put.map((build) => (world: World) => RequestOp.create({ requestPut: build(world) })) },
+    { weight: 4, arbitrary: range.map((build) => (world: World) => RequestOp.create({ requestRange: build(world) })) },
     {
       weight: 3,
-      arbitrary: deleteRange.map(
-        (build) => (world: World) => RequestOp.create({ requestDeleteRange: build(world) }),
-      ),
+      arbitrary: deleteRange.map((build) => (world: World) => RequestOp.create({ requestDeleteRange: build(world) })),
     },
   ];
   if (levels === 0) return fc.oneof(...flat);
   return fc.oneof(...flat, {
     weight: 2,
-    arbitrary: txnOf(levels - 1).map(
-      (build) => (world: World) => RequestOp.create({ requestTxn: build(world) }),
-    ),
+    arbitrary: txnOf(levels - 1).map((build) => (world: World) => RequestOp.create({ requestTxn: build(world) })),
   });
 }
 
 function txnOf(levels: number): fc.Arbitrary<Build<etcdserverpb.TxnRequest>> {
   const operations = fc.array(requestOpOf(levels), { maxLength: 3 });
-  return fc
-    .record({
-      compare: fc.array(compare, { maxLength: 2 }),
-      success: operations,
-      failure: operations,
-    })
-    .map(
-      ({ compare, success, failure }) =>
-        (world) =>
-          etcdserverpb.TxnRequest.create({
-            compare: compare.map((build) => build(world)),
-            success: success.map((build) => build(world)),
-            failure: failure.map((build) => build(world)),
-          }),
-    );
+  return fc.record({ compare: fc.array(compare, { maxLength: 2 }), success: operations, failure: operations }).map(
+    ({ compare, success, failure }) =>
+      (world) =>
+        etcdserverpb.TxnRequest.create({
+          compare: compare.map((build) => build(world)),
+          success: success.map((build) => build(world)),
+          failure: failure.map((build) => build(world)),
+        }),
+  );
 }
 
 /** Every operation of a transaction, including nested ones. */
@@ -267,9 +241,7 @@ export const hashKv = nearCurrent.map(
   (revision): Build<etcdserverpb.HashKVRequest> =>
     (world) => {
       const asked = revision(world);
-      return etcdserverpb.HashKVRequest.create({
-        revision: asked === BigInt(world.compacted) ? 0n : asked,
-      });
+      return etcdserverpb.HashKVRequest.create({ revision: asked === BigInt(world.compacted) ? 0n : asked });
     },
 );
 

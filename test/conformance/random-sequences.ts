@@ -26,14 +26,11 @@ function unary<Request, Response>(
   });
 }
 
-const compact: fc.Arbitrary<Operation> = random.compaction.map(
-  (build) =>
-    async ({ lockstep, watches }) => {
-      // Otherwise, history that watchers still need might be compacted or not.
-      await watches?.settle();
-      await lockstep.compact(build(lockstep.world));
-    },
-);
+const compact: fc.Arbitrary<Operation> = random.compaction.map((build) => async ({ lockstep, watches }) => {
+  // Otherwise, history that watchers still need might be compacted or not.
+  await watches?.settle();
+  await lockstep.compact(build(lockstep.world));
+});
 
 const range: fc.Arbitrary<Operation> = random.range.map((build) => async ({ lockstep }) => {
   await lockstep.range(build(lockstep.world));
@@ -43,12 +40,9 @@ const txn: fc.Arbitrary<Operation> = random.txn.map((build) => async ({ lockstep
   await lockstep.txn(build(lockstep.world));
 });
 
-const keepAlive: fc.Arbitrary<Operation> = random.leaseKeepAlive.map(
-  (build) =>
-    async ({ lockstep }) => {
-      await lockstep.keepAlive(build(lockstep.world));
-    },
-);
+const keepAlive: fc.Arbitrary<Operation> = random.leaseKeepAlive.map((build) => async ({ lockstep }) => {
+  await lockstep.keepAlive(build(lockstep.world));
+});
 
 const hash: fc.Arbitrary<Operation> = random.hashKv.map((build) => async ({ lockstep }) => {
   await lockstep.hash(build(lockstep.world));
@@ -118,10 +112,7 @@ export const sequences = {
 } as const;
 
 /** @throws {assert.AssertionError} At the first difference. */
-export async function runSequence(
-  lockstep: Lockstep,
-  operations: readonly Operation[],
-): Promise<void> {
+export async function runSequence(lockstep: Lockstep, operations: readonly Operation[]): Promise<void> {
   await lockstep.reset();
   const run: Run = { lockstep, watches: undefined };
   try {

@@ -1,6 +1,6 @@
-// Goal: RangeStream returns what Range does, in parts. Method: the messages are merged as clients do it, by decoding their bytes as one,
-// and compared with the response of Range. If upstream etcd has RangeStream, from 3.7 on, both servers get the same requests and must
-// respond alike.
+// Goal: RangeStream returns what Range does, in parts. Method: the messages are merged as clients do it, by decoding
+// their bytes as one, and compared with the response of Range. If upstream etcd has RangeStream, from 3.7 on, both
+// servers get the same requests and must respond alike.
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { type TestContext, test } from "node:test";
@@ -78,27 +78,21 @@ async function streamed(client: EtcdClient, fields: Partial<etcdserverpb.RangeRe
 
 async function said(client: EtcdClient): Promise<Record<string, unknown>> {
   const answers: Record<string, unknown> = {};
-  for (const [name, fields] of Object.entries(asked))
-    answers[name] = await streamed(client, fields);
+  for (const [name, fields] of Object.entries(asked)) answers[name] = await streamed(client, fields);
   return answers;
 }
 
 test("a streamed range is the response of Range in parts, and refused alike", async (t) => {
   const client = await startFilled(t, "ours");
   const ours = await said(client);
-  assert.deepEqual(ours.descending, {
-    code: 12,
-    details: "RangeStream does not support custom sort orders",
-  });
+  assert.deepEqual(ours.descending, { code: 12, details: "RangeStream does not support custom sort orders" });
   if (officialMinor() < 7) return;
   assert.deepEqual(ours, await said(await startFilled(t, "official")));
 });
 
 test("a compaction meanwhile removes nothing from the list", async (t) => {
   const client = await startFilled(t, "ours");
-  const streams = Array.from({ length: 8 }, () =>
-    client.collect(RangeStream, RangeRequest.create(list)),
-  );
+  const streams = Array.from({ length: 8 }, () => client.collect(RangeStream, RangeRequest.create(list)));
   const key = Buffer.from("list/00000");
   const { header } = await client.ask(Put, PutRequest.create({ key }));
   await client.ask(Compact, CompactionRequest.create({ revision: BigInt(header!.revision) }));
@@ -112,8 +106,7 @@ test("a compaction meanwhile removes nothing from the list", async (t) => {
 test("etcdctl get --stream prints the same as get, in every format", async (t) => {
   const server = await TestServer.start("ours");
   t.after(() => server.stop());
-  const run = (...words: string[]) =>
-    etcdctlOf.ours(["--endpoints", server.endpoint, ...words], {});
+  const run = (...words: string[]) => etcdctlOf.ours(["--endpoints", server.endpoint, ...words], {});
   for (let n = 0; n < 5; n++) await run("put", `list/${n}`, "v".repeat(n * 100_000));
   const forms = ["simple", "simple --print-value-only", "simple --text-json", "json", "fields"];
   const requests = ["list/ --prefix", "list/ --prefix --limit=2", "list/3", "none", "list/ list/2"];
@@ -123,14 +116,7 @@ test("etcdctl get --stream prints the same as get, in every format", async (t) =
       assert.deepEqual(await run(...words, "--stream"), await run(...words), words.join(" "));
     }
   }
-  const sorted = await run(
-    "get",
-    "list/",
-    "--prefix",
-    "--sort-by=VALUE",
-    "--order=ASCEND",
-    "--stream",
-  );
+  const sorted = await run("get", "list/", "--prefix", "--sort-by=VALUE", "--order=ASCEND", "--stream");
   assert.equal(sorted.exit, 1);
   assert.match(sorted.stderr, /RangeStream does not support custom sort orders/);
 });

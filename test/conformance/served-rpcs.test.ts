@@ -1,5 +1,5 @@
-// Goal: docs/compatibility.md is right about every RPC. Method: each is called on a running member; exactly those that the page does not
-// call "works" must respond with Unimplemented.
+// Goal: docs/compatibility.md is right about every RPC. Method: each is called on a running member; exactly those that
+// the page does not call "works" must respond with Unimplemented.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { after, before, test } from "node:test";

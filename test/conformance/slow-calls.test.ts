@@ -1,4 +1,5 @@
-// Goal: the configured limit for slow calls is used. Method: limits below and above the duration of a put, and the server's log.
+// Goal: the configured limit for slow calls is used. Method: limits below and above the duration of a put, and the
+// server's log.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";

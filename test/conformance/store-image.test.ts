@@ -55,10 +55,7 @@ class Official {
 
   /** Numbers are small enough to be parsed as such, except for those requested as text. */
   async post(path: string, body: object): Promise<Record<string, string>> {
-    const response = await fetch(`${this.#etcd.clientUrl}/v3/${path}`, {
-      method: "POST",
-      body: JSON.stringify(body),
-    });
+    const response = await fetch(`${this.#etcd.clientUrl}/v3/${path}`, { method: "POST", body: JSON.stringify(body) });
     assert.ok(response.ok, path);
     return (await response.json()) as Record<string, string>;
   }
@@ -77,20 +74,14 @@ class Official {
 
 const base64 = (text: string): string => Buffer.from(text).toString("base64");
 
-async function startOfficial(
-  t: TestContext,
-  extraArgs: readonly string[] = [],
-): Promise<Official | undefined> {
+async function startOfficial(t: TestContext, extraArgs: readonly string[] = []): Promise<Official | undefined> {
   const etcdctl = requireOfficial(t, "etcdctl");
   if (requireOfficial(t, "etcd") === undefined || etcdctl === undefined) return undefined;
   return new Official(await startOfficialEtcd(t, extraArgs), etcdctl);
 }
 
 /** Overwrites, deletions, leases, a compaction, an alarm. Returns what the leases have. */
-async function fillOfficial(
-  official: Official,
-  random: SeededRandom,
-): Promise<ReadonlyMap<bigint, string[]>> {
+async function fillOfficial(official: Official, random: SeededRandom): Promise<ReadonlyMap<bigint, string[]>> {
   const leases = [11n, 0x7fff_ffff_ffff_ffffn];
   for (const id of leases) await official.post("lease/grant", { ID: String(id), TTL: "600" });
   const leaseOf = new Map<string, bigint>();
@@ -106,11 +97,12 @@ async function fillOfficial(
     leaseOf.set(key, lease);
   }
   await official.ctl("compact", "300");
-  const { member_id: memberID = "" } = (await official.post("maintenance/status", {}))
-    .header as unknown as Record<string, string>;
+  const { member_id: memberID = "" } = (await official.post("maintenance/status", {})).header as unknown as Record<
+    string,
+    string
+  >;
   await official.post("maintenance/alarm", { action: "ACTIVATE", memberID, alarm: "NOSPACE" });
-  const keysOf = (id: bigint): string[] =>
-    [...leaseOf].filter(([, lease]) => lease === id).map(([key]) => key);
+  const keysOf = (id: bigint): string[] => [...leaseOf].filter(([, lease]) => lease === id).map(([key]) => key);
   return new Map(leases.map((id) => [id, keysOf(id).sort()]));
 }
 
@@ -161,9 +153,7 @@ test("upstream tools accept an image of the appliance, and an upstream member se
   await writeFile(path, await bytesOf(image.chunks()));
   image.close();
   const env = { ...process.env, ETCDCTL_API: "3" };
-  const status = await run(officialSnapshotTool, ["snapshot", "status", path, "-w", "json"], {
-    env,
-  });
+  const status = await run(officialSnapshotTool, ["snapshot", "status", path, "-w", "json"], { env });
   const { revision, totalSize } = JSON.parse(status.stdout);
   assert.deepEqual([revision, totalSize], [store.currentRevision, image.sizeBytes]);
   const dataDir = join(dir, "restored");

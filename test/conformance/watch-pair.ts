@@ -1,7 +1,7 @@
 // One watch stream to each server. Watchers are created on both, and each must receive the same.
 //
-// Upstream etcd updates watchers that start in the past every 100 ms, so their events may be grouped differently, but come in the same
-// order; watchers that start now or later get one response for each revision.
+// Upstream etcd updates watchers that start in the past every 100 ms, so their events may be grouped differently, but
+// come in the same order; watchers that start now or later get one response for each revision.
 import assert from "node:assert/strict";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import type { Answer, GrpcClient, GrpcStream } from "../support/grpc-client.ts";
@@ -170,10 +170,7 @@ export class WatchPair {
     const watched = key.length === 0 ? Buffer.from([0]) : key;
     await this.#lockstep.put(watched, Buffer.from("caught up"));
     if (filters.includes(FilterType.NOPUT)) {
-      await this.#lockstep.call(
-        DeleteRange,
-        etcdserverpb.DeleteRangeRequest.create({ key: watched }),
-      );
+      await this.#lockstep.call(DeleteRange, etcdserverpb.DeleteRangeRequest.create({ key: watched }));
     }
     await this.#bothReach(watcher.id, this.#lockstep.world.revision);
     watcher.isBehind = false;

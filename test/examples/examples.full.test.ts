@@ -1,4 +1,5 @@
-// The programs in `examples/`, in each language: they do what their pages show, while connections are cut and etcd restarts.
+// The programs in `examples/`, in each language: they do what their pages show, while connections are cut and etcd
+// restarts.
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";

@@ -86,9 +86,7 @@ export class Session {
   async #launch(command: string): Promise<void> {
     const [, program, ...args] = command.split(" ");
     if (program === "etcdctl") {
-      const job = this.#spawn([...ownCommand("etcdctl"), ...args], {
-        ETCDCTL_ENDPOINTS: this.member.endpoint,
-      });
+      const job = this.#spawn([...ownCommand("etcdctl"), ...args], { ETCDCTL_ENDPOINTS: this.member.endpoint });
       assert.equal(await job.exited, 0, job.report);
       return;
     }
@@ -100,10 +98,7 @@ export class Session {
   }
 
   #spawn(command: readonly string[], env: NodeJS.ProcessEnv): Job {
-    const job = new Job(command, {
-      env: { ...process.env, ...env },
-      onLine: () => this.#wake(),
-    });
+    const job = new Job(command, { env: { ...process.env, ...env }, onLine: () => this.#wake() });
     this.#jobs.push(job);
     return job;
   }

@@ -1,10 +1,14 @@
-// The pages in `examples/` show a shell session each. These sessions are the tests: their commands are run, and their lines must come.
+// The pages in `examples/` show a shell session each. These sessions are the tests: their commands are run, and their
+// lines must come.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
 const folder = join(import.meta.dirname, "../../examples");
 
-/** A command, or a comment that says what happens to the network or to etcd; and all lines that are printed until the next one. */
+/**
+ * A command, or a comment that says what happens to the network or to etcd; and all lines that are printed until the
+ * next one.
+ */
 export interface Step {
   readonly action: string;
   readonly lines: readonly string[];

@@ -14,9 +14,7 @@ for (const archive of readdirSync(testdata)) {
   for (const ending of endings) {
     test(`${archive}: a ${ending} member has all its data, and keeps new ones`, async (t) => {
       const folder = await temporaryDirectory(t);
-      execFileSync("tar", ["--extract", "--no-same-owner", "--file", join(testdata, archive)], {
-        cwd: folder,
-      });
+      execFileSync("tar", ["--extract", "--no-same-owner", "--file", join(testdata, archive)], { cwd: folder });
       const recorded: Contents = JSON.parse(readFileSync(join(folder, `${ending}.json`), "utf8"));
       const questions = Object.keys(recorded);
       const { server } = await startOn(t, "ours", join(folder, ending));

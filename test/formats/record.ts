@@ -1,5 +1,6 @@
-// `APPLIANCE_TEST_BUILD=<dist of a release> node test/formats/record.ts <format>` writes testdata/format-<format>.tar.gz: data directories
-// of that release, and what it said was in them. Format 1 is that of 0.1.0. Format 2 adds the saved key index and users.
+// `APPLIANCE_TEST_BUILD=<dist of a release> node test/formats/record.ts <format>` writes
+// testdata/format-<format>.tar.gz: data directories of that release, and what it said was in them. Format 1 is that of
+// 0.1.0. Format 2 adds the saved key index and users.
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -18,8 +19,11 @@ async function fill(server: TestServer): Promise<string[]> {
   writes.push(`put large ${"x".repeat(100_000)}`, `put leased é --lease ${lease}`);
   writes.push("compaction --physical 12", "put key/0 last");
   const questions = [
-    ...["get --from-key a -w fields", "get --from-key a -w fields --rev 12"],
-    ...[`lease timetolive ${lease} --keys`, "member list", "endpoint hashkv"],
+    "get --from-key a -w fields",
+    "get --from-key a -w fields --rev 12",
+    `lease timetolive ${lease} --keys`,
+    "member list",
+    "endpoint hashkv",
   ];
   if (format >= 2) {
     writes.push("user add ann:password", "role add readers", "user grant-role ann readers");
@@ -40,14 +44,5 @@ for (const ending of endings) {
   await server.stop();
 }
 const archive = join(import.meta.dirname, `testdata/format-${format}.tar.gz`);
-execFileSync("tar", [
-  "--create",
-  "--sparse",
-  "--gzip",
-  "--file",
-  archive,
-  "--directory",
-  folder,
-  ".",
-]);
+execFileSync("tar", ["--create", "--sparse", "--gzip", "--file", archive, "--directory", folder, "."]);
 rmSync(folder, { recursive: true });

@@ -1,4 +1,5 @@
-// `record-version.ts <version> <directory>`: writes the transcripts of one version below the directory. scripts/record.ts starts it.
+// `record-version.ts <version> <directory>`: writes the transcripts of one version below the directory.
+// scripts/record.ts starts it.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { officialEtcd, officialVersion } from "../support/official.ts";

@@ -15,10 +15,7 @@ function check(args: readonly string[], env: Readonly<Record<string, string>> = 
   return { exitCode: result.status, text: result.stdout, complaint: result.stderr };
 }
 
-const anyPort = [
-  "--listen-peer-urls=http://127.0.0.1:0",
-  "--listen-client-urls=http://127.0.0.1:0",
-];
+const anyPort = ["--listen-peer-urls=http://127.0.0.1:0", "--listen-client-urls=http://127.0.0.1:0"];
 const advertised = "--advertise-client-urls=http://localhost:2379";
 
 test("settings that are good exit with 0, and leave nothing behind", async (t) => {

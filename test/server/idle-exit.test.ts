@@ -16,10 +16,7 @@ async function start(t: TestContext, mode: Mode, directory: string): Promise<Etc
   const flags =
     mode === "member"
       ? loneMemberFlags(client, other)
-      : [
-          ...["--proxy=on", "--listen-client-urls", `http://${client}`],
-          ...["--initial-cluster", `m1=http://${other}`],
-        ];
+      : ["--proxy=on", "--listen-client-urls", `http://${client}`, "--initial-cluster", `m1=http://${other}`];
   const env = { ...process.env, RUNTIME_DIRECTORY: directory };
   const etcd = new EtcdProcess([...ownCommand("etcd"), ...flags, "--data-dir", directory], { env });
   t.after(() => etcd.stop());

@@ -30,10 +30,7 @@ test("a member with --enable-pprof serves profiles of its CPU time and heap", as
   // A heap profile has one random sample per MiB in use. The v2 store keeps its values on the JavaScript heap.
   const body = new URLSearchParams({ value: "x".repeat(500_000) });
   for (let key = 0; key < 60; key++) {
-    const response = await fetch(`http://${server.endpoint}/v2/keys/${key}`, {
-      method: "PUT",
-      body,
-    });
+    const response = await fetch(`http://${server.endpoint}/v2/keys/${key}`, { method: "PUT", body });
     await response.arrayBuffer();
     assert.equal(response.status, 201);
   }

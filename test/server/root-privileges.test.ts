@@ -1,17 +1,12 @@
-// What root runs in the directories of another account follows none of that account's links, and leaves nothing there that the account cannot
-// use. The section root-and-links of the package tests does the same with the service's own account.
+// What root runs in the directories of another account follows none of that account's links, and leaves nothing there
+// that the account cannot use. The section root-and-links of the package tests does the same with the service's own
+// account.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
-import {
-  actAs,
-  dataNames,
-  findOwner,
-  handOver,
-  openTrusted,
-} from "../../src/platform/host/index.ts";
+import { actAs, dataNames, findOwner, handOver, openTrusted } from "../../src/platform/host/index.ts";
 import { freeAddress } from "../support/addresses.ts";
 import { eventually } from "../support/cluster/eventually.ts";
 import { type CommandResult, Conversation, runCommand } from "../support/command.ts";
@@ -47,9 +42,13 @@ async function setUp(t: TestContext) {
 async function writeSettings(tree: SharedTree, more: readonly string[]): Promise<string> {
   const [client, peer] = [await freeAddress(), await freeAddress()];
   const lines = [
-    ...[`ETCD_LISTEN_CLIENT_URLS=http://${client}`, `ETCD_ADVERTISE_CLIENT_URLS=http://${client}`],
-    ...[`ETCD_LISTEN_PEER_URLS=http://${peer}`, `ETCD_INITIAL_ADVERTISE_PEER_URLS=http://${peer}`],
-    ...["ETCD_NAME=m1", `ETCD_INITIAL_CLUSTER=m1=http://${peer}`, ...more],
+    `ETCD_LISTEN_CLIENT_URLS=http://${client}`,
+    `ETCD_ADVERTISE_CLIENT_URLS=http://${client}`,
+    `ETCD_LISTEN_PEER_URLS=http://${peer}`,
+    `ETCD_INITIAL_ADVERTISE_PEER_URLS=http://${peer}`,
+    "ETCD_NAME=m1",
+    `ETCD_INITIAL_CLUSTER=m1=http://${peer}`,
+    ...more,
   ];
   const file = join(tree.path, "etcd.conf");
   writeFileSync(file, `${lines.join("\n")}\n`);
@@ -63,9 +62,7 @@ describe("root in the directories of another user", { skip: needsRoot }, () => {
     tree.link("backups/.etcd-backup-lock", join(etc, "lock"));
     tree.link("backups/.etcd-backup-in-progress", etc);
     const copy = join(tree.path, "copy");
-    writeFileSync(copy, `#!/bin/sh\necho "$(id -ru) $(id -u)" >${backups}/copied-as\n`, {
-      mode: 0o755,
-    });
+    writeFileSync(copy, `#!/bin/sh\necho "$(id -ru) $(id -u)" >${backups}/copied-as\n`, { mode: 0o755 });
     const flags = ["--copy-to", copy, "--metrics-file", join(etc, "backup.prom")];
     await succeeds("etcdctl", ...endpoints, "backup", "--directory", backups, ...flags);
     assert.deepEqual(readdirSync(etc), ["backup.prom"]);
@@ -73,13 +70,7 @@ describe("root in the directories of another user", { skip: needsRoot }, () => {
     assert.equal(readFileSync(join(backups, "copied-as"), "utf8"), `${otherUid} ${otherUid}\n`);
 
     const redirected = tree.link("backups/elsewhere", etc);
-    const { exit, stderr } = await run(
-      "etcdctl",
-      ...endpoints,
-      "backup",
-      "--directory",
-      redirected,
-    );
+    const { exit, stderr } = await run("etcdctl", ...endpoints, "backup", "--directory", redirected);
     assert.equal(exit, 1);
     assert.match(stderr, untrusted);
     assert.deepEqual(readdirSync(etc), ["backup.prom"]);
@@ -105,10 +96,7 @@ describe("root in the directories of another user", { skip: needsRoot }, () => {
     };
     const data = tree.directory("data", "other");
     const file = await writeSettings(tree, [`ETCD_DATA_DIR=${data}`]);
-    const [theirs, roots] = [
-      tree.directory("theirs", "other"),
-      tree.directory("roots", "root", 0o700),
-    ];
+    const [theirs, roots] = [tree.directory("theirs", "other"), tree.directory("roots", "root", 0o700)];
     await record(theirs);
     assert.deepEqual(ownersIn(theirs), [otherUid]);
     await record(roots);
@@ -124,8 +112,7 @@ describe("root in the directories of another user", { skip: needsRoot }, () => {
     tree.link("data/.lock", join(etc, "lock"));
     tree.link("data/restored", etc);
     const file = await writeSettings(tree, [`ETCD_DATA_DIR=${data}`, `ETCD_WAL_DIR=${wal}`]);
-    const restore = (...flags: string[]) =>
-      succeeds("etcdctl", "restore", snapshot, "--file", file, "--yes", ...flags);
+    const restore = (...flags: string[]) => succeeds("etcdctl", "restore", snapshot, "--file", file, "--yes", ...flags);
     await restore();
     assert.match(await restore(), /so they stay/);
     assert.match(await restore("--token=second"), /The data before are kept/);
@@ -134,10 +121,7 @@ describe("root in the directories of another user", { skip: needsRoot }, () => {
     assert.deepEqual(readdirSync(etc), []);
 
     const latest = tree.link("data/latest.db", snapshot);
-    assert.match(
-      (await run("etcdctl", "restore", latest, "--file", file, "--yes")).stderr,
-      untrusted,
-    );
+    assert.match((await run("etcdctl", "restore", latest, "--file", file, "--yes")).stderr, untrusted);
   });
 
   test("etcdutl, and a server that root starts", async (t) => {
@@ -170,16 +154,11 @@ describe("root in the directories of another user", { skip: needsRoot }, () => {
     };
     const account = { name: "user nobody", uid: otherUid, gids: [otherUid] };
     const inProcess = (path: string) =>
-      handOver(path, { account, names: dataNames }).catch((error: Error) =>
-        assert.match(error.message, untrusted),
-      );
+      handOver(path, { account, names: dataNames }).catch((error: Error) => assert.match(error.message, untrusted));
     for (const give of [ownData, inProcess]) {
       const tree = await SharedTree.make(t);
       const state = tree.directory("state", "other");
-      const [data, shared] = [
-        tree.directory("state/data", "root"),
-        tree.directory("shared", "root", 0o1777),
-      ];
+      const [data, shared] = [tree.directory("state/data", "root"), tree.directory("shared", "root", 0o1777)];
       for (const parent of ["state/data", "shared"]) {
         writeFileSync(join(tree.directory(`${parent}/member`, "root"), "file"), "");
       }
@@ -195,10 +174,7 @@ describe("root in the directories of another user", { skip: needsRoot }, () => {
       tree.directory("disk/member", "root");
       writeFileSync(join(disk, "unrelated"), "");
       await give(tree.link("state/moved", disk));
-      assert.deepEqual(
-        [ownersIn(join(disk, "member")), ownersIn(join(disk, "unrelated"))],
-        [[otherUid], [0]],
-      );
+      assert.deepEqual([ownersIn(join(disk, "member")), ownersIn(join(disk, "unrelated"))], [[otherUid], [0]]);
     }
   });
 
@@ -217,10 +193,7 @@ describe("root in the directories of another user", { skip: needsRoot }, () => {
     assert.equal(process.geteuid!(), otherUid);
     end();
     await long;
-    assert.deepEqual(
-      [process.geteuid!(), process.getegid!(), process.getgroups!()],
-      [0, 0, groups],
-    );
+    assert.deepEqual([process.geteuid!(), process.getegid!(), process.getgroups!()], [0, 0, groups]);
     // Its owner cannot reach this one.
     assert.equal(await findOwner(tree.directory("private/volume", "other")), undefined);
   });

@@ -30,12 +30,7 @@ export interface KeySpaceState {
   readonly leases: ReadonlySet<bigint>;
 }
 
-export const emptyKeySpace: KeySpaceState = {
-  revision: 1,
-  compacted: -1,
-  pairs: new Map(),
-  leases: new Set(),
-};
+export const emptyKeySpace: KeySpaceState = { revision: 1, compacted: -1, pairs: new Map(), leases: new Set() };
 
 export function afterOperation(state: KeySpaceState, operation: Operation): KeySpaceState {
   const pairs = new Map(state.pairs);
@@ -74,8 +69,7 @@ export function afterOperation(state: KeySpaceState, operation: Operation): KeyS
       if (leases.delete(operation.lease)) remove(({ lease }) => lease === operation.lease);
       break;
     case "compact":
-      if (operation.revision <= state.compacted || operation.revision > state.revision)
-        return state;
+      if (operation.revision <= state.compacted || operation.revision > state.revision) return state;
       return { ...state, compacted: operation.revision };
   }
   return { ...state, revision: writes > 0 ? revision : state.revision, pairs, leases };

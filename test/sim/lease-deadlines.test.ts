@@ -1,5 +1,5 @@
-// The remaining time of a lease survives a crash if checkpoints are stored, and starts anew if they are not, as in etcd. One member in a
-// simulated world; the test advances the clock, and the crash loses what was not synced.
+// The remaining time of a lease survives a crash if checkpoints are stored, and starts anew if they are not, as in
+// etcd. One member in a simulated world; the test advances the clock, and the crash loses what was not synced.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdserverpb } from "../../src/wire/protobuf/index.ts";
@@ -27,11 +27,7 @@ async function grant({ member, clock }: Life): Promise<bigint> {
 }
 
 for (const { name, options, leftSeconds } of [
-  {
-    name: "with persisted checkpoints a lease keeps its remaining time",
-    options: kept,
-    leftSeconds: 2_400,
-  },
+  { name: "with persisted checkpoints a lease keeps its remaining time", options: kept, leftSeconds: 2_400 },
   { name: "without checkpoints a lease has its full time again", options: {}, leftSeconds: 3_600 },
 ]) {
   test(name, async () => {
@@ -45,10 +41,7 @@ for (const { name, options, leftSeconds } of [
     const left = await remaining(second, id);
     assert.ok(Math.abs(left - leftSeconds) < 6 * 60, `${left} s left, want about ${leftSeconds}`);
     await second.clock.advance((left + 10) * 1_000);
-    const answer = await passTimeUntil(
-      second.clock,
-      second.member.leases.timeToLive({ leaseId: id, keys: false }),
-    );
+    const answer = await passTimeUntil(second.clock, second.member.leases.timeToLive({ leaseId: id, keys: false }));
     assert.equal(answer.ttl, -1n, "it ends in its time");
     await second.stop();
   });

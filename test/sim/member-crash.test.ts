@@ -1,5 +1,5 @@
-// A member whose power fails at any moment: everything acknowledged is there after the restart, applied once and in order.
-// TEST_SEED=<n> begins with that history.
+// A member whose power fails at any moment: everything acknowledged is there after the restart, applied once and in
+// order. TEST_SEED=<n> begins with that history.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -8,13 +8,7 @@ import type { SeededRandom } from "../../src/platform/base/testing/seeded-random
 import { byTier, testSeeds } from "../../src/platform/base/testing/test-run.ts";
 import { type Member, pairOf } from "../../src/server/core/index.ts";
 import { etcdserverpb } from "../../src/wire/protobuf/index.ts";
-import {
-  afterOperation,
-  emptyKeySpace,
-  type KeySpaceState,
-  type Operation,
-  requestOf,
-} from "./key-space-model.ts";
+import { afterOperation, emptyKeySpace, type KeySpaceState, type Operation, requestOf } from "./key-space-model.ts";
 import { beginLife, type Life, Machine, passTimeUntil, settle } from "./member-life.ts";
 
 const { RangeRequest } = etcdserverpb;
@@ -25,8 +19,7 @@ const inFlightMax = 8;
 function randomOperation(random: SeededRandom, state: KeySpaceState): Operation {
   const key = keys[random.below(keys.length)]!;
   const leases = [...state.leases];
-  const lease =
-    leases.length > 0 && random.below(2) === 0 ? leases[random.below(leases.length)]! : 0n;
+  const lease = leases.length > 0 && random.below(2) === 0 ? leases[random.below(leases.length)]! : 0n;
   switch (random.below(12)) {
     case 0:
     case 1:
@@ -41,12 +34,7 @@ function randomOperation(random: SeededRandom, state: KeySpaceState): Operation 
     case 6:
       return { kind: "compact", revision: Math.max(1, state.revision - random.below(6)) };
     default:
-      return {
-        kind: "put",
-        key,
-        value: `v${random.below(1_000)}`.repeat(1 + random.below(80)),
-        lease,
-      };
+      return { kind: "put", key, value: `v${random.below(1_000)}`.repeat(1 + random.below(80)), lease };
   }
 }
 
@@ -126,17 +114,11 @@ async function checkState(member: Member, history: History): Promise<KeySpaceSta
 }
 
 /** Each key at an old revision is as it was then. */
-async function checkPast(
-  member: Member,
-  past: ReadonlyMap<number, KeySpaceState>,
-  now: KeySpaceState,
-) {
+async function checkPast(member: Member, past: ReadonlyMap<number, KeySpaceState>, now: KeySpaceState) {
   for (const [revision, state] of past) {
     if (revision < now.compacted || revision > now.revision) continue;
     const everything = { key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };
-    const found = await member.range(
-      RangeRequest.create({ ...everything, revision: BigInt(revision) }),
-    );
+    const found = await member.range(RangeRequest.create({ ...everything, revision: BigInt(revision) }));
     assert.deepEqual(
       found.payloads.map((payload) => pairOf(payload).modRevision),
       sorted(state).pairs.map(({ modified }) => modified),
@@ -166,12 +148,9 @@ async function live(life: Life, history: History, random: SeededRandom): Promise
         assert.equal(isSame(before, after), true, `${operation.kind}: ${error.message}`);
       },
     );
-    const tracked = call
-      .catch((error: unknown) => void failures.push(error))
-      .finally(() => running.delete(tracked));
+    const tracked = call.catch((error: unknown) => void failures.push(error)).finally(() => running.delete(tracked));
     running.add(tracked);
-    if (random.below(3) === 0)
-      await Promise.race([life.clock.advance(random.below(90)), life.death]);
+    if (random.below(3) === 0) await Promise.race([life.clock.advance(random.below(90)), life.death]);
     if (running.size >= inFlightMax) await answered(life, running);
   }
   await answered(life, running);

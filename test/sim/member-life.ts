@@ -1,17 +1,12 @@
-// One member in a simulated world: a disk that loses power, and a manual clock. Each life of the member ends in a crash, and the next one
-// begins with what the crash left.
+// One member in a simulated world: a disk that loses power, and a manual clock. Each life of the member ends in a
+// crash, and the next one begins with what the crash left.
 import { createHash } from "node:crypto";
 import type { Clock, Logger } from "../../src/platform/base/index.ts";
 import { ManualClock } from "../../src/platform/base/testing/manual-clock.ts";
 import { type CrashOptions, MemoryDisk } from "../../src/platform/base/testing/memory-disk.ts";
 import { SeededRandom } from "../../src/platform/base/testing/seeded-random.ts";
 import { Metrics } from "../../src/platform/host/index.ts";
-import {
-  type Member,
-  type MemberOptions,
-  noPeers,
-  startMember,
-} from "../../src/server/core/index.ts";
+import { type Member, type MemberOptions, noPeers, startMember } from "../../src/server/core/index.ts";
 import { optionsInTest } from "../../src/server/core/testing/options-in-test.ts";
 import { plainCredentials } from "../../src/server/core/testing/plain-credentials.ts";
 import type { Backend } from "../../src/store/backend/index.ts";
@@ -62,9 +57,7 @@ export class Machine {
 
   /** In the next life, this disk operation fails, or the power is cut there. */
   failAt(operation: number, fate: "power-cut" | "EIO"): void {
-    this.disk.configure({
-      onOperation: ({ number }) => (number === operation ? fate : undefined),
-    });
+    this.disk.configure({ onOperation: ({ number }) => (number === operation ? fate : undefined) });
   }
 
   /** The state for the next life after the member's end: unsynced data survives at random. */
@@ -95,10 +88,7 @@ export interface Life {
 }
 
 /** Starts the member with the machine's state; dying during the start is a result, not an error. */
-export async function beginLife(
-  machine: Machine,
-  options: Partial<MemberOptions> = {},
-): Promise<Life | Death> {
+export async function beginLife(machine: Machine, options: Partial<MemberOptions> = {}): Promise<Life | Death> {
   const clock = new ManualClock();
   let isDead = false;
   let die: (death: Death) => void = nobody;
@@ -122,11 +112,7 @@ export async function beginLife(
       connect: noPeers,
       fatal: (reason: unknown) => die({ reason }),
     };
-    const { member, ready, stop } = await startMember(
-      { ...simulatedOptions, ...options },
-      world,
-      dirs,
-    );
+    const { member, ready, stop } = await startMember({ ...simulatedOptions, ...options }, world, dirs);
     await Promise.race([ready, death]);
     return {
       member,
@@ -147,10 +133,7 @@ export async function beginLife(
 }
 
 /** Advances the clock until the work is done: for background work that takes time. */
-export async function passTimeUntil<Result>(
-  clock: ManualClock,
-  work: Promise<Result>,
-): Promise<Result> {
+export async function passTimeUntil<Result>(clock: ManualClock, work: Promise<Result>): Promise<Result> {
   let isDone = false;
   const done = (): void => {
     isDone = true;

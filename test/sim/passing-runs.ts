@@ -1,4 +1,5 @@
-// Simulations run in a worker thread: Node's test runner tracks every promise of the main thread, which makes them half again as slow.
+// Simulations run in a worker thread: Node's test runner tracks every promise of the main thread, which makes them half
+// again as slow.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { parentPort, Worker, workerData } from "node:worker_threads";

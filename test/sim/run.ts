@@ -1,5 +1,6 @@
-// `npm run sim -- --seed 7 --minutes 2 [--runs 10 [--until-failure]] [--trace]`: clusters in simulated time, one for each seed from the
-// given one on. The same seed repeats a run exactly. Exit 1 with the seed, the failed check and the end of the trace.
+// `npm run sim -- --seed 7 --minutes 2 [--runs 10 [--until-failure]] [--trace]`: clusters in simulated time, one for
+// each seed from the given one on. The same seed repeats a run exactly. Exit 1 with the seed, the failed check and the
+// end of the trace.
 import { parseArgs } from "node:util";
 import { describeFailure, summary } from "./cluster/report.ts";
 import { SimulatedCluster } from "./cluster/simulated-cluster.ts";
@@ -13,8 +14,7 @@ const { values } = parseArgs({
     "until-failure": { type: "boolean", default: false },
   },
 });
-const firstSeed =
-  values.seed === undefined ? Math.floor(Date.now() % 1_000_000_000) : Number(values.seed);
+const firstSeed = values.seed === undefined ? Math.floor(Date.now() % 1_000_000_000) : Number(values.seed);
 const reports = [];
 for (let run = 0; run < Number(values.runs); run++) {
   const seed = firstSeed + run;

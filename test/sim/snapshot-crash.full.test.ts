@@ -1,6 +1,6 @@
-// A follower that receives a leader's snapshot, while its power fails or its disk breaks at each disk operation in turn. After the restart
-// it has its old state or the new one, never half of it; the new one if it had told the leader so; and then it accepts the snapshot again.
-// TEST_SEED=<n> changes the random decisions.
+// A follower that receives a leader's snapshot, while its power fails or its disk breaks at each disk operation in
+// turn. After the restart it has its old state or the new one, never half of it; the new one if it had told the leader
+// so; and then it accepts the snapshot again. TEST_SEED=<n> changes the random decisions.
 
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
@@ -21,13 +21,7 @@ import {
 import { messageInTest } from "../../src/raft/testing/message-in-test.ts";
 import { noPeers, type RunningMember, startMember } from "../../src/server/core/index.ts";
 import { plainCredentials } from "../../src/server/core/testing/plain-credentials.ts";
-import {
-  bytesOf,
-  type Found,
-  fillRandomly,
-  inPieces,
-  openLive,
-} from "../../src/server/core/testing/random-state.ts";
+import { bytesOf, type Found, fillRandomly, inPieces, openLive } from "../../src/server/core/testing/random-state.ts";
 import { sentFiles } from "../../src/server/core/testing/sent-files.ts";
 import type { PeerHandler, SnapshotFormat } from "../../src/server/peer/index.ts";
 import { encodeV2State, initialMembers } from "../../src/store/membership/index.ts";
@@ -64,15 +58,10 @@ async function leadersSnapshot(format: SnapshotFormat): Promise<Sent> {
   await fillRandomly(found, new SeededRandom(9), { requests: snapshotIndex, term, members: false });
   const data = encodeV2State(found.loaded.membership);
   const snapshot = { data, metadata: { index: snapshotIndex, term, confState } };
-  const body =
-    format === "files" ? await filesOf(found, snapshot) : await imageOf(found, confState);
+  const body = format === "files" ? await filesOf(found, snapshot) : await imageOf(found, confState);
   const { hash } = await found.live.store.hashKv(0);
   return {
-    message: {
-      ...blank,
-      type: MessageType.snap,
-      snapshot,
-    },
+    message: { ...blank, type: MessageType.snap, snapshot },
     format,
     body,
     hash,
@@ -209,9 +198,7 @@ async function leftovers(machine: Machine): Promise<string[]> {
   const number = isUsed ? String(await disk.readFile(`${dirs.store}/IN-USE`)).trim() : "";
   return [
     ...inSnap.filter((name) => name.includes(".snap.db")),
-    ...inStore
-      .map(({ name }) => name)
-      .filter((name) => /^[1-9PR]|tmp$/.test(name) && name !== number),
+    ...inStore.map(({ name }) => name).filter((name) => /^[1-9PR]|tmp$/.test(name) && name !== number),
   ];
 }
 

@@ -1,5 +1,5 @@
-// The minimum that makes a member of a cluster: raft and the transport, with a log in memory. What it applies is kept as bytes. For tests
-// of raft and transport with upstream members.
+// The minimum that makes a member of a cluster: raft and the transport, with a log in memory. What it applies is kept
+// as bytes. For tests of raft and transport with upstream members.
 import { createHash, randomInt } from "node:crypto";
 import { createServer, type Server } from "node:net";
 import { RealClock } from "../../src/platform/host/index.ts";
@@ -120,10 +120,7 @@ export class BareMember {
   /** Resolves once `condition` holds; it is checked after each step. */
   async until(what: string, condition: () => boolean, timeoutMs = 20_000): Promise<void> {
     await new Promise<void>((resolve, reject) => {
-      const timer = setTimeout(
-        () => reject(new Error(`never: ${what}; ${this.warnings.join("\n")}`)),
-        timeoutMs,
-      );
+      const timer = setTimeout(() => reject(new Error(`never: ${what}; ${this.warnings.join("\n")}`)), timeoutMs);
       const look = (): void => {
         if (!condition()) return;
         clearTimeout(timer);

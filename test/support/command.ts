@@ -66,12 +66,12 @@ export class Conversation {
     this.#child.kill(signal);
   }
 
-  /** Resolves when standard output matches. @throws {Error} If the program ends without it, or is killed after the timeout. */
+  /**
+   * Resolves when standard output matches.
+   * @throws {Error} If the program ends without it, or is killed after the timeout.
+   */
   async until(pattern: RegExp, timeoutMs = commandTimeoutMs): Promise<void> {
-    const matched = await this.#waitFor(
-      () => pattern.test(this.#stdout) || this.#exit !== undefined,
-      timeoutMs,
-    );
+    const matched = await this.#waitFor(() => pattern.test(this.#stdout) || this.#exit !== undefined, timeoutMs);
     if (matched && pattern.test(this.#stdout)) return;
     this.kill("SIGKILL");
     throw new Error(`${this.#command}: no ${pattern} in:\n${this.#stdout}\n${this.#stderr}`);
@@ -81,9 +81,7 @@ export class Conversation {
   async end(timeoutMs = commandTimeoutMs): Promise<CommandResult> {
     if (!(await this.#waitFor(() => this.#exit !== undefined, timeoutMs))) {
       this.kill("SIGKILL");
-      throw new Error(
-        `${this.#command}: still running after ${timeoutMs} ms:\n${this.#stdout}\n${this.#stderr}`,
-      );
+      throw new Error(`${this.#command}: still running after ${timeoutMs} ms:\n${this.#stdout}\n${this.#stderr}`);
     }
     return { stdout: this.#stdout, stderr: this.#stderr, exit: this.#exit! };
   }

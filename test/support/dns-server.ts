@@ -88,8 +88,9 @@ function answer(query: Buffer, { a, srv }: Zone): Buffer {
 }
 
 /**
- * Starts programs that resolve names by the zone, after /etc/hosts, until the test ends. Needs root: the server uses the DNS port at this
- * process's own address, and the programs have their own file system, in which /etc/resolv.conf names it.
+ * Starts programs that resolve names by the zone, after /etc/hosts, until the test ends. Needs root: the server uses
+ * the DNS port at this process's own address, and the programs have their own file system, in which /etc/resolv.conf
+ * names it.
  *
  * @returns the start of a command line
  */

@@ -93,7 +93,10 @@ export class EtcdClient {
     });
   }
 
-  /** Like `call`, but a failure fails the test. Reads that meet a change of the leader are repeated, as official clients do. */
+  /**
+   * Like `call`, but a failure fails the test. Reads that meet a change of the leader are repeated, as official clients
+   * do.
+   */
   async ask<Request, Response>(
     method: MethodDescriptor<Request, Response>,
     request: Request,
@@ -136,9 +139,7 @@ export class EtcdClient {
         stream.cancel();
       });
       stream.on("error", (error) => resolve({ kind: "failed", error: factsOf(error) }));
-      stream.on("end", () =>
-        resolve({ kind: "failed", error: { code: -1, details: "ended without an answer" } }),
-      );
+      stream.on("end", () => resolve({ kind: "failed", error: { code: -1, details: "ended without an answer" } }));
       stream.write(request);
     });
   }

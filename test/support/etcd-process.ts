@@ -8,8 +8,9 @@ import { ServerLog } from "./server-log.ts";
 const stopWithinMs = 60_000;
 
 /**
- * What a single member says about itself, whatever its ports. IDs depend on the peer URL, so these are always equal (member
- * 8e9e05c52164694d of cluster cdf818194e3a8c32, as on every etcd with default settings). It never dials these URLs.
+ * What a single member says about itself, whatever its ports. IDs depend on the peer URL, so these are always equal
+ * (member 8e9e05c52164694d of cluster cdf818194e3a8c32, as on every etcd with default settings). It never dials these
+ * URLs.
  */
 const usuallyAdvertised = { client: "localhost:2379", peer: "localhost:2380" } as const;
 
@@ -26,17 +27,22 @@ export function loneMemberFlags(
   advertised: Addresses = usuallyAdvertised,
 ): readonly string[] {
   return [
-    ...["--listen-client-urls", `http://${client}`],
-    ...["--advertise-client-urls", `http://${advertised.client}`],
-    ...["--listen-peer-urls", `http://${peer}`],
-    ...["--initial-advertise-peer-urls", `http://${advertised.peer}`],
-    ...["--initial-cluster", `default=http://${advertised.peer}`],
+    "--listen-client-urls",
+    `http://${client}`,
+    "--advertise-client-urls",
+    `http://${advertised.client}`,
+    "--listen-peer-urls",
+    `http://${peer}`,
+    "--initial-advertise-peer-urls",
+    `http://${advertised.peer}`,
+    "--initial-cluster",
+    `default=http://${advertised.peer}`,
   ];
 }
 
 /**
- * `args` with the lowest cost of passwords, unless they name one. etcdctl gives a login 2 s, which a hash of the default cost can take on a
- * machine that runs other tests.
+ * `args` with the lowest cost of passwords, unless they name one. etcdctl gives a login 2 s, which a hash of the
+ * default cost can take on a machine that runs other tests.
  */
 export function withQuickPasswords(args: readonly string[]): readonly string[] {
   return args.some((arg) => arg.startsWith("--bcrypt-cost")) ? args : ["--bcrypt-cost=4", ...args];
@@ -51,7 +57,10 @@ function isWritable(path: string): boolean {
   }
 }
 
-/** In memory if possible, for tests that kill processes and not machines: upstream etcd's fsyncs would take most of their time. */
+/**
+ * In memory if possible, for tests that kill processes and not machines: upstream etcd's fsyncs would take most of
+ * their time.
+ */
 export const fastDataParent = isWritable("/dev/shm") ? "/dev/shm" : tmpdir();
 
 export interface ProcessExit {

@@ -7,9 +7,7 @@ import { type PlainMessage, plainOf } from "./plain-message.ts";
 const answerWithinMs = 20_000;
 
 /** The response: a message, or the status of a refusal. */
-export type Answer =
-  | { readonly message: PlainMessage }
-  | { readonly code: number; readonly details: string };
+export type Answer = { readonly message: PlainMessage } | { readonly code: number; readonly details: string };
 
 export class GrpcClient {
   readonly #client: EtcdClient;
@@ -24,10 +22,7 @@ export class GrpcClient {
   }
 
   /** A unary call. Refusals are responses; only errors without a status throw. */
-  async call<Request, Response>(
-    method: MethodDescriptor<Request, Response>,
-    request: Request,
-  ): Promise<Answer> {
+  async call<Request, Response>(method: MethodDescriptor<Request, Response>, request: Request): Promise<Answer> {
     const outcome = await this.#client.call(method, request);
     if (outcome.kind !== "answered") return outcome.error;
     let plain: PlainMessage | undefined;
@@ -40,9 +35,7 @@ export class GrpcClient {
     };
   }
 
-  stream<Request, Response>(
-    method: MethodDescriptor<Request, Response>,
-  ): GrpcStream<Request, Response> {
+  stream<Request, Response>(method: MethodDescriptor<Request, Response>): GrpcStream<Request, Response> {
     return new GrpcStream(this.#client.stream(method), method.response);
   }
 }
@@ -58,9 +51,7 @@ export class GrpcStream<Request, Response> {
   constructor(call: ClientDuplexStream<Request, Response>, codec: Codec<Response>) {
     this.#call = call;
     this.#codec = codec;
-    call.on("data", (response: Response) =>
-      this.#receive({ message: plainOf(this.#codec, response) }),
-    );
+    call.on("data", (response: Response) => this.#receive({ message: plainOf(this.#codec, response) }));
     call.on("error", (error: ServiceError) => {
       if (!this.#isClosed) this.#receive({ code: error.code, details: error.details });
     });

@@ -3,13 +3,7 @@
 //   this process ── 198.18.x.1 ── bridge ──┬── 198.18.x.2   host 1
 //                                          ├── 198.18.x.3   host 2
 import type { TestContext } from "node:test";
-import {
-  deleteLeftovers,
-  deleteNamespaces,
-  freeSubnet,
-  inNamespace,
-  ip,
-} from "./cluster/network/ip.ts";
+import { deleteLeftovers, deleteNamespaces, freeSubnet, inNamespace, ip } from "./cluster/network/ip.ts";
 
 const prefix = "etcd-host";
 
@@ -34,22 +28,13 @@ export function makeHosts(t: Pick<TestContext, "after">, count: number): readonl
   const bridge = `eb${name}`;
   const hosts = Array.from({ length: count }, (_, at): Host => {
     const namespace = `${prefix}-${name}-${at + 1}`;
-    return {
-      namespace,
-      address: `${subnet}.${at + 2}`,
-      port: `h${name}-${at + 1}`,
-      launcher: inNamespace(namespace),
-    };
+    return { namespace, address: `${subnet}.${at + 2}`, port: `h${name}-${at + 1}`, launcher: inNamespace(namespace) };
   });
   t.after(() => {
     deleteNamespaces(hosts.map(({ namespace }) => namespace));
     ip([`link delete ${bridge}`]);
   });
-  ip([
-    `link add ${bridge} type bridge`,
-    `address add ${subnet}.1/24 dev ${bridge}`,
-    `link set ${bridge} up`,
-  ]);
+  ip([`link add ${bridge} type bridge`, `address add ${subnet}.1/24 dev ${bridge}`, `link set ${bridge} up`]);
   for (const { namespace, address, port } of hosts) {
     ip([
       `netns add ${namespace}`,

@@ -1,4 +1,5 @@
-// Allowed differences between two servers that behave the same. Each mask is as narrow as possible and says why it exists.
+// Allowed differences between two servers that behave the same. Each mask is as narrow as possible and says why it
+// exists.
 
 /** Replaces the differences with a name. */
 type Mask = (text: string) => string;
@@ -26,10 +27,7 @@ const sizes: Mask = (text) =>
     .replace(/\b[\d.]+ [kM]?B\b/g, "<size>");
 
 /** Fields that 3.4 lacks. */
-const laterFields: Mask = replacing(
-  /,"(?:storageVersion":"[^"]*"|dbSizeQuota":\d+|downgradeInfo":\{[^}]*\})/g,
-  "",
-);
+const laterFields: Mask = replacing(/,"(?:storageVersion":"[^"]*"|dbSizeQuota":\d+|downgradeInfo":\{[^}]*\})/g, "");
 
 /** A starting leader of 3.4 sets the cluster version once or twice, each time with a log entry. */
 const raftIndexes: Mask = (text) =>
@@ -76,8 +74,6 @@ const masksByCommand: readonly (readonly [start: string, masks: readonly Mask[]]
 
 /** Masks what may differ in the output of this etcdctl command. */
 export function maskOutput(commandLine: string, text: string): string {
-  const masks = masksByCommand.flatMap(([start, those]) =>
-    commandLine.startsWith(start) ? those : [],
-  );
+  const masks = masksByCommand.flatMap(([start, those]) => (commandLine.startsWith(start) ? those : []));
   return [clientLog, ...masks].reduce((masked, mask) => mask(masked), text);
 }

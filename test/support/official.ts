@@ -1,5 +1,5 @@
-// Upstream programs that tests compare with. Where one is missing its tests are reported as skipped, by name; in CI they
-// fail instead, because there .ci/run installs all of them.
+// Upstream programs that tests compare with. Where one is missing its tests are reported as skipped, by name; in CI
+// they fail instead, because there .ci/run installs all of them.
 //
 // ETCD_OFFICIAL names another etcd than Debian's, with etcdctl beside it, as `npm run official` builds them.
 import { type ChildProcess, spawnSync } from "node:child_process";
@@ -29,17 +29,9 @@ const programs = {
   etcd: { path: officialEtcd, debianPackage: "etcd-server" },
   etcdctl: { path: officialEtcdctl, debianPackage: "etcd-client" },
   /** Debian installs python3-etcd3 for its own interpreter only. */
-  "python3-etcd3": {
-    path: "/usr/bin/python3",
-    debianPackage: "python3-etcd3",
-    probe: ["-c", "import etcd3"],
-  },
+  "python3-etcd3": { path: "/usr/bin/python3", debianPackage: "python3-etcd3", probe: ["-c", "import etcd3"] },
   python3: { path: "/usr/bin/python3", debianPackage: "python3" },
-  "python3-venv": {
-    path: "/usr/bin/python3",
-    debianPackage: "python3-venv",
-    probe: ["-c", "import ensurepip"],
-  },
+  "python3-venv": { path: "/usr/bin/python3", debianPackage: "python3-venv", probe: ["-c", "import ensurepip"] },
   h2load: { path: "/usr/bin/h2load", debianPackage: "nghttp2-client" },
 } as const satisfies Record<string, OfficialProgram>;
 
@@ -52,8 +44,7 @@ function isInstalled(name: OfficialName): boolean {
   if (known !== undefined) return known;
   const program: OfficialProgram = programs[name];
   const works =
-    existsSync(program.path) &&
-    (program.probe === undefined || spawnSync(program.path, program.probe).status === 0);
+    existsSync(program.path) && (program.probe === undefined || spawnSync(program.path, program.probe).status === 0);
   probed.set(name, works);
   return works;
 }
@@ -104,17 +95,24 @@ export interface OfficialEtcd {
  * Starts a one-member upstream etcd in a fresh directory and waits until it is healthy. It ends with the test.
  * Call `requireOfficial(t, "etcd")` first.
  */
-export async function startOfficialEtcd(
-  t: TestContext,
-  extraArgs: readonly string[] = [],
-): Promise<OfficialEtcd> {
+export async function startOfficialEtcd(t: TestContext, extraArgs: readonly string[] = []): Promise<OfficialEtcd> {
   const dataDir = await mkdtemp(join(tmpdir(), "official-etcd-"));
   const [client, peer] = [await freeAddress(), await freeAddress()];
   const [clientUrl, peerUrl] = [`http://${client}`, `http://${peer}`];
   const server = new EtcdProcess([
-    ...[officialEtcd, "--data-dir", dataDir, "--listen-client-urls", clientUrl],
-    ...["--advertise-client-urls", clientUrl, "--listen-peer-urls", peerUrl],
-    ...["--initial-advertise-peer-urls", peerUrl, "--initial-cluster", `default=${peerUrl}`],
+    officialEtcd,
+    "--data-dir",
+    dataDir,
+    "--listen-client-urls",
+    clientUrl,
+    "--advertise-client-urls",
+    clientUrl,
+    "--listen-peer-urls",
+    peerUrl,
+    "--initial-advertise-peer-urls",
+    peerUrl,
+    "--initial-cluster",
+    `default=${peerUrl}`,
     ...extraArgs,
   ]);
   t.after(async () => {

@@ -1,13 +1,5 @@
 // Files of an unprivileged user, for tests of what root does in that user's directories.
-import {
-  chmodSync,
-  chownSync,
-  lchownSync,
-  lstatSync,
-  mkdirSync,
-  readdirSync,
-  symlinkSync,
-} from "node:fs";
+import { chmodSync, chownSync, lchownSync, lstatSync, mkdirSync, readdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { temporaryDirectory } from "./temporary-directory.ts";
@@ -32,11 +24,7 @@ export class SharedTree {
     return new SharedTree(path);
   }
 
-  directory(
-    name: string,
-    owner: "root" | "other",
-    mode = owner === "root" ? 0o755 : 0o700,
-  ): string {
+  directory(name: string, owner: "root" | "other", mode = owner === "root" ? 0o755 : 0o700): string {
     const path = join(this.path, name);
     mkdirSync(path);
     chmodSync(path, mode);

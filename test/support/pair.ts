@@ -1,5 +1,5 @@
-// The two servers of a comparison. The subject is the appliance. ETCD_TEST_SUBJECT=upstream replaces it with a second upstream etcd, which
-// must not differ in anything: that tests the comparison itself.
+// The two servers of a comparison. The subject is the appliance. ETCD_TEST_SUBJECT=upstream replaces it with a second
+// upstream etcd, which must not differ in anything: that tests the comparison itself.
 import { type ServerKind, TestServer } from "./server.ts";
 
 export interface ServerPair {

@@ -12,16 +12,11 @@ export interface PlainMessage {
   readonly [field: string]: Plain;
 }
 
-const escapes = Array.from(
-  { length: 256 },
-  (_, byte) => `\\x${byte.toString(16).padStart(2, "0")}`,
-);
+const escapes = Array.from({ length: 256 }, (_, byte) => `\\x${byte.toString(16).padStart(2, "0")}`);
 
 /** Bytes as unambiguous text: printable ASCII is unchanged, the rest is \xNN. */
 function plainBytes(bytes: Buffer): string {
-  return bytes
-    .toString("latin1")
-    .replace(/[^\x20-\x5b\x5d-\x7e]/g, (char) => escapes[char.charCodeAt(0)]!);
+  return bytes.toString("latin1").replace(/[^\x20-\x5b\x5d-\x7e]/g, (char) => escapes[char.charCodeAt(0)]!);
 }
 
 function isDefault(value: unknown): boolean {

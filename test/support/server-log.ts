@@ -32,7 +32,10 @@ export class ServerLog {
     for (const listener of [...this.#listeners]) listener();
   }
 
-  /** Resolves when the log, from `from` on, matches the pattern. Resolves with false once `isOver` holds without it, or at the timeout. */
+  /**
+   * Resolves when the log, from `from` on, matches the pattern. Resolves with false once `isOver` holds without it, or
+   * at the timeout.
+   */
   async shows(
     pattern: RegExp,
     { from = this.end, withinMs = 30_000, isOver = () => false }: Waiting = {},

@@ -2,13 +2,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { freeAddress } from "./addresses.ts";
-import {
-  type Addresses,
-  EtcdProcess,
-  fastDataParent,
-  loneMemberFlags,
-  withQuickPasswords,
-} from "./etcd-process.ts";
+import { type Addresses, EtcdProcess, fastDataParent, loneMemberFlags, withQuickPasswords } from "./etcd-process.ts";
 import { getText } from "./get-text.ts";
 import { officialEtcd } from "./official.ts";
 import { ownCommand } from "./own-command.ts";
@@ -19,16 +13,13 @@ const readyWithinMs = 30_000;
 const stopWithinMs = 10_000;
 
 /** The program and its first arguments. */
-export function serverCommand(
-  kind: ServerKind,
-  nodeArgs: readonly string[] = [],
-): readonly string[] {
+export function serverCommand(kind: ServerKind, nodeArgs: readonly string[] = []): readonly string[] {
   return kind === "ours" ? ownCommand("etcd", nodeArgs) : [officialEtcd];
 }
 
 /**
- * The cluster version is the last entry that a new member itself proposes; 3.0 is only its first guess. A member without space still serves
- * reads.
+ * The cluster version is the last entry that a new member itself proposes; 3.0 is only its first guess. A member
+ * without space still serves reads.
  */
 async function isReady(endpoint: string): Promise<boolean> {
   const health = await getText(`http://${endpoint}/health?exclude=NOSPACE`);
@@ -130,7 +121,10 @@ interface TestServerOptions {
   readonly nodeArgs?: readonly string[];
   /** @default free ones */
   readonly listen?: Addresses;
-  /** What others are told. A server whose list of members is followed must name addresses of this test. @default those of a default etcd */
+  /**
+   * What others are told. A server whose list of members is followed must name addresses of this test.
+   * @default those of a default etcd
+   */
   readonly advertised?: Addresses;
 }
 

@@ -13,11 +13,7 @@ export interface LineOptions {
 const inFlightBytesMax = 64 * 1024;
 
 /** @returns the `host:port` that leads to `endpoint` */
-export async function slowLine(
-  t: TestContext,
-  endpoint: string,
-  options: LineOptions,
-): Promise<string> {
+export async function slowLine(t: TestContext, endpoint: string, options: LineOptions): Promise<string> {
   const [host, port] = endpoint.split(":");
   const sockets = new Set<Socket>();
   const up = new Direction(options);

@@ -4,10 +4,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import type {
-  CertificateFiles,
-  TestAuthority,
-} from "../../src/client/core/testing/certificates.ts";
+import type { CertificateFiles, TestAuthority } from "../../src/client/core/testing/certificates.ts";
 import { reservePort } from "../../src/platform/base/testing/reserve-port.ts";
 import { withQuickPasswords } from "./etcd-process.ts";
 import { getText } from "./get-text.ts";
@@ -42,13 +39,25 @@ export async function startTlsServer(
   const [program, ...programArgs] = serverCommand(kind);
   const args = [
     ...programArgs,
-    ...["--data-dir", dataDir, "--listen-client-urls", `https://${endpoint}`],
-    ...["--advertise-client-urls", "http://localhost:2379"],
-    ...["--listen-peer-urls", `http://127.0.0.1:${await reservePort()}`],
-    ...["--initial-advertise-peer-urls", "http://localhost:2380"],
-    ...["--initial-cluster", "default=http://localhost:2380"],
-    ...["--cert-file", server.cert, "--key-file", server.key],
-    ...["--trusted-ca-file", authority.caFile, "--client-cert-auth"],
+    "--data-dir",
+    dataDir,
+    "--listen-client-urls",
+    `https://${endpoint}`,
+    "--advertise-client-urls",
+    "http://localhost:2379",
+    "--listen-peer-urls",
+    `http://127.0.0.1:${await reservePort()}`,
+    "--initial-advertise-peer-urls",
+    "http://localhost:2380",
+    "--initial-cluster",
+    "default=http://localhost:2380",
+    "--cert-file",
+    server.cert,
+    "--key-file",
+    server.key,
+    "--trusted-ca-file",
+    authority.caFile,
+    "--client-cert-auth",
     ...withQuickPasswords(extraArgs),
   ];
   const child = spawn(program!, args, { stdio: "ignore" });

@@ -1,17 +1,7 @@
 // etcdctl(1) and etcdutl(1), from the tables of their commands.
 import { type Command, commandPath, flagsOf } from "../../../src/platform/cli/command.ts";
 import { type Flag, shownInitial, valueWhenBare } from "../../../src/platform/cli/flag.ts";
-import {
-  bold,
-  escaped,
-  italic,
-  item,
-  page,
-  paragraph,
-  section,
-  subsection,
-  verbatim,
-} from "./roff.ts";
+import { bold, escaped, italic, item, page, paragraph, section, subsection, verbatim } from "./roff.ts";
 import type { PageDate } from "./settings-pages.ts";
 
 /** Runnable commands that are not hidden, each with its path, at any depth. */

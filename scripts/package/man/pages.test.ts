@@ -20,8 +20,7 @@ const made = pages(1_700_000_000);
 test("the pages of etcd have every flag and variable", () => {
   for (const name of settingNames) {
     const row = rowOf(name);
-    for (const flag of flagsOf(name))
-      assert.ok(made.get("man8/etcd.8")!.includes(escaped(flag)), flag);
+    for (const flag of flagsOf(name)) assert.ok(made.get("man8/etcd.8")!.includes(escaped(flag)), flag);
     if (row.environment === false) continue;
     assert.ok(made.get("man5/etcd.conf.5")!.includes(bold(variableOf(row.flag))), row.flag);
   }
@@ -32,8 +31,7 @@ test("the page of a program has every command that is not hidden", () => {
     const text = made.get(`man1/${program.name}.1`)!;
     const commands = runnable([program]);
     assert.ok(commands.length > 5);
-    for (const path of commands)
-      assert.ok(text.includes(`.PP\n`) && text.includes(bold(commandPath(path))));
+    for (const path of commands) assert.ok(text.includes(`.PP\n`) && text.includes(bold(commandPath(path))));
   }
 });
 
@@ -53,8 +51,7 @@ test("man and mandoc report no errors in any page", (t) => {
     ["man", "--warnings", "-E", "UTF-8", "-l"],
   ];
   const there = checkers.filter(([program]) => isThere(program));
-  if (there.length === 0)
-    return skipOutsideCi(t, "neither mandoc nor man is here: apt-get install mandoc");
+  if (there.length === 0) return skipOutsideCi(t, "neither mandoc nor man is here: apt-get install mandoc");
   const folder = mkdtempSync(join(tmpdir(), "etcd-pages-"));
   t.after(() => rmSync(folder, { recursive: true }));
   for (const [name, text] of made) {

@@ -59,8 +59,7 @@ export function verbatim(text: string): string {
 }
 
 /** A heading already begins a paragraph. */
-const withoutIdleBreaks = (body: string): string =>
-  body.replaceAll(/^(\.S[HS] .*\n)\.PP\n/gm, "$1");
+const withoutIdleBreaks = (body: string): string => body.replaceAll(/^(\.S[HS] .*\n)\.PP\n/gm, "$1");
 
 export function page({ name, section: number, short, date, source }: Page, body: string): string {
   const title = escaped(name.toUpperCase());

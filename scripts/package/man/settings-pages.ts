@@ -43,10 +43,7 @@ function variableItem(name: SettingName): string {
   const row = rowOf(name);
   if (row.environment === false) return "";
   const fallback = row.default === "" ? "" : ` Default: ${row.default}.`;
-  return item(
-    `${bold(variableOf(row.flag))}=${italic(row.kind.name)}`,
-    `${notesOf(row)}.${fallback}`,
-  );
+  return item(`${bold(variableOf(row.flag))}=${italic(row.kind.name)}`, `${notesOf(row)}.${fallback}`);
 }
 
 export function etcdPage(dated: PageDate): string {
@@ -98,12 +95,7 @@ export function etcdPage(dated: PageDate): string {
     section("See also"),
     `${bold("etcd.conf")}(5), ${bold("etcdctl")}(1), ${bold("etcdutl")}(1), ${bold("systemctl")}(1)\n`,
   ];
-  const head = {
-    name: "etcd",
-    section: 8,
-    short: "highly available key-value store",
-    ...dated,
-  } as const;
+  const head = { name: "etcd", section: 8, short: "highly available key-value store", ...dated } as const;
   return page(head, body.join(""));
 }
 
@@ -137,11 +129,6 @@ export function confPage(dated: PageDate): string {
     section("See also"),
     `${bold("etcd")}(8), ${bold("systemd.exec")}(5)\n`,
   ];
-  const head = {
-    name: "etcd.conf",
-    section: 5,
-    short: "settings of the etcd service",
-    ...dated,
-  } as const;
+  const head = { name: "etcd.conf", section: 5, short: "settings of the etcd service", ...dated } as const;
   return page(head, body.join(""));
 }

@@ -18,8 +18,7 @@ test("power cuts lose no accepted backup, and bring back no removed one", async 
   const folder = await mkdtemp(join(tmpdir(), "backup-directory-"));
   t.after(() => rm(folder, { recursive: true }));
   const power = await PowerCut.watch(t, folder);
-  const backupsLeft = () =>
-    Object.entries(power.left()).filter(([name]) => name.startsWith("new/parents/etcd-"));
+  const backupsLeft = () => Object.entries(power.left()).filter(([name]) => name.startsWith("new/parents/etcd-"));
   const directory = await openBackupDirectory(join(folder, "new", "parents/"));
   const [old, next] = [1, 2].map((n) => backupOf(new Date(`2030-06-15T02:15:0${n}Z`), n));
   await save(directory.unverified, "old");

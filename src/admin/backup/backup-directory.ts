@@ -35,7 +35,8 @@ const backupNames = /^\.?etcd-/;
 
 /**
  * Creates the directory if it is missing, durably.
- * @returns the account that root has to use it as, which now owns the backups in it; undefined if there is none to switch to
+ * @returns the account that root has to use it as, which now owns the backups in it; undefined if there is none to
+ * switch to
  */
 export async function prepareBackupDirectory(path: string): Promise<Account | undefined> {
   const account = await findOwner(path);
@@ -52,7 +53,10 @@ export async function prepareBackupDirectory(path: string): Promise<Account | un
   return account;
 }
 
-/** If root could not act as the directory's owner, this gives that owner the backups afterwards. No lock may be held in it. */
+/**
+ * If root could not act as the directory's owner, this gives that owner the backups afterwards. No lock may be held in
+ * it.
+ */
 export async function handOverBackups(path: string): Promise<void> {
   const found = await stat(path);
   if (!isRoot() || found.uid === 0) return;
@@ -90,8 +94,7 @@ export async function openBackupDirectory(path: string): Promise<BackupDirectory
   const lock = await asOwner(async () => lockOr(path));
   const scratch = join(path, scratchName);
   // An interrupted restore may still be writing.
-  const clear = () =>
-    asOwner(() => rm(scratch, { recursive: true, force: true, maxRetries: clearRetriesMax }));
+  const clear = () => asOwner(() => rm(scratch, { recursive: true, force: true, maxRetries: clearRetriesMax }));
   try {
     await clear();
     await asOwner(() => mkdir(scratch, { mode: directoryMode }));
@@ -144,9 +147,7 @@ export async function newestBackup(directory: string): Promise<Backup | undefine
 /** The content of the directory, without creating anything in it. */
 async function listBackups(path: string): Promise<Backup[]> {
   const entries = await readdir(path, { withFileTypes: true });
-  return entries
-    .filter((entry) => entry.isFile())
-    .flatMap(({ name }) => parseBackupName(name) ?? []);
+  return entries.filter((entry) => entry.isFile()).flatMap(({ name }) => parseBackupName(name) ?? []);
 }
 
 function lockOr(path: string): { release(): void } {
@@ -161,8 +162,8 @@ function lockOr(path: string): { release(): void } {
   return lock;
 }
 
-// The name of a backup contains its time and the cluster's revision: `etcd-2030-06-15T021503Z-r48211.db`. Names sort by time. Files
-// with other names are ignored: a renamed backup is kept for good.
+// The name of a backup contains its time and the cluster's revision: `etcd-2030-06-15T021503Z-r48211.db`. Names sort by
+// time. Files with other names are ignored: a renamed backup is kept for good.
 
 export interface Backup {
   readonly name: string;
@@ -188,9 +189,7 @@ export function parseBackupName(name: string): Backup | undefined {
   const revision = Number(digits);
   if (Number.isNaN(takenAtMs)) return undefined;
   // A name that differs from the one written for these values belongs to another program.
-  return backupOf(new Date(takenAtMs), revision).name === name
-    ? { name, takenAtMs, revision }
-    : undefined;
+  return backupOf(new Date(takenAtMs), revision).name === name ? { name, takenAtMs, revision } : undefined;
 }
 
 // Decides which backups to remove after a new one was verified. Pure functions.
@@ -207,12 +206,15 @@ export interface Retention {
 /** What to do with earlier backups. */
 export type Clearance =
   | { readonly kind: "remove"; readonly surplus: readonly Backup[] }
-  /** An earlier backup is ahead of the new one: they are from different clusters, or the cluster was restored to an earlier state. */
+  /**
+   * An earlier backup is ahead of the new one: they are from different clusters, or the cluster was restored to an
+   * earlier state.
+   */
   | { readonly kind: "hold"; readonly ahead: Backup };
 
 /**
- * The new backup counts, and is never removed. If the cluster has lost revisions nothing is removed: the old backups may be the last
- * ones that contain them.
+ * The new backup counts, and is never removed. If the cluster has lost revisions nothing is removed: the old backups
+ * may be the last ones that contain them.
  */
 export function clearanceOf(
   added: Backup,

@@ -40,9 +40,7 @@ async function runBackup(invocation: CliInvocation): Promise<void> {
   });
   if (made.clearance.kind === "hold") warnOfHold(made, settings.directory, world);
   const tookMs = world.nowMs() - begunMs;
-  text.line(
-    format === "json" ? jsonOf(made, settings, tookMs) : sentenceOf(made, settings, tookMs),
-  );
+  text.line(format === "json" ? jsonOf(made, settings, tookMs) : sentenceOf(made, settings, tookMs));
   text.flush();
 }
 
@@ -64,10 +62,7 @@ function useAdvertisedEndpoints({ flags, world: { env } }: CliInvocation): void 
 }
 
 /** Uses the member's certificate unless another one is configured. Member certificates are also valid for clients. */
-function useMemberCertificate({
-  flags,
-  env,
-}: Pick<CliInvocation, "flags"> & Pick<CliWorld, "env">): void {
+function useMemberCertificate({ flags, env }: Pick<CliInvocation, "flags"> & Pick<CliWorld, "env">): void {
   const named = ["cacert", "cert", "key"].some(
     (flag) => flags.isGiven(flag) || env[`ETCDCTL_${flag.toUpperCase()}`] !== undefined,
   );
@@ -102,11 +97,7 @@ function removedOf({ clearance }: MadeBackup): string[] {
   return clearance.kind === "remove" ? clearance.surplus.map(({ name }) => name) : [];
 }
 
-function sentenceOf(
-  made: MadeBackup,
-  { copies, directory }: BackupSettings,
-  tookMs: number,
-): string {
+function sentenceOf(made: MadeBackup, { copies, directory }: BackupSettings, tookMs: number): string {
   const { backup, tried, sizeBytes, endpoint } = made;
   const removed = removedOf(made);
   const facts = [

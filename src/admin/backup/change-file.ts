@@ -2,8 +2,9 @@
 //
 //   etcd-<time>-r<revision>.<first revision, 16 digits>.changes
 //
-// It is a sequence of frames, and only ever grows: 4 bytes length of kind and body, 4 bytes CRC-32C of both, 1 byte kind, body. Numbers are
-// big-endian, times are milliseconds since 1970. A crash may leave an incomplete frame at the end, which the next writer cuts off.
+// It is a sequence of frames, and only ever grows: 4 bytes length of kind and body, 4 bytes CRC-32C of both, 1 byte
+// kind, body. Numbers are big-endian, times are milliseconds since 1970. A crash may leave an incomplete frame at the
+// end, which the next writer cuts off.
 import { type FileHandle, open } from "node:fs/promises";
 import { join } from "node:path";
 import { crc32c } from "../../platform/base/index.ts";
@@ -71,12 +72,7 @@ function decodeFrame(kind: (typeof kinds)[number], body: Buffer): ChangeFrame {
     case "changes":
     case "late changes": {
       const { events } = etcdserverpb.WatchResponse.decode(body.subarray(8));
-      return {
-        kind: "changes",
-        atMs: Number(number(0)),
-        isLate: kind === "late changes",
-        events,
-      };
+      return { kind: "changes", atMs: Number(number(0)), isLate: kind === "late changes", events };
     }
     case "quiet":
       return { kind, atMs: Number(number(0)) };
@@ -169,12 +165,7 @@ export class ChangeWriter {
     const bytes = Buffer.concat(frames.map(encodeFrame));
     this.#isSynced = false;
     for (let from = 0; from < bytes.length; ) {
-      const { bytesWritten } = await this.#file.write(
-        bytes,
-        from,
-        bytes.length - from,
-        this.#sizeBytes,
-      );
+      const { bytesWritten } = await this.#file.write(bytes, from, bytes.length - from, this.#sizeBytes);
       from += bytesWritten;
       this.#sizeBytes += bytesWritten;
     }
@@ -210,10 +201,7 @@ export function stemOf(backupName: string): string {
   return backupName.replace(/\.db$/, "");
 }
 
-export function changeFilePath(
-  directory: string,
-  { backup, firstRevision }: Omit<ChangeFileName, "name">,
-): string {
+export function changeFilePath(directory: string, { backup, firstRevision }: Omit<ChangeFileName, "name">): string {
   return join(directory, `${backup}.${String(firstRevision).padStart(16, "0")}.changes`);
 }
 

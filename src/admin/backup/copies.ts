@@ -61,8 +61,7 @@ async function readS3Credentials(path: string): Promise<S3Credentials> {
   if (((await stat(path)).mode & 0o007) !== 0) {
     throw new Error(`${path} can be read by everybody: chmod o= ${path}`);
   }
-  const lineOf = (name: string) =>
-    new RegExp(`^\\s*${name}\\s*=\\s*(\\S+)\\s*$`, "im").exec(text)?.[1];
+  const lineOf = (name: string) => new RegExp(`^\\s*${name}\\s*=\\s*(\\S+)\\s*$`, "im").exec(text)?.[1];
   const [accessKey, secretKey] = [lineOf("aws_access_key_id"), lineOf("aws_secret_access_key")];
   if (accessKey === undefined || secretKey === undefined) {
     throw new Error(`${path} must have lines aws_access_key_id=... and aws_secret_access_key=...`);
@@ -82,10 +81,7 @@ export async function copyMissing(directory: string, store: CopyStore): Promise<
     if (!isChanges && parseBackupName(name) === undefined) continue;
     if (there.has(name)) {
       const sizeBytes = there.get(name);
-      const isSame =
-        sizeBytes === undefined
-          ? !isChanges
-          : sizeBytes === (await stat(join(directory, name))).size;
+      const isSame = sizeBytes === undefined ? !isChanges : sizeBytes === (await stat(join(directory, name))).size;
       if (isSame) continue;
     }
     await store.put(join(directory, name), name);
@@ -95,14 +91,11 @@ export async function copyMissing(directory: string, store: CopyStore): Promise<
 }
 
 /**
- * Gets what a restore needs and the directory lacks: the last backup before the point, and all that was recorded after it.
+ * Gets what a restore needs and the directory lacks: the last backup before the point, and all that was recorded after
+ * it.
  * @returns the names of the files
  */
-export async function fetchFor(
-  wanted: Wanted,
-  directory: string,
-  store: CopyStore,
-): Promise<string[]> {
+export async function fetchFor(wanted: Wanted, directory: string, store: CopyStore): Promise<string[]> {
   const owner = await prepareBackupDirectory(directory);
   const copies = await store.list();
   const local = new Set(await readdir(directory));
@@ -116,8 +109,7 @@ export async function fetchFor(
   const fetched: string[] = [];
   for (const { name, sizeBytes } of copies) {
     const changes = parseChangeFileName(name);
-    const isNeeded =
-      needed.has(name) || (changes !== undefined && changes.backup >= stemOf(oldest.name));
+    const isNeeded = needed.has(name) || (changes !== undefined && changes.backup >= stemOf(oldest.name));
     if (!isNeeded) continue;
     const path = join(directory, name);
     const own = local.has(name) ? (await stat(path)).size : -1;
@@ -148,12 +140,7 @@ async function fetchFile(
     path,
     directory,
     owner,
-  }: {
-    readonly name: string;
-    readonly path: string;
-    readonly directory: string;
-    readonly owner: Account | undefined;
-  },
+  }: { readonly name: string; readonly path: string; readonly directory: string; readonly owner: Account | undefined },
 ): Promise<void> {
   const unfinished = join(directory, `.${name}.partial`);
   const discard = () => actAs(owner, () => rm(unfinished, { force: true }));

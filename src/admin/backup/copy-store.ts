@@ -63,11 +63,7 @@ export class CommandStore implements CopyStore {
   }
 
   #runOnce(args: readonly string[]): Promise<string> {
-    const options = {
-      maxBuffer: answerBytesMax,
-      timeout: commandMsMax,
-      ...childOptions(this.#owner),
-    };
+    const options = { maxBuffer: answerBytesMax, timeout: commandMsMax, ...childOptions(this.#owner) };
     return new Promise((resolve, reject) => {
       execFile(this.place, args, options, (error, stdout, stderr) => {
         if (error === null) return resolve(stdout);

@@ -1,7 +1,7 @@
 // Records everything that is written to the cluster after the newest backup, until the process is asked to end.
 //
-// Uses one watch on all keys. Every write produces one revision and at least one event, so consecutive revisions prove that nothing is
-// missing. A watch does not report users, roles or alarms: those come from the backup.
+// Uses one watch on all keys. Every write produces one revision and at least one event, so consecutive revisions prove
+// that nothing is missing. A watch does not report users, roles or alarms: those come from the backup.
 import { rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
@@ -13,13 +13,7 @@ import { type CliWorld, interruption } from "../../platform/cli/index.ts";
 import { becomeAccount, hostDisk, makeNamesDurable, tryLock } from "../../platform/host/index.ts";
 import { etcdserverpb, type mvccpb, services } from "../../wire/protobuf/index.ts";
 import { type Backup, newestBackup, prepareBackupDirectory } from "./backup-directory.ts";
-import {
-  type ChangeFrame,
-  ChangeWriter,
-  changeFilePath,
-  readFrames,
-  stemOf,
-} from "./change-file.ts";
+import { type ChangeFrame, ChangeWriter, changeFilePath, readFrames, stemOf } from "./change-file.ts";
 import { copyMissing, openCopyStore } from "./copies.ts";
 import {
   askEveryMs,
@@ -65,21 +59,13 @@ export async function followChanges(following: Following): Promise<void> {
       try {
         const backup = (await newestBackup(directory)) ?? (await makeBackup(following, signal));
         if (backup !== undefined) {
-          await recordAfter(backup, {
-            following,
-            signal,
-            onRecording: () => (waitMs = retryMs.first),
-          });
+          await recordAfter(backup, { following, signal, onRecording: () => (waitMs = retryMs.first) });
           continue;
         }
       } catch (error) {
         if (signal.aborted) break;
         if (error instanceof GapError) {
-          tell(
-            world,
-            "error",
-            `${error.message}: another backup is made, and changes are recorded after it`,
-          );
+          tell(world, "error", `${error.message}: another backup is made, and changes are recorded after it`);
           if ((await makeBackup(following, signal)) !== undefined) continue;
         } else tell(world, "warn", `changes are not recorded: ${reasonOf(error)}`);
       }
@@ -114,10 +100,7 @@ function reasonOf(error: unknown): string {
 }
 
 /** Undefined if the backup failed, or another process is making one. */
-async function makeBackup(
-  { settings, setting, world }: Following,
-  signal: AbortSignal,
-): Promise<Backup | undefined> {
+async function makeBackup({ settings, setting, world }: Following, signal: AbortSignal): Promise<Backup | undefined> {
   try {
     return (await saveBackup({ settings, setting, world, signal })).backup;
   } catch (error) {
@@ -169,9 +152,7 @@ async function placeAfter(directory: string, backup: Backup): Promise<Place> {
   }
   const earlier = files.filter((file) => file.backup < stem).at(-1)?.backup;
   if (earlier === undefined) return { last: backup.revision, file: undefined };
-  const paths = files
-    .filter((file) => file.backup === earlier)
-    .map(({ name }) => join(directory, name));
+  const paths = files.filter((file) => file.backup === earlier).map(({ name }) => join(directory, name));
   return carryOver(paths, { directory, backup });
 }
 
@@ -180,8 +161,8 @@ function lastOf(frame: ChangeFrame): number | undefined {
 }
 
 /**
- * Changes recorded during a backup belong to both it and the previous one. They are copied with their timestamps, since the server may
- * have compacted them. The file is renamed into place when complete.
+ * Changes recorded during a backup belong to both it and the previous one. They are copied with their timestamps, since
+ * the server may have compacted them. The file is renamed into place when complete.
  */
 async function carryOver(
   paths: readonly string[],
@@ -234,8 +215,7 @@ function laterThan(after: number, frame: ChangeFrame & { readonly kind: "changes
 
 const { Watch } = services["etcdserverpb.Watch"];
 const { LeaseTimeToLive } = services["etcdserverpb.Lease"];
-const { LeaseTimeToLiveRequest, WatchCreateRequest, WatchProgressRequest, WatchRequest } =
-  etcdserverpb;
+const { LeaseTimeToLiveRequest, WatchCreateRequest, WatchProgressRequest, WatchRequest } = etcdserverpb;
 
 /** Changes are missing and cannot be fetched. A new backup is required. */
 class GapError extends Error {
@@ -247,9 +227,7 @@ interface Place {
   /** The last recorded revision, or that of the backup. */
   readonly last: number;
   /** Undefined: nothing was recorded yet. */
-  readonly file:
-    | { readonly path: string; readonly end: number; readonly clusterId: bigint }
-    | undefined;
+  readonly file: { readonly path: string; readonly end: number; readonly clusterId: bigint } | undefined;
 }
 
 interface SessionOptions {
@@ -338,16 +316,11 @@ class Session {
       throw new GapError("the cluster is another one than before");
     }
     if (revision < this.#last) {
-      throw new GapError(
-        `the cluster is at revision ${revision}, before ${this.#last} of the backup`,
-      );
+      throw new GapError(`the cluster is at revision ${revision}, before ${this.#last} of the backup`);
     }
     this.#clusterId = clusterId;
     this.#lateUntil = revision;
-    this.#writer =
-      file === undefined
-        ? await this.#createFile()
-        : await ChangeWriter.resume(file.path, file.end);
+    this.#writer = file === undefined ? await this.#createFile() : await ChangeWriter.resume(file.path, file.end);
   }
 
   #createFile(): Promise<ChangeWriter> {
@@ -363,9 +336,7 @@ class Session {
     for (const { kv } of events) {
       const revision = kv!.modRevision;
       if (revision !== next && revision !== next + 1) {
-        throw new GapError(
-          `revision ${next + 1} is missing: the server sent ${revision} after ${next}`,
-        );
+        throw new GapError(`revision ${next + 1} is missing: the server sent ${revision} after ${next}`);
       }
       next = revision;
     }
@@ -408,9 +379,7 @@ class Session {
 
   async #termOf(id: bigint): Promise<ChangeFrame> {
     const request = LeaseTimeToLiveRequest.create({ id });
-    const { grantedTtl, ttl } = await this.#options.client.unary(LeaseTimeToLive, request, {
-      timeoutMs: silenceMsMax,
-    });
+    const { grantedTtl, ttl } = await this.#options.client.unary(LeaseTimeToLive, request, { timeoutMs: silenceMsMax });
     // The lease may have expired or been revoked.
     return { kind: "lease", id, term: ttl < 0n ? 0n : grantedTtl };
   }
@@ -429,12 +398,7 @@ class Session {
   }
 }
 
-function refusalOf(
-  { compactRevision, cancelReason }: etcdserverpb.WatchResponse,
-  last: number,
-): Error {
+function refusalOf({ compactRevision, cancelReason }: etcdserverpb.WatchResponse, last: number): Error {
   if (compactRevision === 0) return new Error(cancelReason || "the server refused the watch");
-  return new GapError(
-    `revisions ${last + 1} to ${compactRevision} were compacted before they were recorded`,
-  );
+  return new GapError(`revisions ${last + 1} to ${compactRevision} were compacted before they were recorded`);
 }

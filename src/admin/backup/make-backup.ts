@@ -29,12 +29,7 @@ interface SaveOptions {
 }
 
 /** @throws {Error} with all earlier backups still there */
-export async function saveBackup({
-  settings,
-  setting,
-  world,
-  signal,
-}: SaveOptions): Promise<MadeBackup> {
+export async function saveBackup({ settings, setting, world, signal }: SaveOptions): Promise<MadeBackup> {
   const begunMs = world.nowMs();
   const directory = await openBackupDirectory(settings.directory);
   const { copies, retention } = settings;
@@ -128,16 +123,11 @@ async function removeOr(directory: BackupDirectory, old: Backup, made: Backup): 
     await directory.remove(old);
   } catch (error) {
     const { message } = error as Error;
-    throw new Error(`${made.name} is saved, but ${old.name} cannot be removed: ${message}`, {
-      cause: error,
-    });
+    throw new Error(`${made.name} is saved, but ${old.name} cannot be removed: ${message}`, { cause: error });
   }
 }
 
-async function tryIt(
-  { owner, unverified, restored }: BackupDirectory,
-  world: CliWorld,
-): Promise<TestRestore> {
+async function tryIt({ owner, unverified, restored }: BackupDirectory, world: CliWorld): Promise<TestRestore> {
   const { memberTools, testRestore } = await import("../../store/datadir/index.ts");
   try {
     return await actAs(owner, () => testRestore(unverified, restored, memberTools(world)));
@@ -227,10 +217,7 @@ async function downloadFrom(
     async (client) => {
       const reason = await reasonOfNoQuorum(client, options.timeoutMs);
       const pieces = withRoom(client.snapshot({ signal }), directory);
-      const bytes = await saveWithSum(directory.unverified, pieces, {
-        onOpened: () => {},
-        owner: directory.owner,
-      });
+      const bytes = await saveWithSum(directory.unverified, pieces, { onOpened: () => {}, owner: directory.owner });
       if (reason !== undefined) {
         const text = `warning: no quorum answered (${reason}): what this member has was saved, which may be older`;
         tell(world, "warn", text);
@@ -241,10 +228,7 @@ async function downloadFrom(
 }
 
 /** A member without a quorum may be behind. Its data is still worth saving. */
-async function reasonOfNoQuorum(
-  client: Client,
-  timeoutMs: number | undefined,
-): Promise<string | undefined> {
+async function reasonOfNoQuorum(client: Client, timeoutMs: number | undefined): Promise<string | undefined> {
   try {
     const request = etcdserverpb.RangeRequest.create({ key: Buffer.from("health") });
     await client.unary(Range, request, { timeoutMs });
@@ -273,19 +257,15 @@ async function* withRoom(
   }
 }
 
-// The metrics file for node_exporter's textfile collector. Everything except the last run is read from the directory, so that a
-// failed run does not forget the last success.
+// The metrics file for node_exporter's textfile collector. Everything except the last run is read from the directory,
+// so that a failed run does not forget the last success.
 
 interface BackupState {
   readonly directory: string;
   readonly kept: number;
   /** Undefined: there is none. */
   readonly newest: (Backup & { readonly sizeBytes: number }) | undefined;
-  readonly run: {
-    readonly isSuccess: boolean;
-    readonly endedAt: Date;
-    readonly durationMs: number;
-  };
+  readonly run: { readonly isSuccess: boolean; readonly endedAt: Date; readonly durationMs: number };
 }
 
 /** Gauges, by name. */

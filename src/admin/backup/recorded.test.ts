@@ -5,13 +5,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { mvccpb } from "../../wire/protobuf/index.ts";
 import { backupOf } from "./backup-directory.ts";
-import {
-  type ChangeFrame,
-  ChangeWriter,
-  changeFilePath,
-  readFrames,
-  stemOf,
-} from "./change-file.ts";
+import { type ChangeFrame, ChangeWriter, changeFilePath, readFrames, stemOf } from "./change-file.ts";
 import { choosePoint, type Wanted } from "./recorded.ts";
 
 const noon = Date.UTC(2030, 5, 15, 12);
@@ -56,7 +50,8 @@ async function revisionOf(directory: string, wanted: Wanted): Promise<[number, n
 
 test("a time leads to the last revision written until then", async (t) => {
   const directory = await directoryWith(t, {
-    ...{ atSeconds: 0, after: 10 },
+    atSeconds: 0,
+    after: 10,
     frames: [
       { kind: "quiet", atMs: seconds(1) },
       changes(seconds(2), [11, 12]),
@@ -70,10 +65,7 @@ test("a time leads to the last revision written until then", async (t) => {
   assert.deepEqual(await at(2), [10, 12]);
   assert.deepEqual(await at(3.999), [10, 12]);
   assert.deepEqual(await at(8), [10, 13]);
-  await assert.rejects(
-    at(10),
-    /nobody recorded when revisions 14 to 15 were written, between .*:09Z and .*:20Z/,
-  );
+  await assert.rejects(at(10), /nobody recorded when revisions 14 to 15 were written, between .*:09Z and .*:20Z/);
   await assert.rejects(at(21), /changes are recorded until 2030-06-15T12:00:20Z, revision 15/);
   await assert.rejects(at(-1), /is before the oldest backup, of 2030-06-15T12:00:00Z/);
   assert.deepEqual(await revisionOf(directory, { kind: "latest" }), [10, 15]);
@@ -81,7 +73,8 @@ test("a time leads to the last revision written until then", async (t) => {
 
 test("missing revisions are named, whatever the reason", async (t) => {
   const directory = await directoryWith(t, {
-    ...{ atSeconds: 0, after: 10 },
+    atSeconds: 0,
+    after: 10,
     frames: [changes(seconds(2), [11]), changes(seconds(4), [14])],
   });
   const gap = /revisions 12 to 13 were not recorded, between 2030-06-15T12:00:02Z and .*:04Z/;
@@ -131,10 +124,7 @@ test("changes of another cluster do not continue a backup", async (t) => {
 });
 
 test("a writer continues after the last complete frame", async (t) => {
-  const directory = await directoryWith(t, {
-    ...{ atSeconds: 0, after: 10 },
-    frames: [changes(seconds(2), [11])],
-  });
+  const directory = await directoryWith(t, { atSeconds: 0, after: 10, frames: [changes(seconds(2), [11])] });
   const backup = stemOf(backupOf(new Date(seconds(0)), 10).name);
   const path = changeFilePath(directory, { backup, firstRevision: 11 });
   const whole = await readFile(path);

@@ -74,8 +74,7 @@ async function* progressAfter(
       // The file of an earlier backup has covered that time.
       if (revisions.length === 0 && frame.atMs < atMs) continue;
       const next = revisions[0]?.revision ?? last + 1;
-      if (next !== last + 1)
-        throw new Error(gapText({ from: last + 1, to: next - 1, lastMs, atMs }));
+      if (next !== last + 1) throw new Error(gapText({ from: last + 1, to: next - 1, lastMs, atMs }));
       last = revisions.at(-1)?.revision ?? last;
       lastMs = atMs;
       yield { atMs, revisions, isLate };
@@ -156,11 +155,7 @@ async function endOf(directory: string, backup: Backup): Promise<Reached> {
   return reached;
 }
 
-async function atRevision(
-  directory: string,
-  backups: readonly Backup[],
-  revision: number,
-): Promise<ChosenPoint> {
+async function atRevision(directory: string, backups: readonly Backup[], revision: number): Promise<ChosenPoint> {
   const backup = backups.find((candidate) => candidate.revision <= revision);
   if (backup === undefined) {
     const oldest = backups.at(-1)!;
@@ -180,11 +175,7 @@ async function atRevision(
   );
 }
 
-async function atTime(
-  directory: string,
-  backups: readonly Backup[],
-  atMs: number,
-): Promise<ChosenPoint> {
+async function atTime(directory: string, backups: readonly Backup[], atMs: number): Promise<ChosenPoint> {
   const before = backups.filter(({ takenAtMs }) => takenAtMs <= atMs);
   if (before.length === 0) {
     const oldest = timeText(backups.at(-1)!.takenAtMs);

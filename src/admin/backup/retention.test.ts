@@ -1,13 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../../platform/base/testing/fast-check.ts";
-import {
-  type Backup,
-  backupOf,
-  clearanceOf,
-  newestFirst,
-  parseBackupName,
-} from "./backup-directory.ts";
+import { type Backup, backupOf, clearanceOf, newestFirst, parseBackupName } from "./backup-directory.ts";
 
 const secondMs = 1_000;
 const dayMs = 86_400 * secondMs;
@@ -19,10 +13,7 @@ function daily(count: number): Backup[] {
 }
 
 /** The days removed, of this many, the newest of which is the new backup. */
-function gone(
-  count: number,
-  retention: { countMax?: number; ageDays?: number; countMin?: number },
-): number[] {
+function gone(count: number, retention: { countMax?: number; ageDays?: number; countMin?: number }): number[] {
   const { countMax = 0, ageDays = 0, countMin = 1 } = retention;
   const backups = daily(count);
   const clearance = clearanceOf(backups.at(-1)!, backups.slice(0, -1), {
@@ -93,10 +84,7 @@ test("for any backups, only surplus old ones are removed, and never the new one"
 });
 
 test("a name contains time and revision, and names sort by time", () => {
-  assert.equal(
-    backupOf(new Date("2030-06-15T02:15:03.999Z"), 48_211).name,
-    "etcd-2030-06-15T021503Z-r48211.db",
-  );
+  assert.equal(backupOf(new Date("2030-06-15T02:15:03.999Z"), 48_211).name, "etcd-2030-06-15T021503Z-r48211.db");
   fc.assert(
     fc.property(backups, (made) => {
       for (const backup of made) assert.deepEqual(parseBackupName(backup.name), backup);

@@ -71,8 +71,7 @@ export class S3Store implements CopyStore {
       const { text } = await this.#ask({ method: "GET", query });
       for (const [, content = ""] of text.matchAll(/<Contents>(.*?)<\/Contents>/gs)) {
         const name = elementOf(content, "Key").slice(this.#prefix.length);
-        if (!name.includes("/"))
-          copies.push({ name, sizeBytes: Number(elementOf(content, "Size")) });
+        if (!name.includes("/")) copies.push({ name, sizeBytes: Number(elementOf(content, "Size")) });
       }
       if (elementOf(text, "IsTruncated") !== "true") return copies;
       token = elementOf(text, "NextContinuationToken");
@@ -170,11 +169,11 @@ export class S3Store implements CopyStore {
     );
     const search = encodeQuery(query);
     const options = {
-      ...{ method, headers, timeout: idleMsMax },
+      method,
+      headers,
+      timeout: idleMsMax,
       ...(this.#lookup === undefined ? {} : { lookup: this.#lookup }),
-      host: isVirtualHost
-        ? `${this.#bucket}.${url.hostname}`
-        : url.hostname.replace(/^\[|\]$/g, ""),
+      host: isVirtualHost ? `${this.#bucket}.${url.hostname}` : url.hostname.replace(/^\[|\]$/g, ""),
       port: url.port || (url.protocol === "https:" ? 443 : 80),
       path: search === "" ? path : `${path}?${search}`,
     };
@@ -217,9 +216,7 @@ function errorText(xml: string, status: number): string {
   return parts.length === 0 ? `status ${status}` : parts.join(": ");
 }
 
-const entities: Readonly<Record<string, string>> = {
-  ...{ amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" },
-};
+const entities: Readonly<Record<string, string>> = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };
 
 /** The text of the first element with this name; empty if there is none. */
 function elementOf(xml: string, name: string): string {
@@ -255,11 +252,7 @@ const algorithm = "AWS4-HMAC-SHA256";
 /** All headers of the request, in lower case, with the signature. */
 export function signedHeaders(
   request: RequestToSign,
-  {
-    credentials,
-    region,
-    now,
-  }: { readonly credentials: S3Credentials; readonly region: string; readonly now: Date },
+  { credentials, region, now }: { readonly credentials: S3Credentials; readonly region: string; readonly now: Date },
 ): Record<string, string> {
   const time = now.toISOString().replace(/[-:]|\.\d+/g, "");
   const day = time.slice(0, 8);

@@ -14,17 +14,8 @@ export const backupFlags: readonly Flag[] = [
     initial: backupDirectoryDefault,
     help: "directory for backups; besides them it needs room for two copies of the store",
   },
-  {
-    name: "keep",
-    kind: "uint",
-    initial: "14",
-    help: "number of backups to keep; 0 for no limit",
-  },
-  {
-    name: "keep-for",
-    kind: "duration",
-    help: "age at which backups are removed, such as 720h; 0s for no limit",
-  },
+  { name: "keep", kind: "uint", initial: "14", help: "number of backups to keep; 0 for no limit" },
+  { name: "keep-for", kind: "duration", help: "age at which backups are removed, such as 720h; 0s for no limit" },
   {
     name: "keep-at-least",
     kind: "uint",
@@ -53,12 +44,7 @@ export const backupFlags: readonly Flag[] = [
     kind: "string",
     help: "file with aws_access_key_id and aws_secret_access_key for the bucket; without it, the systemd credential backup-copy",
   },
-  {
-    name: "copy-region",
-    kind: "string",
-    initial: "us-east-1",
-    help: "region of the bucket",
-  },
+  { name: "copy-region", kind: "string", initial: "us-east-1", help: "region of the bucket" },
   {
     name: "copy-style",
     kind: "string",
@@ -66,11 +52,7 @@ export const backupFlags: readonly Flag[] = [
     help: "how the bucket is addressed: path, as in https://HOST/BUCKET, or virtual-host, as in https://BUCKET.HOST",
     choices: ["path", "virtual-host"],
   },
-  {
-    name: "copy-cacert",
-    kind: "string",
-    help: "authority of the bucket's server, if it is not a public one",
-  },
+  { name: "copy-cacert", kind: "string", help: "authority of the bucket's server, if it is not a public one" },
 ];
 
 /** Selects the mode of the process. Not a setting. */
@@ -98,8 +80,8 @@ export interface BackupSettings {
 }
 
 /**
- * Reads flags, then variables. A misspelt variable or a bad value ends the program: with the default instead, it might remove backups
- * that were meant to be kept.
+ * Reads flags, then variables. A misspelt variable or a bad value ends the program: with the default instead, it might
+ * remove backups that were meant to be kept.
  * @throws {CliError}
  */
 export function readSettings({ flags, world: { env } }: CliInvocation): BackupSettings {

@@ -1,17 +1,11 @@
-// The cluster's certificate authority: its keys, and the certificates that it has issued and revoked. All of it is in one file that
-// is replaced atomically, so a crash leaves the state before or after a command.
+// The cluster's certificate authority: its keys, and the certificates that it has issued and revoked. All of it is in
+// one file that is replaced atomically, so a crash leaves the state before or after a command.
 //
 //   <ca-dir>/authority.json   { signing, next, former, past, issued, list }
 //
-// While the authority is being replaced there are two. First the new one is `next`: trusted, but it does not sign yet. Then it is
-// `signing`, and the old one is `former`: trusted until none of its certificates is in use.
-import {
-  createPrivateKey,
-  generateKeyPairSync,
-  type KeyObject,
-  randomBytes,
-  X509Certificate,
-} from "node:crypto";
+// While the authority is being replaced there are two. First the new one is `next`: trusted, but it does not sign yet.
+// Then it is `signing`, and the old one is `former`: trusted until none of its certificates is in use.
+import { createPrivateKey, generateKeyPairSync, type KeyObject, randomBytes, X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { CliError, exitCodes } from "../../platform/cli/index.ts";
@@ -23,7 +17,10 @@ import {
   type SubjectParts,
 } from "../../platform/tls/index.ts";
 
-/** A host name in the certificates of all members, and of no client. The peer port accepts only certificates that have it. */
+/**
+ * A host name in the certificates of all members, and of no client. The peer port accepts only certificates that have
+ * it.
+ */
 export const memberMark = "etcd-member";
 
 const dayMs = 24 * 3_600_000;
@@ -124,10 +121,7 @@ export class Authority {
   private constructor(
     path: string,
     content: Content,
-    options: Pick<Authority, "folder" | "isNew"> & {
-      readonly now: Date;
-      readonly lock: { release(): void };
-    },
+    options: Pick<Authority, "folder" | "isNew"> & { readonly now: Date; readonly lock: { release(): void } },
   ) {
     this.path = path;
     this.folder = options.folder;
@@ -177,7 +171,10 @@ export class Authority {
       .toSorted((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  /** Recorded before it is written anywhere, as only recorded certificates can be revoked. Call `settle` when its files are written. */
+  /**
+   * Recorded before it is written anywhere, as only recorded certificates can be revoked. Call `settle` when its files
+   * are written.
+   */
   async issue({ name, kind, hosts, days }: HolderRequest): Promise<MadeCertificate> {
     const to = new Date(this.#now.getTime() + days * dayMs);
     const isMember = kind === "member";
@@ -191,7 +188,10 @@ export class Authority {
       usages: isMember ? ["serverAuth", "clientAuth"] : ["clientAuth"],
     });
     const record: Issued = {
-      ...{ name, kind, hosts, serialNumber: certificate.serialNumber },
+      name,
+      kind,
+      hosts,
+      serialNumber: certificate.serialNumber,
       issuer: this.certificate.serialNumber,
       from: certificate.validFromDate.toISOString(),
       to: certificate.validToDate.toISOString(),
@@ -328,7 +328,9 @@ async function makeSigner(now: Date): Promise<Signer> {
   const { publicKey, privateKey } = newKeys();
   const certificate = await issueCertificate(
     {
-      ...{ subject, publicKey, isAuthority: true },
+      subject,
+      publicKey,
+      isAuthority: true,
       from: new Date(now.getTime() - backdatedMs),
       to: new Date(now.getTime() + authorityDays * dayMs),
     },

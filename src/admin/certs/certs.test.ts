@@ -44,17 +44,13 @@ async function machine(t: TestContext) {
       return stdout;
     },
     certificate: async (...path: string[]) => new X509Certificate(await readFile(at(...path))),
-    trusted: async (...path: string[]) =>
-      readCertificates({ setting: "", path: "" }, await readFile(at(...path))),
+    trusted: async (...path: string[]) => readCertificates({ setting: "", path: "" }, await readFile(at(...path))),
   };
 }
 
 test("members get certificates for all names in the settings, and files where the settings have them", async (t) => {
   const { at, certs, certificate, run } = await machine(t);
-  assert.match(
-    await certs("init"),
-    /^Created the certificate authority "etcd CA .*authority\.json, valid until/,
-  );
+  assert.match(await certs("init"), /^Created the certificate authority "etcd CA .*authority\.json, valid until/);
   assert.match((await run("show")).stdout, /m1: its files were not checked|--cert-file/);
   const printed = await certs("issue", "member");
   const own = await certificate("pki", "m1.crt");
@@ -66,12 +62,7 @@ test("members get certificates for all names in the settings, and files where th
   assert.ok(own.verify(authority!.publicKey));
   const other = at("ca", "members", "m2");
   assert.ok(printed.includes(`Next:\n  tar -cC ${other} pki | ssh root@10.0.0.2 tar -xC ${at()}`));
-  assert.deepEqual(await readdir(join(other, "pki")), [
-    "ca.crt",
-    "m2.crt",
-    "m2.key",
-    "revoked.crl",
-  ]);
+  assert.deepEqual(await readdir(join(other, "pki")), ["ca.crt", "m2.crt", "m2.key", "revoked.crl"]);
   for (const path of ["ca", "pki", "ca/members/m2/pki"]) {
     assert.equal((await stat(at(path))).mode & 0o777, 0o700, path);
   }
@@ -86,15 +77,9 @@ test("a second run changes nothing, and mends what is missing or no longer right
   assert.match(await certs("init"), /^Found the certificate authority/);
   await certs("issue", "member", "m4=10.0.0.4,m4.test");
   const first = await certificate("ca/members/m4/pki/m4.crt");
-  assert.match(
-    await certs("issue", "member", "m4=10.0.0.4,m4.test"),
-    /^Kept the certificate for m4.*\n$/,
-  );
+  assert.match(await certs("issue", "member", "m4=10.0.0.4,m4.test"), /^Kept the certificate for m4.*\n$/);
   await rm(at("ca/members/m4/pki/m4.key"));
-  assert.match(
-    await certs("issue", "member", "m4=10.0.0.4,m4.test"),
-    /^Issued a certificate for m4/,
-  );
+  assert.match(await certs("issue", "member", "m4=10.0.0.4,m4.test"), /^Issued a certificate for m4/);
   const second = await certificate("ca/members/m4/pki/m4.crt");
   assert.notEqual(second.serialNumber, first.serialNumber);
   assert.match(await certs("issue", "member", "m4=10.0.0.44"), /^Issued a certificate for m4/);
@@ -103,18 +88,11 @@ test("a second run changes nothing, and mends what is missing or no longer right
 test("without the authority, the certificate of this machine is shown", async (t) => {
   const { at, certs, run } = await machine(t);
   assert.match((await run("show")).stdout, /^Found no authority in .*, and no certificate of/);
-  assert.ok(
-    (await certs("init")).includes(
-      `Next:\n  etcdctl certs --file ${at("etcd.conf")} issue member\n`,
-    ),
-  );
+  assert.ok((await certs("init")).includes(`Next:\n  etcdctl certs --file ${at("etcd.conf")} issue member\n`));
   await certs("issue", "member");
   await rm(at("ca"), { recursive: true });
   const { stdout } = await run("show");
-  assert.match(
-    stdout,
-    /^Found no authority.*\nm1 {2}member .* days left, for 10\.0\.0\.1, .*m1\.test/,
-  );
+  assert.match(stdout, /^Found no authority.*\nm1 {2}member .* days left, for 10\.0\.0\.1, .*m1\.test/);
 });
 
 test("files of other authorities are left as they are", async (t) => {
@@ -134,10 +112,7 @@ test("files of other authorities are left as they are", async (t) => {
     await writeFile(at(path), bytes);
     const { exitCode, stderr } = await run("renew", "m1");
     assert.equal(exitCode, 1);
-    assert.match(
-      stderr,
-      new RegExp(`${path} was not issued by this authority and is not replaced`),
-    );
+    assert.match(stderr, new RegExp(`${path} was not issued by this authority and is not replaced`));
     assert.deepEqual(await readFile(at(path)), bytes);
     await writeFile(at(path), before);
   }
@@ -216,10 +191,7 @@ test("the authority is replaced in three steps, and one that was broken off is f
   const state = JSON.parse(await readFile(at("ca/authority.json"), "utf8"));
   state.issued[0].isPending = true;
   await writeFile(at("ca/authority.json"), JSON.stringify(state));
-  assert.match(
-    await certs("rotate-ca", "--force"),
-    /^Step 2 of 3, continued.*\nIssued a certificate for m2/,
-  );
+  assert.match(await certs("rotate-ca", "--force"), /^Step 2 of 3, continued.*\nIssued a certificate for m2/);
   const [next] = await trusted("pki/ca.crt");
   for (const path of ["pki/m1.crt", "ca/members/m2/pki/m2.crt"]) {
     assert.ok((await certificate(path)).verify(next!.publicKey), path);

@@ -4,13 +4,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { prepare } from "../../bin/etcdctl/connection.ts";
 import type { Output } from "../../bin/etcdctl/print.ts";
 import { type ClientOptions, LightClient } from "../../client/light/index.ts";
-import {
-  badArguments,
-  CliError,
-  type CliInvocation,
-  exitCodes,
-  unsupported,
-} from "../../platform/cli/index.ts";
+import { badArguments, CliError, type CliInvocation, exitCodes, unsupported } from "../../platform/cli/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { askHttp } from "../ask-http.ts";
 import { Authority, type HolderRequest, type Issued } from "./authority.ts";
@@ -89,8 +83,7 @@ export async function issueMembers(invocation: CliInvocation): Promise<void> {
     for (const { name, hosts } of members) {
       await issue(work, { name: checkedName(name), kind: "member", hosts });
     }
-    const isUsed =
-      host === undefined || host.isSecure || !members.some((m) => m.name === host.name);
+    const isUsed = host === undefined || host.isSecure || !members.some((m) => m.name === host.name);
     if (isUsed) return [];
     const lines = tlsSettings(host.files).map(([variable, value]) => `${variable}=${value}`);
     const where = `set in ${invocation.flags.text("file")}, with https:// in its URLs (tls.md explains how to change a running cluster). On other machines, with their own names:`;
@@ -139,9 +132,7 @@ export async function issuePrometheus(invocation: CliInvocation): Promise<void> 
 function targetsOf({ host, authority }: Work): string[] {
   const port = new URL(host?.clientUrls[0] ?? "https://localhost:2379").port;
   const members = authority.holders.filter(({ kind }) => kind === "member");
-  return members.map(
-    ({ hosts }) => `"${hosts[0]!.includes(":") ? `[${hosts[0]}]` : hosts[0]}:${port}"`,
-  );
+  return members.map(({ hosts }) => `"${hosts[0]!.includes(":") ? `[${hosts[0]}]` : hosts[0]}:${port}"`);
 }
 
 async function issue(
@@ -184,9 +175,7 @@ export async function renew(invocation: CliInvocation): Promise<void> {
         ? args.map((name) => holderNamed(authority, name))
         : all.filter((holder) => flags.bool("all") || isDue(holder, now));
     if (chosen.length === 0) {
-      output.text.line(
-        `No certificate needs renewal: all ${all.length} have more than a third of their lifetime left`,
-      );
+      output.text.line(`No certificate needs renewal: all ${all.length} have more than a third of their lifetime left`);
     }
     for (const holder of chosen) await renewOne(work, holder);
     return [];
@@ -196,9 +185,7 @@ export async function renew(invocation: CliInvocation): Promise<void> {
 /** Renews a certificate, adding host names configured since it was issued. */
 async function renewOne(work: Work, holder: Issued): Promise<void> {
   const { deliveries, host } = work;
-  const hosts = deliveries.isHere(holder)
-    ? [...new Set([...host!.hosts, ...holder.hosts])]
-    : holder.hosts;
+  const hosts = deliveries.isHere(holder) ? [...new Set([...host!.hosts, ...holder.hosts])] : holder.hosts;
   await issue(work, { name: holder.name, kind: holder.kind, hosts }, true);
 }
 
@@ -218,9 +205,7 @@ export async function revoke(invocation: CliInvocation): Promise<void> {
       const isKnown = authority.issued.some((one) => one.name === name);
       if (!isKnown) holderNamed(authority, name);
       const isNew = await authority.revoke(name);
-      output.text.line(
-        isNew ? `Revoked all certificates of ${name}` : `${name} has no valid certificate left`,
-      );
+      output.text.line(isNew ? `Revoked all certificates of ${name}` : `${name} has no valid certificate left`);
     }
     await giveTrust(work, ["member"]);
     return [];
@@ -264,9 +249,7 @@ export async function rotateAuthority(invocation: CliInvocation): Promise<void> 
       case "replaced": {
         // An interrupted step is completed first.
         const { serialNumber } = authority.certificate;
-        const left = authority.holders.filter(
-          ({ issuer, isPending }) => issuer !== serialNumber || isPending === true,
-        );
+        const left = authority.holders.filter(({ issuer, isPending }) => issuer !== serialNumber || isPending === true);
         if (left.length > 0) {
           text.line("Step 2 of 3, continued: some certificates were not replaced yet");
           for (const holder of left) await renewOne(work, holder);
@@ -295,7 +278,8 @@ async function beReady(
   await askMembers(authority, { endpoints, mustShowIt });
 }
 
-// Checks whether all members are ready for the next step in replacing the authority, with a certificate that the new one has signed.
+// Checks whether all members are ready for the next step in replacing the authority, with a certificate that the new
+// one has signed.
 
 const { MemberList } = services["etcdserverpb.Cluster"];
 
@@ -312,10 +296,7 @@ interface Question {
 }
 
 /** @throws {CliError} with all members that are not ready, and the reasons */
-export async function askMembers(
-  authority: Authority,
-  { endpoints, mustShowIt }: Question,
-): Promise<void> {
+export async function askMembers(authority: Authority, { endpoints, mustShowIt }: Question): Promise<void> {
   const folder = await mkdtemp(join(authority.folder, "probe-"));
   try {
     // With authentication, only a known user may list the members.

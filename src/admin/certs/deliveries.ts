@@ -1,4 +1,5 @@
-// Delivers files: to the member of this machine directly, to other machines and clients through folders that are copied there.
+// Delivers files: to the member of this machine directly, to other machines and clients through folders that are copied
+// there.
 //
 //   <ca-dir>/members/m2/pki/   to be copied next to the settings file of m2
 //   <ca-dir>/clients/alice/    to be copied to alice
@@ -17,12 +18,7 @@ import {
 } from "../../platform/host/index.ts";
 import { isRevocationListOf, readCertificates } from "../../platform/tls/index.ts";
 import type { Authority, HolderRequest, Issued, MadeCertificate } from "./authority.ts";
-import {
-  certificateFolder,
-  filesIn,
-  type HostSettings,
-  type MemberFiles,
-} from "./host-settings.ts";
+import { certificateFolder, filesIn, type HostSettings, type MemberFiles } from "./host-settings.ts";
 
 type OwnMember = Pick<HostSettings, "name" | "files">;
 type Holder = Pick<Issued, "name" | "kind" | "hosts">;
@@ -35,22 +31,14 @@ export class Deliveries {
   readonly #undelivered = new Map<string, Holder>();
 
   /** @param host - Undefined if this machine has no member. */
-  static async begin(
-    authority: Authority,
-    settingsFile: string,
-    host: OwnMember | undefined,
-  ): Promise<Deliveries> {
+  static async begin(authority: Authority, settingsFile: string, host: OwnMember | undefined): Promise<Deliveries> {
     const owner = isRoot() ? await accountOf({ isService: true }) : undefined;
     return new Deliveries(authority, { settingsFile, host, owner });
   }
 
   private constructor(
     authority: Authority,
-    facts: {
-      readonly settingsFile: string;
-      readonly host: OwnMember | undefined;
-      readonly owner: Account | undefined;
-    },
+    facts: { readonly settingsFile: string; readonly host: OwnMember | undefined; readonly owner: Account | undefined },
   ) {
     this.#authority = authority;
     this.#settingsFile = facts.settingsFile;
@@ -179,10 +167,7 @@ async function makeFolder(path: string, owner: Account | undefined): Promise<voi
 async function mustBeOurs(path: string, isOurs: (bytes: Buffer) => boolean): Promise<void> {
   if (!(await isThere(path)) || isOurs(await readFile(path))) return;
   const advice = "move it away, or configure another path";
-  throw new CliError(
-    exitCodes.error,
-    `${path} was not issued by this authority and is not replaced: ${advice}`,
-  );
+  throw new CliError(exitCodes.error, `${path} was not issued by this authority and is not replaced: ${advice}`);
 }
 
 function certificatesIn(bytes: Buffer): readonly X509Certificate[] {

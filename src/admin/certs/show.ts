@@ -3,13 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { prepare } from "../../bin/etcdctl/connection.ts";
-import {
-  examineEnd,
-  type Finding,
-  findingText,
-  found,
-  worstFirst,
-} from "../../platform/base/index.ts";
+import { examineEnd, type Finding, findingText, found, worstFirst } from "../../platform/base/index.ts";
 import {
   badArguments,
   CliError,
@@ -98,8 +92,11 @@ async function allIssued(folder: string, now: Date): Promise<Shown[]> {
     return [
       { name, kind: "authority", hosts: [], end, isRevoked: false },
       ...[...holders, ...out.values()].map(({ to, revokedAt, ...one }) => ({
-        ...{ name: one.name, kind: one.kind, hosts: one.hosts },
-        ...{ end: new Date(to), isRevoked: revokedAt !== undefined },
+        name: one.name,
+        kind: one.kind,
+        hosts: one.hosts,
+        end: new Date(to),
+        isRevoked: revokedAt !== undefined,
       })),
     ];
   } finally {
@@ -123,19 +120,14 @@ function examine({ name, kind, end, isRevoked }: Shown, now: Date): Finding[] {
   if (isRevoked) return [];
   const finding = examineEnd(name, { what: "the certificate", end, now });
   if (finding.severity === "fine") return [];
-  return [
-    { ...finding, remedy: `etcdctl certs ${kind === "authority" ? "rotate-ca" : `renew ${name}`}` },
-  ];
+  return [{ ...finding, remedy: `etcdctl certs ${kind === "authority" ? "rotate-ca" : `renew ${name}`}` }];
 }
 
 /** Settings of certificates, keys and lists. */
 const tlsFlag = /^--(peer-|client-)*(cert|key|trusted-ca|crl)-file$/;
 
 /** Problems with the certificates of this machine's member. */
-async function examineHost(
-  { flags, world }: CliInvocation,
-  { name, isSecure }: HostSettings,
-): Promise<Finding[]> {
+async function examineHost({ flags, world }: CliInvocation, { name, isSecure }: HostSettings): Promise<Finding[]> {
   const file = flags.text("file");
   if (!isSecure) {
     const text = `${file} names no certificate: connections are in plain text`;

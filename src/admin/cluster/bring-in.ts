@@ -30,10 +30,7 @@ export async function addLearner(access: ClusterAccess, peerUrl: string): Promis
   }
 }
 
-export async function findByPeerUrl(
-  access: ClusterAccess,
-  peerUrl: string,
-): Promise<MemberReport | undefined> {
+export async function findByPeerUrl(access: ClusterAccess, peerUrl: string): Promise<MemberReport | undefined> {
   return (await access.members()).find(({ peerUrls }) => peerUrls.includes(peerUrl));
 }
 
@@ -53,13 +50,10 @@ export function hasStarted({ clientUrls, status }: MemberReport): boolean {
 }
 
 /** Waits until the learner has started and caught up, then promotes it. @throws {CliError} */
-export async function promoted(
-  access: ClusterAccess,
-  id: bigint,
-  withinMs: number,
-): Promise<undefined> {
+export async function promoted(access: ClusterAccess, id: bigint, withinMs: number): Promise<undefined> {
   const deadlineMs = performance.now() + withinMs;
-  // It can catch up before it is listed as started. A repeated command would then take a voter for a new member, and set its data aside.
+  // It can catch up before it is listed as started. A repeated command would then take a voter for a new member, and
+  // set its data aside.
   await patiently({
     what: "the new member to start",
     withinMs,

@@ -1,12 +1,7 @@
 // The cluster as seen from this machine: its members, their reachable endpoints and their status.
 import { setTimeout as pause } from "node:timers/promises";
 import { type Setting, settingOf, withEndpoint } from "../../bin/etcdctl/connection.ts";
-import {
-  ClientError,
-  officialText,
-  Status as StatusCode,
-  type UnaryCaller,
-} from "../../client/light/index.ts";
+import { ClientError, officialText, Status as StatusCode, type UnaryCaller } from "../../client/light/index.ts";
 import { CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
 import { etcdserverpb, type MethodDescriptor, services } from "../../wire/protobuf/index.ts";
 import { askHttp, readMetrics } from "../ask-http.ts";
@@ -70,10 +65,7 @@ export class ClusterAccess {
    * Tries each endpoint in turn until one responds.
    * @throws {ClientError} the last error, preferring one from a server that was reached
    */
-  async ask<Request, Response>(
-    method: MethodDescriptor<Request, Response>,
-    request: Request,
-  ): Promise<Response> {
+  async ask<Request, Response>(method: MethodDescriptor<Request, Response>, request: Request): Promise<Response> {
     let last: ClientError | undefined;
     for (const endpoint of this.#endpoints) {
       try {
@@ -96,10 +88,7 @@ export class ClusterAccess {
   }
 
   /** Like `ask`, but retries transient errors. @throws {CliError} */
-  async change<Request, Response>(
-    method: MethodDescriptor<Request, Response>,
-    request: Request,
-  ): Promise<Response> {
+  async change<Request, Response>(method: MethodDescriptor<Request, Response>, request: Request): Promise<Response> {
     const outcome = await patiently({
       what: "the cluster to accept the change",
       withinMs: 30_000,
@@ -129,9 +118,7 @@ export class ClusterAccess {
     });
     const given = await Promise.all(this.endpoints.map((endpoint) => this.#look(endpoint)));
     const byId = new Map(
-      given.flatMap((seen) =>
-        seen.status === undefined ? [] : [[seen.status.header!.memberId, seen] as const],
-      ),
+      given.flatMap((seen) => (seen.status === undefined ? [] : [[seen.status.header!.memberId, seen] as const])),
     );
     return Promise.all(
       list.members.map(async (member): Promise<MemberReport> => {
@@ -180,10 +167,7 @@ export class ClusterAccess {
   }
 
   /** @throws {Error} if the member does not report these facts */
-  async processOf({
-    endpoint,
-    shown,
-  }: Pick<MemberReport, "endpoint" | "shown">): Promise<ProcessFacts> {
+  async processOf({ endpoint, shown }: Pick<MemberReport, "endpoint" | "shown">): Promise<ProcessFacts> {
     if (endpoint === undefined) throw new Error(`${shown} does not answer`);
     const metrics = await readMetrics(...this.#http(endpoint));
     const startedAtSeconds = metrics.get("process_start_time_seconds");
@@ -214,7 +198,8 @@ export class ClusterAccess {
     if (silent.length > 0) return silent.map(({ shown, failure }) => `${shown}: ${failure}`);
     const leader = leaderOf(members);
     if (leader === undefined) return ["the members do not agree on a leader"];
-    // This request also appends a log entry. Upstream 3.6, started from a snapshot, reports nothing as applied until it applies one.
+    // This request also appends a log entry. Upstream 3.6, started from a snapshot, reports nothing as applied until it
+    // applies one.
     const request = etcdserverpb.AlarmRequest.create({ action: etcdserverpb.AlarmAction.GET });
     const { alarms } = await this.ask(Alarm, request);
     const corrupt = alarms.filter(({ alarm }) => alarm === etcdserverpb.AlarmType.CORRUPT);
@@ -248,11 +233,7 @@ export class ClusterAccess {
   }
 
   /** Waits until the start time of the member's process differs from `startedAtSeconds`. @throws {CliError} */
-  restarted(
-    member: MemberReport,
-    startedAtSeconds: number,
-    withinMs: number,
-  ): Promise<ProcessFacts> {
+  restarted(member: MemberReport, startedAtSeconds: number, withinMs: number): Promise<ProcessFacts> {
     return patiently({
       what: `${member.shown} to come back`,
       withinMs,
@@ -291,9 +272,7 @@ export class ClusterAccess {
       what: `${one.shown} and ${other.shown} to tell their hashes`,
       withinMs: 60_000,
       look: async () => {
-        const [a, b] = await Promise.all(
-          [one, other].map(({ endpoint }) => this.askAt(endpoint!, HashKV, request)),
-        );
+        const [a, b] = await Promise.all([one, other].map(({ endpoint }) => this.askAt(endpoint!, HashKV, request)));
         // A compaction is under way: it changes the hash.
         return a!.compactRevision === b!.compactRevision ? [a!.hash, b!.hash] : undefined;
       },
@@ -305,9 +284,7 @@ export class ClusterAccess {
 }
 
 function plainText(request: unknown): string {
-  return JSON.stringify(request, (_, value: unknown) =>
-    typeof value === "bigint" ? value.toString(16) : value,
-  );
+  return JSON.stringify(request, (_, value: unknown) => (typeof value === "bigint" ? value.toString(16) : value));
 }
 
 type Seen = Pick<MemberReport, "endpoint" | "status" | "failure">;
@@ -326,10 +303,7 @@ export function shownAs({
   id,
   name: given,
   peerUrls,
-}: Pick<MemberReport, "clientUrls" | "id" | "name" | "peerUrls">): Pick<
-  MemberReport,
-  "host" | "name" | "shown"
-> {
+}: Pick<MemberReport, "clientUrls" | "id" | "name" | "peerUrls">): Pick<MemberReport, "host" | "name" | "shown"> {
   const host = hostOf(clientUrls[0] ?? peerUrls[0]!);
   const name = given || id.toString(16);
   return { host, name, shown: `${name} (${host})` };
@@ -344,7 +318,10 @@ interface Patience<T> {
   /** Completes the timeout message "waited N s for ...". */
   readonly what: string;
   readonly withinMs: number;
-  /** Retried if it returns undefined or throws. Permission errors, and any `CliError` but a connection failure, end the wait. */
+  /**
+   * Retried if it returns undefined or throws. Permission errors, and any `CliError` but a connection failure, end the
+   * wait.
+   */
   look(): Promise<T | undefined>;
 }
 

@@ -8,14 +8,7 @@ import { bringInStep, recordPeerUrls } from "./bring-in.ts";
 import { ClusterAccess, type MemberReport } from "./cluster-access.ts";
 import { type JoinFile, peerUrlOf, urlAt } from "./join-file.ts";
 import { filesStep, newcomerOf } from "./machine-files.ts";
-import {
-  addressSettings,
-  changeSettings,
-  type Own,
-  ownMember,
-  portOf,
-  putText,
-} from "./own-member.ts";
+import { addressSettings, changeSettings, type Own, ownMember, portOf, putText } from "./own-member.ts";
 import { restarterOf } from "./restart.ts";
 import { carryOut, type Step } from "./steps.ts";
 
@@ -84,14 +77,19 @@ async function plannedCluster(
   }
   const ownAddress = hidden && (flags.text("address") || (await sourceAddress(hosts[0]!.address)));
   const urlsOf = (member: MemberReport) =>
-    member === hidden
-      ? [urlAt(ownAddress!, portOf(member.peerUrls[0]!), isSecure)]
-      : member.peerUrls;
+    member === hidden ? [urlAt(ownAddress!, portOf(member.peerUrls[0]!), isSecure)] : member.peerUrls;
   const peerUrls = members.flatMap(urlsOf);
   const files = hosts.map(
     ({ name, address }): JoinFile => ({
-      ...{ format: 1, name, address, dataDir: flags.text("data-dir"), ports, isSecure, peerUrls },
-      ...{ certificates: {}, replacesData: false },
+      format: 1,
+      name,
+      address,
+      dataDir: flags.text("data-dir"),
+      ports,
+      isSecure,
+      peerUrls,
+      certificates: {},
+      replacesData: false,
     }),
   );
   for (const file of files) refuseTaken(file, members, peerUrlOf(file));
@@ -113,10 +111,7 @@ function refuseTaken({ name }: JoinFile, members: readonly MemberReport[], peerU
   const taken = members.find((member) => member.name === name);
   if (taken === undefined || taken.peerUrls.includes(peerUrl)) return;
   const text = `${name} is a member already, at ${taken.peerUrls.join(", ")}`;
-  throw new CliError(
-    exitCodes.error,
-    `${text}: to replace it, run etcdctl init --replace ${name} on the machine`,
-  );
+  throw new CliError(exitCodes.error, `${text}: to replace it, run etcdctl init --replace ${name} on the machine`);
 }
 
 /** The local address that this machine uses to reach `host`. No packet is sent. */
@@ -148,12 +143,11 @@ function notesOn({ initialCluster, members, own, ownAddress }: Grown): string[] 
   ];
 }
 
-/** Writes the grown cluster to the local member's settings, so that it does not bootstrap a new cluster after losing its data. */
-function ownSettingsStep(
-  { flags }: CliInvocation,
-  access: ClusterAccess,
-  { grown, own: { member } }: OwnGrown,
-): Step {
+/**
+ * Writes the grown cluster to the local member's settings, so that it does not bootstrap a new cluster after losing its
+ * data.
+ */
+function ownSettingsStep({ flags }: CliInvocation, access: ClusterAccess, { grown, own: { member } }: OwnGrown): Step {
   const file = flags.text("file");
   let before: string | undefined;
   return {
@@ -170,7 +164,10 @@ function ownSettingsStep(
   };
 }
 
-/** Whether a new member has joined. If so, address changes must not be rolled back: the members need them to reach each other. */
+/**
+ * Whether a new member has joined. If so, address changes must not be rolled back: the members need them to reach each
+ * other.
+ */
 async function hasGrown(access: ClusterAccess, { files }: Grown): Promise<boolean> {
   const members = await access.members();
   return members.some(({ name }) => files.some((file) => file.name === name));

@@ -4,12 +4,7 @@ import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { clientOptions, endpointsOf, prepare } from "../../bin/etcdctl/connection.ts";
 import { badArguments, CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
-import {
-  accountOf,
-  isThere,
-  makeDurableDirectory,
-  replaceFile,
-} from "../../platform/host/index.ts";
+import { accountOf, isThere, makeDurableDirectory, replaceFile } from "../../platform/host/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { type ListedMember, membersAt } from "../ask-http.ts";
 import { init } from "../init/init.ts";
@@ -49,18 +44,13 @@ async function initFromFile(invocation: CliInvocation): Promise<void> {
   const file = await readJoinFile(flags.text("from"));
   const settingsFile = flags.text("file");
   if (settingsFile === "-") throw badArguments("--from needs a settings file to write, not -");
-  const plan = joinPlanOf(
-    flags.isGiven("data-dir") ? withDataDir(file, flags) : file,
-    settingsFile,
-  );
+  const plan = joinPlanOf(flags.isGiven("data-dir") ? withDataDir(file, flags) : file, settingsFile);
   await refuseOtherMember(invocation, plan.name);
   const files = Object.entries(file.certificates);
   const tls = tlsOfMember(plan);
   if (files.length === 0 && tls !== undefined && !(await isThere(tls.certFile))) {
     const command = `etcdctl certs issue member ${plan.name}=${plan.address}`;
-    throw badArguments(
-      `there is no ${tls.certFile} yet: run "${command}" on the machine with the authority`,
-    );
+    throw badArguments(`there is no ${tls.certFile} yet: run "${command}" on the machine with the authority`);
   }
   const folder = plan.certificates!;
   const certificates: Step = {
@@ -138,11 +128,7 @@ async function writeCertificates(
 }
 
 /** Members are added one after the other, as a cluster has only one learner at a time. */
-async function joinWhenAdded(
-  invocation: CliInvocation,
-  file: JoinFile,
-  plan: JoinPlan,
-): Promise<string> {
+async function joinWhenAdded(invocation: CliInvocation, file: JoinFile, plan: JoinPlan): Promise<string> {
   const { flags } = invocation;
   const peerUrl = url(plan, { host: plan.address, port: plan.ports.peer });
   const members = await patiently({
@@ -168,10 +154,7 @@ async function joinWhenAdded(
 }
 
 /** @throws {Error} the last failure */
-async function membersAtAny(
-  peerUrls: readonly string[],
-  plan: JoinPlan,
-): Promise<readonly ListedMember[]> {
+async function membersAtAny(peerUrls: readonly string[], plan: JoinPlan): Promise<readonly ListedMember[]> {
   let last = new Error("the file names no member");
   for (const peerUrl of peerUrls) {
     try {
@@ -200,8 +183,7 @@ async function initReplacement(invocation: CliInvocation): Promise<void> {
   const output = prepare(invocation);
   const { args, flags } = invocation;
   if (args.length > 0) throw badArguments("init command accepts no arguments");
-  if (flags.text("file") === "-")
-    throw badArguments("--replace needs a settings file to write, not -");
+  if (flags.text("file") === "-") throw badArguments("--replace needs a settings file to write, not -");
   const name = flags.text("replace");
   await takeCertificates(invocation, name);
   const endpoints = await endpointsOf(invocation);
@@ -251,11 +233,7 @@ async function takeCertificates(invocation: CliInvocation, name: string): Promis
 }
 
 /** The address defaults to that of the dead member, if this machine has it. @throws {CliError} */
-function planOf(
-  { flags }: CliInvocation,
-  name: string,
-  former: MemberReport | undefined,
-): JoinPlan {
+function planOf({ flags }: CliInvocation, name: string, former: MemberReport | undefined): JoinPlan {
   flags.set("join", "true");
   flags.set("learner", "true");
   flags.set("name", name);
@@ -279,20 +257,16 @@ async function refuseLiving(
     throw refuse(`${dead.shown} is alive: it answers at ${dead.endpoint}`);
   }
   const troubles = await access.troubles(others);
-  if (troubles.length > 0)
-    throw refuse(`the other members are not healthy: ${troubles.join("; ")}`);
+  if (troubles.length > 0) throw refuse(`the other members are not healthy: ${troubles.join("; ")}`);
   if (dead === undefined) return;
   const leader = leaderOf(others)!;
   const metrics = await access.metricsOf(leader.endpoint!);
   const remote = `Remote="${dead.id.toString(16)}"`;
   const isHeard = [...metrics].some(
-    ([key, value]) =>
-      key.startsWith("etcd_network_active_peers{") && key.includes(remote) && value === 1,
+    ([key, value]) => key.startsWith("etcd_network_active_peers{") && key.includes(remote) && value === 1,
   );
   if (!isHeard) return;
-  throw refuse(
-    `${dead.shown} is alive: it does not answer here, but the leader ${leader.name} hears it`,
-  );
+  throw refuse(`${dead.shown} is alive: it does not answer here, but the leader ${leader.name} hears it`);
 }
 
 function removeStep({ access, notePath }: Work, dead: MemberReport): Step {
@@ -325,10 +299,7 @@ function settingsStep({ access, invocation, peerUrl, plan }: Work): Step {
       const members = await access.members();
       const kept = (await hasData(plan.dataDir)) ? await clearData(invocation, plan.dataDir) : "";
       const { initialCluster } = joinedAs(plan, {
-        members: members.map((member) => ({
-          ...member,
-          name: member.clientUrls.length === 0 ? "" : member.name,
-        })),
+        members: members.map((member) => ({ ...member, name: member.clientUrls.length === 0 ? "" : member.name })),
         peerUrl,
       });
       return `${await writeJoinSettings(invocation, plan, initialCluster)}${kept}`;

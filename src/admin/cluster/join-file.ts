@@ -1,5 +1,5 @@
-// The file that `etcdctl cluster grow` writes for a machine, and `etcdctl init --from` reads there: the cluster's addresses and the
-// certificates of the member.
+// The file that `etcdctl cluster grow` writes for a machine, and `etcdctl init --from` reads there: the cluster's
+// addresses and the certificates of the member.
 import { readFile } from "node:fs/promises";
 import { badArguments, CliError, exitCodes } from "../../platform/cli/index.ts";
 import { type MovedPeers, replaceFile } from "../../platform/host/index.ts";
@@ -46,8 +46,7 @@ export async function readJoinFile(path: string): Promise<JoinFile> {
   const text = await readFile(path, "utf8").catch((error: Error) => {
     throw new CliError(exitCodes.io, `cannot read ${path}: ${error.message}`);
   });
-  const wrong = (reason: string) =>
-    badArguments(`${path} is not a file that etcdctl cluster has written: ${reason}`);
+  const wrong = (reason: string) => badArguments(`${path} is not a file that etcdctl cluster has written: ${reason}`);
   let file: JoinFile;
   try {
     file = JSON.parse(text) as JoinFile;
@@ -56,9 +55,7 @@ export async function readJoinFile(path: string): Promise<JoinFile> {
   }
   if (file?.format !== 1) throw wrong("its format is unknown");
   const { address, certificates, dataDir, name, peerUrls, ports } = file;
-  const areTexts = [name, address, dataDir, ...(peerUrls ?? [0])].every(
-    (x) => typeof x === "string",
-  );
+  const areTexts = [name, address, dataDir, ...(peerUrls ?? [0])].every((x) => typeof x === "string");
   if (!areTexts || !Number.isInteger(ports?.client) || !Number.isInteger(ports?.peer)) {
     throw wrong("settings are missing");
   }
@@ -92,10 +89,15 @@ export function movedFile(
   address: string,
 ): JoinFile {
   return {
-    ...{ format: 1, name, address, dataDir: "" },
+    format: 1,
+    name,
+    address,
+    dataDir: "",
     ports: { client: portOf(clientUrls[0]!), peer: portOf(peerUrls[0]!) },
     isSecure: peerUrls[0]!.startsWith("https:"),
-    ...{ peerUrls, certificates: {}, replacesData: false },
+    peerUrls,
+    certificates: {},
+    replacesData: false,
   };
 }
 

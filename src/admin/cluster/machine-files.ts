@@ -14,11 +14,7 @@ import { type JoinFile, peerUrlOf, writeJoinFile } from "./join-file.ts";
 import type { Step } from "./steps.ts";
 
 /** @param hasOwn - Whether the settings of this machine are those of a member of the cluster. */
-export function filesStep(
-  invocation: CliInvocation,
-  files: readonly JoinFile[],
-  hasOwn: boolean,
-): Step {
+export function filesStep(invocation: CliInvocation, files: readonly JoinFile[], hasOwn: boolean): Step {
   const paths = files.map((file) => pathOf(invocation, file));
   const isSecure = files.some((file) => file.isSecure);
   return {
@@ -79,10 +75,7 @@ export async function issueForMachines(
     const deliveries = await Deliveries.begin(authority, file, host);
     const options = { authority, deliveries, now };
     if (host !== undefined) {
-      await provide(
-        { name: host.name, hosts: host.hosts, kind: "member", days: validDays },
-        options,
-      );
+      await provide({ name: host.name, hosts: host.hosts, kind: "member", days: validDays }, options);
     }
     const issued = new Map<string, Files>();
     for (const { name, address } of machines) {
@@ -91,10 +84,7 @@ export async function issueForMachines(
       changed(`${name} has a certificate for ${address}`);
       const { authorities, pairs, revoked } = deliveries.filesOf(holder);
       const paths = [...authorities, ...revoked, ...pairs.flatMap(({ cert, key }) => [cert, key])];
-      const read = async (path: string) => [
-        basename(path),
-        (await readFile(path)).toString("base64"),
-      ];
+      const read = async (path: string) => [basename(path), (await readFile(path)).toString("base64")];
       issued.set(name, Object.fromEntries(await Promise.all(paths.map(read))));
     }
     return issued;

@@ -4,8 +4,11 @@ import { movesTo, orderOf, roomMakers } from "./move.ts";
 
 /** m1 to m5, at 10.0.0.1 to 10.0.0.5. */
 const members = [1, 2, 3, 4, 5].map((n) => ({
-  ...{ id: BigInt(n), name: `m${n}`, isLearner: false },
-  ...{ peerUrls: [`http://10.0.0.${n}:2380`], clientUrls: [`http://10.0.0.${n}:2379`] },
+  id: BigInt(n),
+  name: `m${n}`,
+  isLearner: false,
+  peerUrls: [`http://10.0.0.${n}:2380`],
+  clientUrls: [`http://10.0.0.${n}:2379`],
 }));
 
 /** `12` stands for m1, which moves to 10.0.0.2. */

@@ -5,43 +5,16 @@ import { isIP } from "node:net";
 import { join } from "node:path";
 import { badArguments, CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
-import {
-  actAs,
-  isRoot,
-  type MovedPeers,
-  movedPeersPath,
-  replaceFile,
-} from "../../platform/host/index.ts";
-import {
-  type ListedMember,
-  membersAt,
-  ownPeerUrls,
-  type PeerTls,
-  peerTlsOf,
-  stateAt,
-} from "../ask-http.ts";
+import { actAs, isRoot, type MovedPeers, movedPeersPath, replaceFile } from "../../platform/host/index.ts";
+import { type ListedMember, membersAt, ownPeerUrls, type PeerTls, peerTlsOf, stateAt } from "../ask-http.ts";
 import { readMemberSettings } from "../certs/host-settings.ts";
 import { type Host, parseHosts } from "../init/plan.ts";
 import { changed } from "../lasting-changes.ts";
 import { recordPeerUrls } from "./bring-in.ts";
 import { ClusterAccess, type MemberReport, patiently } from "./cluster-access.ts";
-import {
-  type JoinFile,
-  joinPlanOf,
-  movedFile,
-  peerUrlOf,
-  tlsOfMember,
-  urlAt,
-} from "./join-file.ts";
+import { type JoinFile, joinPlanOf, movedFile, peerUrlOf, tlsOfMember, urlAt } from "./join-file.ts";
 import { adviceFor, filesStep, issueForMachines } from "./machine-files.ts";
-import {
-  addressSettings,
-  changeSettings,
-  type Own,
-  ownMember,
-  putText,
-  startOwn,
-} from "./own-member.ts";
+import { addressSettings, changeSettings, type Own, ownMember, putText, startOwn } from "./own-member.ts";
 import { isThisMachine, type Restarter, restarterOf } from "./restart.ts";
 import { carryOut, type Step } from "./steps.ts";
 
@@ -69,8 +42,7 @@ export async function moveCluster(invocation: CliInvocation): Promise<void> {
   const { circular, ordered: moves } = orderOf(movesTo(members, hosts));
   if (circular.length > 0) {
     const names = circular.map(({ member }) => member.name).join(", ");
-    const advice =
-      "stop them, give their machines the new addresses, and run this command there with --offline";
+    const advice = "stop them, give their machines the new addresses, and run this command there with --offline";
     throw badArguments(`${names} exchange their addresses, and cannot run meanwhile: ${advice}`);
   }
   const files = moves.map(({ file }) => file);
@@ -174,9 +146,7 @@ export function orderOf<One extends Move<ListedMember>>(moves: readonly One[]): 
   let waiting = moves;
   for (;;) {
     const isFree = (move: One) =>
-      !waiting.some(
-        (other) => other !== move && other.member.peerUrls.some((url) => move.to.includes(url)),
-      );
+      !waiting.some((other) => other !== move && other.member.peerUrls.some((url) => move.to.includes(url)));
     const free = waiting.filter(isFree);
     if (free.length === 0) return { ordered, circular: waiting };
     ordered.push(...free);
@@ -190,8 +160,9 @@ export function roomMakers<One extends Move<ListedMember>>(moves: readonly One[]
   return first === undefined ? [] : [first, ...roomMakers(others)];
 }
 
-// etcdctl cluster move --offline: the addresses changed while all members were down. Each member is given the new addresses, and the
-// cluster records them once it has a quorum again. The voters stay the same, so a minority cannot form a cluster of its own.
+// etcdctl cluster move --offline: the addresses changed while all members were down. Each member is given the new
+// addresses, and the cluster records them once it has a quorum again. The voters stay the same, so a minority cannot
+// form a cluster of its own.
 
 /** How long to wait for a process that holds the data directory to respond at its peer address. */
 const startMs = 30_000;
@@ -227,10 +198,7 @@ function adviceOf(invocation: CliInvocation, others: readonly JoinFile[]): strin
 }
 
 /** The member list according to this machine's member, running or stopped. @throws {CliError} */
-async function recordedMembers(
-  settings: Settings,
-  hosts: readonly Host[],
-): Promise<readonly ListedMember[]> {
+async function recordedMembers(settings: Settings, hosts: readonly Host[]): Promise<readonly ListedMember[]> {
   const tls = peerTlsOf(settings);
   const address = hosts.find(({ name }) => name === settings.name)?.address;
   const { DataInUseError, stoppedMembers } = await import("../../store/datadir/index.ts");
@@ -294,11 +262,7 @@ function stayingNotes(members: readonly ListedMember[], hosts: readonly Host[]):
 }
 
 /** The steps to run on the machine that the file is for. */
-export function returnSteps(
-  invocation: CliInvocation,
-  file: JoinFile,
-  advice: readonly string[],
-): Step[] {
+export function returnSteps(invocation: CliInvocation, file: JoinFile, advice: readonly string[]): Step[] {
   const { flags, world } = invocation;
   const settingsFile = flags.text("file");
   const plan = joinPlanOf(file, settingsFile);

@@ -11,7 +11,10 @@ import { runChild } from "../run-child.ts";
 import { serviceOf } from "../service.ts";
 import type { MemberReport } from "./cluster-access.ts";
 
-/** Writes the settings of a joining member. A file for another member is only replaced with --force. @throws {CliError} */
+/**
+ * Writes the settings of a joining member. A file for another member is only replaced with --force.
+ * @throws {CliError}
+ */
 export async function writeJoinSettings(
   invocation: CliInvocation,
   plan: JoinPlan,
@@ -57,9 +60,7 @@ export async function clearData(invocation: CliInvocation, dataDir: string): Pro
   const unit = serviceOf(flags.text("file"));
   if (unit !== undefined) await systemctl(world, "stop", unit);
   const { findDataOwner } = await import("../../store/datadir/index.ts");
-  const lock = await actAs(await findDataOwner(dataDir), async () =>
-    tryLock(join(dataDir, dataDirLockName)),
-  );
+  const lock = await actAs(await findDataOwner(dataDir), async () => tryLock(join(dataDir, dataDirLockName)));
   if (lock === undefined) {
     throw new CliError(exitCodes.error, `a running member uses ${dataDir}: stop it first`);
   }
@@ -106,10 +107,7 @@ export async function putText(file: string, text: string): Promise<void> {
  * @param how - systemd waits until a member serves, for which it may need others.
  * @throws {CliError}
  */
-export async function startOwn(
-  { flags, world }: CliInvocation,
-  how?: "without waiting",
-): Promise<string> {
+export async function startOwn({ flags, world }: CliInvocation, how?: "without waiting"): Promise<string> {
   const file = flags.text("file");
   const unit = serviceOf(file);
   if (unit === undefined) return `start it: etcd --config-file ${file}`;
@@ -132,10 +130,7 @@ export interface Own {
 }
 
 /** The member that the settings of this machine belong to. Another cluster may have a member with the same name. */
-export async function ownMember(
-  { flags }: CliInvocation,
-  members: readonly MemberReport[],
-): Promise<Own | undefined> {
+export async function ownMember({ flags }: CliInvocation, members: readonly MemberReport[]): Promise<Own | undefined> {
   const settings = await readHostSettings(flags.text("file"));
   const member = members.find(({ name }) => name === settings?.name);
   if (settings === undefined || member === undefined) return undefined;
@@ -143,8 +138,7 @@ export async function ownMember(
   // After an interrupted move, its settings are ahead of the member.
   const knowsOthers = members.some(
     ({ host, name }) =>
-      name !== member.name &&
-      settings.members.some((other) => other.name === name && other.hosts.includes(host)),
+      name !== member.name && settings.members.some((other) => other.name === name && other.hosts.includes(host)),
   );
   return isListed || knowsOthers ? { member, settings } : undefined;
 }

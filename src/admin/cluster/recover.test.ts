@@ -1,4 +1,5 @@
-// Who is left, and what they have, as `etcdctl cluster recover` sees it. The recovery itself is tested in test/admin/cluster.
+// Who is left, and what they have, as `etcdctl cluster recover` sees it. The recovery itself is tested in
+// test/admin/cluster.
 import assert from "node:assert/strict";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
@@ -62,7 +63,10 @@ async function recover(t: TestContext, { asked, has }: Other, ...flags: string[]
   const members = () =>
     JSON.stringify(
       [own, second, nobody, nobody].map((peerUrl, at) => ({
-        ...{ id: at + 1, name: `m${at + 1}`, peerURLs: [peerUrl], clientURLs: [nobody] },
+        id: at + 1,
+        name: `m${at + 1}`,
+        peerURLs: [peerUrl],
+        clientURLs: [nobody],
       })),
     );
   const candidates = () => (asked === undefined ? [] : [{ member: "2", ...asked }]);
@@ -72,10 +76,7 @@ async function recover(t: TestContext, { asked, has }: Other, ...flags: string[]
   const file = join(folder, "etcd.conf");
   await writeFile(file, `ETCD_NAME=m1\nETCD_LISTEN_PEER_URLS=${own}\n`);
   const world = fakeWorld({ env: { ETCDCTL_ENDPOINTS: nobody } });
-  const exit = await runEtcdctl(
-    ["cluster", "recover", "--dry-run", "--file", file, ...flags],
-    world,
-  );
+  const exit = await runEtcdctl(["cluster", "recover", "--dry-run", "--file", file, ...flags], world);
   return { exit, text: world.stdoutText + world.stderrText };
 }
 

@@ -132,8 +132,7 @@ function refuseBehind({ members, own }: Survey, isKept: (member: Survivor) => bo
     throw refuse(`${text}: ${advice}, and give it up with --without ${mute.name}`);
   }
   const most = compared.find(
-    ({ has }) =>
-      isAhead(has, own.has) && !compared.some((other) => isAhead(other.has, has as LogEnd)),
+    ({ has }) => isAhead(has, own.has) && !compared.some((other) => isAhead(other.has, has as LogEnd)),
   );
   if (most === undefined) return;
   const shownEnd = ({ index, term }: LogEnd) => `log index ${index} of term ${term}`;
@@ -147,7 +146,10 @@ function joinFileOf(member: Survivor, own: Survivor, dataDir: string): JoinFile 
   return { ...file, address, dataDir, peerUrls: own.peerUrls, replacesData: true };
 }
 
-/** Restarts as the only member. The setting is in the file for this start only: every start with it removes all other members. */
+/**
+ * Restarts as the only member. The setting is in the file for this start only: every start with it removes all other
+ * members.
+ */
 async function aloneStep(work: Work): Promise<Step> {
   const { access, invocation, note, notePath, own, settings } = work;
   const { flags } = invocation;
@@ -223,10 +225,7 @@ interface Return {
   readonly present: readonly string[];
 }
 
-function returnUpstreamSteps(
-  invocation: CliInvocation,
-  { access, members, present }: Return,
-): Step[] {
+function returnUpstreamSteps(invocation: CliInvocation, { access, members, present }: Return): Step[] {
   if (members.length === 0) return [];
   const lowest = Math.min(...members.map(({ version }) => minorOf(version)));
   const withinMs = invocation.flags.durationMs("wait");
@@ -268,8 +267,9 @@ function lowerStep(access: ClusterAccess, wanted: number, withinMs: number): Ste
   };
 }
 
-// Finds the survivors of a cluster without a quorum, and their log positions. Members started after the loss serve no clients, but respond
-// at their peer addresses. Upstream etcd members do not report their position there, but their vote requests contain it.
+// Finds the survivors of a cluster without a quorum, and their log positions. Members started after the loss serve no
+// clients, but respond at their peer addresses. Upstream etcd members do not report their position there, but their
+// vote requests contain it.
 
 /** The end of a member's log. */
 interface LogEnd {
@@ -298,7 +298,10 @@ interface Survey {
 
 /** A member that has just been started answers within this time. */
 const startMs = 15_000;
-/** A member without a leader asks for votes after one to two election timeouts; another candidate may delay that a few times. */
+/**
+ * A member without a leader asks for votes after one to two election timeouts; another candidate may delay that a few
+ * times.
+ */
 const candidacyMs = 30_000;
 const betweenLooksMs = 200;
 

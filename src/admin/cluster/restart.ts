@@ -3,13 +3,7 @@ import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { homedir, networkInterfaces } from "node:os";
 import { dirname, join } from "node:path";
 import { formatGoDuration } from "../../platform/base/index.ts";
-import {
-  badArguments,
-  CliError,
-  type CliInvocation,
-  type CliWorld,
-  exitCodes,
-} from "../../platform/cli/index.ts";
+import { badArguments, CliError, type CliInvocation, type CliWorld, exitCodes } from "../../platform/cli/index.ts";
 import { replaceFile } from "../../platform/host/index.ts";
 import { readHostSettings } from "../certs/host-settings.ts";
 import { serviceFile } from "../init/plan.ts";
@@ -35,9 +29,7 @@ export async function restartCluster(invocation: CliInvocation): Promise<void> {
   const { args, flags, world } = invocation;
   if (args.length > 0) throw badArguments("cluster restart command accepts no arguments");
   if (!flags.bool("when-safe")) {
-    throw badArguments(
-      "--when-safe is needed: members are only restarted while the others are well",
-    );
+    throw badArguments("--when-safe is needed: members are only restarted while the others are well");
   }
   const access = await ClusterAccess.open(invocation);
   const restarter = await restarterOf(invocation);
@@ -67,13 +59,8 @@ export async function restartCluster(invocation: CliInvocation): Promise<void> {
   if (!flags.bool("dry-run")) await progress.forget();
 }
 
-async function running(
-  access: ClusterAccess,
-  members: readonly MemberReport[],
-): Promise<readonly Running[]> {
-  return Promise.all(
-    members.map(async (member) => ({ ...member, process: await access.processOf(member) })),
-  );
+async function running(access: ClusterAccess, members: readonly MemberReport[]): Promise<readonly Running[]> {
+  return Promise.all(members.map(async (member) => ({ ...member, process: await access.processOf(member) })));
 }
 
 /** The leader last, so that leadership moves only once. */
@@ -95,16 +82,10 @@ function pauses(members: readonly MemberReport[]): string[] {
 }
 
 /** Refuses a release that could not start, or that upstream does not support, before anything is restarted. */
-async function checkTarget(
-  access: ClusterAccess,
-  members: readonly Running[],
-  target: string,
-): Promise<void> {
+async function checkTarget(access: ClusterAccess, members: readonly Running[], target: string): Promise<void> {
   if (target === "") return;
   if (!/^3\.\d+\.\d+$/.test(target)) {
-    throw badArguments(
-      `--target-version must be a release such as 3.6.16: ${JSON.stringify(target)}`,
-    );
+    throw badArguments(`--target-version must be a release such as 3.6.16: ${JSON.stringify(target)}`);
   }
   const cluster = await access.clusterVersion(members[0]!.endpoint!);
   for (const { shown, status, process } of members) {
@@ -119,10 +100,7 @@ function restartStep(member: Running, work: Work): Step {
   const how = command === undefined ? "when you restart it there" : command;
   const isLeader = member.status!.leader === member.id;
   const before = isLeader ? "hand over leadership and " : "";
-  return {
-    text: `${before}restart ${member.shown}: ${how}`,
-    run: () => restartOne(member, work),
-  };
+  return { text: `${before}restart ${member.shown}: ${how}`, run: () => restartOne(member, work) };
 }
 
 async function restartOne(member: Running, work: Work): Promise<string> {
@@ -149,14 +127,13 @@ async function restartOne(member: Running, work: Work): Promise<string> {
     throw new CliError(exitCodes.error, `${mistake}; the others were not restarted`);
   }
   const other = after.find(({ id }) => id !== member.id);
-  const same =
-    other && `same data as ${other.name} at revision ${await access.sameData(returned, other)}`;
+  const same = other && `same data as ${other.name} at revision ${await access.sameData(returned, other)}`;
   const took = `back after ${formatGoDuration(Math.round(tookMs))}`;
   return [took, `version ${version}`, ...(same === undefined ? [] : [same])].join(", ");
 }
 
-// Progress of a rolling restart, so that an interrupted one can resume. The file holds the start time of each member's process at the
-// beginning. A member with a different start time has been restarted since.
+// Progress of a rolling restart, so that an interrupted one can resume. The file holds the start time of each member's
+// process at the beginning. A member with a different start time has been restarted since.
 
 /** Older progress is ignored, and a new restart begins. */
 const validMs = 24 * 3_600_000;
@@ -223,7 +200,8 @@ async function readBegun(path: string): Promise<Begun | undefined> {
   }
 }
 
-// How a member's process is restarted: by systemd on this machine, by the operator's command on others, or by the operator.
+// How a member's process is restarted: by systemd on this machine, by the operator's command on others, or by the
+// operator.
 
 /** Only matching values are substituted into a command: names and URLs come from the members and are untrusted. */
 const plainWord = /^[A-Za-z0-9][A-Za-z0-9._:-]*$/;
@@ -306,17 +284,8 @@ interface VersionStep {
 }
 
 /** Why a member must not take this step; undefined if it may. */
-export function versionMistake({
-  from,
-  to,
-  cluster,
-  isAppliance,
-}: VersionStep): string | undefined {
-  const [fromMinor, toMinor, clusterMinor] = [from, to, cluster].map(minorOf) as [
-    number,
-    number,
-    number,
-  ];
+export function versionMistake({ from, to, cluster, isAppliance }: VersionStep): string | undefined {
+  const [fromMinor, toMinor, clusterMinor] = [from, to, cluster].map(minorOf) as [number, number, number];
   if (toMinor < clusterMinor) {
     const advice = `first run etcdctl downgrade enable 3.${clusterMinor - 1}`;
     return `${to} cannot be in a cluster of version ${cluster}: ${advice}`;

@@ -1,16 +1,5 @@
-import {
-  clusterEndpoints,
-  type Reaching,
-  type Setting,
-  settingOf,
-  withCaller,
-} from "../../bin/etcdctl/connection.ts";
-import {
-  ClientError,
-  officialText,
-  parseEndpoint,
-  type UnaryCaller,
-} from "../../client/light/index.ts";
+import { clusterEndpoints, type Reaching, type Setting, settingOf, withCaller } from "../../bin/etcdctl/connection.ts";
+import { ClientError, officialText, parseEndpoint, type UnaryCaller } from "../../client/light/index.ts";
 import { type Finding, findingText, worstFirst } from "../../platform/base/index.ts";
 import {
   badArguments,
@@ -43,11 +32,7 @@ export async function doctor(invocation: CliInvocation): Promise<void> {
   const setting = await settingOf(invocation);
   const { format, text } = setting.output;
   if (format !== "simple" && format !== "json") throw unsupported(format);
-  const findings = await findingsAt(await clusterEndpoints(flags, setting), {
-    world,
-    flags,
-    setting,
-  });
+  const findings = await findingsAt(await clusterEndpoints(flags, setting), { world, flags, setting });
   if (format === "json") text.line(JSON.stringify(findings));
   else for (const finding of findings) text.line(findingText(finding));
   text.flush();
@@ -73,10 +58,7 @@ export async function findingsAt(
     ...facts.servers.flatMap((server) => examineServer(server, facts.now)),
     ...(isClusterOnly
       ? []
-      : [
-          ...(await examineSettings(flags, facts.now)),
-          await examineBackups(flags.text("backup"), facts.now),
-        ]),
+      : [...(await examineSettings(flags, facts.now)), await examineBackups(flags.text("backup"), facts.now)]),
   ]);
 }
 
@@ -86,12 +68,8 @@ export async function gatherFacts(
   setting: Reaching,
   endpoints: readonly string[],
 ): Promise<ClusterFacts> {
-  const servers = await Promise.all(
-    endpoints.map((endpoint) => gatherServer(world, setting, endpoint)),
-  );
-  const cluster = await withCaller(quiet(setting), endpoints, (caller) =>
-    gatherCluster(caller, setting),
-  );
+  const servers = await Promise.all(endpoints.map((endpoint) => gatherServer(world, setting, endpoint)));
+  const cluster = await withCaller(quiet(setting), endpoints, (caller) => gatherCluster(caller, setting));
   return { now: world.date(), servers, ...cluster };
 }
 
@@ -129,11 +107,7 @@ async function unlessRefused<T>(call: Promise<T>): Promise<Outcome<T>> {
   }
 }
 
-async function gatherServer(
-  world: Pick<CliWorld, "date">,
-  setting: Reaching,
-  endpoint: string,
-): Promise<ServerFacts> {
+async function gatherServer(world: Pick<CliWorld, "date">, setting: Reaching, endpoint: string): Promise<ServerFacts> {
   const { options } = setting;
   const request = etcdserverpb.StatusRequest.create();
   const status = await withCaller(quiet(setting), [endpoint], (caller) =>
@@ -143,8 +117,7 @@ async function gatherServer(
   const { tls } = parseEndpoint(endpoint);
   return {
     endpoint,
-    isEncrypted:
-      tls === "always" || (tls === "optional" && setting.clientOptions.tls !== undefined),
+    isEncrypted: tls === "always" || (tls === "optional" && setting.clientOptions.tls !== undefined),
     status: status.answer,
     failure: status.failure,
     metrics: page?.status === 200 ? parseMetrics(page.text) : undefined,

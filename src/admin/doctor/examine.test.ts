@@ -9,10 +9,7 @@ import { examineCluster, examineServer } from "./examine.ts";
 const { AlarmMember, AlarmType, Member, StatusResponse } = etcdserverpb;
 const now = new Date("2030-06-15T00:00:00Z");
 
-function server(
-  facts: Partial<ServerFacts> = {},
-  status: Partial<etcdserverpb.StatusResponse> = {},
-): ServerFacts {
+function server(facts: Partial<ServerFacts> = {}, status: Partial<etcdserverpb.StatusResponse> = {}): ServerFacts {
   return {
     endpoint: "127.0.0.1:2379",
     isEncrypted: false,
@@ -42,9 +39,7 @@ function cluster(facts: Partial<ClusterFacts> = {}): ClusterFacts {
 
 /** Severity and text of findings other than "fine". */
 function complaints(findings: readonly Finding[]): string[] {
-  return findings
-    .filter(({ severity }) => severity !== "fine")
-    .map(({ severity, text }) => `${severity}: ${text}`);
+  return findings.filter(({ severity }) => severity !== "fine").map(({ severity, text }) => `${severity}: ${text}`);
 }
 
 test("a healthy cluster of three has no findings", () => {
@@ -69,9 +64,7 @@ test("no quorum, an alarm and a server that does not answer are problems", () =>
     "problem: member a is out of space: the cluster takes no more writes",
   ]);
   const dead = server({ status: undefined, failure: "context deadline exceeded" });
-  assert.deepEqual(complaints(examineServer(dead, now)), [
-    "problem: does not answer: context deadline exceeded",
-  ]);
+  assert.deepEqual(complaints(examineServer(dead, now)), ["problem: does not answer: context deadline exceeded"]);
 });
 
 test("an even number of members, and a member that never started, cause warnings", () => {
@@ -83,8 +76,7 @@ test("an even number of members, and a member that never started, cause warnings
 });
 
 test("different versions are normal during an upgrade", () => {
-  const of = (...versions: string[]) =>
-    cluster({ servers: versions.map((version) => server({}, { version })) });
+  const of = (...versions: string[]) => cluster({ servers: versions.map((version) => server({}, { version })) });
   assert.deepEqual(complaints(examineCluster(of("3.5.1", "3.5.1", "3.6.0"))), [
     "warning: members are of versions 3.5.1, 3.6.0",
   ]);
@@ -110,9 +102,7 @@ test("certificates cause a warning before they expire", () => {
 
 test("plain connections cause a warning unless everything is on one machine", () => {
   const plain = "warning: everything goes over the network in the clear, passwords too";
-  assert.deepEqual(complaints(examineServer(server({ endpoint: "http://10.0.0.1:2379" }), now)), [
-    plain,
-  ]);
+  assert.deepEqual(complaints(examineServer(server({ endpoint: "http://10.0.0.1:2379" }), now)), [plain]);
   const secure = server({ endpoint: "10.0.0.1:2379", isEncrypted: true });
   assert.deepEqual(complaints(examineServer(secure, now)), []);
 });
@@ -135,8 +125,5 @@ test("endpoints of several clusters are the first finding", () => {
   const { ResponseHeader } = etcdserverpb;
   const of = (clusterId: bigint) => server({}, { header: ResponseHeader.create({ clusterId }) });
   const findings = complaints(examineCluster(cluster({ servers: [of(10n), of(11n), of(10n)] })));
-  assert.match(
-    findings[0]!,
-    /^problem: these endpoints are of 2 clusters with different data: a at /,
-  );
+  assert.match(findings[0]!, /^problem: these endpoints are of 2 clusters with different data: a at /);
 });

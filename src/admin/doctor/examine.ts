@@ -17,16 +17,13 @@ export function examineServer(server: ServerFacts, now: Date): Finding[] {
     return [
       found("problem", endpoint, {
         text: `does not answer: ${failure ?? "unknown reason"}`,
-        remedy:
-          "see whether it runs (systemctl status etcd) and whether the address and certificates are right",
+        remedy: "see whether it runs (systemctl status etcd) and whether the address and certificates are right",
       }),
     ];
   }
   return [
     ...(status.leader === 0n ? [withoutLeader(endpoint)] : []),
-    ...status.errors.map((error) =>
-      found("problem", endpoint, { text: error, remedy: "see the server's log" }),
-    ),
+    ...status.errors.map((error) => found("problem", endpoint, { text: error, remedy: "see the server's log" })),
     ...examineEncryption(server),
     ...(certificateEnd === undefined
       ? []
@@ -96,11 +93,7 @@ function examineSpace({ endpoint, metrics, status }: ServerFacts): Finding[] {
 /** In seconds, the limits that etcd's documentation recommends for the 99th percentile. */
 const disks = [
   { metric: "etcd_disk_wal_fsync_duration_seconds", what: "syncing the log", secondsMax: 0.01 },
-  {
-    metric: "etcd_disk_backend_commit_duration_seconds",
-    what: "committing the store",
-    secondsMax: 0.025,
-  },
+  { metric: "etcd_disk_backend_commit_duration_seconds", what: "committing the store", secondsMax: 0.025 },
 ] as const;
 const openFilesShareMax = 0.8;
 
@@ -155,9 +148,7 @@ export async function examineSettings(flags: FlagValues, now: Date): Promise<Fin
     const file = flags.text(name);
     if (file === "") continue;
     const { validTo } = new X509Certificate(await readFile(file));
-    findings.push(
-      examineEnd(about, { what: `the certificate ${file}`, end: new Date(validTo), now }),
-    );
+    findings.push(examineEnd(about, { what: `the certificate ${file}`, end: new Date(validTo), now }));
   }
   return findings;
 }
@@ -170,7 +161,8 @@ const remedy =
   "systemctl enable --now etcd-backup.timer, or etcdctl snapshot save FILE, every day and after every change of members";
 
 /**
- * @param path a file, or a directory whose newest file counts; empty: the service's directory, if it exists on this machine
+ * @param path a file, or a directory whose newest file counts; empty: the service's directory, if it exists on this
+ * machine
  */
 export async function examineBackups(
   path: string,
@@ -182,10 +174,7 @@ export async function examineBackups(
   } catch (error) {
     const { message } = error as Error;
     const text = `their age is unknown: ${message}`;
-    return found("note", aboutBackups, {
-      text,
-      remedy: `run doctor as root, or name another place: ${setting}`,
-    });
+    return found("note", aboutBackups, { text, remedy: `run doctor as root, or name another place: ${setting}` });
   }
   return found("note", aboutBackups, {
     text: "their age is unknown",
@@ -200,9 +189,7 @@ async function examineAge(path: string, now: Date): Promise<Finding> {
   }
   const hours = Math.floor((now.getTime() - newest.writtenAt.getTime()) / hourMs);
   const text = `the newest, ${newest.path}, is ${hours} hours old`;
-  return hours > ageHoursMax
-    ? found("warning", aboutBackups, { text, remedy })
-    : fine(aboutBackups, text);
+  return hours > ageHoursMax ? found("warning", aboutBackups, { text, remedy }) : fine(aboutBackups, text);
 }
 
 /** @throws the system's error, if access is denied */
@@ -302,10 +289,7 @@ function examineMembers({ members, servers }: ClusterFacts): Finding[] {
         remedy: `remove members until there are ${votersMax} or fewer`,
       }),
     );
-  } else
-    findings.push(
-      fine(aboutCluster, `${voters.length} voting members survive the failure of ${spare}`),
-    );
+  } else findings.push(fine(aboutCluster, `${voters.length} voting members survive the failure of ${spare}`));
   for (const { name, id, peerUrls } of members) {
     if (name !== "") continue;
     const hex = id.toString(16);
@@ -347,7 +331,10 @@ function examineAlarms({ alarms }: ClusterFacts): Finding[] {
   });
 }
 
-/** Detects endpoints of different clusters. This is the worst finding: clients that use them all read and write different data. */
+/**
+ * Detects endpoints of different clusters. This is the worst finding: clients that use them all read and write
+ * different data.
+ */
 function examineIdentity({ servers }: ClusterFacts): Finding[] {
   const endpoints = new Map<string, string[]>();
   for (const { endpoint, status } of servers) {
@@ -368,9 +355,9 @@ function examineIdentity({ servers }: ClusterFacts): Finding[] {
 function examineVersions({ servers }: ClusterFacts): Finding[] {
   const versions = [...new Set(servers.flatMap(({ status }) => status?.version ?? []))].sort();
   if (versions.length === 0) return [];
-  if (versions.length === 1)
-    return [fine(aboutCluster, `every member that was asked is ${versions[0]}`)];
-  // Upstream members work together only up to one minor version apart: a larger difference means that some are appliances.
+  if (versions.length === 1) return [fine(aboutCluster, `every member that was asked is ${versions[0]}`)];
+  // Upstream members work together only up to one minor version apart: a larger difference means that some are
+  // appliances.
   return [
     found("warning", aboutCluster, {
       text: `members are of versions ${versions.join(", ")}`,
@@ -396,9 +383,7 @@ function examineClocks({ servers }: ClusterFacts): Finding[] {
   const ahead = told.map(({ clockAheadMs }) => clockAheadMs);
   const skewMs = Math.max(...ahead.map(Math.abs), Math.max(...ahead) - Math.min(...ahead));
   if (skewMs <= clockSkewMsMax) return [fine(aboutCluster, "clocks agree, to the second")];
-  const furthest = told.reduce((a, b) =>
-    Math.abs(b.clockAheadMs) > Math.abs(a.clockAheadMs) ? b : a,
-  );
+  const furthest = told.reduce((a, b) => (Math.abs(b.clockAheadMs) > Math.abs(a.clockAheadMs) ? b : a));
   const seconds = (Math.abs(furthest.clockAheadMs) / 1_000).toFixed(1);
   const side = furthest.clockAheadMs > 0 ? "ahead of" : "behind";
   return [

@@ -49,10 +49,7 @@ export class StagedConf {
     try {
       await makeDurableDirectory(dirname(target));
       const owner = await ownerFor(target);
-      return new StagedConf(
-        target,
-        await StagedFile.write(target, text, { mode: confMode, owner }),
-      );
+      return new StagedConf(target, await StagedFile.write(target, text, { mode: confMode, owner }));
     } catch (error) {
       throw failure("cannot write", target, error);
     }
@@ -163,10 +160,7 @@ interface Checking {
 }
 
 /** Prints the findings. @throws {QuietExit} if no member could start */
-export async function checkStaged(
-  { flags, world }: CliInvocation,
-  { staged, file, told }: Checking,
-): Promise<void> {
+export async function checkStaged({ flags, world }: CliInvocation, { staged, file, told }: Checking): Promise<void> {
   const checked = await checkConf(["--config-file", staged.path], world);
   for (const trouble of troubles(checked)) {
     const line = trouble.replaceAll(staged.path, file);

@@ -1,5 +1,5 @@
-// Files and output of init, from flags and from answers. Files are real, in a temporary directory; the settings are not checked by
-// etcd (--skip-check), and the cluster to join is a fake one.
+// Files and output of init, from flags and from answers. Files are real, in a temporary directory; the settings are not
+// checked by etcd (--skip-check), and the cluster to join is a fake one.
 import assert from "node:assert/strict";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -70,7 +70,14 @@ test("a proxy gets the endpoints of the cluster, and the files for them", async 
   const files = ["--cacert", "/ca", "--cert", "/c", "--key", "/k"];
   const endpoints = ["--endpoints", "10.0.0.1:2379,https://[fd00::2]:2379"];
   const { stdout } = await init([
-    ...["--proxy", "--readonly", "--address", "10.0.0.9", ...endpoints, ...files, "--file", "-"],
+    "--proxy",
+    "--readonly",
+    "--address",
+    "10.0.0.9",
+    ...endpoints,
+    ...files,
+    "--file",
+    "-",
   ]);
   assert.deepEqual(inForce(stdout), [
     "ETCD_DATA_DIR=/var/lib/etcd/default",
@@ -94,7 +101,14 @@ test("a new cluster has the same list and token on every machine", async (t) => 
   const file = join(path, "etcd.conf");
   const others = join(path, "others");
   const { exitCode, stdout } = await init([
-    ...["--cluster", three, "--name", "m1", "--file", file, "--other-hosts", others],
+    "--cluster",
+    three,
+    "--name",
+    "m1",
+    "--file",
+    file,
+    "--other-hosts",
+    others,
     "--skip-check",
   ]);
   assert.equal(exitCode, 0);
@@ -108,9 +122,7 @@ test("a new cluster has the same list and token on every machine", async (t) => 
   assert.equal(new Set(tokens).size, 1);
   assert.ok(tokens[0] !== undefined);
   assert.ok(texts[2]!.includes("ETCD_LISTEN_PEER_URLS=http://[fd00::3]:2380"));
-  assert.ok(
-    texts[1]!.includes("ETCD_LISTEN_CLIENT_URLS=http://10.0.0.2:2379,http://127.0.0.1:2379"),
-  );
+  assert.ok(texts[1]!.includes("ETCD_LISTEN_CLIENT_URLS=http://10.0.0.2:2379,http://127.0.0.1:2379"));
   assert.match(stdout, /put .*m2\.conf on m2 \(10\.0\.0\.2\)/);
 });
 
@@ -145,10 +157,7 @@ test("with TLS there are certificates for all machines, and settings that use th
   const [m2, m3] = [join(path, "ca/members/m2"), join(path, "ca/members/m3")];
   assert.ok(stdout.includes(`  tar -cC ${m2} pki etcd.conf | ssh root@10.0.0.2 tar -xC ${path}\n`));
   assert.match(readFileSync(join(m3, "etcd.conf"), "utf8"), /^ETCD_KEY_FILE=.*\/pki\/m3\.key$/m);
-  assert.match(
-    stdout,
-    /^ {2}export ETCDCTL_CACERT=\S+ ETCDCTL_CERT=\S+root\.crt ETCDCTL_KEY=\S+\n/m,
-  );
+  assert.match(stdout, /^ {2}export ETCDCTL_CACERT=\S+ ETCDCTL_CERT=\S+root\.crt ETCDCTL_KEY=\S+\n/m);
   const others = join(path, "others");
   const again = await init([...args, "--force", "--other-hosts", others]);
   assert.match(again.stdout, /put .*m2\.conf on m2 .*\n {2}tar -cC \S+ pki \| ssh/);
@@ -160,10 +169,7 @@ test("a member joins over TLS once it has its certificate", async (t) => {
   const joining = ["--tls", "--join", "--endpoints", "https://10.0.0.1:2379", ...place];
   const { exitCode, stderr } = await init([...joining, "--skip-check"]);
   assert.equal(exitCode, 128);
-  assert.match(
-    stderr,
-    /there is no .*m4\.crt yet: run "etcdctl certs issue member m4=10\.0\.0\.4"/,
-  );
+  assert.match(stderr, /there is no .*m4\.crt yet: run "etcdctl certs issue member m4=10\.0\.0\.4"/);
   assert.deepEqual(readdirSync(path), []);
 });
 
@@ -177,10 +183,7 @@ test("an edited file is not replaced, or a copy is kept", async (t) => {
   const again = ["--single", "--name", "two", "--skip-check", "--file", file];
   const refused = await init(again);
   assert.equal(refused.exitCode, 1);
-  assert.match(
-    refused.stderr,
-    /has been changed since it was installed, and is left as it is: --force/,
-  );
+  assert.match(refused.stderr, /has been changed since it was installed, and is left as it is: --force/);
   assert.equal(readFileSync(file, "utf8"), first);
   const forced = await init([...again, "--force"]);
   assert.match(forced.stdout, /The old file is kept as .*etcd\.conf\.\d{8}T\d{6}Z\n/);
@@ -227,13 +230,7 @@ test("a joining member gets the running cluster's list, and prints the command f
   const { members, endpoint } = await cluster(t);
   const file = join(folder(t), "etcd.conf");
   const args = ["--join", "--name", "m3", "--address", "10.0.0.3", "--skip-check", "--learner"];
-  const { exitCode, stdout, stderr } = await init([
-    ...args,
-    "--endpoints",
-    endpoint,
-    "--file",
-    file,
-  ]);
+  const { exitCode, stdout, stderr } = await init([...args, "--endpoints", endpoint, "--file", file]);
   assert.equal(exitCode, 0, stderr);
   const lines = inForce(readFileSync(file, "utf8"));
   const list = "m1=http://10.0.0.1:2380,member-b=http://10.0.0.2:2380,m3=http://10.0.0.3:2380";
@@ -254,10 +251,7 @@ test("invalid flags are refused by name, and nothing is written", async (t) => {
   const path = folder(t);
   const file = join(path, "etcd.conf");
   const refusals: [string[], RegExp][] = [
-    [
-      ["--single", "--join"],
-      /one of --single, --cluster, --join and --proxy is needed; given: --single, --join/,
-    ],
+    [["--single", "--join"], /one of --single, --cluster, --join and --proxy is needed; given: --single, --join/],
     [["--single", "--token", "a"], /--token goes with --cluster, not with --single/],
     [["--single", "--address", "10.0.0.1:2379"], /--address must be an IP address or a host name/],
     [["--single", "--address", "0.0.0.0"], /must be one machine's address/],
@@ -294,8 +288,16 @@ test("a power cut at any moment leaves the old settings or the new ones, and all
   });
   const others = join(path, "for", "others");
   const { exitCode } = await init([
-    ...["--cluster", three, "--name", "m1", "--file", file, "--force"],
-    ...["--other-hosts", others, "--skip-check"],
+    "--cluster",
+    three,
+    "--name",
+    "m1",
+    "--file",
+    file,
+    "--force",
+    "--other-hosts",
+    others,
+    "--skip-check",
   ]);
   assert.equal(exitCode, 0);
   const left = power.left();
@@ -312,9 +314,7 @@ test("a member whose peer URL is on localhost is named before anybody joins it",
     /^CliError: member m1 can be reached only on its own machine, .* etcdctl member update a --peer-urls /,
   );
   refuseUnreachable({ address: "127.0.0.1" }, members);
-  refuseUnreachable({ address: "10.0.0.2" }, [
-    Member.create({ name: "m1", peerUrls: ["http://10.0.0.1:2380"] }),
-  ]);
+  refuseUnreachable({ address: "10.0.0.2" }, [Member.create({ name: "m1", peerUrls: ["http://10.0.0.1:2380"] })]);
 });
 
 test("a further member of this machine is started by its own unit", () => {
@@ -332,9 +332,5 @@ test("a file that is replaced several times within a second is kept each time", 
     await (await StagedConf.write(file, "next")).putInPlace(true, now);
   }
   const kept = readdirSync(place).filter((name) => name !== "etcd.conf");
-  assert.deepEqual(kept.map((name) => readFileSync(join(place, name), "utf8")).sort(), [
-    "a",
-    "b",
-    "c",
-  ]);
+  assert.deepEqual(kept.map((name) => readFileSync(join(place, name), "utf8")).sort(), ["a", "b", "c"]);
 });

@@ -1,24 +1,10 @@
 import { randomBytes } from "node:crypto";
 import { prepare } from "../../bin/etcdctl/connection.ts";
 import type { Output } from "../../bin/etcdctl/print.ts";
-import {
-  badArguments,
-  CliError,
-  type CliInvocation,
-  exitCodes,
-  unsupported,
-} from "../../platform/cli/index.ts";
+import { badArguments, CliError, type CliInvocation, exitCodes, unsupported } from "../../platform/cli/index.ts";
 import { checkConf } from "../check-conf.ts";
 import { serviceOf } from "../service.ts";
-import {
-  checkStaged,
-  existingConf,
-  fillConf,
-  quotedValue,
-  StagedConf,
-  troubles,
-  writeOther,
-} from "./conf-file.ts";
+import { checkStaged, existingConf, fillConf, quotedValue, StagedConf, troubles, writeOther } from "./conf-file.ts";
 import { joinCluster } from "./join-cluster.ts";
 import {
   ask,
@@ -41,12 +27,7 @@ import { isSecure, type Secured, secureJoining, secureNewCluster } from "./secur
 const tokenBytes = 6;
 const certificatesLater =
   "No certificates were created. When the settings are in place, run etcdctl certs init and etcdctl certs issue member\n";
-const kindWords = {
-  single: "a member alone",
-  cluster: "a new cluster",
-  join: "a joining member",
-  proxy: "a proxy",
-};
+const kindWords = { single: "a member alone", cluster: "a new cluster", join: "a joining member", proxy: "a proxy" };
 
 export async function init(invocation: CliInvocation): Promise<void> {
   const { args, flags, world } = invocation;
@@ -57,9 +38,7 @@ export async function init(invocation: CliInvocation): Promise<void> {
   const isAsked = !isPlanned(flags);
   if (isAsked) {
     if (!world.stdin.isTerminal) {
-      throw badArguments(
-        "without a terminal one of --single, --cluster, --join and --proxy is needed",
-      );
+      throw badArguments("without a terminal one of --single, --cluster, --join and --proxy is needed");
     }
     await askPlan(world, flags);
   }
@@ -80,8 +59,7 @@ export async function init(invocation: CliInvocation): Promise<void> {
   const told = new Set<string>();
   try {
     if (isSecure(plan) && plan.kind !== "join") {
-      const otherConfs =
-        flags.text("other-hosts") === "" ? confsOfOthers(plan, world.date()) : none;
+      const otherConfs = flags.text("other-hosts") === "" ? confsOfOthers(plan, world.date()) : none;
       secured = await secureNewCluster(invocation, { file, staged, otherConfs });
     }
     if (!flags.bool("skip-check")) await checkStaged(invocation, { staged, file, told });
@@ -94,9 +72,7 @@ export async function init(invocation: CliInvocation): Promise<void> {
   text.line(`Wrote ${file}: ${kindWords[plan.kind]}, ${plan.name}`);
   if (kept !== undefined) text.line(`The old file is kept as ${kept}`);
   if (secured?.authorityPath !== undefined) {
-    text.line(
-      `The authority for certificates is ${secured.authorityPath}: keep it secret, and back it up`,
-    );
+    text.line(`The authority for certificates is ${secured.authorityPath}: keep it secret, and back it up`);
   }
   const isService = file === serviceFile;
   if (isService && !flags.bool("skip-check")) {
@@ -162,10 +138,7 @@ function titleOf({ kind, name }: Plan, now: Date): string {
   return `Written by etcdctl init on ${now.toISOString().slice(0, 10)}: ${kindWords[kind]}, ${name}.`;
 }
 
-async function writeOtherFiles(
-  plan: Plan,
-  { flags, world }: CliInvocation,
-): Promise<ReadonlyMap<string, string>> {
+async function writeOtherFiles(plan: Plan, { flags, world }: CliInvocation): Promise<ReadonlyMap<string, string>> {
   const written = new Map<string, string>();
   const folder = flags.text("other-hosts");
   if (folder === "") return written;
@@ -207,8 +180,7 @@ function nextSteps(written: Written): string[] {
   const { plan, file, secured } = written;
   const login = secured === undefined ? [] : [`export ${secured.credentials}`];
   const start = startCommand(file);
-  const see = (host: string) =>
-    `etcdctl --endpoints ${url(plan, { host, port: plan.ports.client })} endpoint health`;
+  const see = (host: string) => `etcdctl --endpoints ${url(plan, { host, port: plan.ports.client })} endpoint health`;
   switch (plan.kind) {
     case "single":
     case "proxy":
@@ -228,13 +200,9 @@ function nextSteps(written: Written): string[] {
       const peer = url(plan, { host: plan.address, port: plan.ports.peer });
       return [
         ...login,
-        ...(written.memberId === undefined
-          ? [`${at} member add ${plan.name} --peer-urls ${peer}${learner}`]
-          : []),
+        ...(written.memberId === undefined ? [`${at} member add ${plan.name} --peer-urls ${peer}${learner}`] : []),
         start,
-        ...(plan.learner
-          ? [`${at} member promote ${written.memberId ?? "<its id>"}    (when it has caught up)`]
-          : []),
+        ...(plan.learner ? [`${at} member promote ${written.memberId ?? "<its id>"}    (when it has caught up)`] : []),
         see(plan.address),
       ];
     }
@@ -261,16 +229,10 @@ function otherHosts(plan: ClusterPlan, { otherFiles, secured }: Written): string
       plan.ports.peer === 2380 ? "" : ` --peer-port ${plan.ports.peer}`
     }`;
     const command = `etcdctl init --cluster ${list} --name ${host.name} --token ${plan.token} --data-dir ${plan.dataDir}${ports}`;
-    return [
-      `on ${host.name} (${host.address}): ${command}`,
-      "or set there:",
-      ...linesOf(plan, host),
-    ].join("\n      ");
+    return [`on ${host.name} (${host.address}): ${command}`, "or set there:", ...linesOf(plan, host)].join("\n      ");
   });
 }
 
 function linesOf(plan: ClusterPlan, host: ClusterPlan["hosts"][number]): string[] {
-  return [...clusterSettings(plan, host)].map(
-    ([variable, value]) => `${variable}=${quotedValue(value)}`,
-  );
+  return [...clusterSettings(plan, host)].map(([variable, value]) => `${variable}=${quotedValue(value)}`);
 }

@@ -16,11 +16,7 @@ interface Joined {
 }
 
 /** @throws {CliError} if the cluster does not answer or refuses */
-export async function joinCluster(
-  invocation: CliInvocation,
-  plan: JoinPlan,
-  output: Output,
-): Promise<Joined> {
+export async function joinCluster(invocation: CliInvocation, plan: JoinPlan, output: Output): Promise<Joined> {
   const peerUrl = url(plan, { host: plan.address, port: plan.ports.peer });
   const endpoints = await endpointsOf(invocation);
   const options = { timeoutMs: invocation.flags.durationMs("command-timeout") };
@@ -45,8 +41,7 @@ export function refuseUnreachable(
 ): void {
   if (isLoopback(address)) return;
   const hidden = members.find(
-    ({ peerUrls }) =>
-      peerUrls.length > 0 && peerUrls.every((peer) => isLoopback(new URL(peer).hostname)),
+    ({ peerUrls }) => peerUrls.length > 0 && peerUrls.every((peer) => isLoopback(new URL(peer).hostname)),
   );
   if (hidden === undefined) return;
   const { name, id, peerUrls } = hidden;
@@ -70,9 +65,7 @@ export function joinedAs({ name }: JoinPlan, { members, peerUrl }: Listed): Join
   const own = members.find(({ peerUrls }) => peerUrls.includes(peerUrl));
   const others = members
     .filter((member) => member !== own)
-    .flatMap((member) =>
-      member.peerUrls.map((peer) => `${member.name || `member-${member.id.toString(16)}`}=${peer}`),
-    );
+    .flatMap((member) => member.peerUrls.map((peer) => `${member.name || `member-${member.id.toString(16)}`}=${peer}`));
   const ownUrls = own?.peerUrls ?? [peerUrl];
   return {
     initialCluster: [...others, ...ownUrls.map((peer) => `${name}=${peer}`)].join(","),

@@ -1,12 +1,6 @@
 // What to set up, and the resulting settings.
 import { isIP } from "node:net";
-import {
-  badArguments,
-  CliError,
-  type CliWorld,
-  exitCodes,
-  type FlagValues,
-} from "../../platform/cli/index.ts";
+import { badArguments, CliError, type CliWorld, exitCodes, type FlagValues } from "../../platform/cli/index.ts";
 import { serviceFiles } from "../../platform/config/index.ts";
 import { certificateFolder, filesIn, tlsSettings } from "../certs/host-settings.ts";
 
@@ -125,11 +119,12 @@ export function isPlanned(flags: FlagValues): boolean {
   return flags.text("cluster") !== "" || wholeKinds.some((kind) => flags.bool(kind));
 }
 
-/** @param makeToken - For a new cluster without one. @throws {CliError} saying which flag is wrong, and what is allowed */
+/**
+ * @param makeToken - For a new cluster without one.
+ * @throws {CliError} saying which flag is wrong, and what is allowed
+ */
 export function readPlan(flags: FlagValues, makeToken: () => string): Plan {
-  const chosen = kinds.filter((kind) =>
-    kind === "cluster" ? flags.text(kind) !== "" : flags.bool(kind),
-  );
+  const chosen = kinds.filter((kind) => (kind === "cluster" ? flags.text(kind) !== "" : flags.bool(kind)));
   if (chosen.length !== 1) {
     const given = chosen.length === 0 ? "none is given" : `given: --${chosen.join(", --")}`;
     throw badArguments(`one of --single, --cluster, --join and --proxy is needed; ${given}`);
@@ -147,7 +142,8 @@ export function readPlan(flags: FlagValues, makeToken: () => string): Plan {
     case "single":
       return {
         kind: "single",
-        ...{ name: readName(flags, "default"), ...place },
+        name: readName(flags, "default"),
+        ...place,
         address: address === "" || address === "localhost" ? undefined : address,
       };
     case "cluster": {
@@ -162,15 +158,17 @@ export function readPlan(flags: FlagValues, makeToken: () => string): Plan {
     }
     case "proxy":
       return readProxyPlan(flags, {
-        ...{ name: readName(flags, "default"), ...place },
+        name: readName(flags, "default"),
+        ...place,
         address: address === "" || address === "localhost" ? undefined : address,
       });
     case "join":
-      if (address === "")
-        throw badArguments("--join needs --address: how others reach this machine");
+      if (address === "") throw badArguments("--join needs --address: how others reach this machine");
       return {
         kind: "join",
-        ...{ name: readName(flags, ""), ...place, address },
+        name: readName(flags, ""),
+        ...place,
+        address,
         learner: flags.bool("learner"),
         add: flags.bool("add"),
       };
@@ -190,8 +188,14 @@ function certificatesFor(flags: FlagValues): string | undefined {
 /** Refuses flags that would have no effect. */
 function refuseUnused(flags: FlagValues, kind: (typeof kinds)[number]): void {
   const used: Readonly<Record<string, readonly string[]>> = {
-    ...{ add: ["join"], learner: ["join"], token: ["cluster"], "other-hosts": ["cluster"] },
-    ...{ readonly: ["proxy"], yes: [], "dry-run": [], wait: [] },
+    add: ["join"],
+    learner: ["join"],
+    token: ["cluster"],
+    "other-hosts": ["cluster"],
+    readonly: ["proxy"],
+    yes: [],
+    "dry-run": [],
+    wait: [],
   };
   for (const [flag, by] of Object.entries(used)) {
     if (!flags.isGiven(flag) || by.includes(kind)) continue;
@@ -266,14 +270,16 @@ interface Question {
   check?(answer: string): void;
 }
 
-/** Questions are printed to standard error, as the file may go to standard output. @throws {CliError} at the end of the input */
+/**
+ * Questions are printed to standard error, as the file may go to standard output.
+ * @throws {CliError} at the end of the input
+ */
 export async function ask(world: CliWorld, { text, fallback, check }: Question): Promise<string> {
   const shown = fallback === undefined ? `${text}: ` : `${text} [${fallback}]: `;
   for (let attempt = 1; ; attempt++) {
     world.stderr.write(shown);
     const line = await world.stdin.readLine();
-    if (line === undefined)
-      throw new CliError(exitCodes.interrupted, "the questions were not answered");
+    if (line === undefined) throw new CliError(exitCodes.interrupted, "the questions were not answered");
     const answer = line.trim() || (fallback ?? "");
     try {
       if (answer === "") throw badArguments("an answer is needed");
@@ -289,8 +295,7 @@ export async function ask(world: CliWorld, { text, fallback, check }: Question):
 /** @throws {CliError} */
 export async function askPlan(world: CliWorld, flags: FlagValues): Promise<void> {
   if (!flags.isGiven("tls")) {
-    const text =
-      "Encrypt connections and accept only clients and members with a certificate (TLS)? yes or no";
+    const text = "Encrypt connections and accept only clients and members with a certificate (TLS)? yes or no";
     const answer = await ask(world, { text, fallback: "yes", check: oneOf("yes", "no") });
     flags.set("tls", String(answer === "yes"));
   }
@@ -333,19 +338,13 @@ async function askCluster(world: CliWorld, flags: FlagValues): Promise<void> {
   await askInto(
     "cluster",
     { world, flags },
-    {
-      text: "All members, as NAME=ADDRESS,NAME=ADDRESS",
-      check: (answer) => void parseHosts(answer),
-    },
+    { text: "All members, as NAME=ADDRESS,NAME=ADDRESS", check: (answer) => void parseHosts(answer) },
   );
   const names = parseHosts(flags.text("cluster")).map(({ name }) => name);
   await askInto(
     "name",
     { world, flags },
-    {
-      text: `Which of them is this machine (${names.join(", ")})`,
-      check: oneOf(...names),
-    },
+    { text: `Which of them is this machine (${names.join(", ")})`, check: oneOf(...names) },
   );
 }
 
@@ -368,10 +367,7 @@ async function askJoin(world: CliWorld, flags: FlagValues): Promise<void> {
   flags.set("add", String(answer === "yes"));
 }
 
-const nameQuestion: Question = {
-  text: "Name of this member",
-  check: (answer) => void checkedName("the name", answer),
-};
+const nameQuestion: Question = { text: "Name of this member", check: (answer) => void checkedName("the name", answer) };
 
 export function oneOf(...words: readonly string[]): (answer: string) => void {
   return (answer) => {

@@ -1,5 +1,5 @@
-// Certificates for members set up by init. For a new cluster it issues them for all machines and the operator; a joining member must
-// already have its own.
+// Certificates for members set up by init. For a new cluster it issues them for all machines and the operator; a
+// joining member must already have its own.
 import { basename, join } from "node:path";
 import { badArguments, CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
 import { isThere, makeDurableDirectory, replaceFile } from "../../platform/host/index.ts";
@@ -52,11 +52,7 @@ export async function secureNewCluster(
       copyCommands.set(name, deliveries.copyCommand(holder, names));
     }
     await provide({ ...operator, days: validDays }, { authority, deliveries, now });
-    return {
-      credentials: credentialsOf(deliveries.filesOf(operator)),
-      copyCommands,
-      authorityPath: authority.path,
-    };
+    return { credentials: credentialsOf(deliveries.filesOf(operator)), copyCommands, authorityPath: authority.path };
   } finally {
     authority.close();
   }
@@ -71,7 +67,10 @@ async function writeConf(path: string, text: string): Promise<void> {
   }
 }
 
-/** By default, the member's own certificate is used to connect to the cluster. @throws {CliError} if there is none yet */
+/**
+ * By default, the member's own certificate is used to connect to the cluster.
+ * @throws {CliError} if there is none yet
+ */
 export async function secureJoining(
   { flags }: CliInvocation,
   { name, address, certificates }: JoinPlan,

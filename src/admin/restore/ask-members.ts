@@ -1,4 +1,5 @@
-// What a restore asks the members. This machine's member is asked with its own certificate, unless another one is given.
+// What a restore asks the members. This machine's member is asked with its own certificate, unless another one is
+// given.
 import { setTimeout as pause } from "node:timers/promises";
 import { clientOptions } from "../../bin/etcdctl/connection.ts";
 import type { ClientOptions } from "../../client/light/index.ts";
@@ -99,8 +100,8 @@ export class MemberAddress {
   }
 }
 
-// Checks what the other configured members were restored from, so that all machines get the same data. Members with different data never
-// form one cluster.
+// Checks what the other configured members were restored from, so that all machines get the same data. Members with
+// different data never form one cluster.
 
 interface RestoredMember {
   readonly name: string;
@@ -108,10 +109,7 @@ interface RestoredMember {
 }
 
 /** Copies the restore parameters of the member in `--like`. @throws {CliError} if that member has no restored data */
-export async function restoreLike(
-  { args, flags }: CliInvocation,
-  settings: Settings,
-): Promise<void> {
+export async function restoreLike({ args, flags }: CliInvocation, settings: Settings): Promise<void> {
   const like = flags.text("like");
   const member = settings.initialCluster.find(({ name }) => name === like);
   if (member === undefined && !like.includes("://")) {
@@ -139,9 +137,7 @@ async function restoredOthers(settings: Settings): Promise<readonly RestoredMemb
     })),
   );
   const found = states.flatMap(({ name, state }) =>
-    typeof state === "string" || state.restored === undefined
-      ? []
-      : [{ name, state, restored: state.restored }],
+    typeof state === "string" || state.restored === undefined ? [] : [{ name, state, restored: state.restored }],
   );
   if (found.length === 0) return [];
   const own = await Promise.all(ownPeerUrls(settings).map((peerUrl) => stateAt(tls, peerUrl)));

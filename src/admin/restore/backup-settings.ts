@@ -6,12 +6,7 @@ import { decodeFileText, scanAssignments, serviceFiles } from "../../platform/co
 import { prepareBackupDirectory } from "../backup/backup-directory.ts";
 import { type CopySettings, fetchFor, openCopyStore } from "../backup/copies.ts";
 import { type ChosenPoint, choosePoint, type Wanted } from "../backup/recorded.ts";
-import {
-  backupDirectoryDefault,
-  backupFlags,
-  backupVariable,
-  copySettings,
-} from "../backup/settings.ts";
+import { backupDirectoryDefault, backupFlags, backupVariable, copySettings } from "../backup/settings.ts";
 
 interface BackupPlace {
   readonly directory: string;
@@ -19,10 +14,7 @@ interface BackupPlace {
 }
 
 /** From the flag, the environment, or the settings of the service. @throws {CliError} */
-async function backupPlaceOf(
-  { flags, world: { env } }: CliInvocation,
-  memberFile: string,
-): Promise<BackupPlace> {
+async function backupPlaceOf({ flags, world: { env } }: CliInvocation, memberFile: string): Promise<BackupPlace> {
   const ofService = await serviceSettings(memberFile);
   const settingOf = (name: string): string => {
     const variable = backupVariable(name);

@@ -75,8 +75,7 @@ export class MemberData {
     for (const path of [dataDir, `${dataDir}.partial`]) {
       await asOwnerOf(this.dataDir, () => removeAsOwner(path));
     }
-    for (const path of walDir === "" ? [] : [walDir, `${walDir}.partial`])
-      await removeAsOwner(path);
+    for (const path of walDir === "" ? [] : [walDir, `${walDir}.partial`]) await removeAsOwner(path);
   }
 
   /** Removes what an interrupted restore has left. The directory to restore to decides which account fills it. */
@@ -109,9 +108,7 @@ export class MemberData {
 
   /** Whether anything was written to the current data after their restore. */
   async isWritten(): Promise<boolean> {
-    const { findDataOwner, isWrittenSinceRestore, memberTools } = await import(
-      "../../store/datadir/index.ts"
-    );
+    const { findDataOwner, isWrittenSinceRestore, memberTools } = await import("../../store/datadir/index.ts");
     const read = () => isWrittenSinceRestore(this.#paths, memberTools({ stderr: quiet }));
     return actAs(await findDataOwner(this.dataDir), read);
   }
@@ -186,14 +183,15 @@ export class MemberData {
     }
   }
 
-  /** If root runs this, gives these entries and a separate WAL to the directory's owner, or else to the service's account. */
+  /**
+   * If root runs this, gives these entries and a separate WAL to the directory's owner, or else to the service's
+   * account.
+   */
   async #handOver(names: RegExp = dataNames): Promise<void> {
     if (!isRoot()) return;
     const { gid, uid } = await stat(this.dataDir);
     const owner = await findOwner(this.dataDir);
-    const account =
-      owner ??
-      (uid === 0 ? await accountOf({ isService: true }) : await findAccountById({ uid, gid }));
+    const account = owner ?? (uid === 0 ? await accountOf({ isService: true }) : await findAccountById({ uid, gid }));
     await handOver(this.dataDir, { account, names, isDedicated: owner !== undefined });
     if (this.#walDir === undefined || !(await isThere(this.#walDir))) return;
     await handOver(this.#walDir, { account, names: dataNames });

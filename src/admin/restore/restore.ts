@@ -99,9 +99,7 @@ class Restore {
     const settings = await readMemberSettings(this.#file);
     const initialCluster =
       flags.text("initial-cluster") ||
-      settings.initialCluster
-        .flatMap(({ name, peerUrls }) => peerUrls.map(({ href }) => `${name}=${href}`))
-        .join(",");
+      settings.initialCluster.flatMap(({ name, peerUrls }) => peerUrls.map(({ href }) => `${name}=${href}`)).join(",");
     if (initialCluster === "") {
       throw badArguments(
         `${this.#file} does not name the members of the cluster: --initial-cluster does, as m1=http://10.0.0.1:2380,...`,
@@ -114,7 +112,12 @@ class Restore {
     const address = await MemberAddress.of(this.#invocation, settings);
     const note = await data.note();
     return {
-      ...{ settings, initialCluster, chosen, data, address, note },
+      settings,
+      initialCluster,
+      chosen,
+      data,
+      address,
+      note,
       service: serviceName === undefined ? undefined : await findService(serviceName),
       currentRevision: await address.revision(),
       isWritten: note !== undefined && (await data.isWritten()),
@@ -154,9 +157,7 @@ class Restore {
   async #confirm(): Promise<void> {
     if (this.#invocation.flags.bool("yes")) return;
     if (!this.#world.stdin.isTerminal) {
-      throw badArguments(
-        "without a terminal --yes is needed; --dry-run only says what would happen",
-      );
+      throw badArguments("without a terminal --yes is needed; --dry-run only says what would happen");
     }
     const text = "Restore this member? yes or no";
     const answer = await ask(this.#world, { text, check: oneOf("yes", "no") });
@@ -168,15 +169,17 @@ class Restore {
     const { chosen, currentRevision, data, initialCluster, note, settings } = plan;
     const token = this.#invocation.flags.text("token");
     const highest = Math.max(currentRevision ?? 0, note?.raisedTo ?? 0);
-    // A repeated restore must produce the same result, so that it is recognized as a repeat. Once a completed one has been written to, the
-    // same command is a new restore: it continues at a higher revision, which also gives it another token.
+    // A repeated restore must produce the same result, so that it is recognized as a repeat. Once a completed one has
+    // been written to, the same command is a new restore: it continues at a higher revision, which also gives it
+    // another token.
     const mayRepeat = note?.name === token && (!plan.isWritten || note.isUnconfirmed === true);
     await data.begin();
     const { memberTools, restorePoint } = await import("../../store/datadir/index.ts");
     const advertisePeerUrls = settings.initialAdvertisePeerUrls.map(({ href }) => href).join(",");
     const restored = await restorePoint(
       {
-        ...{ point: chosen.point, ...data.unfinished },
+        point: chosen.point,
+        ...data.unfinished,
         member: { name: settings.name, initialCluster, advertisePeerUrls },
         tokenPrefix: token || "restored",
         raised: (revision) => {
@@ -188,8 +191,11 @@ class Restore {
       memberTools(this.#world),
     );
     await data.finish({
-      ...{ backup: basename(chosen.point.snapshot), revision: restored.revision },
-      ...{ raisedTo: restored.raisedTo, token: restored.token, name: token },
+      backup: basename(chosen.point.snapshot),
+      revision: restored.revision,
+      raisedTo: restored.raisedTo,
+      token: restored.token,
+      name: token,
       restoredAt: timeText(this.#world.date().getTime()),
     });
     return restored;
@@ -242,9 +248,7 @@ class Restore {
     if (service === undefined) {
       await data.removeUnfinished();
       await data.confirm();
-      this.#say(
-        `Restored ${keys} keys of revision ${revision}. Start the member: etcd --config-file ${this.#file}`,
-      );
+      this.#say(`Restored ${keys} keys of revision ${revision}. Start the member: etcd --config-file ${this.#file}`);
       return;
     }
     const [file] = this.#invocation.args;
@@ -310,7 +314,10 @@ function namesIn(initialCluster: string): string[] {
 
 const raiseStep = 1_000_000_000;
 
-/** A revision far above all known ones. Rounded to a multiple of the step, so that members restored at different times agree. */
+/**
+ * A revision far above all known ones. Rounded to a multiple of the step, so that members restored at different times
+ * agree.
+ */
 function raisedAbove(highest: number): number {
   return Math.ceil((highest + raiseStep / 2) / raiseStep) * raiseStep;
 }
@@ -323,11 +330,6 @@ async function pointOfFile(path: string): Promise<ChosenPoint> {
     backup: { name: basename(path), revision, takenAtMs: writtenAt.getTime() },
     revision,
     atMs: undefined,
-    point: {
-      snapshot: path,
-      withOpenFiles: (work) => work(),
-      async *changes() {},
-      leaseTerm: () => undefined,
-    },
+    point: { snapshot: path, withOpenFiles: (work) => work(), async *changes() {}, leaseTerm: () => undefined },
   };
 }

@@ -1,11 +1,7 @@
 import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import {
-  type StreamingConnection,
-  settingOf,
-  withClientFor,
-} from "../../bin/etcdctl/connection.ts";
+import { type StreamingConnection, settingOf, withClientFor } from "../../bin/etcdctl/connection.ts";
 import { changesOf } from "../../bin/etcdctl/history.ts";
 import { ClientError, type KeyRange, prefixRange } from "../../client/light/index.ts";
 import {
@@ -126,11 +122,7 @@ interface Pairs {
 }
 
 /** All keys of the range, as of one revision; 0 for the newest. @throws {CliError | ClientError} */
-async function pairsAt(
-  { client, options }: StreamingConnection,
-  range: KeyRange,
-  revision: number,
-): Promise<Pairs> {
+async function pairsAt({ client, options }: StreamingConnection, range: KeyRange, revision: number): Promise<Pairs> {
   const pairs: mvccpb.KeyValue[] = [];
   let from = range.key;
   for (let at = revision; ; ) {
@@ -177,8 +169,8 @@ async function pairsThen(
   const { directory, point } = await orCliError(findPoint(invocation, wanted));
   const { memberTools, readPoint } = await import("../../store/datadir/index.ts");
   // Prefer the backup directory, which has room for a store.
-  const scratch = await asOwnerOf(directory, () => mkdtemp(join(directory, ".etcd-undo-"))).catch(
-    () => mkdtemp(join(tmpdir(), "etcd-undo-")),
+  const scratch = await asOwnerOf(directory, () => mkdtemp(join(directory, ".etcd-undo-"))).catch(() =>
+    mkdtemp(join(tmpdir(), "etcd-undo-")),
   );
   try {
     const [key, end] = [range.key, range.rangeEnd].map((bytes) => bytes.toString("latin1"));
@@ -201,10 +193,7 @@ async function orCliError<T>(work: Promise<T>): Promise<T> {
 }
 
 /** @throws {CliError} naming the keys that were modified concurrently */
-async function write(
-  { client, options }: StreamingConnection,
-  differences: readonly Difference[],
-): Promise<void> {
+async function write({ client, options }: StreamingConnection, differences: readonly Difference[]): Promise<void> {
   const leases = new Set<bigint>();
   for (const id of new Set(differences.map(({ before }) => before?.lease ?? 0n))) {
     if (id === 0n) continue;
@@ -216,8 +205,7 @@ async function write(
     const answer = await client.unary(Txn, txnFor(batch, leases), options);
     if (!answer.succeeded) {
       const names = changedSince(batch, answer).map((key) => goQuote(key));
-      const before =
-        written === 0 ? "nothing was written" : `${countOf(written)} as before already`;
+      const before = written === 0 ? "nothing was written" : `${countOf(written)} as before already`;
       const text = `${names.join(", ")} changed meanwhile, and ${before}: run the command again`;
       throw new CliError(exitCodes.error, text);
     }
@@ -227,8 +215,7 @@ async function write(
 
 // Computes the writes that revert keys. Pure functions.
 
-const { Compare, CompareResult, CompareTarget, DeleteRangeRequest, PutRequest, RequestOp } =
-  etcdserverpb;
+const { Compare, CompareResult, CompareTarget, DeleteRangeRequest, PutRequest, RequestOp } = etcdserverpb;
 
 /** One key that differs. At least one of `before` and `now` is set. */
 interface Difference {
@@ -238,10 +225,7 @@ interface Difference {
 }
 
 /** In key order. */
-function differencesOf(
-  before: readonly mvccpb.KeyValue[],
-  now: readonly mvccpb.KeyValue[],
-): Difference[] {
+function differencesOf(before: readonly mvccpb.KeyValue[], now: readonly mvccpb.KeyValue[]): Difference[] {
   const present = new Map(now.map((pair) => [pair.key.toString("latin1"), pair]));
   const differences: Difference[] = [];
   for (const pair of before) {
@@ -293,10 +277,7 @@ function batchesOf(differences: readonly Difference[]): Difference[][] {
  * Writes nothing unless all keys are as in `now`; otherwise it reads them.
  * @param leases the leases that still exist
  */
-function txnFor(
-  batch: readonly Difference[],
-  leases: ReadonlySet<bigint>,
-): etcdserverpb.TxnRequest {
+function txnFor(batch: readonly Difference[], leases: ReadonlySet<bigint>): etcdserverpb.TxnRequest {
   return etcdserverpb.TxnRequest.create({
     compare: batch.map(({ key, now }) =>
       Compare.create({
@@ -321,10 +302,7 @@ function txnFor(
 }
 
 /** The keys of a failed transaction that were modified concurrently. */
-function changedSince(
-  batch: readonly Difference[],
-  { responses }: etcdserverpb.TxnResponse,
-): Buffer[] {
+function changedSince(batch: readonly Difference[], { responses }: etcdserverpb.TxnResponse): Buffer[] {
   return batch
     .filter(({ now }, n) => {
       const found = responses[n]?.responseRange?.kvs[0];

@@ -38,9 +38,7 @@ function parseTime(text: string, now: Date): number {
     }
   } else if (dateAndTime.test(text)) atMs = Date.parse(text.replace(" ", "T"));
   if (Number.isNaN(atMs)) {
-    throw badArguments(
-      `--at must be a time such as 2030-06-15T14:03:00Z or 14:03:00: ${JSON.stringify(text)}`,
-    );
+    throw badArguments(`--at must be a time such as 2030-06-15T14:03:00Z or 14:03:00: ${JSON.stringify(text)}`);
   }
   if (atMs <= now.getTime()) return atMs;
   throw badArguments(`--at is in the future: ${new Date(atMs).toISOString()}`);

@@ -1,4 +1,5 @@
-// How a proxy reaches the members: directly, or through the web proxy that its environment names, as upstream etcd does.
+// How a proxy reaches the members: directly, or through the web proxy that its environment names, as upstream etcd
+// does.
 import { Agent, request } from "node:http";
 import { connect, isIP, Socket } from "node:net";
 import type { Duplex } from "node:stream";
@@ -77,9 +78,7 @@ async function dialMember(
     // An IP address is not a valid server name (RFC 6066 section 3).
     const name = isIP(bareHost) === 0 && !isUnix ? { servername: bareHost } : {};
     const through = tunnel === undefined ? {} : { socket: tunnel };
-    const socket = isSecure
-      ? agent.createConnection({ ...place, ...name, ...through })!
-      : connect(place);
+    const socket = isSecure ? agent.createConnection({ ...place, ...name, ...through })! : connect(place);
     socket.once(isSecure ? "secureConnect" : "connect", () => {
       if (socket instanceof Socket) socket.setNoDelay(true).setKeepAlive(true, keepAliveMs);
       resolve(socket);

@@ -1,13 +1,7 @@
 // TLS of a proxy: its listeners, and its connections to members.
 import type { AgentOptions } from "node:http";
 import { SecureAgent, TlsAcceptor, type TunnelTo } from "../../platform/tls/index.ts";
-import {
-  isTls,
-  openSide,
-  type Resolved,
-  type Side,
-  type TlsModules,
-} from "../../server/service/index.ts";
+import { isTls, openSide, type Resolved, type Side, type TlsModules } from "../../server/service/index.ts";
 
 export interface ProxyTls {
   /** undefined if no listener uses TLS. */
@@ -33,18 +27,16 @@ export async function openProxyTls(resolved: Resolved, modules: TlsModules): Pro
   // As in etcd's v2 proxy, the files for peers are used if there are none for clients.
   const hasFiles = autoTls || [certFile, clientCertFile, trustedCaFile].some((file) => file !== "");
   const toMembers = hasFiles ? client : peer;
-  const listeners = [
-    ...settings.listenClientUrls,
-    ...settings.listenClientHttpUrls,
-    ...settings.listenMetricsUrls,
-  ];
+  const listeners = [...settings.listenClientUrls, ...settings.listenClientHttpUrls, ...settings.listenMetricsUrls];
   const agentOf = (
     side: Side,
     options: AgentOptions,
     way: { readonly protocols?: readonly string[]; readonly tunnelTo?: TunnelTo },
   ) =>
     new SecureAgent(options, {
-      ...{ ...side, ...way, clock },
+      ...side,
+      ...way,
+      clock,
       // The names allowed for clients of this proxy do not apply to members.
       allowed: side.side === "client" ? { commonNames: [], hostnames: [] } : side.allowed,
       isUnverified: side.isSelfSigned,

@@ -62,9 +62,7 @@ async function serve(
   const notify = new SystemdNotify({ clock, log: logger, env: process.env, pid: process.pid });
   notify.status("looking for the cluster");
   const metrics = new Metrics({ extensive: settings.metrics === "extensive" });
-  const tls = await openProxyTls(resolution, {
-    ...{ clock, metrics: metrics.etcd, logger: log.logger("tls") },
-  });
+  const tls = await openProxyTls(resolution, { clock, metrics: metrics.etcd, logger: log.logger("tls") });
   onReloadSignal(() => {
     tls.reload().catch((error: unknown) => {
       logger.error("cannot read the TLS files again", { error: String(error) });
@@ -123,11 +121,7 @@ function statusLine({ proxy: mode }: Settings, proxy: ClusterProxy): string {
 
 async function optionsOf(
   { settings, provenance }: RunResolution,
-  {
-    clock,
-    logger,
-    file,
-  }: { readonly clock: Clock; readonly logger: Logger; readonly file: string },
+  { clock, logger, file }: { readonly clock: Clock; readonly logger: Logger; readonly file: string },
 ): Promise<ProxyOptions> {
   const text = await readFile(file, "utf8").catch(() => undefined);
   let known: ProxyOptions["known"];
@@ -137,7 +131,9 @@ async function optionsOf(
     logger.warn("cannot use the saved list of members", { path: file, error: String(error) });
   }
   return {
-    ...{ clock, logger, known },
+    clock,
+    logger,
+    known,
     id: `etcd-${randomBytes(8).toString("hex")}`,
     isReadonly: settings.proxy === "readonly",
     access: {
@@ -166,13 +162,11 @@ interface Surroundings {
   readonly file: string;
 }
 
-function worldOf(
-  settings: Settings,
-  { clock, logger, metrics, tls, file }: Surroundings,
-): ProxyWorld {
+function worldOf(settings: Settings, { clock, logger, metrics, tls, file }: Surroundings): ProxyWorld {
   const { dialPeer, ...connections } = memberConnections(tls, process.env);
   const resolver = new Resolver();
-  // The lookup repeats every second while no member is reachable, so it logs at debug level. The proxy logs each failure once.
+  // The lookup repeats every second while no member is reachable, so it logs at debug level. The proxy logs each
+  // failure once.
   const quiet: Logger = {
     debug: (message, fields) => logger.debug(message, fields),
     info: (message, fields) => logger.debug(message, fields),
@@ -226,9 +220,7 @@ async function listen(settings: Settings, proxy: ClusterProxy, tls: ProxyTls): P
   for (const { url, setting } of wanted) {
     const accept = (socket: Socket): void =>
       setting === "--listen-metrics-urls" ? proxy.acceptForMetrics(socket) : proxy.accept(socket);
-    const onConnection = isTls(url)
-      ? (socket: Socket) => void tls.clients?.accept(socket, accept)
-      : accept;
+    const onConnection = isTls(url) ? (socket: Socket) => void tls.clients?.accept(socket, accept) : accept;
     const reusePort = settings.socketReusePort;
     listeners.push(await openListener(url.href, { setting, onConnection, reusePort }));
   }
@@ -237,13 +229,35 @@ async function listen(settings: Settings, proxy: ClusterProxy, tls: ProxyTls): P
 
 /** Settings about data, consensus and users, which a proxy leaves to the members. */
 const memberOnly = [
-  ...["auditLog", "authToken", "authTokenTtlSeconds", "bcryptCost", "limitsFile"],
-  ...["autoCompactionMode", "autoCompactionRetention", "compactionBatchLimit"],
-  ...["backendBatchIntervalMs", "backendBatchLimit", "maxSnapshots", "maxWals"],
-  ...["corruptCheckTimeMs", "compactHashCheckEnabled", "initialCorruptCheck"],
-  ...["console", "enableGrpcGateway", "enablePprof", "enableV2", "forceNewCluster"],
-  ...["heartbeatIntervalMs", "electionTimeoutMs", "importOfficialData", "maxRequestBytes"],
-  ...["maxTxnOps", "quotaBackendBytes", "snapshotCount", "unsafeNoFsync", "walDir"],
+  "auditLog",
+  "authToken",
+  "authTokenTtlSeconds",
+  "bcryptCost",
+  "limitsFile",
+  "autoCompactionMode",
+  "autoCompactionRetention",
+  "compactionBatchLimit",
+  "backendBatchIntervalMs",
+  "backendBatchLimit",
+  "maxSnapshots",
+  "maxWals",
+  "corruptCheckTimeMs",
+  "compactHashCheckEnabled",
+  "initialCorruptCheck",
+  "console",
+  "enableGrpcGateway",
+  "enablePprof",
+  "enableV2",
+  "forceNewCluster",
+  "heartbeatIntervalMs",
+  "electionTimeoutMs",
+  "importOfficialData",
+  "maxRequestBytes",
+  "maxTxnOps",
+  "quotaBackendBytes",
+  "snapshotCount",
+  "unsafeNoFsync",
+  "walDir",
 ] as const satisfies readonly (keyof Settings)[];
 
 /** Flags that were given, and have no effect on a proxy. */

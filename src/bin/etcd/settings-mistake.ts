@@ -17,11 +17,7 @@ const hints = {
  * @param canHeal - the settings are consistent, but conflict with external state that may change
  * @returns the exit code
  */
-export async function reportMistake(
-  error: ConfigError,
-  surroundings: Surroundings,
-  canHeal: boolean,
-): Promise<number> {
+export async function reportMistake(error: ConfigError, surroundings: Surroundings, canHeal: boolean): Promise<number> {
   process.stderr.write(await settingsMistake(error, surroundings));
   const isUnit = (await readSettingsFiles(surroundings)).length > 0;
   if (canHeal || !isUnit) return error.exitCode;
@@ -31,13 +27,10 @@ export async function reportMistake(
 }
 
 /**
- * The report for settings that prevent a start. Under the appliance's units, it names the file with the mistake, and its lines in the
- * journal have a priority.
+ * The report for settings that prevent a start. Under the appliance's units, it names the file with the mistake, and
+ * its lines in the journal have a priority.
  */
-export async function settingsMistake(
-  error: ConfigError,
-  surroundings: Surroundings,
-): Promise<string> {
+export async function settingsMistake(error: ConfigError, surroundings: Surroundings): Promise<string> {
   const files = await readSettingsFiles(surroundings);
   const isService = files.some(({ path }) => serviceFiles.includes(path));
   const lines = [placedInFiles(error, files).message, hints[isService ? "service" : "program"]];

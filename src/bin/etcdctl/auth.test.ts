@@ -22,11 +22,7 @@ async function statusOf(t: TestContext, enabled: boolean, format: string) {
 const told: readonly (readonly [format: string, enabled: boolean, stdout: string])[] = [
   ["simple", false, "Authentication Status: false\nAuthRevision: 1\n"],
   ["simple", true, "Authentication Status: true\nAuthRevision: 1\n"],
-  [
-    "json",
-    false,
-    '{"header":{"cluster_id":11,"member_id":12,"revision":2,"raft_term":3},"authRevision":1}\n',
-  ],
+  ["json", false, '{"header":{"cluster_id":11,"member_id":12,"revision":2,"raft_term":3},"authRevision":1}\n'],
   [
     "json",
     true,

@@ -15,9 +15,7 @@ const { AuthEnable, RoleAdd, UserGrantRole, AuthDisable } = services["etcdserver
 const { AuthEnableRequest, AuthRoleAddRequest, AuthUserGrantRoleRequest } = etcdserverpb;
 
 /** A response with a header and sometimes more. */
-type AuthAnswer = AnyMessage & {
-  readonly header: etcdserverpb.ResponseHeader | undefined;
-};
+type AuthAnswer = AnyMessage & { readonly header: etcdserverpb.ResponseHeader | undefined };
 
 /** A call, and how its response is printed. */
 interface AuthCall<Request, Answer extends AuthAnswer> {
@@ -55,11 +53,7 @@ export async function callAuth<Request, Answer extends AuthAnswer>(
 export function headerAlone(): void {}
 
 /** @param sentence error message for a wrong number of operands @throws {CliError} */
-export function operandsOf(
-  { args }: CliInvocation,
-  count: number,
-  sentence: string,
-): readonly string[] {
+export function operandsOf({ args }: CliInvocation, count: number, sentence: string): readonly string[] {
   if (args.length !== count) throw badArguments(sentence);
   return args;
 }
@@ -69,8 +63,7 @@ export async function enableAuth(invocation: CliInvocation): Promise<void> {
   await withConnection(invocation, async ({ caller, options }) => {
     const enable = () => caller.unary(AuthEnable, AuthEnableRequest.create(), options);
     await enable().catch(async (error: unknown) => {
-      if (!(error instanceof ClientError) || error.message !== etcdErrors.RootRoleNotExist.message)
-        throw error;
+      if (!(error instanceof ClientError) || error.message !== etcdErrors.RootRoleNotExist.message) throw error;
       await makeRoot(caller, options);
       await enable();
     });
@@ -78,7 +71,10 @@ export async function enableAuth(invocation: CliInvocation): Promise<void> {
   });
 }
 
-/** The operator must have created the user root; this adds the role of that name, which has all permissions. @throws {ClientError} */
+/**
+ * The operator must have created the user root; this adds the role of that name, which has all permissions.
+ * @throws {ClientError}
+ */
 async function makeRoot(caller: UnaryCaller, options: CallOptions): Promise<void> {
   await caller.unary(RoleAdd, AuthRoleAddRequest.create({ name: "root" }), options);
   const request = AuthUserGrantRoleRequest.create({ user: "root", role: "root" });

@@ -3,13 +3,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { answering, FakeServer, Refusal } from "../../client/core/testing/fake-server.ts";
 import { ClientError, type UnaryCaller } from "../../client/light/index.ts";
-import {
-  type CliInvocation,
-  type Command,
-  FlagValues,
-  QuietExit,
-  TextOutput,
-} from "../../platform/cli/index.ts";
+import { type CliInvocation, type Command, FlagValues, QuietExit, TextOutput } from "../../platform/cli/index.ts";
 import { fakeWorld } from "../../platform/cli/testing/fake-world.ts";
 import { etcdserverpb, mvccpb, services } from "../../wire/protobuf/index.ts";
 import { checkDatascale, checkPerf, type WriteLoad, writeLoad } from "./check.ts";
@@ -18,8 +12,7 @@ import type { Setting } from "./connection.ts";
 
 const { Compact, DeleteRange, Put, Range } = services["etcdserverpb.KV"];
 const { Defragment } = services["etcdserverpb.Maintenance"];
-const { CompactionResponse, DefragmentResponse, DeleteRangeResponse, PutResponse, RangeResponse } =
-  etcdserverpb;
+const { CompactionResponse, DefragmentResponse, DeleteRangeResponse, PutResponse, RangeResponse } = etcdserverpb;
 
 const prefix = "/prüfung/";
 
@@ -39,9 +32,7 @@ async function serve(t: TestContext, { refuses = false } = {}) {
       return PutResponse.create();
     }),
     answering(Range, ({ key, rangeEnd }) =>
-      RangeResponse.create({
-        kvs: within(key, rangeEnd).map(() => mvccpb.KeyValue.create()),
-      }),
+      RangeResponse.create({ kvs: within(key, rangeEnd).map(() => mvccpb.KeyValue.create()) }),
     ),
     answering(DeleteRange, ({ key, rangeEnd }) => {
       for (const text of within(key, rangeEnd)) keys.delete(text);
@@ -71,14 +62,12 @@ function invoke(
   for (const [flag, text] of Object.entries({ prefix, ...given })) flags.set(flag, text);
   const program = { root: command, version: "", apiVersion: "" };
   const invocation: CliInvocation = {
-    ...{
-      world: { ...world, nowMs },
-      program,
-      flags,
-      path: [command],
-      args: [],
-      argsBeforeDash: undefined,
-    },
+    world: { ...world, nowMs },
+    program,
+    flags,
+    path: [command],
+    args: [],
+    argsBeforeDash: undefined,
   };
   const text = new TextOutput(world.stdout);
   const setting: Setting = {
@@ -98,10 +87,7 @@ test("check perf passes with a fast server, and leaves nothing behind", async (t
   const { world, invocation, setting } = invoke("perf", server, given);
   await checkPerf(invocation, setting, short);
   const lines = world.stdoutText.split("\n").map((line) => line.replace(/\d[\d.]*s?/g, "<n>"));
-  assert.deepEqual(lines.slice(0, 2), [
-    "Compacting with revision <n>",
-    "Compacted with revision <n>",
-  ]);
+  assert.deepEqual(lines.slice(0, 2), ["Compacting with revision <n>", "Compacted with revision <n>"]);
   assert.deepEqual(lines.slice(-5), [
     "PASS: Throughput is <n> writes/s",
     "PASS: Slowest request took <n>",
@@ -117,10 +103,7 @@ test("check perf fails if the server refuses requests", async (t) => {
   const { server } = await serve(t, { refuses: true });
   const { world, invocation, setting } = invoke("perf", server, {});
   await assert.rejects(checkPerf(invocation, setting, short), QuietExit);
-  assert.match(
-    world.stdoutText,
-    /^FAIL: too many errors\nFAIL: ERROR\(etcdserver: too many requests\) -> \d+\n/,
-  );
+  assert.match(world.stdoutText, /^FAIL: too many errors\nFAIL: ERROR\(etcdserver: too many requests\) -> \d+\n/);
   assert.match(world.stdoutText, /FAIL: Throughput too low: 1 writes\/s\n/);
   assert.match(world.stdoutText, /\nFAIL\n$/);
 });
@@ -154,8 +137,7 @@ function fakeCaller(seen: Buffer[], refuse: (index: number) => boolean = () => f
     endpoints: ["fake:1"],
     async unary<Request, Response>(_method: unknown, request: Request): Promise<Response> {
       seen.push((request as etcdserverpb.PutRequest).key);
-      if (refuse(seen.length))
-        throw new ClientError({ code: 8, message: "etcdserver: too many requests" });
+      if (refuse(seen.length)) throw new ClientError({ code: 8, message: "etcdserver: too many requests" });
       return {} as Response;
     },
     authenticate: async () => {},

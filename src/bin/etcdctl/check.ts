@@ -163,11 +163,7 @@ export async function checkDatascale(
 const residentMemory = "process_resident_memory_bytes";
 
 /** Memory of the first server. @throws {QuietExit} if it does not report it */
-async function residentBytes(
-  clientOptions: ClientOptions,
-  { stdout }: CliWorld,
-  when: string,
-): Promise<number> {
+async function residentBytes(clientOptions: ClientOptions, { stdout }: CliWorld, when: string): Promise<number> {
   const endpoints = clientOptions.endpoints.slice(0, 1);
   let reason = `could not find: ${residentMemory}`;
   try {
@@ -274,10 +270,7 @@ export async function writeLoad(load: WriteLoad): Promise<Summary> {
       if (slotMs >= endMs) return;
       nextMs = slotMs + intervalMs;
       begun += 1;
-      const request = etcdserverpb.PutRequest.create({
-        key: newKey(prefix, load.keyBytes, begun),
-        value,
-      });
+      const request = etcdserverpb.PutRequest.create({ key: newKey(prefix, load.keyBytes, begun), value });
       const waitMs = slotMs - nowMs();
       if (waitMs > 0) await pause(waitMs);
       const sentMs = nowMs();
@@ -356,16 +349,17 @@ async function withCallers<T>(
   }
 }
 
-/** There must be no other keys under the prefix, as all are deleted at the end. @throws {CliError} @throws {ClientError} */
+/**
+ * There must be no other keys under the prefix, as all are deleted at the end.
+ * @throws {CliError}
+ * @throws {ClientError}
+ */
 async function requireNoKeys(
   caller: UnaryCaller,
   prefix: string,
   { options, hint }: { options: CallOptions; hint: string },
 ): Promise<void> {
-  const request = etcdserverpb.RangeRequest.create({
-    ...prefixRange(Buffer.from(prefix)),
-    limit: 1n,
-  });
+  const request = etcdserverpb.RangeRequest.create({ ...prefixRange(Buffer.from(prefix)), limit: 1n });
   const { kvs } = await caller.unary(Range, request, options);
   if (kvs.length === 0) return;
   const text = `prefix ${goQuoteText(prefix)} has keys. Delete with ${hint} first`;
@@ -380,16 +374,9 @@ async function deleteKeys(caller: UnaryCaller, prefix: string): Promise<number> 
 }
 
 /** @throws {ClientError} */
-async function compactTo(
-  caller: UnaryCaller,
-  revision: number,
-  { stdout }: CliWorld,
-): Promise<void> {
+async function compactTo(caller: UnaryCaller, revision: number, { stdout }: CliWorld): Promise<void> {
   stdout.write(`Compacting with revision ${revision}\n`);
-  const request = etcdserverpb.CompactionRequest.create({
-    revision: BigInt(revision),
-    physical: true,
-  });
+  const request = etcdserverpb.CompactionRequest.create({ revision: BigInt(revision), physical: true });
   await caller.unary(Compact, request, { timeoutMs: cleanupTimeoutMs });
   stdout.write(`Compacted with revision ${revision}\n`);
 }

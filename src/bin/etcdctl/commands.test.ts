@@ -25,9 +25,7 @@ test("no command has duplicate flags or letters", () => {
     const inherited = path.slice(0, -1).flatMap(({ sharedFlags = [] }) => sharedFlags);
     const { flags: own = [], sharedFlags = [] } = path.at(-1)!;
     const all = [...inherited, ...own, ...sharedFlags];
-    const spellings = all.flatMap(({ name, short }) =>
-      short === undefined ? [name] : [name, short],
-    );
+    const spellings = all.flatMap(({ name, short }) => (short === undefined ? [name] : [name, short]));
     assert.equal(new Set(spellings).size, spellings.length, commandPath(path));
   }
 });
@@ -128,11 +126,7 @@ test("completion supports four shells", async () => {
 
 test("a mirror with invalid limits or prefixes is refused", async () => {
   const endless = await run(["make-mirror", "--max-txn-ops=0", "127.0.0.1:1"]);
-  assert.deepEqual(endless, {
-    exit: 128,
-    stdout: "",
-    stderr: "Error: --max-txn-ops must be at least 1\n",
-  });
+  assert.deepEqual(endless, { exit: 128, stdout: "", stderr: "Error: --max-txn-ops must be at least 1\n" });
   const both = ["--dest-prefix", "x", "--no-dest-prefix"];
   const { exit, stderr } = await run(["make-mirror", ...both, "127.0.0.1:1"]);
   assert.match(stderr, /^Error: `--dest-prefix` and `--no-dest-prefix` cannot be set at the same/);

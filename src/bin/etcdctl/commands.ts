@@ -23,19 +23,7 @@ import {
   moveLeader,
   snapshot,
 } from "./commands/cluster.ts";
-import {
-  compaction,
-  du,
-  elect,
-  history,
-  lease,
-  lock,
-  ls,
-  makeMirror,
-  tree,
-  txn,
-  watch,
-} from "./commands/keys.ts";
+import { compaction, du, elect, history, lease, lock, ls, makeMirror, tree, txn, watch } from "./commands/keys.ts";
 import { certs, cluster, restore, undo, webConsole } from "./commands/operations.ts";
 import { del, get, put } from "./commands/typed-within.ts";
 import { auth, role, user } from "./commands/users.ts";
@@ -45,11 +33,7 @@ const migrate: Command = {
   name: "migrate",
   short: "Migrates keys in a v2 store to a mvcc store",
   flags: [
-    {
-      name: "no-ttl",
-      kind: "bool",
-      help: "Do not convert TTL keys",
-    },
+    { name: "no-ttl", kind: "bool", help: "Do not convert TTL keys" },
     { name: "data-dir", kind: "string", help: "Path to the data directory" },
     { name: "wal-dir", kind: "string", help: "Path to the WAL directory" },
     { name: "transformer", kind: "string", help: "Path to the user-provided transformer program" },

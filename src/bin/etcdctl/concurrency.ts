@@ -93,10 +93,7 @@ interface Observation {
 }
 
 /** Prints the leader until it is interrupted. */
-async function observe(
-  { client, output }: StreamingConnection,
-  { name, interrupted }: Observation,
-): Promise<void> {
+async function observe({ client, output }: StreamingConnection, { name, interrupted }: Observation): Promise<void> {
   const election = new Election(await openSession(client, { signal: interrupted }), name);
   try {
     for await (const answer of election.observe({ signal: interrupted })) {
@@ -136,11 +133,7 @@ function printOwner(output: Output, message: etcdserverpb.RangeResponse): void {
 }
 
 /** @throws {ClientError} */
-function readOwner(
-  client: Client,
-  key: string,
-  signal: AbortSignal,
-): Promise<etcdserverpb.RangeResponse> {
+function readOwner(client: Client, key: string, signal: AbortSignal): Promise<etcdserverpb.RangeResponse> {
   return client.unary(Range, RangeRequest.create({ key: Buffer.from(key) }), { signal });
 }
 

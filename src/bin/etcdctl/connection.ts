@@ -68,9 +68,7 @@ export async function withConnection(
   work: (connection: Connection) => Promise<void>,
 ): Promise<void> {
   const setting = await settingOf(invocation);
-  await withCaller(setting, setting.clientOptions.endpoints, (caller) =>
-    work({ ...setting, caller }),
-  );
+  await withCaller(setting, setting.clientOptions.endpoints, (caller) => work({ ...setting, caller }));
 }
 
 /** Runs the work with a client for other endpoints than those of the command line. @throws {CliError} */
@@ -182,10 +180,7 @@ async function discovered(domain: string, serviceName: string): Promise<string[]
 }
 
 /** The endpoints of the command line or, with `--cluster`, those that all members advertise. @throws {CliError} */
-export async function clusterEndpoints(
-  flags: FlagValues,
-  setting: Setting,
-): Promise<readonly string[]> {
+export async function clusterEndpoints(flags: FlagValues, setting: Setting): Promise<readonly string[]> {
   const { endpoints } = setting.clientOptions;
   if (!flags.bool("cluster")) return endpoints;
   return withCaller(setting, endpoints, async (caller) => {
@@ -206,7 +201,10 @@ export interface StreamingConnection extends Setting {
   readonly client: Client;
 }
 
-/** Like `withConnection`, with a client that supports streams. It loads the gRPC library, which no other command needs. @throws {CliError} */
+/**
+ * Like `withConnection`, with a client that supports streams. It loads the gRPC library, which no other command needs.
+ * @throws {CliError}
+ */
 export async function withClient(
   invocation: CliInvocation,
   work: (connection: StreamingConnection) => Promise<void>,
@@ -240,17 +238,9 @@ export function prepare(invocation: CliInvocation): Output {
   const { world, flags, path } = invocation;
   const shared = path.slice(0, -1).flatMap(({ sharedFlags = [] }) => sharedFlags);
   const known = path.at(-1)!.name === "watch" ? watchVariables : [];
-  readEnvironment(world, flags, {
-    prefix: "ETCDCTL",
-    flags: shared,
-    known: [...known, apiVariable],
-  });
+  readEnvironment(world, flags, { prefix: "ETCDCTL", flags: shared, known: [...known, apiVariable] });
   if (flags.bool("debug")) printSettings(invocation, shared);
-  return {
-    format: formatOf(flags),
-    isHex: flags.bool("hex"),
-    text: new TextOutput(world.stdout),
-  };
+  return { format: formatOf(flags), isHex: flags.bool("hex"), text: new TextOutput(world.stdout) };
 }
 
 /** The version of etcd's API to use; only one is left. */
@@ -260,9 +250,7 @@ function printSettings({ world, flags }: CliInvocation, shared: readonly Flag[])
   for (const { name } of shared.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
     const value = flags.shown(name);
     const shown = typeof value === "number" ? formatGoDuration(value) : goValue(value);
-    world.stderr.write(
-      `ETCDCTL_${name.toUpperCase().replaceAll("-", "_")}=${shownValue(name, shown)}\n`,
-    );
+    world.stderr.write(`ETCDCTL_${name.toUpperCase().replaceAll("-", "_")}=${shownValue(name, shown)}\n`);
   }
 }
 
@@ -307,10 +295,7 @@ function messageLimits(flags: FlagValues): Pick<ClientOptions, "sendBytesMax" | 
       `gRPC message recv limit (${receiveBytesMax} bytes) must be greater than send limit (${sendBytesMax} bytes)`,
     );
   }
-  return {
-    ...(sendBytesMax > 0 ? { sendBytesMax } : {}),
-    ...(receiveBytesMax > 0 ? { receiveBytesMax } : {}),
-  };
+  return { ...(sendBytesMax > 0 ? { sendBytesMax } : {}), ...(receiveBytesMax > 0 ? { receiveBytesMax } : {}) };
 }
 
 /** Logs failed attempts like upstream etcdctl. A cancelled one does not count as failed. */

@@ -1,9 +1,4 @@
-import {
-  ClientError,
-  officialText,
-  Status as StatusCode,
-  type UnaryCaller,
-} from "../../client/light/index.ts";
+import { ClientError, officialText, Status as StatusCode, type UnaryCaller } from "../../client/light/index.ts";
 import { formatGoDuration, goJsonString, humanBytes } from "../../platform/base/index.ts";
 import {
   asciiTable,
@@ -16,14 +11,7 @@ import {
   type TextOutput,
 } from "../../platform/cli/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import {
-  asCliError,
-  checkCredentials,
-  clusterEndpoints,
-  type Setting,
-  settingOf,
-  withEndpoint,
-} from "./connection.ts";
+import { asCliError, checkCredentials, clusterEndpoints, type Setting, settingOf, withEndpoint } from "./connection.ts";
 import { headerFields, messageJson, type Output, printReport } from "./print.ts";
 
 const {
@@ -42,10 +30,7 @@ const { Alarm, Status, HashKV } = services["etcdserverpb.Maintenance"];
 const healthColumns = ["endpoint", "health", "took", "error"];
 /** Any key works: it need not exist, only the read must succeed. */
 const probedKey = Buffer.from("health");
-const alarmNames: Readonly<Record<number, string>> = {
-  [AlarmType.NOSPACE]: "NOSPACE",
-  [AlarmType.CORRUPT]: "CORRUPT",
-};
+const alarmNames: Readonly<Record<number, string>> = { [AlarmType.NOSPACE]: "NOSPACE", [AlarmType.CORRUPT]: "CORRUPT" };
 
 interface Health {
   readonly endpoint: string;

@@ -9,39 +9,19 @@ import {
 
 /** Flags of every command. */
 export const globalFlags: readonly Flag[] = [
-  {
-    name: "endpoints",
-    kind: "strings",
-    initial: "127.0.0.1:2379",
-    help: "gRPC endpoints",
-  },
+  { name: "endpoints", kind: "strings", initial: "127.0.0.1:2379", help: "gRPC endpoints" },
   { name: "debug", kind: "bool", help: "enable client-side debug logging" },
   writeOutFlag,
   { name: "hex", kind: "bool", help: "print byte strings as hex encoded strings" },
-  {
-    name: "dial-timeout",
-    kind: "duration",
-    initial: "2s",
-    help: "dial timeout for client connections",
-  },
+  { name: "dial-timeout", kind: "duration", initial: "2s", help: "dial timeout for client connections" },
   {
     name: "command-timeout",
     kind: "duration",
     initial: "5s",
     help: "timeout for short running command (excluding dial timeout)",
   },
-  {
-    name: "keepalive-time",
-    kind: "duration",
-    initial: "2s",
-    help: "keepalive time for client connections",
-  },
-  {
-    name: "keepalive-timeout",
-    kind: "duration",
-    initial: "6s",
-    help: "keepalive timeout for client connections",
-  },
+  { name: "keepalive-time", kind: "duration", initial: "2s", help: "keepalive time for client connections" },
+  { name: "keepalive-timeout", kind: "duration", initial: "6s", help: "keepalive timeout for client connections" },
   {
     name: "max-request-bytes",
     kind: "int",
@@ -69,22 +49,10 @@ export const globalFlags: readonly Flag[] = [
     kind: "bool",
     help: "skip server certificate verification (CAUTION: this option should be enabled only for testing purposes)",
   },
-  {
-    name: "cert",
-    kind: "string",
-    help: "identify secure client using this TLS certificate file",
-  },
+  { name: "cert", kind: "string", help: "identify secure client using this TLS certificate file" },
   { name: "key", kind: "string", help: "identify secure client using this TLS key file" },
-  {
-    name: "cacert",
-    kind: "string",
-    help: "verify certificates of TLS-enabled secure servers using this CA bundle",
-  },
-  {
-    name: "user",
-    kind: "string",
-    help: "username[:password] for authentication (prompt if password is not supplied)",
-  },
+  { name: "cacert", kind: "string", help: "verify certificates of TLS-enabled secure servers using this CA bundle" },
+  { name: "user", kind: "string", help: "username[:password] for authentication (prompt if password is not supplied)" },
   {
     name: "password",
     kind: "string",
@@ -96,11 +64,7 @@ export const globalFlags: readonly Flag[] = [
     kind: "string",
     help: "domain name to query for SRV records describing cluster endpoints",
   },
-  {
-    name: "discovery-srv-name",
-    kind: "string",
-    help: "service name to query when using DNS discovery",
-  },
+  { name: "discovery-srv-name", kind: "string", help: "service name to query when using DNS discovery" },
 ];
 
 /** Whether the response must include all earlier writes, or may be the local state of the server asked. */

@@ -48,9 +48,7 @@ test("a file is split at line feeds only, and writes count whatever the outcome"
     line({ user: "dan", method: "/v3lockpb.Lock/Unlock", revision: 5, wrote: false }),
   ];
   await writeFile(path, lines.join("\n"));
-  const changes = [2, 3, 4, 5].map(
-    (revision) => ({ revision, type: revision === 5 ? "DELETE" : "PUT" }) as const,
-  );
+  const changes = [2, 3, 4, 5].map((revision) => ({ revision, type: revision === 5 ? "DELETE" : "PUT" }) as const);
   const writers = new Writers(changes);
   await writers.readFile(path);
   assert.deepEqual(

@@ -18,7 +18,9 @@ import type { Output } from "./print.ts";
 const { Range } = services["etcdserverpb.KV"];
 const { RangeRequest } = etcdserverpb;
 
-/** Servers before 3.4.25 and 3.5.8 answer a progress request before a new watch has caught up, which takes up to 100 ms. */
+/**
+ * Servers before 3.4.25 and 3.5.8 answer a progress request before a new watch has caught up, which takes up to 100 ms.
+ */
 const catchUpMs = 200;
 
 interface KeyChange extends Change {
@@ -173,7 +175,10 @@ interface AuditLine extends Writer {
 /** Far more than the longest line of an audit log. */
 const lineCharsMax = 1024 * 1024;
 
-/** Methods whose lines may lack `wrote` although the call created the revision: revocations, and the others in older logs. */
+/**
+ * Methods whose lines may lack `wrote` although the call created the revision: revocations, and the others in older
+ * logs.
+ */
 const perhapsWriting: Readonly<Record<Change["type"], RegExp>> = {
   PUT: /Lock\/Lock$|Election\/(Campaign|Proclaim)$/,
   DELETE: /Lease\/LeaseRevoke$|Lock\/Unlock$|Election\/Resign$/,
@@ -211,14 +216,14 @@ export class Writers {
     }
   }
 
-  /** Reads a file from the byte `start` on. Only a line feed ends a line: keys may contain any other separator. @throws the system's error */
+  /**
+   * Reads a file from the byte `start` on. Only a line feed ends a line: keys may contain any other separator.
+   * @throws the system's error
+   */
   async readFile(path: string, start = 0): Promise<void> {
     let rest = "";
     // A pipe cannot be read at a position.
-    for await (const text of createReadStream(path, {
-      encoding: "utf8",
-      ...(start > 0 && { start }),
-    })) {
+    for await (const text of createReadStream(path, { encoding: "utf8", ...(start > 0 && { start }) })) {
       const lines = (rest + text).split("\n");
       rest = lines.pop()!.slice(0, lineCharsMax);
       for (const line of lines) this.read(line);

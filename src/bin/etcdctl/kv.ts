@@ -146,20 +146,13 @@ const targets: Readonly<Record<string, etcdserverpb.SortTarget>> = {
 };
 
 /** The request of `get`, also within a transaction. @throws {CliError} */
-export function rangeRequestOf(
-  args: readonly string[],
-  flags: FlagValues,
-): etcdserverpb.RangeRequest {
+export function rangeRequestOf(args: readonly string[], flags: FlagValues): etcdserverpb.RangeRequest {
   if (args.length === 0) {
-    throw badArguments(
-      "get command needs one argument as key and an optional argument as range_end",
-    );
+    throw badArguments("get command needs one argument as key and an optional argument as range_end");
   }
   refuseBothRanges(flags);
   if (flags.bool("keys-only") && flags.bool("count-only")) {
-    throw badArguments(
-      "`--keys-only` and `--count-only` cannot be set at the same time, choose one",
-    );
+    throw badArguments("`--keys-only` and `--count-only` cannot be set at the same time, choose one");
   }
   const serializable = isSerializable(flags);
   const { key, rangeEnd } = keyRangeOf(args, flags);
@@ -174,8 +167,7 @@ export function rangeRequestOf(
     limit: flags.integer("limit"),
     revision: revision > 0n ? revision : 0n,
     // Keys are sorted already: upstream etcd's client leaves this order out of the request.
-    sortOrder:
-      sortTarget === SortTarget.KEY && sortOrder === SortOrder.ASCEND ? SortOrder.NONE : sortOrder,
+    sortOrder: sortTarget === SortTarget.KEY && sortOrder === SortOrder.ASCEND ? SortOrder.NONE : sortOrder,
     sortTarget,
     serializable,
     keysOnly: flags.bool("keys-only"),
@@ -232,10 +224,7 @@ export async function putRequestOf(
   });
 }
 
-async function givenOrRead(
-  given: string | undefined,
-  readValue: () => Promise<Buffer>,
-): Promise<Buffer> {
+async function givenOrRead(given: string | undefined, readValue: () => Promise<Buffer>): Promise<Buffer> {
   if (given !== undefined) return Buffer.from(given);
   const read = await readValue();
   if (read.length === 0) throw badArguments(wanted);
@@ -260,9 +249,7 @@ export function deleteRequestOf(
   stderr: CliOutput,
 ): etcdserverpb.DeleteRangeRequest {
   if (args.length === 0 || args.length > 2) {
-    throw badArguments(
-      "del command needs one argument as key and an optional argument as range_end",
-    );
+    throw badArguments("del command needs one argument as key and an optional argument as range_end");
   }
   refuseBothRanges(flags);
   const range = keyRangeOf(args, flags);
@@ -281,9 +268,7 @@ function keyRangeOf(args: readonly string[], flags: FlagValues): KeyRange {
   const key = Buffer.from(args[0]!);
   if (args.length > 1) {
     if (isPrefix || isFromKey) {
-      throw badArguments(
-        "too many arguments, only accept one argument when `--prefix` or `--from-key` is set",
-      );
+      throw badArguments("too many arguments, only accept one argument when `--prefix` or `--from-key` is set");
     }
     return { key, rangeEnd: Buffer.from(args[1]!) };
   }
@@ -301,11 +286,7 @@ function refuseBothRanges(flags: FlagValues): void {
 
 // Responses to get, put and del, alone or within a transaction.
 
-export function rangeLines(
-  text: TextOutput,
-  { kvs }: etcdserverpb.RangeResponse,
-  style: KeyValueStyle,
-): void {
+export function rangeLines(text: TextOutput, { kvs }: etcdserverpb.RangeResponse, style: KeyValueStyle): void {
   for (const pair of kvs) keyValueLines(text, pair, style);
 }
 
@@ -316,11 +297,7 @@ export function rangeFields(text: TextOutput, answer: etcdserverpb.RangeResponse
   text.line(`"Count" : ${answer.count}`);
 }
 
-export function putLines(
-  text: TextOutput,
-  { prevKv }: etcdserverpb.PutResponse,
-  style: KeyValueStyle,
-): void {
+export function putLines(text: TextOutput, { prevKv }: etcdserverpb.PutResponse, style: KeyValueStyle): void {
   text.line("OK");
   if (prevKv !== undefined) keyValueLines(text, prevKv, style);
 }
@@ -346,8 +323,8 @@ export function deleteFields(text: TextOutput, answer: etcdserverpb.DeleteRangeR
 }
 
 /**
- * Like `--write-out=json`, with keys and values as text. Invalid UTF-8 becomes base64, and the name says so: "value_base64". Characters
- * with a meaning in HTML are not escaped.
+ * Like `--write-out=json`, with keys and values as text. Invalid UTF-8 becomes base64, and the name says so:
+ * "value_base64". Characters with a meaning in HTML are not escaped.
  */
 function textJson(answer: etcdserverpb.RangeResponse): string {
   const { header } = answer;

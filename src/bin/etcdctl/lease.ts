@@ -31,12 +31,7 @@ export async function grant(invocation: CliInvocation): Promise<void> {
         text.line(`"ID" : ${id}`);
         text.line(`"TTL" : ${message.ttl}`);
       },
-      json: () =>
-        jsonBesideHeader(header, [
-          `"ID":${id}`,
-          `"TTL":${message.ttl}`,
-          `"Error":${goJsonString(error)}`,
-        ]),
+      json: () => jsonBesideHeader(header, [`"ID":${id}`, `"TTL":${message.ttl}`, `"Error":${goJsonString(error)}`]),
       protobuf: () => headerBytes(header),
     });
   });
@@ -78,11 +73,9 @@ export async function timeToLive(invocation: CliInvocation): Promise<void> {
   const keys = invocation.flags.bool("keys");
   await withConnection(invocation, async ({ caller, output, options }) => {
     const request = etcdserverpb.LeaseTimeToLiveRequest.create({ id, keys });
-    const message = await caller
-      .unary(LeaseTimeToLive, request, options)
-      .catch((error: unknown) => {
-        throw asCliError(error, { exitCode: exitCodes.badConnection });
-      });
+    const message = await caller.unary(LeaseTimeToLive, request, options).catch((error: unknown) => {
+      throw asCliError(error, { exitCode: exitCodes.badConnection });
+    });
     printAnswer(output, {
       codec: etcdserverpb.LeaseTimeToLiveResponse,
       message,
@@ -117,12 +110,7 @@ function fieldLines(text: TextOutput, { header, id, ttl, grantedTtl, keys }: Ans
 
 function json({ header, id, ttl, grantedTtl, keys }: Answer): string {
   const list = keys.length === 0 ? "null" : `[${keys.map(goBase64).join(",")}]`;
-  return jsonBesideHeader(header, [
-    `"id":${id}`,
-    `"ttl":${ttl}`,
-    `"granted-ttl":${grantedTtl}`,
-    `"keys":${list}`,
-  ]);
+  return jsonBesideHeader(header, [`"id":${id}`, `"ttl":${ttl}`, `"granted-ttl":${grantedTtl}`, `"keys":${list}`]);
 }
 
 export async function list(invocation: CliInvocation): Promise<void> {
@@ -143,10 +131,7 @@ export async function list(invocation: CliInvocation): Promise<void> {
         headerFields(text, header);
         for (const { id } of leases) text.line(`"ID" : ${id}`);
       },
-      json: () =>
-        jsonBesideHeader(header, [
-          `"leases":[${leases.map(({ id }) => `{"id":${id}}`).join(",")}]`,
-        ]),
+      json: () => jsonBesideHeader(header, [`"leases":[${leases.map(({ id }) => `{"id":${id}}`).join(",")}]`]),
       protobuf: () => headerBytes(header),
     });
   });
@@ -203,14 +188,11 @@ function leaseText(id: bigint): string {
   return id < 0n ? `-${(-id).toString(16).padStart(15, "0")}` : id.toString(16).padStart(16, "0");
 }
 
-// For leases upstream etcdctl prints its own structures instead of messages: the header's fields are among the others, and are
-// present even if empty (etcd: clientv3 lease.go).
+// For leases upstream etcdctl prints its own structures instead of messages: the header's fields are among the others,
+// and are present even if empty (etcd: clientv3 lease.go).
 
 /** @param members such as `"ID":1` */
-function jsonBesideHeader(
-  header: etcdserverpb.ResponseHeader | undefined,
-  members: readonly string[],
-): string {
+function jsonBesideHeader(header: etcdserverpb.ResponseHeader | undefined, members: readonly string[]): string {
   const before = header === undefined ? [] : messageJsonMembers(ResponseHeader, header);
   return `{${[...before, ...members].join(",")}}`;
 }

@@ -1,17 +1,6 @@
-import {
-  type CallOptions,
-  prefixEnd,
-  prefixRange,
-  readInParts,
-  type UnaryCaller,
-} from "../../client/light/index.ts";
+import { type CallOptions, prefixEnd, prefixRange, readInParts, type UnaryCaller } from "../../client/light/index.ts";
 import { goJsonString, humanBytes } from "../../platform/base/index.ts";
-import {
-  badArguments,
-  type CliInvocation,
-  ProgressLine,
-  unsupported,
-} from "../../platform/cli/index.ts";
+import { badArguments, type CliInvocation, ProgressLine, unsupported } from "../../platform/cli/index.ts";
 import type { mvccpb } from "../../wire/protobuf/index.ts";
 import { withConnection } from "./connection.ts";
 import { hexEscapes, type Output } from "./print.ts";
@@ -176,8 +165,8 @@ interface Scan {
 }
 
 /**
- * The pairs below the prefix in the order of keys, all at one revision. The consumer may return a prefix of the pair's key to skip all
- * other keys below it. @throws {ClientError}
+ * The pairs below the prefix in the order of keys, all at one revision. The consumer may return a prefix of the pair's
+ * key to skip all other keys below it. @throws {ClientError}
  */
 async function* scanKeys({
   caller,
@@ -215,8 +204,8 @@ export interface Levels {
 }
 
 /**
- * Where each level of the key ends, including its separator; the last one ends with the key. A separator directly after the prefix
- * belongs to the first level, so that "/a" and "/a/" show the same keys below them.
+ * Where each level of the key ends, including its separator; the last one ends with the key. A separator directly after
+ * the prefix belongs to the first level, so that "/a" and "/a/" show the same keys below them.
  */
 export function levelEnds(key: Buffer, levels: Levels): number[] {
   const { separator } = levels;
@@ -249,7 +238,6 @@ export function shownAt(key: Buffer, levels: Levels, depth: number): Shown {
   if (end === undefined) return { name: key, isPrefix: false };
   const separatorStart = end - levels.separator.length;
   const isPrefix =
-    separatorStart >= firstLevelStart(key, levels) &&
-    key.subarray(separatorStart, end).equals(levels.separator);
+    separatorStart >= firstLevelStart(key, levels) && key.subarray(separatorStart, end).equals(levels.separator);
   return { name: key.subarray(0, end), isPrefix };
 }

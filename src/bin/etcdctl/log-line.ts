@@ -32,8 +32,8 @@ function logLine({ stderr, date }: CliWorld, { level, message, fields = {} }: Lo
   stderr.write(`${JSON.stringify(line)}\n`);
 }
 
-// Messages of a service are read with `journalctl -p`, which treats all lines the same unless they begin with a priority
-// (sd-daemon(3)).
+// Messages of a service are read with `journalctl -p`, which treats all lines the same unless they begin with a
+// priority (sd-daemon(3)).
 
 /** Writes one line to standard error, with its priority if that is the journal. */
 export function tell({ env, stderr }: CliWorld, level: "warn" | "error", line: string): void {

@@ -117,11 +117,7 @@ async function askForDowngrade(invocation: CliInvocation, name: DowngradeName): 
     const request = etcdserverpb.DowngradeRequest.create({ action: actions[name], version });
     const message = await caller.unary(Downgrade, request, options);
     const sentence = `Downgrade ${name} success, cluster version ${message.version}`;
-    printAnswer(output, {
-      codec: etcdserverpb.DowngradeResponse,
-      message,
-      simple: (text) => text.line(sentence),
-    });
+    printAnswer(output, { codec: etcdserverpb.DowngradeResponse, message, simple: (text) => text.line(sentence) });
   });
 }
 
@@ -137,16 +133,10 @@ function versionOperand(args: readonly string[]): string {
 export async function migrate({ flags, world }: CliInvocation): Promise<void> {
   const dataDir = flags.text("data-dir");
   if (dataDir === "") {
-    throw new CliError(
-      exitCodes.badArguments,
-      "migrate needs --data-dir: that of a stopped member",
-    );
+    throw new CliError(exitCodes.badArguments, "migrate needs --data-dir: that of a stopped member");
   }
   if (flags.text("transformer") !== "") {
-    throw new CliError(
-      exitCodes.badArguments,
-      "--transformer is not supported: keys keep their values",
-    );
+    throw new CliError(exitCodes.badArguments, "--transformer is not supported: keys keep their values");
   }
   const { findDataOwner, memberTools } = await import("../../store/datadir/index.ts");
   const { migrateV2Keys } = await loadV2Migration();

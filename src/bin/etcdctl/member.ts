@@ -15,8 +15,7 @@ import { withConnection } from "./connection.ts";
 import { isSerializable } from "./global-flags.ts";
 import { headerFields, messageJson, printAnswer } from "./print.ts";
 
-const { MemberAdd, MemberList, MemberRemove, MemberUpdate, MemberPromote } =
-  services["etcdserverpb.Cluster"];
+const { MemberAdd, MemberList, MemberRemove, MemberUpdate, MemberPromote } = services["etcdserverpb.Cluster"];
 const { MemberListResponse } = etcdserverpb;
 
 export async function addMember(invocation: CliInvocation): Promise<void> {
@@ -57,8 +56,8 @@ function nameOperand(args: readonly string[]): string {
 }
 
 /**
- * Servers do not know the name of a member that has never run. A member with a duplicate name could not start, and a cluster that
- * already counts it as a voter may have lost its majority.
+ * Servers do not know the name of a member that has never run. A member with a duplicate name could not start, and a
+ * cluster that already counts it as a voter may have lost its majority.
  */
 function refuseTaken(name: string, members: readonly etcdserverpb.Member[]): void {
   const taken = members.find((member) => member.name === name);
@@ -151,8 +150,7 @@ export async function listMembers(invocation: CliInvocation): Promise<void> {
       },
       fields: (text) => fieldLines(text, message),
       table: () => asciiTable(columns, rowsOf(message)),
-      json: () =>
-        output.isHex ? jsonWithHexIds(message) : messageJson(MemberListResponse, message),
+      json: () => (output.isHex ? jsonWithHexIds(message) : messageJson(MemberListResponse, message)),
     });
   });
 }

@@ -29,9 +29,7 @@ test("a deletion is mirrored as a deletion", () => {
 });
 
 test("batches keep the order and respect both limits", () => {
-  const puts = [4, 4, 4, 20, 1].map((size, n) =>
-    putOf(pair(`${n}`, "x".repeat(size)), mapping("", "")),
-  );
+  const puts = [4, 4, 4, 20, 1].map((size, n) => putOf(pair(`${n}`, "x".repeat(size)), mapping("", "")));
   const sizes = (operationsMax: number, bytesMax: number) =>
     [...batchesOf(puts, { operationsMax, bytesMax })].map(({ length }) => length);
   assert.deepEqual(sizes(128, 1_000), [5]);

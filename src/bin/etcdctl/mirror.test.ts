@@ -6,10 +6,7 @@ import { type etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
 import { putOf, writeAtDestination } from "./mirror.ts";
 
 const away = new ClientError({ code: Status.unavailable, message: "connection refused" });
-const late = new ClientError({
-  code: Status.deadlineExceeded,
-  message: "context deadline exceeded",
-});
+const late = new ClientError({ code: Status.deadlineExceeded, message: "context deadline exceeded" });
 const refused = new ClientError({ code: 7, message: "etcdserver: permission denied" });
 
 /** A destination that fails this many times, in these ways, and then accepts writes. */

@@ -91,9 +91,7 @@ async function mirrorUntilStopped(mirror: Mirror, world: CliWorld): Promise<void
     clearInterval(report);
     progress.clear();
     if (doneRevision > 0) {
-      world.stderr.write(
-        `mirrored up to revision ${doneRevision}: go on with --rev ${doneRevision + 1}\n`,
-      );
+      world.stderr.write(`mirrored up to revision ${doneRevision}: go on with --rev ${doneRevision + 1}\n`);
     }
   }
   throw new QuietExit(exitCodes.interrupted);
@@ -105,12 +103,7 @@ async function copyPresent(mirror: Mirror, count: (keys: number) => void): Promi
   const { key: first, rangeEnd } = prefixRange(mapping.prefix);
   let revision = 0;
   for (let key: Buffer | undefined = first; key !== undefined; ) {
-    const request = RangeRequest.create({
-      key,
-      rangeEnd,
-      limit: BigInt(pageKeysMax),
-      revision: BigInt(revision),
-    });
+    const request = RangeRequest.create({ key, rangeEnd, limit: BigInt(pageKeysMax), revision: BigInt(revision) });
     const answer: etcdserverpb.RangeResponse = await client.unary(Range, request, {
       ...options,
       signal: mirror.destination.signal,
@@ -144,9 +137,7 @@ function mappingOf({ flags }: CliInvocation): KeyMapping {
   const isStripped = flags.bool("no-dest-prefix");
   const other = Buffer.from(flags.text("dest-prefix"));
   if (isStripped && other.length > 0) {
-    throw badArguments(
-      "`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one",
-    );
+    throw badArguments("`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one");
   }
   return { prefix, destinationPrefix: isStripped || other.length > 0 ? other : prefix };
 }
@@ -188,8 +179,8 @@ export interface Destination {
 }
 
 /**
- * Writes atomically, and retries until it succeeds: the write is idempotent. After an interruption, the write in flight may finish, so
- * that the destination's progress is known.
+ * Writes atomically, and retries until it succeeds: the write is idempotent. After an interruption, the write in flight
+ * may finish, so that the destination's progress is known.
  * @throws {ClientError} if it is refused
  */
 export async function writeAtDestination(
@@ -286,7 +277,10 @@ function sizeOf({ requestPut, requestDeleteRange }: Operation): number {
   return (key?.length ?? 0) + (requestPut?.value.length ?? 0);
 }
 
-/** Events of one revision stay together: a transaction cannot write a key twice, and readers must not see half a revision. */
+/**
+ * Events of one revision stay together: a transaction cannot write a key twice, and readers must not see half a
+ * revision.
+ */
 export function byRevision(events: readonly mvccpb.Event[]): (readonly mvccpb.Event[])[] {
   const groups = new Map<number, mvccpb.Event[]>();
   for (const event of events) {
@@ -311,7 +305,7 @@ const reportMs = 30_000;
 const lastWriteMs = 2_000;
 
 /**
- * Pause after a write with an unknown outcome. A server gives up requests after 7 s (etcd: ReqTimeout with default settings), so after
- * this time none can be executed after the following writes.
+ * Pause after a write with an unknown outcome. A server gives up requests after 7 s (etcd: ReqTimeout with default
+ * settings), so after this time none can be executed after the following writes.
  */
 const unknownOutcomePauseMs = 10_000;

@@ -24,11 +24,7 @@ export async function addRole(invocation: CliInvocation): Promise<void> {
 }
 
 export async function deleteRole(invocation: CliInvocation): Promise<void> {
-  const [role] = operandsOf(
-    invocation,
-    1,
-    "role delete command requires role name as its argument",
-  );
+  const [role] = operandsOf(invocation, 1, "role delete command requires role name as its argument");
   await callAuth(invocation, {
     method: services["etcdserverpb.Auth"].RoleDelete,
     request: etcdserverpb.AuthRoleDeleteRequest.create({ role: role! }),
@@ -58,8 +54,7 @@ export async function listRoles(invocation: CliInvocation): Promise<void> {
     simple(text, { roles }) {
       for (const role of roles) text.line(role);
     },
-    fields: (text, { roles }) =>
-      text.line(`"Roles" :${roles.map((role) => ` ${goQuoteText(role)}`).join("")}`),
+    fields: (text, { roles }) => text.line(`"Roles" :${roles.map((role) => ` ${goQuoteText(role)}`).join("")}`),
   });
 }
 
@@ -68,9 +63,7 @@ const types: Readonly<Record<string, authpb.PermissionType>> = authpb.Permission
 export async function grantPermission(invocation: CliInvocation): Promise<void> {
   const [name, typeName, ...keys] = invocation.args;
   if (name === undefined || typeName === undefined || keys.length === 0) {
-    throw badArguments(
-      "role grant command requires role name, permission type, and key [endkey] as its argument",
-    );
+    throw badArguments("role grant command requires role name, permission type, and key [endkey] as its argument");
   }
   const permType = types[typeName.toUpperCase()];
   if (permType === undefined) throw badArguments(`invalid permission type: ${typeName}`);
@@ -90,21 +83,14 @@ export async function grantPermission(invocation: CliInvocation): Promise<void> 
 export async function revokePermission(invocation: CliInvocation): Promise<void> {
   const [role, ...keys] = invocation.args;
   if (role === undefined || keys.length === 0) {
-    throw badArguments(
-      "role revoke-permission command requires role name and key [endkey] as its argument",
-    );
+    throw badArguments("role revoke-permission command requires role name and key [endkey] as its argument");
   }
   const range = permissionRangeOf(keys, invocation.flags);
   await callAuth(invocation, {
     method: services["etcdserverpb.Auth"].RoleRevokePermission,
     request: etcdserverpb.AuthRoleRevokePermissionRequest.create({ role, ...range }),
     codec: etcdserverpb.AuthRoleRevokePermissionResponse,
-    simple: (text) =>
-      text.line(
-        "Permission of ",
-        ...shown(keys[0]!, range.rangeEnd),
-        ` is revoked from role ${role}`,
-      ),
+    simple: (text) => text.line("Permission of ", ...shown(keys[0]!, range.rangeEnd), ` is revoked from role ${role}`),
     fields: headerAlone,
   });
 }
@@ -141,11 +127,7 @@ function permissionRangeOf([key, end]: readonly string[], flags: FlagValues): Ke
 const openEnd = Buffer.of(0);
 
 /** The keys that a role may read, and those it may write. */
-export function permissionLines(
-  text: TextOutput,
-  role: string,
-  { perm }: etcdserverpb.AuthRoleGetResponse,
-): void {
+export function permissionLines(text: TextOutput, role: string, { perm }: etcdserverpb.AuthRoleGetResponse): void {
   text.line(`Role ${role}`);
   text.line("KV Read:");
   for (const permission of perm) {
@@ -168,10 +150,7 @@ function permissionLine(text: TextOutput, { key, rangeEnd }: authpb.Permission):
   text.line("\t[", key, ", ", ...end, ...prefix);
 }
 
-export function permissionFields(
-  text: TextOutput,
-  { perm }: etcdserverpb.AuthRoleGetResponse,
-): void {
+export function permissionFields(text: TextOutput, { perm }: etcdserverpb.AuthRoleGetResponse): void {
   for (const { permType, key, rangeEnd } of perm) {
     // Two spaces, as in upstream etcdctl.
     text.line(`"PermType" :  ${enumName(authpb.PermissionType, permType)}`);

@@ -12,13 +12,7 @@ import {
   ProgressLine,
   QuietExit,
 } from "../../platform/cli/index.ts";
-import {
-  type Account,
-  actAs,
-  findOwnerOfName,
-  hostDisk,
-  makeNamesDurable,
-} from "../../platform/host/index.ts";
+import { type Account, actAs, findOwnerOfName, hostDisk, makeNamesDurable } from "../../platform/host/index.ts";
 import type { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { snapshotRestore, snapshotStatus } from "../etcdutl/index.ts";
 import { asCliError, prepare, type StreamingConnection, withClient } from "./connection.ts";
@@ -63,11 +57,7 @@ async function save(
   const bytes = await saveWithSum(path, watched(answers, world, endpoint), {
     onOpened: (partPath) => logInfo(world, "created temporary db file", { path: partPath }),
   });
-  logInfo(world, "fetched snapshot", {
-    endpoint,
-    size: humanBytes(bytes),
-    took: agoText(world.nowMs() - begunMs),
-  });
+  logInfo(world, "fetched snapshot", { endpoint, size: humanBytes(bytes), took: agoText(world.nowMs() - begunMs) });
   logInfo(world, "saved", { path });
   world.stdout.write(`Snapshot saved at ${path}\n`);
 }
@@ -90,9 +80,7 @@ async function* watched(
       bytes += blob.length;
       const total = bytes + Number(remainingBytes);
       const rate = bytes / ((world.nowMs() - begunMs) / 1_000 || 1);
-      progress.show(
-        () => `${humanBytes(bytes)} of ${humanBytes(total)}, ${humanBytes(Math.round(rate))}/s`,
-      );
+      progress.show(() => `${humanBytes(bytes)} of ${humanBytes(total)}, ${humanBytes(Math.round(rate))}/s`);
       yield blob;
     }
   } finally {
@@ -131,8 +119,8 @@ export async function showSnapshotStatus(invocation: CliInvocation): Promise<voi
   await tool?.(invocation);
 }
 
-// A snapshot file is the store of a member followed by 32 bytes, the SHA-256 of the store (etcd: client/v3/snapshot). It gets its
-// name only when it is complete, checked and durable.
+// A snapshot file is the store of a member followed by 32 bytes, the SHA-256 of the store (etcd: client/v3/snapshot).
+// It gets its name only when it is complete, checked and durable.
 
 const sumBytes = 32;
 /** The size of the store is a multiple of this, the smallest sector of a disk. */
@@ -146,7 +134,10 @@ interface SaveOptions {
   readonly owner?: Account | undefined;
 }
 
-/** Writes the chunks and returns their total size. If it fails, the file of that name is unchanged or absent. @throws {Error} */
+/**
+ * Writes the chunks and returns their total size. If it fails, the file of that name is unchanged or absent.
+ * @throws {Error}
+ */
 export async function saveWithSum(
   path: string,
   pieces: AsyncIterable<Buffer>,

@@ -22,11 +22,7 @@ const read: Readonly<Record<string, Fields>> = {
     result: CompareResult.LESS,
   },
   'mod("k") = "0"': { target: CompareTarget.MOD, modRevision: 0n, result: equal },
-  'lease("k") = "694d77aa9e38260f"': {
-    target: CompareTarget.LEASE,
-    lease: 0x694d77aa9e38260fn,
-    result: equal,
-  },
+  'lease("k") = "694d77aa9e38260f"': { target: CompareTarget.LEASE, lease: 0x694d77aa9e38260fn, result: equal },
 };
 
 for (const [line, fields] of Object.entries(read)) {
@@ -43,8 +39,7 @@ const refused: Readonly<Record<string, string>> = {
   'size("k") = "1"': 'malformed comparison: size("k") = "1" (unknown target size)',
   'mod("k") = "1x"': 'invalid txn compare request: mod("k") = "1x"',
   'lease("k") = "0x10"': 'invalid txn compare request: lease("k") = "0x10"',
-  'mod("k") = "9223372036854775808"':
-    'invalid txn compare request: mod("k") = "9223372036854775808"',
+  'mod("k") = "9223372036854775808"': 'invalid txn compare request: mod("k") = "9223372036854775808"',
 };
 
 for (const [line, message] of Object.entries(refused)) {

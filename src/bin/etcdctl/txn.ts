@@ -96,21 +96,12 @@ const results: Readonly<Record<string, etcdserverpb.CompareResult>> = {
 type Filling = (value: Buffer) => Partial<etcdserverpb.Compare>;
 
 const decimal = (value: Buffer): bigint => parseGoInt(value.toString(), 10);
-const version: Filling = (value) => ({
-  target: CompareTarget.VERSION,
-  version: decimal(value),
-});
-const create: Filling = (value) => ({
-  target: CompareTarget.CREATE,
-  createRevision: decimal(value),
-});
+const version: Filling = (value) => ({ target: CompareTarget.VERSION, version: decimal(value) });
+const create: Filling = (value) => ({ target: CompareTarget.CREATE, createRevision: decimal(value) });
 const mod: Filling = (value) => ({ target: CompareTarget.MOD, modRevision: decimal(value) });
 const content: Filling = (value) => ({ target: CompareTarget.VALUE, value });
 /** Hexadecimal, as for leases everywhere; upstream etcdctl crashes here. */
-const lease: Filling = (value) => ({
-  target: CompareTarget.LEASE,
-  lease: parseGoInt(value.toString(), 16),
-});
+const lease: Filling = (value) => ({ target: CompareTarget.LEASE, lease: parseGoInt(value.toString(), 16) });
 
 const targets = new Map<string, Filling>([
   ["ver", version],
@@ -145,9 +136,7 @@ export function parseCompare(line: string): etcdserverpb.Compare {
   try {
     return Compare.create({ key: parsed.key, result, ...fill(parsed.value) });
   } catch (error) {
-    throw badInput(`invalid txn compare request: ${line}`, {
-      cause: error,
-    });
+    throw badInput(`invalid txn compare request: ${line}`, { cause: error });
   }
 }
 

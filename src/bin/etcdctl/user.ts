@@ -60,11 +60,7 @@ async function firstWord({ stdin }: CliWorld): Promise<string> {
 }
 
 export async function deleteUser(invocation: CliInvocation): Promise<void> {
-  const [name] = operandsOf(
-    invocation,
-    1,
-    "user delete command requires user name as its argument",
-  );
+  const [name] = operandsOf(invocation, 1, "user delete command requires user name as its argument");
   await callAuth(invocation, {
     method: services["etcdserverpb.Auth"].UserDelete,
     request: etcdserverpb.AuthUserDeleteRequest.create({ name: name! }),
@@ -95,11 +91,7 @@ export async function getUser(invocation: CliInvocation): Promise<void> {
     output.text.line(`User: ${name}`);
     for (const role of message.roles) {
       output.text.line();
-      const answer = await caller.unary(
-        RoleGet,
-        etcdserverpb.AuthRoleGetRequest.create({ role }),
-        options,
-      );
+      const answer = await caller.unary(RoleGet, etcdserverpb.AuthRoleGetRequest.create({ role }), options);
       printAnswer(output, {
         codec: etcdserverpb.AuthRoleGetResponse,
         message: answer,
@@ -143,11 +135,7 @@ export async function changePassword(invocation: CliInvocation): Promise<void> {
 }
 
 export async function grantRole(invocation: CliInvocation): Promise<void> {
-  const [user, role] = operandsOf(
-    invocation,
-    2,
-    "user grant command requires user name and role name as its argument",
-  );
+  const [user, role] = operandsOf(invocation, 2, "user grant command requires user name and role name as its argument");
   await callAuth(invocation, {
     method: services["etcdserverpb.Auth"].UserGrantRole,
     request: etcdserverpb.AuthUserGrantRoleRequest.create({ user: user!, role: role! }),
@@ -158,11 +146,7 @@ export async function grantRole(invocation: CliInvocation): Promise<void> {
 }
 
 export async function revokeRole(invocation: CliInvocation): Promise<void> {
-  const [name, role] = operandsOf(
-    invocation,
-    2,
-    "user revoke-role requires user name and role name as its argument",
-  );
+  const [name, role] = operandsOf(invocation, 2, "user revoke-role requires user name and role name as its argument");
   await callAuth(invocation, {
     method: services["etcdserverpb.Auth"].UserRevokeRole,
     request: etcdserverpb.AuthUserRevokeRoleRequest.create({ name: name!, role: role! }),

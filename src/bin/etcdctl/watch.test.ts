@@ -5,11 +5,7 @@ import { fakeWorld } from "../../platform/cli/testing/fake-world.ts";
 import { watchFlags } from "./commands/typed-within.ts";
 import { watchedByEnvironment, watchOrderOf } from "./watch.ts";
 
-const commands: Command = {
-  name: "",
-  short: "",
-  commands: [{ name: "watch", short: "", flags: watchFlags }],
-};
+const commands: Command = { name: "", short: "", commands: [{ name: "watch", short: "", flags: watchFlags }] };
 
 /** Describes the watched keys and the program. */
 function ordered(words: string, env: Readonly<Record<string, string>> = {}) {

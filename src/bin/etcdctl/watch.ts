@@ -19,14 +19,7 @@ import {
 import { etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
 import { watchFlags } from "./commands/typed-within.ts";
 import { withClient } from "./connection.ts";
-import {
-  headerFields,
-  keyValueFields,
-  keyValueLines,
-  messageJson,
-  type Output,
-  printAnswer,
-} from "./print.ts";
+import { headerFields, keyValueFields, keyValueLines, messageJson, type Output, printAnswer } from "./print.ts";
 import { wordsOf } from "./txn.ts";
 
 const { ResponseHeader, WatchResponse } = etcdserverpb;
@@ -36,15 +29,11 @@ export async function watch(invocation: CliInvocation): Promise<void> {
   const { world, flags } = invocation;
   const environment = watchedByEnvironment(world);
   if (flags.bool("interactive")) {
-    await withClient(invocation, ({ client, output }) =>
-      watchByLines({ client, output, world }, environment),
-    );
+    await withClient(invocation, ({ client, output }) => watchByLines({ client, output, world }, environment));
     return;
   }
   const order = watchOrderOf(invocation, environment);
-  await withClient(invocation, ({ client, output }) =>
-    followWatch({ client, output, world }, order),
-  );
+  await withClient(invocation, ({ client, output }) => followWatch({ client, output, world }, order));
   throw new CliError(exitCodes.interrupted, "watch is canceled by the server");
 }
 
@@ -61,8 +50,7 @@ async function watchByLines(place: WatchPlace, environment: readonly string[]): 
         throw badInput("error reading watch request line: EOF");
       }
       const order = obey(place, line, environment);
-      if (order !== undefined)
-        void followWatch({ ...place, signal: over.signal }, order).catch(fail);
+      if (order !== undefined) void followWatch({ ...place, signal: over.signal }, order).catch(fail);
     }
   } finally {
     over.abort();
@@ -70,11 +58,7 @@ async function watchByLines(place: WatchPlace, environment: readonly string[]): 
 }
 
 /** Runs commands that need no watch, and returns a watch to start. @throws {CliError} */
-function obey(
-  { client, world }: WatchPlace,
-  line: string,
-  environment: readonly string[],
-): WatchOrder | undefined {
+function obey({ client, world }: WatchPlace, line: string, environment: readonly string[]): WatchOrder | undefined {
   const words = wordsOf(line);
   const complain = (text: string) => world.stderr.write(`${text}\n`);
   switch (words[0]) {
@@ -94,11 +78,7 @@ function obey(
   }
 }
 
-const commands: Command = {
-  name: "",
-  short: "",
-  commands: [{ name: "watch", short: "", flags: watchFlags }],
-};
+const commands: Command = { name: "", short: "", commands: [{ name: "watch", short: "", flags: watchFlags }] };
 
 function orderOf(words: readonly string[], environment: readonly string[]): WatchOrder {
   try {
@@ -118,7 +98,8 @@ interface WatchPlace {
 }
 
 /**
- * Prints the events, and runs the given program for each, until the server ends the watch, which is reported on standard error.
+ * Prints the events, and runs the given program for each, until the server ends the watch, which is reported on
+ * standard error.
  * @throws {QuietExit} if the program fails
  */
 async function followWatch(place: WatchPlace, order: WatchOrder): Promise<void> {
@@ -198,10 +179,7 @@ export function watchedByEnvironment({ env }: CliWorld): readonly string[] {
  * Keys come either from the environment or from the operands, not from both; the program follows "--".
  * @param environment from `watchedByEnvironment` @throws {CliError}
  */
-export function watchOrderOf(
-  { args, argsBeforeDash, flags }: WatchWords,
-  environment: readonly string[],
-): WatchOrder {
+export function watchOrderOf({ args, argsBeforeDash, flags }: WatchWords, environment: readonly string[]): WatchOrder {
   const program = argsBeforeDash === undefined ? [] : args.slice(argsBeforeDash);
   if (argsBeforeDash !== undefined && program.length === 0) {
     throw badNumber(" (found separator --, but no commands)");
@@ -294,12 +272,6 @@ function json({ header, events, compactRevision, canceled, created }: Answer): s
 /** The client library's structure has no watch ID. */
 function protobuf({ header, events, compactRevision, canceled, created }: Answer): Buffer {
   return WatchResponse.encode(
-    WatchResponse.create({
-      header: header ?? ResponseHeader.create(),
-      events,
-      compactRevision,
-      canceled,
-      created,
-    }),
+    WatchResponse.create({ header: header ?? ResponseHeader.create(), events, compactRevision, canceled, created }),
   );
 }

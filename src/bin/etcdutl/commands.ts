@@ -13,33 +13,20 @@ import {
   writeOutFlag,
 } from "../../platform/cli/index.ts";
 
-/** How to reach the running cluster that a restore replaces. Named as in etcdctl, where the global flags take their place. */
+/**
+ * How to reach the running cluster that a restore replaces. Named as in etcdctl, where the global flags take their
+ * place.
+ */
 const runningClusterFlags: readonly Flag[] = [
   {
     name: "running-endpoints",
     kind: "strings",
     help: "Members of the running cluster, to report what is missing in the snapshot",
   },
-  {
-    name: "cacert",
-    kind: "string",
-    help: "Verify certificates of the running cluster using this CA bundle",
-  },
-  {
-    name: "cert",
-    kind: "string",
-    help: "Identify to the running cluster using this TLS certificate file",
-  },
-  {
-    name: "key",
-    kind: "string",
-    help: "Identify to the running cluster using this TLS key file",
-  },
-  {
-    name: "insecure-skip-tls-verify",
-    kind: "bool",
-    help: "Skip verification of the running cluster's certificates",
-  },
+  { name: "cacert", kind: "string", help: "Verify certificates of the running cluster using this CA bundle" },
+  { name: "cert", kind: "string", help: "Identify to the running cluster using this TLS certificate file" },
+  { name: "key", kind: "string", help: "Identify to the running cluster using this TLS key file" },
+  { name: "insecure-skip-tls-verify", kind: "bool", help: "Skip verification of the running cluster's certificates" },
   {
     name: "user",
     kind: "string",
@@ -88,23 +75,14 @@ export const restore: Command = {
   short: "Restores an etcd member snapshot to an etcd directory",
   flags: [
     { name: "data-dir", kind: "string", help: "Path to the output data directory" },
-    {
-      name: "wal-dir",
-      kind: "string",
-      help: "Path to the WAL directory (use --data-dir if none given)",
-    },
+    { name: "wal-dir", kind: "string", help: "Path to the WAL directory (use --data-dir if none given)" },
     {
       name: "initial-advertise-peer-urls",
       kind: "string",
       initial: "http://localhost:2380",
       help: "List of this member's peer URLs to advertise to the rest of the cluster",
     },
-    {
-      name: "name",
-      kind: "string",
-      initial: "default",
-      help: "Human-readable name for this member",
-    },
+    { name: "name", kind: "string", initial: "default", help: "Human-readable name for this member" },
     {
       name: "initial-memory-map-size",
       kind: "uint",
@@ -128,11 +106,7 @@ export const restore: Command = {
       kind: "bool",
       help: "Ignore snapshot integrity hash value (required if copied from data directory)",
     },
-    {
-      name: "bump-revision",
-      kind: "uint",
-      help: "How much to increase the latest revision after restore",
-    },
+    { name: "bump-revision", kind: "uint", help: "How much to increase the latest revision after restore" },
     {
       name: "mark-compacted",
       kind: "bool",
@@ -151,12 +125,7 @@ const exportSnapshot: Command = {
 including those that are only in the WAL. The data directory is not changed.
 `,
   flags: [
-    {
-      name: "before-index",
-      kind: "uint",
-      required: true,
-      help: "Index of the first log entry to leave out",
-    },
+    { name: "before-index", kind: "uint", required: true, help: "Index of the first log entry to leave out" },
     walDirFlag,
   ],
   load: async () => (await import("./export-snapshot.ts")).run,
@@ -177,11 +146,7 @@ const clusterRestore: Command = {
 path. --script-dir also writes a script for each member.
 `,
   flags: [
-    {
-      name: "initial-cluster",
-      kind: "string",
-      help: "All members of the new cluster, as name=URL,...",
-    },
+    { name: "initial-cluster", kind: "string", help: "All members of the new cluster, as name=URL,..." },
     {
       name: "initial-cluster-token",
       kind: "string",
@@ -219,9 +184,7 @@ const hashkv: Command = {
   name: "hashkv",
   operands: "<filename>",
   short: "Prints the KV history hash of a given file",
-  flags: [
-    { name: "rev", kind: "int", help: "maximum revision to hash (default: latest revision)" },
-  ],
+  flags: [{ name: "rev", kind: "int", help: "maximum revision to hash (default: latest revision)" }],
   load: async () => (await import("./hashkv.ts")).run,
 };
 
@@ -271,8 +234,7 @@ const defrag: Command = {
 
 const migrate: Command = {
   name: "migrate",
-  short:
-    "Migrates schema of etcd data dir files to make them compatible with different etcd version",
+  short: "Migrates schema of etcd data dir files to make them compatible with different etcd version",
   flags: [
     { name: "data-dir", kind: "string", required: true, help: "Path to the etcd data dir" },
     {
@@ -316,12 +278,7 @@ const check: Command = {
 such data, and "etcdutl import" does not import it. The directory is not changed.
 `,
       flags: [
-        {
-          name: "data-dir",
-          kind: "string",
-          required: true,
-          help: "Required. A data directory not in use by etcd.",
-        },
+        { name: "data-dir", kind: "string", required: true, help: "Required. A data directory not in use by etcd." },
         { name: "wal-dir", kind: "string", help: "Optional. A dedicated WAL directory." },
       ],
       load: async () => (await import("./check-v2store.ts")).run,
@@ -354,7 +311,9 @@ export async function runEtcdutl(argv: readonly string[], world: CliWorld): Prom
   return runProgram({ root: etcdutl, version: etcdVersion, apiVersion }, argv, world);
 }
 
-/** Backup of a v2 store, which was removed in etcd 3.6 with this command; it remains to tell users what to do instead. */
+/**
+ * Backup of a v2 store, which was removed in etcd 3.6 with this command; it remains to tell users what to do instead.
+ */
 async function refuseBackup(): Promise<void> {
   throw new CliError(
     exitCodes.error,

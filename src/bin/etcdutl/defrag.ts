@@ -1,13 +1,7 @@
 import { CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
 import { actAs, memberPaths } from "../../platform/host/index.ts";
 import { openLevelBackend } from "../../store/backend/index.ts";
-import {
-  exists,
-  findDataOwner,
-  type MemberTools,
-  memberTools,
-  waitForDataDir,
-} from "../../store/datadir/index.ts";
+import { exists, findDataOwner, type MemberTools, memberTools, waitForDataDir } from "../../store/datadir/index.ts";
 
 export async function run({ flags, world }: CliInvocation): Promise<void> {
   const dataDir = flags.text("data-dir");

@@ -1,4 +1,5 @@
-// `etcdutl snapshot export`: a snapshot of a stopped member's state just before a log entry, for an entry that no member can apply.
+// `etcdutl snapshot export`: a snapshot of a stopped member's state just before a log entry, for an entry that no
+// member can apply.
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { appendFile, link, mkdtemp, rm } from "node:fs/promises";
@@ -40,9 +41,7 @@ export async function run({ args, flags, world }: CliInvocation): Promise<void> 
   const beforeIndex = Number(flags.integer("before-index"));
   const request = { dataDir, file, beforeIndex, walDir: flags.text("wal-dir") };
   const revision = await exportSnapshot(request, memberTools(world)).catch(asCliError);
-  world.stdout.write(
-    `Snapshot saved at ${file}: revision ${revision}, log entries up to index ${beforeIndex - 1}\n`,
-  );
+  world.stdout.write(`Snapshot saved at ${file}: revision ${revision}, log entries up to index ${beforeIndex - 1}\n`);
 }
 
 /** Works on copies of the WAL and the store, beside the new file. @returns the snapshot's revision */
@@ -62,10 +61,7 @@ async function exportSnapshot(request: SnapshotExport, tools: MemberTools): Prom
     const log = await copyLog(paths, copy, tools);
     await copyDatabases(paths.store, copy.store);
     const unfinished = join(scratch, "snapshot.db");
-    const revision = await writeSnapshot(
-      { ...request, file: unfinished, store: copy.store, log },
-      tools,
-    );
+    const revision = await writeSnapshot({ ...request, file: unfinished, store: copy.store, log }, tools);
     await link(unfinished, file);
     await makeNamesDurable(tools.disk, file);
     return revision;
@@ -76,12 +72,7 @@ async function exportSnapshot(request: SnapshotExport, tools: MemberTools): Prom
 }
 
 async function writeSnapshot(
-  {
-    store,
-    log,
-    file,
-    beforeIndex,
-  }: SnapshotExport & { readonly store: string; readonly log: CopiedLog },
+  { store, log, file, beforeIndex }: SnapshotExport & { readonly store: string; readonly log: CopiedLog },
   tools: MemberTools,
 ): Promise<number> {
   const backend = await openLevelBackend({ path: store, disk: tools.disk });

@@ -1,12 +1,6 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import {
-  badArguments,
-  CliError,
-  type CliInvocation,
-  exitCodes,
-  goQuoteText,
-} from "../../platform/cli/index.ts";
+import { badArguments, CliError, type CliInvocation, exitCodes, goQuoteText } from "../../platform/cli/index.ts";
 import { memberPaths } from "../../platform/host/index.ts";
 import { type Backend, openLevelBackend } from "../../store/backend/index.ts";
 import { exists, type MemberTools, takeDataDir } from "../../store/datadir/index.ts";
@@ -51,14 +45,11 @@ interface V2Migration {
 const pageCacheBytesMax = 1 << 20;
 
 /**
- * Copies the keys of the v2 store of a stopped member to its key space, with their indexes as revisions, as `etcdctl migrate` of 3.4 does.
- * The copy is atomic. Returns the number of keys.
+ * Copies the keys of the v2 store of a stopped member to its key space, with their indexes as revisions, as `etcdctl
+ * migrate` of 3.4 does. The copy is atomic. Returns the number of keys.
  * @throws {Error} in one line
  */
-export async function migrateV2Keys(
-  { dataDir, leavesOutTtls }: V2Migration,
-  tools: MemberTools,
-): Promise<number> {
+export async function migrateV2Keys({ dataDir, leavesOutTtls }: V2Migration, tools: MemberTools): Promise<number> {
   const { store, officialStore } = memberPaths(dataDir);
   if (!(await exists(store))) {
     throw new Error(
@@ -87,11 +78,7 @@ export async function migrateV2Keys(
   }
 }
 
-async function refuseKeys(
-  backend: Backend,
-  dataDir: string,
-  { clock }: MemberTools,
-): Promise<void> {
+async function refuseKeys(backend: Backend, dataDir: string, { clock }: MemberTools): Promise<void> {
   const store = await openStore({ backend, clock, pageCacheBytesMax });
   const { currentRevision } = store;
   await store.close();

@@ -1,11 +1,5 @@
 import { idText } from "../../platform/base/index.ts";
-import {
-  badArguments,
-  CliError,
-  type CliInvocation,
-  type CliWorld,
-  exitCodes,
-} from "../../platform/cli/index.ts";
+import { badArguments, CliError, type CliInvocation, type CliWorld, exitCodes } from "../../platform/cli/index.ts";
 import { fillAsOwner, findOwner } from "../../platform/host/index.ts";
 import {
   exportMember,
@@ -27,9 +21,7 @@ export async function runImport(invocation: CliInvocation): Promise<void> {
 export async function runExport(invocation: CliInvocation): Promise<void> {
   const text = invocation.flags.text("target-version");
   const targetVersion = text === "" ? undefined : versionOf(text);
-  await runMove(invocation, "export", (from, tools) =>
-    exportMember({ ...from, targetVersion }, tools),
-  );
+  await runMove(invocation, "export", (from, tools) => exportMember({ ...from, targetVersion }, tools));
 }
 
 /** @throws {CliError} */
@@ -52,10 +44,7 @@ async function runMove(invocation: CliInvocation, word: string, move: Move): Pro
   }
   const to = flags.text("data-dir");
   if (!(await isVacant(to))) {
-    throw new CliError(
-      exitCodes.error,
-      `data-dir ${JSON.stringify(to)} not empty or could not be read`,
-    );
+    throw new CliError(exitCodes.error, `data-dir ${JSON.stringify(to)} not empty or could not be read`);
   }
   const tools = memberTools(world);
   const paths = { from, walDir: flags.text("wal-dir"), to };
@@ -64,10 +53,7 @@ async function runMove(invocation: CliInvocation, word: string, move: Move): Pro
 }
 
 /** Root switches to the owner of the data if the target is that account's too. Otherwise only root can use both. */
-async function asCommonOwner<T>(
-  { from, walDir, to }: MemberImport,
-  work: () => Promise<T>,
-): Promise<T> {
+async function asCommonOwner<T>({ from, walDir, to }: MemberImport, work: () => Promise<T>): Promise<T> {
   const [source, target] = [await findDataOwner(from), await findOwner(to)];
   if (source !== undefined && source.uid === target?.uid) return fillAsOwner([to], work);
   await rejectLinksIn(from, walDir, to);

@@ -62,7 +62,10 @@ function sentenceOf(error: Error): string {
   return cause instanceof Error ? `${line}: ${sentenceOf(cause)}` : line;
 }
 
-/** Node's `ENOENT: no such file or directory, open 'x'` becomes `open x: no such file or directory`, as in upstream tools. */
+/**
+ * Node's `ENOENT: no such file or directory, open 'x'` becomes `open x: no such file or directory`, as in upstream
+ * tools.
+ */
 function asGoSays(line: string): string {
   return line.replace(/^E[A-Z0-9]+: (.+), (\w+) '(.*)'$/, "$2 $3: $1");
 }

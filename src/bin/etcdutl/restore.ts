@@ -2,13 +2,7 @@ import { access } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { type ClientOptions, LightClient, tlsOfFlags } from "../../client/light/index.ts";
 import { humanBytes, idText } from "../../platform/base/index.ts";
-import {
-  badArguments,
-  CliError,
-  type CliInvocation,
-  exitCodes,
-  readCredentials,
-} from "../../platform/cli/index.ts";
+import { badArguments, CliError, type CliInvocation, exitCodes, readCredentials } from "../../platform/cli/index.ts";
 import { makeDurableDirectory, writeNewFile } from "../../platform/host/index.ts";
 import {
   checkHash,
@@ -63,9 +57,7 @@ async function restore(path: string, invocation: CliInvocation): Promise<void> {
     throw new Error(`wal-dir ${JSON.stringify(walDir)} exists${hint}`);
   }
   if (walDir !== "" && resolve(walDir) === resolve(dataDir)) {
-    throw new Error(
-      `wal-dir ${JSON.stringify(walDir)} is the data-dir: want another, which may be in it`,
-    );
+    throw new Error(`wal-dir ${JSON.stringify(walDir)} is the data-dir: want another, which may be in it`);
   }
   const file = await openSnapshot(path);
   try {
@@ -100,9 +92,7 @@ function initialClusterOf(flags: CliInvocation["flags"]): string {
 
 function checkedRevision(revision: bigint): number {
   if (revision <= BigInt(Number.MAX_SAFE_INTEGER)) return Number(revision);
-  throw new Error(
-    `--bump-revision leads to revision ${revision}: the highest one is ${Number.MAX_SAFE_INTEGER}`,
-  );
+  throw new Error(`--bump-revision leads to revision ${revision}: the highest one is ${Number.MAX_SAFE_INTEGER}`);
 }
 
 export async function planClusterRestore(invocation: CliInvocation): Promise<void> {
@@ -165,10 +155,16 @@ interface Plan {
 
 function commandsOf(member: ClusterMember, plan: Plan): string[] {
   const shared = [
-    ...["--name", member.name, "--initial-cluster", plan.initialCluster],
-    ...["--initial-cluster-token", plan.token],
-    ...["--initial-advertise-peer-urls", member.peerUrls.join(",")],
-    ...["--data-dir", plan.dataDir],
+    "--name",
+    member.name,
+    "--initial-cluster",
+    plan.initialCluster,
+    "--initial-cluster-token",
+    plan.token,
+    "--initial-advertise-peer-urls",
+    member.peerUrls.join(","),
+    "--data-dir",
+    plan.dataDir,
   ];
   const unchecked = plan.isUnchecked ? ["--skip-hash-check"] : [];
   return [
@@ -180,9 +176,7 @@ function commandsOf(member: ClusterMember, plan: Plan): string[] {
 }
 
 function shellLine(words: readonly string[]): string {
-  return words
-    .map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`))
-    .join(" ");
+  return words.map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`)).join(" ");
 }
 
 async function refuseExisting(path: string): Promise<void> {
@@ -199,11 +193,7 @@ async function refuseExisting(path: string): Promise<void> {
 const askTimeoutMs = 3_000;
 
 /** Reports the revision of the cluster to be replaced, if any of its members can be reached. */
-async function sayWhatIsLost(
-  revision: bigint,
-  invocation: CliInvocation,
-  say: (line: string) => void,
-): Promise<void> {
+async function sayWhatIsLost(revision: bigint, invocation: CliInvocation, say: (line: string) => void): Promise<void> {
   if (invocation.flags.list("running-endpoints").length === 0) return;
   try {
     const now = await revisionOf(await clientOptions(invocation));

@@ -7,13 +7,7 @@ import type { TestContext } from "node:test";
 import type { Metadata } from "@grpc/grpc-js";
 import { freeAddress } from "../../../test/support/addresses.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import {
-  ClientError,
-  type FailedAttempt,
-  officialText,
-  Status,
-  statusText,
-} from "../light/index.ts";
+import { ClientError, type FailedAttempt, officialText, Status, statusText } from "../light/index.ts";
 import { testEachCaller } from "./testing/each-caller.ts";
 import { answering, type FakeMethod, FakeServer, Refusal } from "./testing/fake-server.ts";
 import { ManualWorld } from "./testing/manual-world.ts";
@@ -58,11 +52,7 @@ function isError(code: number, message: string | RegExp): (error: unknown) => bo
 
 testEachCaller("a call is answered", async (t, make) => {
   const server = await FakeServer.start(t, [answersPuts]);
-  for (const endpoint of [
-    server.endpoint,
-    `http://${server.endpoint}`,
-    `http://${server.endpoint}/`,
-  ]) {
+  for (const endpoint of [server.endpoint, `http://${server.endpoint}`, `http://${server.endpoint}/`]) {
     const { header } = await make({ endpoints: [endpoint] }).unary(Put, put, soon);
     assert.equal(header?.revision, 4);
   }
@@ -127,11 +117,7 @@ testEachCaller("messages over the limits are neither sent nor accepted", async (
     answersPuts,
     answering(Range, () => RangeResponse.create({ kvs: [{ ...kv, value: Buffer.alloc(5_000) }] })),
   ]);
-  const caller = make({
-    endpoints: [server.endpoint],
-    sendBytesMax: 1_000,
-    receiveBytesMax: 2_000,
-  });
+  const caller = make({ endpoints: [server.endpoint], sendBytesMax: 1_000, receiveBytesMax: 2_000 });
   const request = PutRequest.create({ key: Buffer.from("k"), value: Buffer.alloc(995) });
   const sent = /^trying to send message larger than max \(1001 vs\. 1000\)$/;
   await assert.rejects(caller.unary(Put, request, soon), isError(Status.resourceExhausted, sent));
@@ -154,9 +140,7 @@ testEachCaller("concurrent calls do not wait for each other", async (t, make) =>
     }),
   ]);
   const caller = make({ endpoints: [server.endpoint] });
-  const answers = await Promise.all(
-    Array.from({ length: 50 }, () => caller.unary(Range, get, soon)),
-  );
+  const answers = await Promise.all(Array.from({ length: 50 }, () => caller.unary(Range, get, soon)));
   assert.equal(answers.length, 50);
 });
 
@@ -182,26 +166,20 @@ async function silentServer(t: TestContext) {
   return { server: await FakeServer.start(t, [answering(Range, answer)]), asked };
 }
 
-testEachCaller(
-  "a dial timeout of 0 or less means none, as in upstream clients",
-  async (t, make) => {
-    const server = await FakeServer.start(t, [answersGets]);
-    for (const dialTimeoutMs of [0, -1_000]) {
-      const caller = make({ endpoints: [server.endpoint], dialTimeoutMs, keepaliveTimeoutMs: 0 });
-      assert.equal((await caller.unary(Range, get, soon)).count, 7);
-    }
-  },
-);
+testEachCaller("a dial timeout of 0 or less means none, as in upstream clients", async (t, make) => {
+  const server = await FakeServer.start(t, [answersGets]);
+  for (const dialTimeoutMs of [0, -1_000]) {
+    const caller = make({ endpoints: [server.endpoint], dialTimeoutMs, keepaliveTimeoutMs: 0 });
+    assert.equal((await caller.unary(Range, get, soon)).count, 7);
+  }
+});
 
-testEachCaller(
-  "an impossibly short dial timeout does not block the event loop",
-  async (t, make) => {
-    const mute = await RawServer.start(t, { onConnection: () => {} });
-    const caller = make({ endpoints: [mute.endpoint], dialTimeoutMs: 0.001 });
-    const late = isError(Status.deadlineExceeded, "context deadline exceeded");
-    await assert.rejects(caller.unary(Range, get, { timeoutMs: 100 }), late);
-  },
-);
+testEachCaller("an impossibly short dial timeout does not block the event loop", async (t, make) => {
+  const mute = await RawServer.start(t, { onConnection: () => {} });
+  const caller = make({ endpoints: [mute.endpoint], dialTimeoutMs: 0.001 });
+  const late = isError(Status.deadlineExceeded, "context deadline exceeded");
+  await assert.rejects(caller.unary(Range, get, { timeoutMs: 100 }), late);
+});
 
 testEachCaller("a call is cancelled when its signal aborts", async (t, make) => {
   const { server, asked } = await silentServer(t);
@@ -235,27 +213,24 @@ testEachCaller("an unreachable server is skipped", async (t, make) => {
   }
 });
 
-testEachCaller(
-  "without any server a call waits for its deadline, and the error says why",
-  async (t, make) => {
-    const endpoint = await freeAddress();
-    const world = new ManualWorld();
-    const jitter = t.mock.method(world, "fraction");
-    const failed: FailedAttempt[] = [];
-    const caller = make({ endpoints: [endpoint], world, onFailedAttempt: (f) => failed.push(f) });
-    const late = isError(Status.deadlineExceeded, "context deadline exceeded");
-    const rejected = assert.rejects(caller.unary(Put, put, { timeoutMs: 300 }), late);
-    // The second pause is the one after the refused connection.
-    while (jitter.mock.callCount() < 2) await world.yield();
-    await world.advance(300);
-    await rejected;
-    assert.equal(failed.length, 1);
-    assert.match(
-      statusText(failed[0]!.error),
-      /^rpc error: code = DeadlineExceeded desc = latest balancer error: last connection error: connection error: desc = "transport: Error while dialing: dial tcp [\d.]+:\d+: connect: connection refused"$/,
-    );
-  },
-);
+testEachCaller("without any server a call waits for its deadline, and the error says why", async (t, make) => {
+  const endpoint = await freeAddress();
+  const world = new ManualWorld();
+  const jitter = t.mock.method(world, "fraction");
+  const failed: FailedAttempt[] = [];
+  const caller = make({ endpoints: [endpoint], world, onFailedAttempt: (f) => failed.push(f) });
+  const late = isError(Status.deadlineExceeded, "context deadline exceeded");
+  const rejected = assert.rejects(caller.unary(Put, put, { timeoutMs: 300 }), late);
+  // The second pause is the one after the refused connection.
+  while (jitter.mock.callCount() < 2) await world.yield();
+  await world.advance(300);
+  await rejected;
+  assert.equal(failed.length, 1);
+  assert.match(
+    statusText(failed[0]!.error),
+    /^rpc error: code = DeadlineExceeded desc = latest balancer error: last connection error: connection error: desc = "transport: Error while dialing: dial tcp [\d.]+:\d+: connect: connection refused"$/,
+  );
+});
 
 testEachCaller("a write finds a server that starts later", async (t, make) => {
   const server = new FakeServer([answersPuts]);
@@ -278,15 +253,10 @@ testEachCaller("without any server a call fails at once if configured", async (_
 const lost = new Refusal(Status.unavailable, "etcdserver: leader changed");
 
 testEachCaller("reads are retried at the next server", async (t, make) => {
-  const first = await FakeServer.start(t, [
-    refusing(Range, Array(100).fill(lost), () => RangeResponse.create()),
-  ]);
+  const first = await FakeServer.start(t, [refusing(Range, Array(100).fill(lost), () => RangeResponse.create())]);
   const second = await FakeServer.start(t, [answersGets]);
   const failed: FailedAttempt[] = [];
-  const caller = make({
-    endpoints: [first.endpoint, second.endpoint],
-    onFailedAttempt: (f) => failed.push(f),
-  });
+  const caller = make({ endpoints: [first.endpoint, second.endpoint], onFailedAttempt: (f) => failed.push(f) });
   assert.equal((await caller.unary(Range, get, soon)).count, 7);
   assert.equal((await caller.unary(Range, get, soon)).count, 7);
   assert.deepEqual(
@@ -301,9 +271,7 @@ testEachCaller("reads are retried at the only server, but not forever", async (t
   ]);
   assert.equal((await make({ endpoints: [healed.endpoint] }).unary(Range, get, soon)).count, 3);
   assert.equal(healed.calls.length, 4);
-  const broken = await FakeServer.start(t, [
-    refusing(Range, Array(100).fill(lost), () => RangeResponse.create()),
-  ]);
+  const broken = await FakeServer.start(t, [refusing(Range, Array(100).fill(lost), () => RangeResponse.create())]);
   const caller = make({ endpoints: [broken.endpoint], attemptsMax: 5 });
   await assert.rejects(caller.unary(Range, get, soon), isError(Status.unavailable, lost.message));
   assert.equal(broken.calls.length, 5);
@@ -317,21 +285,16 @@ testEachCaller("a write that may have been executed is not retried", async (t, m
   assert.equal(server.calls.length + other.calls.length, 1);
 });
 
-testEachCaller(
-  "calls refused by a learner are retried at other servers, including writes",
-  async (t, make) => {
-    const message = "etcdserver: rpc not supported for learner";
-    const refusal = new Refusal(Status.unavailable, message);
-    const learner = await FakeServer.start(t, [
-      refusing(Put, Array(9).fill(refusal), () => PutResponse.create()),
-    ]);
-    const voter = await FakeServer.start(t, [answersPuts]);
-    const caller = make({ endpoints: [learner.endpoint, voter.endpoint] });
-    assert.equal((await caller.unary(Put, put, soon)).header?.revision, 4);
-    const alone = make({ endpoints: [learner.endpoint] });
-    await assert.rejects(alone.unary(Put, put, soon), isError(Status.unavailable, message));
-  },
-);
+testEachCaller("calls refused by a learner are retried at other servers, including writes", async (t, make) => {
+  const message = "etcdserver: rpc not supported for learner";
+  const refusal = new Refusal(Status.unavailable, message);
+  const learner = await FakeServer.start(t, [refusing(Put, Array(9).fill(refusal), () => PutResponse.create())]);
+  const voter = await FakeServer.start(t, [answersPuts]);
+  const caller = make({ endpoints: [learner.endpoint, voter.endpoint] });
+  assert.equal((await caller.unary(Put, put, soon)).header?.revision, 4);
+  const alone = make({ endpoints: [learner.endpoint] });
+  await assert.rejects(alone.unary(Put, put, soon), isError(Status.unavailable, message));
+});
 
 function tokenOf(metadata: Metadata): string {
   return metadata.get("token").join(",");
@@ -366,19 +329,16 @@ function withTokens(): { readonly methods: readonly FakeMethod[]; readonly expir
 
 const credentials = { user: "root", password: "pw" };
 
-testEachCaller(
-  "a token is fetched once for all calls, and again when it has expired",
-  async (t, make) => {
-    const { methods, expire } = withTokens();
-    const server = await FakeServer.start(t, methods);
-    const caller = make({ endpoints: [server.endpoint], credentials });
-    await Promise.all([1, 2, 3].map(() => caller.unary(Put, put, soon)));
-    assert.equal(server.callsOf(Authenticate.path).length, 1);
-    expire();
-    await Promise.all([1, 2, 3].map(() => caller.unary(Put, put, soon)));
-    assert.equal(server.callsOf(Authenticate.path).length, 2);
-  },
-);
+testEachCaller("a token is fetched once for all calls, and again when it has expired", async (t, make) => {
+  const { methods, expire } = withTokens();
+  const server = await FakeServer.start(t, methods);
+  const caller = make({ endpoints: [server.endpoint], credentials });
+  await Promise.all([1, 2, 3].map(() => caller.unary(Put, put, soon)));
+  assert.equal(server.callsOf(Authenticate.path).length, 1);
+  expire();
+  await Promise.all([1, 2, 3].map(() => caller.unary(Put, put, soon)));
+  assert.equal(server.callsOf(Authenticate.path).length, 2);
+});
 
 testEachCaller("a new token that is refused is not renewed again", async (t, make) => {
   const server = await FakeServer.start(t, [

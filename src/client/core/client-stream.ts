@@ -10,21 +10,19 @@ export class AnswerStream<Response> {
   #cancelled: { readonly reason: ClientError | undefined } | undefined;
 
   /** `onEnd` is called, perhaps more than once, when no further response will arrive. */
-  constructor(
-    call: ClientReadableStream<Response>,
-    endpoint: string,
-    onEnd: (error?: ClientError) => void,
-  ) {
+  constructor(call: ClientReadableStream<Response>, endpoint: string, onEnd: (error?: ClientError) => void) {
     this.#call = call;
     this.#endpoint = endpoint;
     this.#onEnd = onEnd;
-    // Without a listener, an error that arrives while nobody reads would end the process; the reader gets it all the same.
+    // Without a listener, an error that arrives while nobody reads would end the process; the reader gets it all the
+    // same.
     call.on("error", (error) => onEnd(this.#translated(error)));
     call.on("close", () => onEnd());
   }
 
   /**
-   * The server's responses, until it ends the stream or the call is cancelled. Can be read once; unread responses hold the server back.
+   * The server's responses, until it ends the stream or the call is cancelled. Can be read once; unread responses hold
+   * the server back.
    * @throws {ClientError} if the call fails, or was cancelled with a reason
    */
   async *responses(): AsyncGenerator<Response> {
@@ -52,11 +50,7 @@ export class AnswerStream<Response> {
 export class ClientStream<Request, Response> extends AnswerStream<Response> {
   readonly #call: ClientDuplexStream<Request, Response>;
 
-  constructor(
-    call: ClientDuplexStream<Request, Response>,
-    endpoint: string,
-    onEnd: (error?: ClientError) => void,
-  ) {
+  constructor(call: ClientDuplexStream<Request, Response>, endpoint: string, onEnd: (error?: ClientError) => void) {
     super(call, endpoint, onEnd);
     this.#call = call;
   }

@@ -85,7 +85,8 @@ export class Client implements UnaryCaller {
   }
 
   /**
-   * A bidirectional stream, which lives until it is cancelled or the server ends it. `options` apply to connecting to a server.
+   * A bidirectional stream, which lives until it is cancelled or the server ends it. `options` apply to connecting to a
+   * server.
    * @throws {ClientError}
    */
   stream<Request, Response>(
@@ -108,14 +109,13 @@ export class Client implements UnaryCaller {
   snapshot({
     withV2Store = false,
     ...options
-  }: CallOptions &
-    Partial<etcdserverpb.SnapshotRequest> = {}): AsyncGenerator<etcdserverpb.SnapshotResponse> {
+  }: CallOptions & Partial<etcdserverpb.SnapshotRequest> = {}): AsyncGenerator<etcdserverpb.SnapshotResponse> {
     return this.serverStream(Snapshot, SnapshotRequest.create({ withV2Store }), options);
   }
 
   /**
-   * Changes of keys, from now or any revision on. Starts at once, shares a stream with the client's other watches, and resumes after a
-   * broken connection. Ends when the signal aborts or the reader stops.
+   * Changes of keys, from now or any revision on. Starts at once, shares a stream with the client's other watches, and
+   * resumes after a broken connection. Ends when the signal aborts or the reader stops.
    * @throws {ClientError} when the server ends it
    */
   watch(options: WatchOptions): AsyncGenerator<etcdserverpb.WatchResponse> {
@@ -124,16 +124,15 @@ export class Client implements UnaryCaller {
     return answersOf(subscription, () => watcher.remove(subscription), options.signal);
   }
 
-  /** Requests a response without events for all watches on the stream of this kind, with the server's current revision. */
+  /**
+   * Requests a response without events for all watches on the stream of this kind, with the server's current revision.
+   */
   requestProgress({ requiresLeader = false }: { requiresLeader?: boolean } = {}): void {
     (requiresLeader ? this.#leaderWatcher : this.#watcher).requestProgress();
   }
 
   /** @throws {ClientError} NOT_FOUND if the lease does not exist */
-  async keepAliveOnce(
-    leaseId: bigint,
-    options: CallOptions = {},
-  ): Promise<etcdserverpb.LeaseKeepAliveResponse> {
+  async keepAliveOnce(leaseId: bigint, options: CallOptions = {}): Promise<etcdserverpb.LeaseKeepAliveResponse> {
     const request = LeaseKeepAliveRequest.create({ id: leaseId });
     const answer = await this.#streams.once(LeaseKeepAlive, request, options);
     if (answer.ttl > 0n) return answer;
@@ -141,7 +140,8 @@ export class Client implements UnaryCaller {
   }
 
   /**
-   * Renews a lease whenever a third of its time has passed. Ends when the lease is gone, the signal aborts or the reader stops.
+   * Renews a lease whenever a third of its time has passed. Ends when the lease is gone, the signal aborts or the
+   * reader stops.
    * @throws {ClientError} if no server would renew it
    */
   keepAlive(
@@ -170,13 +170,7 @@ export class Client implements UnaryCaller {
     return requiresLeader === true ? this.#leaderWatcher : this.#watcher;
   }
 
-  #makeWatcher({
-    leavesLeaderless,
-    requiresLeader,
-  }: {
-    leavesLeaderless: boolean;
-    requiresLeader: boolean;
-  }): Watcher {
+  #makeWatcher({ leavesLeaderless, requiresLeader }: { leavesLeaderless: boolean; requiresLeader: boolean }): Watcher {
     return new Watcher({
       world: this.#world,
       leavesLeaderless,

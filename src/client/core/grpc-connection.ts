@@ -133,8 +133,8 @@ export class GrpcConnection implements Connection {
       if (state === connectivityState.SHUTDOWN) throw this.#undialled(this.#dialling("closed"));
       if (state === connectivityState.TRANSIENT_FAILURE) throw await this.#failure(limit);
       const changed = new Promise<void>((resolve) => {
-        // Callers that give up stop waiting in other ways, but the library needs a deadline. If it is less than a millisecond away, the
-        // library calls back at once, and this loop would block everything else.
+        // Callers that give up stop waiting in other ways, but the library needs a deadline. If it is less than a
+        // millisecond away, the library calls back at once, and this loop would block everything else.
         const latest = Date.now() + Math.max(1, this.#settings.dialTimeoutMs);
         connection.watchConnectivityState(state, latest, () => resolve());
       });
@@ -158,12 +158,7 @@ export class GrpcConnection implements Connection {
   }
 
   #undialled(message: string): ClientError {
-    return new ClientError({
-      code: status.UNAVAILABLE,
-      message,
-      endpoint: this.endpoint,
-      isUnsent: true,
-    });
+    return new ClientError({ code: status.UNAVAILABLE, message, endpoint: this.endpoint, isUnsent: true });
   }
 }
 
@@ -185,8 +180,8 @@ function grpcCredentials(
 ): { readonly credentials: ChannelCredentials; readonly options: ChannelOptions } {
   if (tls === undefined) return { credentials: credentials.createInsecure(), options: {} };
   const name = tls.serverName ?? endpoint.serverName;
-  // An IP address must not be sent as server name (RFC 6066 section 3), and the library cannot omit the name: so it sends a reserved
-  // one (RFC 6761), for which the server returns its default certificate.
+  // An IP address must not be sent as server name (RFC 6066 section 3), and the library cannot omit the name: so it
+  // sends a reserved one (RFC 6761), for which the server returns its default certificate.
   const options = { "grpc.ssl_target_name_override": isIP(name) === 0 ? name : "address.invalid" };
   return { credentials: secure(tls, name), options };
 }
@@ -194,8 +189,7 @@ function grpcCredentials(
 function secure({ isUnverified, secureContext }: TlsMaterial, name: string): ChannelCredentials {
   return credentials.createFromSecureContext(secureContext, {
     rejectUnauthorized: !isUnverified,
-    checkServerIdentity: (_, certificate) =>
-      isUnverified ? undefined : checkServerIdentity(name, certificate),
+    checkServerIdentity: (_, certificate) => (isUnverified ? undefined : checkServerIdentity(name, certificate)),
   });
 }
 

@@ -1,4 +1,5 @@
-// Servers that disconnect, violate the protocol or send nonsense: each call ends with an error, and no write is sent twice.
+// Servers that disconnect, violate the protocol or send nonsense: each call ends with an error, and no write is sent
+// twice.
 import assert from "node:assert/strict";
 import type { Socket } from "node:net";
 import { Flag, FrameType, type HeaderPair } from "../../wire/http2/index.ts";
@@ -35,8 +36,7 @@ async function failureOf(call: Promise<unknown>): Promise<ClientError> {
 const badAnswers: Readonly<Record<string, (request: RawRequest) => void>> = {
   "the connection is closed": ({ socket }) => socket.end(),
   "the connection is reset": ({ socket }) => socket.resetAndDestroy(),
-  "half a frame and the end": ({ socket, streamId }) =>
-    socket.end(headersFrame(streamId, okHeaders).subarray(0, 12)),
+  "half a frame and the end": ({ socket, streamId }) => socket.end(headersFrame(streamId, okHeaders).subarray(0, 12)),
   "headers and the end": ({ socket, streamId }) => socket.end(headersFrame(streamId, okHeaders)),
   "half a message and the end": ({ socket, streamId }) => {
     const data = dataFrame(streamId, Buffer.alloc(100));
@@ -44,8 +44,7 @@ const badAnswers: Readonly<Record<string, (request: RawRequest) => void>> = {
   },
   "a stream that is reset": ({ socket, streamId }) =>
     socket.write(frameBytes(FrameType.rstStream, 0, streamId, uint32Bytes(2))),
-  "an invalid message": ({ socket, streamId }) =>
-    socket.write(answerBytes(streamId, Buffer.from([0x0a, 0x7f, 1]))),
+  "an invalid message": ({ socket, streamId }) => socket.write(answerBytes(streamId, Buffer.from([0x0a, 0x7f, 1]))),
   "no message": ({ socket, streamId }) =>
     socket.write(
       Buffer.concat([
@@ -55,10 +54,7 @@ const badAnswers: Readonly<Record<string, (request: RawRequest) => void>> = {
     ),
   "no status": ({ socket, streamId }) =>
     socket.write(
-      Buffer.concat([
-        headersFrame(streamId, okHeaders),
-        dataFrame(streamId, Buffer.alloc(0), Flag.endStream),
-      ]),
+      Buffer.concat([headersFrame(streamId, okHeaders), dataFrame(streamId, Buffer.alloc(0), Flag.endStream)]),
     ),
   "a page of a web server": ({ socket, streamId }) => {
     const page: HeaderPair[] = [

@@ -17,8 +17,7 @@ import { TestAuthority } from "./testing/certificates.ts";
 import { type MakeCaller, testEachCaller } from "./testing/each-caller.ts";
 
 const { Compact, Put, Range } = services["etcdserverpb.KV"];
-const { AuthDisable, AuthEnable, RoleAdd, RoleGrantPermission, UserAdd, UserGrantRole } =
-  services["etcdserverpb.Auth"];
+const { AuthDisable, AuthEnable, RoleAdd, RoleGrantPermission, UserAdd, UserGrantRole } = services["etcdserverpb.Auth"];
 const { LeaseGrant } = services["etcdserverpb.Lease"];
 const { CompactionRequest, LeaseGrantRequest, PutRequest, RangeRequest } = etcdserverpb;
 
@@ -79,10 +78,7 @@ for (const kind of ["official", "ours"] as const) {
     const history = client.watch({ key, startRevision: last - 1, prevKv: true });
     const { events } = (await history.next()).value;
     assert.deepEqual(
-      events.map((event: mvccpb.Event) => [
-        event.kv!.value.toString(),
-        event.prevKv!.value.toString(),
-      ]),
+      events.map((event: mvccpb.Event) => [event.kv!.value.toString(), event.prevKv!.value.toString()]),
       [
         ["2", "1"],
         ["3", "2"],
@@ -143,9 +139,7 @@ testEachCaller("a password gives the permissions of its user", async (t, make) =
     message: "etcdserver: authentication failed, invalid user ID or password",
   });
   const nobody = make({ endpoints: [endpoint] });
-  await assert.rejects(nobody.unary(Put, put("k", "v"), soon), {
-    message: "etcdserver: user name is empty",
-  });
+  await assert.rejects(nobody.unary(Put, put("k", "v"), soon), { message: "etcdserver: user name is empty" });
   // Changes by root invalidate the tokens of other users, who must not notice.
   await root.unary(RoleAdd, etcdserverpb.AuthRoleAddRequest.create({ name: "more" }), soon);
   await alice.unary(Put, put("k", "w"), soon);
@@ -170,11 +164,7 @@ async function enableAuth(root: LightClient | Client | ReturnType<MakeCaller>): 
     ["root", "root"],
     ["alice", "writer"],
   ] as const) {
-    await root.unary(
-      UserGrantRole,
-      etcdserverpb.AuthUserGrantRoleRequest.create({ user, role }),
-      soon,
-    );
+    await root.unary(UserGrantRole, etcdserverpb.AuthUserGrantRoleRequest.create({ user, role }), soon);
   }
   await root.unary(AuthEnable, etcdserverpb.AuthEnableRequest.create(), soon);
 }
@@ -192,18 +182,29 @@ async function startTlsServer(t: TestContext): Promise<TlsServer | undefined> {
   const folder = await mkdtemp(join(tmpdir(), "etcd-client-tls-"));
   const authority = new TestAuthority(folder);
   await authority.writeCa();
-  const { cert, key } = await authority.issue("server", {
-    dns: ["etcd.test", "localhost"],
-    ip: ["127.0.0.1"],
-  });
+  const { cert, key } = await authority.issue("server", { dns: ["etcd.test", "localhost"], ip: ["127.0.0.1"] });
   const endpoint = `https://127.0.0.1:${await reservePort()}`;
   const peerUrl = `http://127.0.0.1:${await reservePort()}`;
   const args = [
-    ...["--data-dir", join(folder, "data"), "--listen-client-urls", endpoint],
-    ...["--advertise-client-urls", endpoint, "--listen-peer-urls", peerUrl],
-    ...["--initial-advertise-peer-urls", peerUrl, "--initial-cluster", `default=${peerUrl}`],
-    ...["--cert-file", cert, "--key-file", key],
-    ...["--trusted-ca-file", authority.caFile, "--client-cert-auth"],
+    "--data-dir",
+    join(folder, "data"),
+    "--listen-client-urls",
+    endpoint,
+    "--advertise-client-urls",
+    endpoint,
+    "--listen-peer-urls",
+    peerUrl,
+    "--initial-advertise-peer-urls",
+    peerUrl,
+    "--initial-cluster",
+    `default=${peerUrl}`,
+    "--cert-file",
+    cert,
+    "--key-file",
+    key,
+    "--trusted-ca-file",
+    authority.caFile,
+    "--client-cert-auth",
   ];
   const child = spawn(officialEtcd, args, { stdio: "ignore" });
   const exited = once(child, "exit");
@@ -268,10 +269,7 @@ test("a key that does not match its certificate is refused before any server is 
   const authority = new TestAuthority(folder);
   const one = await authority.issue("one", {});
   const two = await authority.issue("two", {});
-  const options = {
-    endpoints: ["https://localhost:1"],
-    tls: { certFile: one.cert, keyFile: two.key },
-  };
+  const options = { endpoints: ["https://localhost:1"], tls: { certFile: one.cert, keyFile: two.key } };
   const refusal = /^TlsFileError: tls: private key does not match public key$/;
   assert.throws(() => new LightClient(options), refusal);
   assert.throws(() => new Client(options), refusal);

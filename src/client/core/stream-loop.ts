@@ -9,8 +9,8 @@ interface StreamUse<Stream extends { cancel(): void }> {
   /** Resolves when the stream ends. @throws {ClientError} if it breaks */
   serve(stream: Stream): Promise<void>;
   /**
-   * Pause before the next stream, after the last one broke or could not be opened for this reason, or (undefined) was ended normally by
-   * the server. @throws {ClientError} if another one would not help
+   * Pause before the next stream, after the last one broke or could not be opened for this reason, or (undefined) was
+   * ended normally by the server. @throws {ClientError} if another one would not help
    */
   pauseMsAfter(error: ClientError | undefined): Promise<number>;
   /** Another stream would not help. Not called after `stop`. */

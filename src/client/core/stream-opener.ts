@@ -48,7 +48,10 @@ export class StreamOpener {
     );
   }
 
-  /** Sends one request on a bidirectional stream and returns the first response; retried like a unary call. @throws {ClientError} */
+  /**
+   * Sends one request on a bidirectional stream and returns the first response; retried like a unary call.
+   * @throws {ClientError}
+   */
   once<Request, Response>(
     method: StreamMethod<Request, Response>,
     request: Request,
@@ -117,10 +120,8 @@ export class StreamOpener {
       (bytes) => method.response.decode(bytes),
       grpcMetadata(metadata),
     );
-    const stream: ClientStream<Request, Response> = new ClientStream(
-      call,
-      connection.endpoint,
-      (error) => this.#onEnd(stream, { connection, error }),
+    const stream: ClientStream<Request, Response> = new ClientStream(call, connection.endpoint, (error) =>
+      this.#onEnd(stream, { connection, error }),
     );
     this.#streams.set(stream, connection);
     return stream;

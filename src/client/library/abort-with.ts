@@ -1,8 +1,5 @@
 /** Aborts the controller when the signal does. @returns a function to unsubscribe */
-export function abortWith(
-  controller: AbortController,
-  signal: AbortSignal | undefined,
-): () => void {
+export function abortWith(controller: AbortController, signal: AbortSignal | undefined): () => void {
   const abort = () => controller.abort(signal?.reason);
   if (signal?.aborted === true) abort();
   signal?.addEventListener("abort", abort, { once: true, signal: controller.signal });

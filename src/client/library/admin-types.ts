@@ -95,10 +95,7 @@ export interface Users {
   /** The names of its roles. */
   rolesOf(name: string, options?: CallOptions): Promise<readonly string[]>;
   /** Without a password the user can only authenticate by a certificate with its name. */
-  add(
-    name: string,
-    options?: CallOptions & { readonly password?: string | undefined },
-  ): Promise<void>;
+  add(name: string, options?: CallOptions & { readonly password?: string | undefined }): Promise<void>;
   setPassword(name: string, password: string, options?: CallOptions): Promise<void>;
   grantRole(name: string, role: string, options?: CallOptions): Promise<void>;
   revokeRole(name: string, role: string, options?: CallOptions): Promise<void>;

@@ -13,8 +13,8 @@ export interface TlsOptions {
 
 export interface ClientOptions {
   /**
-   * One or more members of the cluster: `http://host:2379`, `https://host:2379`, `host:2379` or `unix:///run/etcd.sock`. The first that
-   * answers is used, until it no longer does.
+   * One or more members of the cluster: `http://host:2379`, `https://host:2379`, `host:2379` or
+   * `unix:///run/etcd.sock`. The first that answers is used, until it no longer does.
    */
   readonly endpoints: string | readonly string[];
   /** For servers with TLS. Endpoints without a scheme use TLS if this is given. */

@@ -62,11 +62,7 @@ export class Client implements AsyncDisposable {
     this.#calls = calls;
     this.#leases = new Leases(calls);
     this.members = membersOf(calls);
-    this.maintenance = new ClusterMaintenance({
-      calls,
-      endpoints,
-      connect: (endpoint) => connect([endpoint]),
-    });
+    this.maintenance = new ClusterMaintenance({ calls, endpoints, connect: (endpoint) => connect([endpoint]) });
     this.leases = clusterLeasesOf(calls);
     this.auth = authOf(calls);
     this.users = usersOf(calls);
@@ -112,10 +108,7 @@ export class Client implements AsyncDisposable {
   transaction<
     const Do extends readonly Operation<unknown>[] = [],
     const Else extends readonly Operation<unknown>[] = [],
-  >(
-    transaction: Transaction<Do, Else>,
-    options: CallOptions = {},
-  ): Promise<TransactionResult<Do, Else>> {
+  >(transaction: Transaction<Do, Else>, options: CallOptions = {}): Promise<TransactionResult<Do, Else>> {
     return transact(this.#calls, transaction, options);
   }
 
@@ -133,11 +126,7 @@ export class Client implements AsyncDisposable {
    * Waits for the lock, runs the function and releases the lock. The function's signal aborts when the lock is lost.
    * @throws {EtcdError} OWNERSHIP_LOST if that was before the function ended
    */
-  lock<T>(
-    name: string,
-    run: (signal: AbortSignal, lock: Lock) => T | Promise<T>,
-    options?: LockOptions,
-  ): Promise<T>;
+  lock<T>(name: string, run: (signal: AbortSignal, lock: Lock) => T | Promise<T>, options?: LockOptions): Promise<T>;
   /** Waits for the lock, which the caller releases. @throws {EtcdError} */
   lock(name: string, options?: LockOptions): Promise<Lock>;
   async lock<T>(
@@ -174,11 +163,7 @@ export class Client implements AsyncDisposable {
 /** @throws {TypeError} */
 function clusterOptionsOf(options: ClientOptions): ClusterOptions {
   const { credentials, endpoints, tls } = options;
-  return {
-    endpoints: typeof endpoints === "string" ? [endpoints] : endpoints,
-    credentials,
-    tls,
-  };
+  return { endpoints: typeof endpoints === "string" ? [endpoints] : endpoints, credentials, tls };
 }
 
 const { LeaseLeases, LeaseRevoke, LeaseTimeToLive } = services["etcdserverpb.Lease"];

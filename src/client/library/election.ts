@@ -56,10 +56,10 @@ export class NamedElection implements Election {
 
   async leader(options: CallOptions = {}): Promise<KeyValue | undefined> {
     const { calls } = this.#parts;
-    const answer = await calls.run(
-      (limit) => this.#asFollower().leader(limit).catch(undefinedWithoutLeader),
-      { ...options, isRepeatable: true },
-    );
+    const answer = await calls.run((limit) => this.#asFollower().leader(limit).catch(undefinedWithoutLeader), {
+      ...options,
+      isRepeatable: true,
+    });
     return pairOf(answer?.kvs[0]);
   }
 

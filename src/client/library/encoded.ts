@@ -15,10 +15,7 @@ export class EncodedOperation<Result> implements Operation<Result> {
   readonly message: etcdserverpb.RequestOp;
   readonly read: (answer: etcdserverpb.ResponseOp, revision: number) => Result;
 
-  constructor(
-    message: etcdserverpb.RequestOp,
-    read: (answer: etcdserverpb.ResponseOp, revision: number) => Result,
-  ) {
+  constructor(message: etcdserverpb.RequestOp, read: (answer: etcdserverpb.ResponseOp, revision: number) => Result) {
     this.message = message;
     this.read = read;
   }

@@ -11,11 +11,14 @@ export interface Lease extends AsyncDisposable {
   readonly id: LeaseId;
   readonly ttlSeconds: number;
   /**
-   * Aborts when the lease is gone without having been closed here: it was revoked, or could not be renewed in time. Then its keys are gone
-   * or about to go. It never aborts later than the cluster ends the lease.
+   * Aborts when the lease is gone without having been closed here: it was revoked, or could not be renewed in time.
+   * Then its keys are gone or about to go. It never aborts later than the cluster ends the lease.
    */
   readonly lost: AbortSignal;
-  /** Revokes the lease, which deletes its keys. If no server is reached within 5 seconds, they are deleted when it expires. */
+  /**
+   * Revokes the lease, which deletes its keys. If no server is reached within 5 seconds, they are deleted when it
+   * expires.
+   */
   close(): Promise<void>;
 }
 

@@ -69,10 +69,10 @@ export class Leases {
     if (!Number.isInteger(ttlSeconds) || ttlSeconds < 1) {
       throw new TypeError(`Cannot grant a lease of ${ttlSeconds} s: want whole seconds, 1 or more`);
     }
-    const session = await this.#calls.run(
-      (limit) => openSession(this.#calls.cluster, { ttlSeconds, ...limit }),
-      { ...callOptions, isRepeatable: true },
-    );
+    const session = await this.#calls.run((limit) => openSession(this.#calls.cluster, { ttlSeconds, ...limit }), {
+      ...callOptions,
+      isRepeatable: true,
+    });
     const lease: HeldLease = new HeldLease(session, () => this.#held.delete(lease));
     if (!lease.lost.aborted) this.#held.add(lease);
     return lease;

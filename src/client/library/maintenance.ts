@@ -10,15 +10,8 @@ import type { CallOptions } from "./types.ts";
 
 const { Compact } = services["etcdserverpb.KV"];
 const { Alarm: AlarmMethod, Defragment, MoveLeader, Status } = services["etcdserverpb.Maintenance"];
-const {
-  AlarmAction,
-  AlarmRequest,
-  AlarmType,
-  CompactionRequest,
-  DefragmentRequest,
-  MoveLeaderRequest,
-  StatusRequest,
-} = etcdserverpb;
+const { AlarmAction, AlarmRequest, AlarmType, CompactionRequest, DefragmentRequest, MoveLeaderRequest, StatusRequest } =
+  etcdserverpb;
 
 const unlimited = { timeoutMs: Number.POSITIVE_INFINITY } as const;
 
@@ -38,9 +31,7 @@ export class ClusterMaintenance implements Maintenance {
   }
 
   status(options: MemberCallOptions = {}): Promise<MemberStatus> {
-    return this.#at(options, async (calls) =>
-      statusOf(await calls.unary(Status, StatusRequest.create(), options)),
-    );
+    return this.#at(options, async (calls) => statusOf(await calls.unary(Status, StatusRequest.create(), options)));
   }
 
   async compact(revision: number, options?: CallOptions): Promise<void> {
@@ -50,9 +41,7 @@ export class ClusterMaintenance implements Maintenance {
 
   async defragment(options: MemberCallOptions = {}): Promise<void> {
     const request = DefragmentRequest.create();
-    await this.#at(options, (calls) =>
-      calls.unary(Defragment, request, { ...unlimited, ...options }),
-    );
+    await this.#at(options, (calls) => calls.unary(Defragment, request, { ...unlimited, ...options }));
   }
 
   async *snapshot(options: MemberCallOptions = {}): AsyncGenerator<Uint8Array, undefined, void> {

@@ -3,15 +3,9 @@ import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import type { Member, MemberId, Members } from "./admin-types.ts";
 import type { Calls } from "./calls.ts";
 
-const { MemberAdd, MemberList, MemberPromote, MemberRemove, MemberUpdate } =
-  services["etcdserverpb.Cluster"];
-const {
-  MemberAddRequest,
-  MemberListRequest,
-  MemberPromoteRequest,
-  MemberRemoveRequest,
-  MemberUpdateRequest,
-} = etcdserverpb;
+const { MemberAdd, MemberList, MemberPromote, MemberRemove, MemberUpdate } = services["etcdserverpb.Cluster"];
+const { MemberAddRequest, MemberListRequest, MemberPromoteRequest, MemberRemoveRequest, MemberUpdateRequest } =
+  etcdserverpb;
 
 /** @throws {TypeError} */
 export function memberNumberOf(id: MemberId): bigint {

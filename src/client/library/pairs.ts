@@ -18,8 +18,7 @@ export class Pairs implements KeyValues {
     const { keysOnly = false, limit, revision = 0, serializable = false } = options;
     const read = { range, revision, isKeysOnly: keysOnly, serializable };
     const keysMax = limit ?? Number.POSITIVE_INFINITY;
-    if (!(keysMax >= 1))
-      throw new TypeError(`Cannot read ${limit} keys: want a limit of 1 or more`);
+    if (!(keysMax >= 1)) throw new TypeError(`Cannot read ${limit} keys: want a limit of 1 or more`);
     this.#parts = readInParts(calls, { ...read, keysMax }, options);
     this.#wantedRevision = revision;
   }

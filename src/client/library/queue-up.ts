@@ -29,8 +29,8 @@ interface Queue {
 }
 
 /**
- * Waits for this client's turn; undefined if a non-blocking attempt loses. Each call has its own lease, so it also excludes other callers
- * in the same process. A waiter that loses its lease or connection rejoins the queue.
+ * Waits for this client's turn; undefined if a non-blocking attempt loses. Each call has its own lease, so it also
+ * excludes other callers in the same process. A waiter that loses its lease or connection rejoins the queue.
  * @throws {EtcdError}
  */
 export async function queueUp(queue: Queue, options: LockOptions): Promise<Owner | undefined> {

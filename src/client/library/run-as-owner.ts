@@ -2,7 +2,8 @@ import { abortWith } from "./abort-with.ts";
 import type { Owner } from "./owner.ts";
 
 /**
- * Runs the function, and releases the ownership afterwards. Its signal aborts when the ownership ends or `signal` aborts.
+ * Runs the function, and releases the ownership afterwards. Its signal aborts when the ownership ends or `signal`
+ * aborts.
  * @throws {EtcdError} OWNERSHIP_LOST if the ownership ended before the function did
  */
 export async function runAsOwner<T>(

@@ -36,9 +36,7 @@ export function transactionResult<Do extends AnyOperations, Else extends AnyOper
   revision: number,
 ): TransactionResult<Do, Else> {
   const operations: AnyOperations = (succeeded ? transaction.do : transaction.else) ?? [];
-  const results = operations.map((operation, index) =>
-    encoded(operation).read(responses[index]!, revision),
-  );
+  const results = operations.map((operation, index) => encoded(operation).read(responses[index]!, revision));
   return { succeeded, revision, results } as unknown as TransactionResult<Do, Else>;
 }
 

@@ -44,45 +44,27 @@ export interface RangeResult {
 
 /** The results of operations, in their order. */
 export type ResultsOf<Operations extends readonly Operation<unknown>[]> = {
-  readonly [Index in keyof Operations]: Operations[Index] extends Operation<infer Result>
-    ? Result
-    : never;
+  readonly [Index in keyof Operations]: Operations[Index] extends Operation<infer Result> ? Result : never;
 };
 
 /** All of `do`, if every condition is true; otherwise all of `else`. Others see everything at once, or nothing. */
-export interface Transaction<
-  Do extends readonly Operation<unknown>[],
-  Else extends readonly Operation<unknown>[],
-> {
+export interface Transaction<Do extends readonly Operation<unknown>[], Else extends readonly Operation<unknown>[]> {
   /** @default always true */
   readonly if?: readonly Condition[] | undefined;
   readonly do?: readonly [...Do] | undefined;
   readonly else?: readonly [...Else] | undefined;
 }
 
-export type TransactionResult<
-  Do extends readonly Operation<unknown>[],
-  Else extends readonly Operation<unknown>[],
-> =
+export type TransactionResult<Do extends readonly Operation<unknown>[], Else extends readonly Operation<unknown>[]> =
   | { readonly succeeded: true; readonly revision: number; readonly results: ResultsOf<Do> }
   | { readonly succeeded: false; readonly revision: number; readonly results: ResultsOf<Else> };
 
 /** Makes the parts of transactions. */
 export interface Operations {
   get(key: Bytes): Operation<KeyValue | undefined>;
-  getAll(
-    range: KeyRange,
-    options?: Omit<ReadAllOptions, keyof CallOptions | "serializable">,
-  ): Operation<RangeResult>;
-  put(
-    key: Bytes,
-    value: Bytes,
-    options?: Omit<PutOptions, keyof CallOptions>,
-  ): Operation<PutResult>;
-  delete(
-    target: Bytes | KeyRange,
-    options?: Omit<DeleteOptions, keyof CallOptions>,
-  ): Operation<DeleteResult>;
+  getAll(range: KeyRange, options?: Omit<ReadAllOptions, keyof CallOptions | "serializable">): Operation<RangeResult>;
+  put(key: Bytes, value: Bytes, options?: Omit<PutOptions, keyof CallOptions>): Operation<PutResult>;
+  delete(target: Bytes | KeyRange, options?: Omit<DeleteOptions, keyof CallOptions>): Operation<DeleteResult>;
   /** A transaction inside the other one. */
   transaction<
     const Do extends readonly Operation<unknown>[] = [],

@@ -3,13 +3,7 @@ import { bytesOf, leaseNumberOf, rangeOf } from "./bytes.ts";
 import { EncodedCondition, EncodedOperation } from "./encoded.ts";
 import { Pair, pairOf } from "./pair.ts";
 import { transactionRequest, transactionResult } from "./transact.ts";
-import type {
-  Comparable,
-  Condition,
-  Operations,
-  RangeResult,
-  Relation,
-} from "./transaction-types.ts";
+import type { Comparable, Condition, Operations, RangeResult, Relation } from "./transaction-types.ts";
 import type { Bytes, DeleteResult, KeyRange, KeyValue, PutResult } from "./types.ts";
 import { deleteRequest, deleteResult, putRequest, putResult } from "./write-requests.ts";
 
@@ -42,12 +36,9 @@ export function compare(target: Bytes | KeyRange): Comparable {
     createRevision,
     exists: () => createRevision(">", 0),
     isAbsent: () => createRevision("=", 0),
-    value: (relation, value) =>
-      condition(relation, { target: VALUE, value: bytesOf(value, "value") }),
-    version: (relation, version) =>
-      condition(relation, { target: VERSION, version: BigInt(version) }),
-    modRevision: (relation, revision) =>
-      condition(relation, { target: MOD, modRevision: BigInt(revision) }),
+    value: (relation, value) => condition(relation, { target: VALUE, value: bytesOf(value, "value") }),
+    version: (relation, version) => condition(relation, { target: VERSION, version: BigInt(version) }),
+    modRevision: (relation, revision) => condition(relation, { target: MOD, modRevision: BigInt(revision) }),
     lease: (relation, lease) => condition(relation, { target: LEASE, lease: leaseNumberOf(lease) }),
   };
 }
@@ -69,10 +60,7 @@ export const op: Operations = {
           revision: BigInt(revision),
         }),
       }),
-      ({ responseRange }) => ({
-        pairs: responseRange!.kvs.map((kv) => new Pair(kv)),
-        count: responseRange!.count,
-      }),
+      ({ responseRange }) => ({ pairs: responseRange!.kvs.map((kv) => new Pair(kv)), count: responseRange!.count }),
     ),
   put: (key, value, options) =>
     new EncodedOperation<PutResult>(

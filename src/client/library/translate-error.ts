@@ -69,19 +69,16 @@ interface FailedCall {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** What the caller gets for an error of the client: the signal's own reason if that ended the call. Other errors stay as they are. */
+/**
+ * What the caller gets for an error of the client: the signal's own reason if that ended the call. Other errors stay as
+ * they are.
+ */
 export function publicError(error: unknown, { isRepeatable, signal }: FailedCall): unknown {
   if (!(error instanceof ClientError)) return error;
   if (signal?.aborted === true && error.code === Status.cancelled) return signal.reason;
   const { cause, endpoint, code: status } = error;
   const message = sentenceOf(error);
   const code = codesByMessage.get(message) ?? codesByStatus[status] ?? "INTERNAL";
-  const told =
-    code === "TIMEOUT" && cause instanceof ClientError ? `${message}: ${cause.message}` : message;
-  return new EtcdError(told, {
-    code,
-    retry: retryOf(error, code, isRepeatable),
-    endpoint,
-    cause: error,
-  });
+  const told = code === "TIMEOUT" && cause instanceof ClientError ? `${message}: ${cause.message}` : message;
+  return new EtcdError(told, { code, retry: retryOf(error, code, isRepeatable), endpoint, cause: error });
 }

@@ -13,11 +13,7 @@ const { PermissionType } = authpb;
 export function usersOf(calls: Calls): Users {
   return {
     async list(options) {
-      const { users } = await calls.unary(
-        method.UserList,
-        request.AuthUserListRequest.create(),
-        options,
-      );
+      const { users } = await calls.unary(method.UserList, request.AuthUserListRequest.create(), options);
       return users;
     },
     async rolesOf(name, options) {
@@ -54,11 +50,7 @@ export function usersOf(calls: Calls): Users {
 export function rolesOf(calls: Calls): Roles {
   return {
     async list(options) {
-      const { roles } = await calls.unary(
-        method.RoleList,
-        request.AuthRoleListRequest.create(),
-        options,
-      );
+      const { roles } = await calls.unary(method.RoleList, request.AuthRoleListRequest.create(), options);
       return roles;
     },
     async permissionsOf(role, options) {

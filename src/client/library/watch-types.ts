@@ -7,7 +7,10 @@ export interface PutEvent extends KeyValue {
   readonly revision: number;
   /** With `withPrevious`: the pair before, if there was one. */
   readonly previous: KeyValue | undefined;
-  /** This is the watch's last event for its revision, so the transaction is complete. False for pairs from `withCurrent`. */
+  /**
+   * This is the watch's last event for its revision, so the transaction is complete. False for pairs from
+   * `withCurrent`.
+   */
   readonly endsRevision: boolean;
 }
 
@@ -25,8 +28,9 @@ export interface DeleteEvent {
 }
 
 /**
- * Changes up to `revision` are compacted and cannot be delivered: the watch started too far in the past, or was disconnected for too long.
- * The reader's state may be stale. The watch resumes after `revision`; with `withCurrent` it first delivers all current pairs again.
+ * Changes up to `revision` are compacted and cannot be delivered: the watch started too far in the past, or was
+ * disconnected for too long. The reader's state may be stale. The watch resumes after `revision`; with `withCurrent` it
+ * first delivers all current pairs again.
  */
 export interface CompactedEvent {
   readonly type: "compacted";
@@ -44,7 +48,10 @@ export type WatchEvent = PutEvent | DeleteEvent | CompactedEvent | SyncedEvent;
 export interface WatchOptions {
   /** The first revision wanted. @default from now on */
   readonly fromRevision?: number | undefined;
-  /** Begins with a `put` for every pair that exists, and a `synced` after them. Not together with `fromRevision`. @default false */
+  /**
+   * Begins with a `put` for every pair that exists, and a `synced` after them. Not together with `fromRevision`.
+   * @default false
+   */
   readonly withCurrent?: boolean | undefined;
   /** Events have the pair before the change. @default false */
   readonly withPrevious?: boolean | undefined;
@@ -55,8 +62,8 @@ export interface WatchOptions {
 }
 
 /**
- * Changes in their order, each once. Connections that break are replaced, and the watch resumes where it was. It ends with its loop, its
- * signal or the client, and with an error only if the cluster refuses it.
+ * Changes in their order, each once. Connections that break are replaced, and the watch resumes where it was. It ends
+ * with its loop, its signal or the client, and with an error only if the cluster refuses it.
  */
 export interface Watch extends AsyncIterableIterator<WatchEvent>, AsyncDisposable {
   /** Resolves when the cluster has begun to watch: later changes are delivered. @throws {EtcdError} if it refuses */

@@ -56,9 +56,7 @@ function* eventsOf({ events }: etcdserverpb.WatchResponse): Generator<PutEvent |
   for (const [at, { kv, prevKv: previous, type }] of events.entries()) {
     const endsRevision = events[at + 1]?.kv?.modRevision !== kv!.modRevision;
     const facts = { previous, endsRevision };
-    yield type === mvccpb.EventType.DELETE
-      ? new DeleteOfKey(kv!, facts)
-      : new PutOfPair(kv!, facts);
+    yield type === mvccpb.EventType.DELETE ? new DeleteOfKey(kv!, facts) : new PutOfPair(kv!, facts);
   }
 }
 

@@ -31,9 +31,6 @@ export function deleteRequest(
   return DeleteRangeRequest.create({ ...rangeOf(target), prevKv: withPrevious });
 }
 
-export function deleteResult(
-  { deleted, prevKvs }: etcdserverpb.DeleteRangeResponse,
-  revision: number,
-): DeleteResult {
+export function deleteResult({ deleted, prevKvs }: etcdserverpb.DeleteRangeResponse, revision: number): DeleteResult {
   return { revision, deleted, previous: prevKvs.map((kv) => new Pair(kv)) };
 }

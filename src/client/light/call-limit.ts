@@ -4,8 +4,8 @@ import type { CallOptions } from "./client-options.ts";
 import type { ClientWorld } from "./world.ts";
 
 /**
- * The time limit of a call: its deadline, or the moment when the caller gives up. Release it when the call has ended. A limit for a part of
- * a call ends with the whole.
+ * The time limit of a call: its deadline, or the moment when the caller gives up. Release it when the call has ended. A
+ * limit for a part of a call ends with the whole.
  */
 export class CallLimit {
   readonly world: ClientWorld;

@@ -153,14 +153,11 @@ export class Caller<C extends Connection> implements UnaryCaller {
   }
 
   /** Has its own time limit, not that of the call that needs the token first, as others wait for it as well. */
-  async #authenticate(
-    request: etcdserverpb.AuthenticateRequest,
-  ): Promise<etcdserverpb.AuthenticateResponse> {
+  async #authenticate(request: etcdserverpb.AuthenticateRequest): Promise<etcdserverpb.AuthenticateResponse> {
     const { path } = Authenticate;
     const message = Authenticate.request.encode(request);
     const limit = this.#open({ timeoutMs: this.#settings.dialTimeoutMs });
-    const attempt: Attempt<C, Buffer> = (connection, metadata) =>
-      connection.send({ path, message, metadata }, limit);
+    const attempt: Attempt<C, Buffer> = (connection, metadata) => connection.send({ path, message, metadata }, limit);
     try {
       const how = { options: {}, attempt, tokens: undefined };
       return decoded(Authenticate, await this.#retried(path, limit, how));
@@ -187,10 +184,7 @@ export class Caller<C extends Connection> implements UnaryCaller {
   }
 }
 
-function decoded<Response>(
-  { response }: { readonly response: Codec<Response> },
-  bytes: Buffer,
-): Response {
+function decoded<Response>({ response }: { readonly response: Codec<Response> }, bytes: Buffer): Response {
   try {
     return response.decode(bytes);
   } catch (cause) {

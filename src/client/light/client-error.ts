@@ -36,17 +36,10 @@ export class ClientError extends Error {
   }
 }
 
-const contextTexts: ReadonlySet<string> = new Set([
-  "context deadline exceeded",
-  "context canceled",
-]);
+const contextTexts: ReadonlySet<string> = new Set(["context deadline exceeded", "context canceled"]);
 
 export function deadlineError(cause?: unknown): ClientError {
-  return new ClientError({
-    code: Status.deadlineExceeded,
-    message: "context deadline exceeded",
-    cause,
-  });
+  return new ClientError({ code: Status.deadlineExceeded, message: "context deadline exceeded", cause });
 }
 
 export function canceledError(cause?: unknown): ClientError {

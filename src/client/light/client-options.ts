@@ -44,7 +44,10 @@ export interface ClientOptions {
   readonly receiveBytesMax?: number;
   /** Maximum number of attempts for one call. @default 100 */
   readonly attemptsMax?: number;
-  /** Behaviour of a call while no endpoint accepts a connection: wait for its deadline, or fail at once. @default "wait" */
+  /**
+   * Behaviour of a call while no endpoint accepts a connection: wait for its deadline, or fail at once.
+   * @default "wait"
+   */
   readonly whenUnreachable?: "wait" | "fail";
   readonly onFailedAttempt?: (attempt: FailedAttempt) => void;
   readonly world?: ClientWorld;
@@ -109,8 +112,7 @@ export function settingsOf(options: ClientOptions): ClientSettings {
     credentials: options.credentials,
     dialTimeoutMs: dialTimeoutMs > 0 ? dialTimeoutMs : Number.POSITIVE_INFINITY,
     keepaliveTimeMs: Math.max(options.keepaliveTimeMs ?? 0, clientLimits.keepaliveTimeMsMin),
-    keepaliveTimeoutMs:
-      keepaliveTimeoutMs > 0 ? keepaliveTimeoutMs : clientLimits.keepaliveTimeoutMs,
+    keepaliveTimeoutMs: keepaliveTimeoutMs > 0 ? keepaliveTimeoutMs : clientLimits.keepaliveTimeoutMs,
     pingsSilentServers: options.pingsSilentServers ?? false,
     pingsIdleServers: options.pingsIdleServers ?? false,
     sendBytesMax: options.sendBytesMax ?? clientLimits.sendBytesMax,

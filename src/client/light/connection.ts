@@ -15,7 +15,10 @@ export interface Connection {
   readonly isOpen: boolean;
   /** Resolves once requests can be sent. @throws {ClientError} whose message says why not */
   open(limit: CallLimit): Promise<void>;
-  /** Sends the request once and returns the response's message. @throws {ClientError} also if the connection is not open */
+  /**
+   * Sends the request once and returns the response's message.
+   * @throws {ClientError} also if the connection is not open
+   */
   send(request: UnaryRequest, limit: CallLimit): Promise<Buffer>;
   close(): void;
 }

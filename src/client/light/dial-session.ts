@@ -31,9 +31,7 @@ export function dialSession({ endpoint, tls, timeoutMs, world, patience }: Sessi
       reject(error);
       dialling.abandon();
     };
-    const timer = world.after(timeoutMs, () =>
-      fail(unavailable(dialText(endpoint, new Error("i/o timeout")))),
-    );
+    const timer = world.after(timeoutMs, () => fail(unavailable(dialText(endpoint, new Error("i/o timeout")))));
     dialling.connected.then(
       (socket) => {
         const events = {

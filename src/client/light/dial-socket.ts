@@ -22,9 +22,7 @@ interface Dialling {
 /** Connects over TCP and TLS; without `tls`, over TCP only. The handshake offers only HTTP/2. */
 export function dialSocket(endpoint: Endpoint, tls: TlsMaterial | undefined): Dialling {
   const to: NetConnectOpts =
-    endpoint.kind === "unix"
-      ? { path: endpoint.path }
-      : { host: endpoint.host, port: endpoint.port, noDelay: true };
+    endpoint.kind === "unix" ? { path: endpoint.path } : { host: endpoint.host, port: endpoint.port, noDelay: true };
   const plain = connect(to);
   const sockets: Socket[] = [plain];
   const connected = opened(plain, "connect").then(async () => {

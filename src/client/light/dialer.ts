@@ -8,8 +8,9 @@ import { dialPauseMs } from "./retry-rules.ts";
 import { Status } from "./status.ts";
 
 /**
- * Chooses the server for the next call: the one that served last, else the first that accepts a connection. Servers are tried in order. If
- * one has not responded for a while, the next is tried as well, so that a hanging server costs only that delay.
+ * Chooses the server for the next call: the one that served last, else the first that accepts a connection. Servers are
+ * tried in order. If one has not responded for a while, the next is tried as well, so that a hanging server costs only
+ * that delay.
  */
 export class Dialer<C extends Connection> {
   readonly #connections: readonly C[];

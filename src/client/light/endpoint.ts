@@ -1,6 +1,6 @@
-// The address of a server as users write it: "host:port", "http://host:port", "https://host:port", "unix:///run/etcd.sock",
-// "unixs:///run/etcd.sock". After "unix:" or "unix://", a path without a leading slash is relative to the current folder, as in etcd:
-// "unix://localhost:2379" is the file "localhost:2379".
+// The address of a server as users write it: "host:port", "http://host:port", "https://host:port",
+// "unix:///run/etcd.sock", "unixs:///run/etcd.sock". After "unix:" or "unix://", a path without a leading slash is
+// relative to the current folder, as in etcd: "unix://localhost:2379" is the file "localhost:2379".
 
 /** "optional": with TLS if the client has any TLS options. */
 type TlsUse = "never" | "optional" | "always";

@@ -20,10 +20,7 @@ export class Exchange {
   #isSettled = false;
 
   /** `settle` is called once, with the message of the response or an error. */
-  constructor(
-    request: { body: Buffer; receiveBytesMax: number },
-    settle: (outcome: Buffer | ClientError) => void,
-  ) {
+  constructor(request: { body: Buffer; receiveBytesMax: number }, settle: (outcome: Buffer | ClientError) => void) {
     this.unsent = request.body;
     this.#receiveBytesMax = request.receiveBytesMax;
     this.#settle = settle;

@@ -34,7 +34,10 @@ export class FrameWriter {
     return this.#unreadAnswersBytes;
   }
 
-  /** Starts the connection. `windowBytes`: what the server may send without a window update, on each stream and on the connection. */
+  /**
+   * Starts the connection. `windowBytes`: what the server may send without a window update, on each stream and on the
+   * connection.
+   */
   preface(windowBytes: number): void {
     const settings = Buffer.alloc(12);
     settings.writeUInt16BE(SettingId.enablePush, 0);

@@ -56,11 +56,12 @@ export function failureOf(trailers: Fields): ClientError | undefined {
   return new ClientError({ code: Number(status), message });
 }
 
-/** Decodes `grpc-message`: UTF-8 with %XX; a percent sign without two digits after it stands for itself. `text` is latin1. */
+/**
+ * Decodes `grpc-message`: UTF-8 with %XX; a percent sign without two digits after it stands for itself. `text` is
+ * latin1.
+ */
 function percentDecode(text: string): string {
-  const bytes = text.replace(/%([0-9a-fA-F]{2})/g, (_, hex: string) =>
-    String.fromCharCode(Number.parseInt(hex, 16)),
-  );
+  const bytes = text.replace(/%([0-9a-fA-F]{2})/g, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
   return Buffer.from(bytes, "latin1").toString("utf8");
 }
 

@@ -116,12 +116,7 @@ export class Http2Connection implements Connection {
 
   #lost(): ClientError {
     const message = "there is no connection available";
-    return new ClientError({
-      code: Status.unavailable,
-      message,
-      endpoint: this.endpoint,
-      isUnsent: true,
-    });
+    return new ClientError({ code: Status.unavailable, message, endpoint: this.endpoint, isUnsent: true });
   }
 
   #located({ code, message, isUnsent }: ClientError): ClientError {

@@ -1,5 +1,5 @@
-// The client side of one HTTP/2 connection, as far as unary calls need it. It is ready when the server's SETTINGS have arrived: the kernel
-// accepts connections even for a process that is suspended.
+// The client side of one HTTP/2 connection, as far as unary calls need it. It is ready when the server's SETTINGS have
+// arrived: the kernel accepts connections even for a process that is suspended.
 import type { Duplex } from "node:stream";
 import { assert, type Timer } from "../../platform/base/index.ts";
 import {
@@ -110,14 +110,7 @@ export class Http2Session implements FrameSink {
     this.#break("grpc: the client connection is closing");
   }
 
-  onFrame(
-    type: number,
-    flags: number,
-    streamId: number,
-    bytes: Buffer,
-    start: number,
-    end: number,
-  ): boolean {
+  onFrame(type: number, flags: number, streamId: number, bytes: Buffer, start: number, end: number): boolean {
     const frame = { flags, streamId, payload: bytes.subarray(start, end) };
     this.#checkOrder(type, streamId);
     if (type === FrameType.data) this.#onData(frame);
@@ -160,8 +153,7 @@ export class Http2Session implements FrameSink {
     if (this.#assembly === undefined && type === FrameType.continuation) {
       return "CONTINUATION without HEADERS";
     }
-    const isOfConnection =
-      type === FrameType.settings || type === FrameType.ping || type === FrameType.goAway;
+    const isOfConnection = type === FrameType.settings || type === FrameType.ping || type === FrameType.goAway;
     if (isOfConnection) return streamId === 0 ? undefined : "a stream's frame is the connection's";
     if (streamId === 0) {
       const isStreams = type <= FrameType.rstStream || type === FrameType.continuation;

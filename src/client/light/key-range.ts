@@ -6,8 +6,8 @@ export interface KeyRange {
 }
 
 /**
- * The end of the range of all keys with `prefix`: the next key without it. There is none if the prefix is empty or only 0xff bytes: then it
- * is the one zero byte that means "to the last key".
+ * The end of the range of all keys with `prefix`: the next key without it. There is none if the prefix is empty or only
+ * 0xff bytes: then it is the one zero byte that means "to the last key".
  */
 export function prefixEnd(prefix: Buffer): Buffer {
   let length = prefix.length;

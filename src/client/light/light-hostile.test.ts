@@ -42,8 +42,7 @@ const breaches: Readonly<Record<string, [(request: RawRequest) => Buffer, RegExp
   "data of the connection": [() => frameBytes(FrameType.data, 0, 0), /a frame has no stream/],
   "a stream that nobody opened": [() => headersFrame(99, okHeaders), /stream 99 was never opened/],
   "headers that cannot be decoded": [
-    ({ streamId }) =>
-      frameBytes(FrameType.headers, Flag.endHeaders, streamId, Buffer.from([0xff, 0xff])),
+    ({ streamId }) => frameBytes(FrameType.headers, Flag.endHeaders, streamId, Buffer.from([0xff, 0xff])),
     /header/,
   ],
   "padding over its frame": [
@@ -54,25 +53,17 @@ const breaches: Readonly<Record<string, [(request: RawRequest) => Buffer, RegExp
     ({ streamId }) =>
       Buffer.concat([
         frameBytes(FrameType.headers, 0, streamId, Buffer.alloc(100)),
-        ...Array.from({ length: 40 }, () =>
-          frameBytes(FrameType.continuation, 0, streamId, Buffer.alloc(10)),
-        ),
+        ...Array.from({ length: 40 }, () => frameBytes(FrameType.continuation, 0, streamId, Buffer.alloc(10))),
       ]),
     /CONTINUATION/,
   ],
   "another frame among headers": [
     ({ streamId }) =>
-      Buffer.concat([
-        frameBytes(FrameType.headers, 0, streamId),
-        frameBytes(FrameType.ping, 0, 0, Buffer.alloc(8)),
-      ]),
+      Buffer.concat([frameBytes(FrameType.headers, 0, streamId), frameBytes(FrameType.ping, 0, 0, Buffer.alloc(8))]),
     /header block is not finished/,
   ],
   "a ping of three bytes": [() => frameBytes(FrameType.ping, 0, 0, Buffer.alloc(3)), /PING/],
-  "a window that overflows": [
-    () => frameBytes(FrameType.windowUpdate, 0, 0, uint32Bytes(0x7fff_ffff)),
-    /window/,
-  ],
+  "a window that overflows": [() => frameBytes(FrameType.windowUpdate, 0, 0, uint32Bytes(0x7fff_ffff)), /window/],
   "frames of impossible size": [
     () => frameBytes(FrameType.settings, 0, 0, setting(SettingId.maxFrameSize, 1)),
     /MAX_FRAME_SIZE/,
@@ -81,9 +72,7 @@ const breaches: Readonly<Record<string, [(request: RawRequest) => Buffer, RegExp
 
 for (const [name, [breach, expected]] of Object.entries(breaches)) {
   test(`a server that sends ${name} is disconnected`, async (t) => {
-    const server = await RawServer.start(t, {
-      onRequest: (request) => request.socket.write(breach(request)),
-    });
+    const server = await RawServer.start(t, { onRequest: (request) => request.socket.write(breach(request)) });
     const client = new LightClient({ endpoints: [server.endpoint] });
     t.after(() => client.close());
     await assert.rejects(client.unary(Put, put, soon), (error) => {
@@ -114,10 +103,7 @@ const messages: Readonly<Record<string, [(request: RawRequest) => Buffer, RegExp
       ]),
     /compressed/,
   ],
-  "data before headers": [
-    ({ streamId }) => dataFrame(streamId, Buffer.alloc(0)),
-    /data before headers/,
-  ],
+  "data before headers": [({ streamId }) => dataFrame(streamId, Buffer.alloc(0)), /data before headers/],
   "a status that is no number": [
     ({ streamId }) => headersFrame(streamId, [...okHeaders, ["grpc-status", "ok"]], Flag.endStream),
     /malformed grpc-status: "ok"/,
@@ -175,7 +161,9 @@ test("a server that falls silent is pinged, and given up if it does not answer",
     },
   });
   const client = new LightClient({
-    ...{ endpoints: [server.endpoint], pingsSilentServers: true, keepaliveTimeoutMs: 3_000 },
+    endpoints: [server.endpoint],
+    pingsSilentServers: true,
+    keepaliveTimeoutMs: 3_000,
     world: Object.assign(clock, { fraction: () => 0.5 }),
   });
   t.after(() => client.close());
@@ -201,10 +189,7 @@ test("a request body waits for the server's window, and a request for a free str
   const opened: number[] = [];
   const server = await RawServer.start(t, {
     onConnection(socket) {
-      const settings = [
-        setting(SettingId.initialWindowSize, 10),
-        setting(SettingId.maxConcurrentStreams, 1),
-      ];
+      const settings = [setting(SettingId.initialWindowSize, 10), setting(SettingId.maxConcurrentStreams, 1)];
       socket.write(frameBytes(FrameType.settings, 0, 0, Buffer.concat(settings)));
     },
     onRequest({ socket, streamId }) {
@@ -215,10 +200,7 @@ test("a request body waits for the server's window, and a request for a free str
   });
   const client = new LightClient({ endpoints: [server.endpoint] });
   t.after(() => client.close());
-  const request = etcdserverpb.PutRequest.create({
-    key: Buffer.from("k"),
-    value: Buffer.alloc(300),
-  });
+  const request = etcdserverpb.PutRequest.create({ key: Buffer.from("k"), value: Buffer.alloc(300) });
   const small = etcdserverpb.PutRequest.create({ key: Buffer.from("k") });
   await Promise.all([
     client.unary(Put, small, soon),

@@ -2,7 +2,10 @@ const mib = 1024 * 1024;
 
 /** Limits for messages and retries. */
 export const clientLimits = {
-  /** Larger requests are refused here: etcd's servers accept 1.5 MiB plus gRPC's overhead (clientv3: MaxCallSendMsgSize). */
+  /**
+   * Larger requests are refused here: etcd's servers accept 1.5 MiB plus gRPC's overhead (clientv3:
+   * MaxCallSendMsgSize).
+   */
   sendBytesMax: 2 * mib,
   /** Responses have no limit of their own; this is the largest length in gRPC (clientv3: MaxCallRecvMsgSize). */
   receiveBytesMax: 2 ** 31 - 1,

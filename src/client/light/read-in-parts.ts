@@ -18,8 +18,9 @@ interface RangeRead {
 }
 
 /**
- * Reads a range at one revision, in as many requests as keep memory use limited. There is at least one part, perhaps without keys. The
- * consumer may return the key at which the next part shall begin; one zero byte stands for the end of all keys.
+ * Reads a range at one revision, in as many requests as keep memory use limited. There is at least one part, perhaps
+ * without keys. The consumer may return the key at which the next part shall begin; one zero byte stands for the end of
+ * all keys.
  * @throws {ClientError}
  */
 export async function* readInParts(

@@ -5,9 +5,9 @@ import { clientLimits } from "./limits.ts";
 import { Status } from "./status.ts";
 
 /**
- * Methods that may be repeated even if a server has already executed them. Most only read. The others never write a key twice: a lease
- * granted twice expires unless it is renewed (with the caller's own ID, the second grant is refused), a revoked lease is not found, and an
- * alarm or a leader stays where it was sent.
+ * Methods that may be repeated even if a server has already executed them. Most only read. The others never write a key
+ * twice: a lease granted twice expires unless it is renewed (with the caller's own ID, the second grant is refused), a
+ * revoked lease is not found, and an alarm or a leader stays where it was sent.
  */
 const repeatable: ReadonlySet<string> = new Set([
   "/etcdserverpb.KV/Range",
@@ -36,10 +36,7 @@ export function isRepeatable(path: string): boolean {
   return repeatable.has(path);
 }
 
-export function isWorthRetry(
-  error: ClientError,
-  call: { path: string; endpoints: number },
-): boolean {
+export function isWorthRetry(error: ClientError, call: { path: string; endpoints: number }): boolean {
   if (error.isUnsent) return true;
   const isLearner = error.message === etcdErrors.NotSupportedForLearner.message;
   if (isLearner && call.endpoints > 1) return true;

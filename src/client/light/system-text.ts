@@ -10,7 +10,9 @@ const texts: Readonly<Record<string, string>> = {
   ETIMEDOUT: "connection timed out",
 };
 
-/** A system error in the words of Go on Linux, which operators know from etcd's own tools; undefined for rarer codes. */
+/**
+ * A system error in the words of Go on Linux, which operators know from etcd's own tools; undefined for rarer codes.
+ */
 export function systemText(code: string): string | undefined {
   return texts[code];
 }

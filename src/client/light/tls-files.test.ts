@@ -15,14 +15,10 @@ test("unusable files are named", async (t) => {
   const missing = join(folder, "missing.pem");
   const make = (tls: ConstructorParameters<typeof LightClient>[0]["tls"]) => () =>
     new LightClient({ endpoints: ["https://localhost:1"], tls });
-  const says = (text: string) => (error: unknown) =>
-    error instanceof TlsFileError && error.message.startsWith(text);
+  const says = (text: string) => (error: unknown) => error instanceof TlsFileError && error.message.startsWith(text);
   assert.throws(make({ caFile: missing }), says(`open ${missing}: no such file or directory`));
   assert.throws(make({ caFile: folder }), says(`read ${folder}: is a directory`));
   assert.throws(make({ caFile: empty }), says(`Cannot use ${empty}: `));
-  assert.throws(
-    make({ certFile: empty }),
-    says("KeyFile and CertFile must both be present[key: , cert: "),
-  );
+  assert.throws(make({ certFile: empty }), says("KeyFile and CertFile must both be present[key: , cert: "));
   assert.throws(make({ keyFile: missing, certFile: missing }), says(`open ${missing}`));
 });

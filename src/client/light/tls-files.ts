@@ -99,8 +99,7 @@ export class TlsFiles {
 /** Changes with the files behind the paths, also through links. */
 function fingerprintOf({ caFile, certFile, keyFile }: TlsOptions): string {
   const parts = [caFile, certFile, keyFile].map((file) => {
-    const found =
-      file === undefined ? undefined : statSync(file, { bigint: true, throwIfNoEntry: false });
+    const found = file === undefined ? undefined : statSync(file, { bigint: true, throwIfNoEntry: false });
     return found === undefined ? "" : [found.dev, found.ino, found.size, found.mtimeNs].join(":");
   });
   return parts.join(" ");

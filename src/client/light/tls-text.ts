@@ -1,5 +1,5 @@
-// TLS errors in the words of Go's crypto/tls and crypto/x509, which operators know from etcd's own tools. OpenSSL's own texts (addresses in
-// memory, names of source files) help nobody.
+// TLS errors in the words of Go's crypto/tls and crypto/x509, which operators know from etcd's own tools. OpenSSL's own
+// texts (addresses in memory, names of source files) help nobody.
 import { isIP } from "node:net";
 
 /** Alerts by their number (RFC 8446 section 6; Go: crypto/tls/alert.go). */

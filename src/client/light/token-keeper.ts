@@ -4,9 +4,7 @@ import type { CallLimit } from "./call-limit.ts";
 import { ClientError } from "./client-error.ts";
 import type { Credentials } from "./client-options.ts";
 
-type Authenticate = (
-  request: etcdserverpb.AuthenticateRequest,
-) => Promise<etcdserverpb.AuthenticateResponse>;
+type Authenticate = (request: etcdserverpb.AuthenticateRequest) => Promise<etcdserverpb.AuthenticateResponse>;
 
 /** A user's token: requested once for all calls that wait for it, and again when the servers no longer accept it. */
 export class TokenKeeper {

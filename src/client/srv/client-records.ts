@@ -18,13 +18,10 @@ export function urlOf({ scheme, host, port }: ClientRecord): string {
 }
 
 /**
- * The SRV records `_etcd-client-ssl._tcp.<domain>` and `_etcd-client._tcp.<domain>`, each with `-<serviceName>` after the service if one is
- * given; each by priority, then by weight. @throws {Error} if neither can be looked up
+ * The SRV records `_etcd-client-ssl._tcp.<domain>` and `_etcd-client._tcp.<domain>`, each with `-<serviceName>` after
+ * the service if one is given; each by priority, then by weight. @throws {Error} if neither can be looked up
  */
-export async function findClientRecords(
-  domain: string,
-  serviceName: string,
-): Promise<ClientRecord[]> {
+export async function findClientRecords(domain: string, serviceName: string): Promise<ClientRecord[]> {
   const suffix = serviceName === "" ? "" : `-${serviceName}`;
   const [secure, plain] = await Promise.allSettled([
     lookUp(`_etcd-client-ssl${suffix}._tcp.${domain}`, "https"),

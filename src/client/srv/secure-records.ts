@@ -19,23 +19,15 @@ interface Checked {
 }
 
 /** Selects the servers reachable over TLS. The others may belong to an attacker who controls only the DNS. */
-export async function secureRecords(
-  records: readonly ClientRecord[],
-  verification: Verification,
-): Promise<Checked> {
+export async function secureRecords(records: readonly ClientRecord[], verification: Verification): Promise<Checked> {
   const mistakes = await Promise.all(records.map((record) => mistakeOf(record, verification)));
   return {
     usable: records.filter((_, n) => mistakes[n] === undefined),
-    mistakes: mistakes.flatMap((mistake, n) =>
-      mistake === undefined ? [] : [`"${urlOf(records[n]!)}" ${mistake}`],
-    ),
+    mistakes: mistakes.flatMap((mistake, n) => (mistake === undefined ? [] : [`"${urlOf(records[n]!)}" ${mistake}`])),
   };
 }
 
-async function mistakeOf(
-  record: ClientRecord,
-  { domain, authorities }: Verification,
-): Promise<string | undefined> {
+async function mistakeOf(record: ClientRecord, { domain, authorities }: Verification): Promise<string | undefined> {
   if (record.scheme === "http") return "is insecure";
   const host = record.host.replace(/\.$/, "");
   if (authorities === undefined) return refusalBy(host, record.port);
@@ -55,7 +47,9 @@ function refusalBy(
       tls === undefined
         ? connectPlain({ host, port })
         : connectSecure({
-            ...{ host, port, servername: tls.name },
+            host,
+            port,
+            servername: tls.name,
             secureContext: createSecureContext({ ca: tls.authorities }),
           });
     const end = (reason?: string): void => {

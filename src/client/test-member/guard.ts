@@ -1,5 +1,5 @@
-// Loaded by a test's member before anything else. It ends the member when the pipe to the test is closed, which the system does however the
-// test's process ends. An orderly exit also saves the compiled code for the next member.
+// Loaded by a test's member before anything else. It ends the member when the pipe to the test is closed, which the
+// system does however the test's process ends. An orderly exit also saves the compiled code for the next member.
 import { rmSync } from "node:fs";
 import { Socket } from "node:net";
 import { guardedDirVariable, guardFd } from "./guarded.ts";
@@ -10,9 +10,5 @@ if (directory !== undefined) {
     rmSync(directory, { recursive: true, force: true });
     process.exit();
   };
-  new Socket({ fd: guardFd, readable: true })
-    .on("error", leave)
-    .on("close", leave)
-    .resume()
-    .unref();
+  new Socket({ fd: guardFd, readable: true }).on("error", leave).on("close", leave).resume().unref();
 }

@@ -31,8 +31,9 @@ export function memberProgram(isUsual: boolean): Program {
 }
 
 /**
- * The main file, after what is loaded before it. In the package all are in one folder, with a quick program for usual members: see
- * scripts/build/test-member.mjs. In the repository it is the build that `npm test` has made, or the source.
+ * The main file, after what is loaded before it. In the package all are in one folder, with a quick program for usual
+ * members: see scripts/build/test-member.mjs. In the repository it is the build that `npm test` has made, or the
+ * source.
  */
 function filesOf(isUsual: boolean, version: string): readonly string[] {
   const here = dirname(fileURLToPath(import.meta.url));
@@ -51,8 +52,7 @@ function filesOf(isUsual: boolean, version: string): readonly string[] {
 /** This process's Node, or the one that comes with the package if this one is too old for the server. */
 function nodeProgram(): { readonly node: string; readonly version: string } {
   const { execPath, version } = process;
-  if (Number(process.versions.node.split(".")[0]) >= nodeMajorMin)
-    return { node: execPath, version };
+  if (Number(process.versions.node.split(".")[0]) >= nodeMajorMin) return { node: execPath, version };
   const name = `node-linux-${process.arch}`;
   const require = createRequire(import.meta.url);
   try {

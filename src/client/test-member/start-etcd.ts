@@ -2,8 +2,8 @@ import { ThrowAwayMember } from "./throw-away-member.ts";
 import type { TestEtcd, TestEtcdOptions } from "./types.ts";
 
 /**
- * A member started in advance. The first starts when this module is imported, while the test loads its other modules. A test that starts
- * two is likely to start more, so from then on a spare is always started.
+ * A member started in advance. The first starts when this module is imported, while the test loads its other modules. A
+ * test that starts two is likely to start more, so from then on a spare is always started.
  */
 let next: Promise<ThrowAwayMember> | undefined = prepared();
 let calls = 0;

@@ -23,12 +23,22 @@ async function findPlace({ args = [], tls = false }: TestEtcdOptions): Promise<P
   const endpoint = `${tls ? "https" : "http"}://${host}:${clientPort}`;
   const peer = `http://${host}:${peerPort}`;
   const flags = [
-    ...["--data-dir", join(directory, "data"), "--unsafe-no-fsync"],
-    ...["--listen-client-urls", endpoint, "--advertise-client-urls", endpoint],
-    ...["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer],
-    ...["--initial-cluster", `default=${peer}`],
+    "--data-dir",
+    join(directory, "data"),
+    "--unsafe-no-fsync",
+    "--listen-client-urls",
+    endpoint,
+    "--advertise-client-urls",
+    endpoint,
+    "--listen-peer-urls",
+    peer,
+    "--initial-advertise-peer-urls",
+    peer,
+    "--initial-cluster",
+    `default=${peer}`,
     // Tests do not need slow password hashing.
-    ...["--bcrypt-cost", "4"],
+    "--bcrypt-cost",
+    "4",
     ...(tls ? ["--auto-tls"] : []),
     ...args,
   ];

@@ -66,9 +66,7 @@ export function consoleHandler({ files, answers }: ConsoleOptions): HttpHandler 
 const toThePage: HttpAnswer = { status: 307, headers: { Location: "console/" }, body: "" };
 
 export function refused(reason: string): HttpAnswer {
-  return withoutMarkup(
-    errorAnswer({ code: StatusCode.permissionDenied, message: `refused: ${reason}` }),
-  );
+  return withoutMarkup(errorAnswer({ code: StatusCode.permissionDenied, message: `refused: ${reason}` }));
 }
 
 /** Whatever an answer contains, browsers show it as data. */
@@ -77,11 +75,7 @@ export function withoutMarkup(answer: HttpAnswer): HttpAnswer {
   return { ...answer, headers: { ...answer.headers, ...always } };
 }
 
-async function answerOf(
-  answers: ConsoleAnswers,
-  name: string,
-  request: HttpRequest,
-): Promise<HttpAnswer> {
+async function answerOf(answers: ConsoleAnswers, name: string, request: HttpRequest): Promise<HttpAnswer> {
   const visitor = { token: request.headers.get("authorization"), request };
   const [, id, path] = /^member\/(\d{1,20})\/(.+)$/.exec(name) ?? [];
   if (id !== undefined) {

@@ -4,12 +4,7 @@ import { readdir, readFile } from "node:fs/promises";
 import { extname, join } from "node:path";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
-import {
-  type HttpAnswer,
-  type HttpRequest,
-  methodNotAllowed,
-  notFound,
-} from "../../wire/http/index.ts";
+import { type HttpAnswer, type HttpRequest, methodNotAllowed, notFound } from "../../wire/http/index.ts";
 
 interface PageFile {
   readonly bytes: Buffer;

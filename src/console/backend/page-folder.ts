@@ -19,9 +19,7 @@ export async function pageFolder(): Promise<string> {
   } catch (cause) {
     const { stderr = "", message } = cause as Error & { readonly stderr?: string };
     const reason = stderr.trim() || message;
-    throw new Error(`cannot build the console's page; run "npm install" first: ${reason}`, {
-      cause,
-    });
+    throw new Error(`cannot build the console's page; run "npm install" first: ${reason}`, { cause });
   }
   return folder;
 }

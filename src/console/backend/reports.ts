@@ -10,12 +10,7 @@ import { Writers } from "../../bin/etcdctl/history.ts";
 import type { TlsOptions } from "../../client/light/index.ts";
 import { type Finding, worstFirst } from "../../platform/base/index.ts";
 import { StatusCode, StatusError } from "../../wire/grpc/index.ts";
-import type {
-  ConsoleBackup,
-  ConsoleBackups,
-  ConsoleWriters,
-  ConsoleWritersRequest,
-} from "../contract.ts";
+import type { ConsoleBackup, ConsoleBackups, ConsoleWriters, ConsoleWritersRequest } from "../contract.ts";
 
 const answerMs = 3_000;
 
@@ -38,18 +33,13 @@ export async function findingsFor({
   const metadata = token === undefined ? [] : [["token", token] as const];
   const facts = await gatherFacts(
     { date: () => new Date() },
-    {
-      clientOptions: { endpoints, tls, whenUnreachable: "fail" },
-      options: { timeoutMs: answerMs, metadata },
-    },
+    { clientOptions: { endpoints, tls, whenUnreachable: "fail" }, options: { timeoutMs: answerMs, metadata } },
     endpoints,
   );
   return worstFirst([
     ...examineCluster(facts),
     ...facts.servers.flatMap((server) => examineServer(server, facts.now)),
-    ...(ofService === undefined
-      ? []
-      : [await examineBackups("", facts.now, { ofService, setting })]),
+    ...(ofService === undefined ? [] : [await examineBackups("", facts.now, { ofService, setting })]),
   ]);
 }
 
@@ -57,10 +47,7 @@ export const backupVariableName = backupVariable("directory");
 const setting = `${backupVariableName}=PATH`;
 
 /** Each member of a machine has its directory for data, and one of the same name for backups. */
-export function backupDirectoryOf(
-  dataDir: string,
-  env: Readonly<Record<string, string | undefined>>,
-): string {
+export function backupDirectoryOf(dataDir: string, env: Readonly<Record<string, string | undefined>>): string {
   const isOfService = dirname(dataDir) === "/var/lib/etcd";
   const name = isOfService ? basename(dataDir) : basename(backupDirectoryDefault);
   return env[backupVariableName] || join(dirname(backupDirectoryDefault), name);
@@ -69,11 +56,12 @@ export function backupDirectoryOf(
 /** Maximum number of backups shown, newest first. */
 const shownMax = 1_000;
 
-/** Lists the backups in a directory, made by any tool. @param options.setting the directory's setting, for errors @throws {StatusError} */
-export async function backupsIn(
-  place: string,
-  { setting = "--backup" } = {},
-): Promise<ConsoleBackups> {
+/**
+ * Lists the backups in a directory, made by any tool.
+ * @param options.setting the directory's setting, for errors
+ * @throws {StatusError}
+ */
+export async function backupsIn(place: string, { setting = "--backup" } = {}): Promise<ConsoleBackups> {
   const entries = await readdir(place, { withFileTypes: true }).catch((error: Error) => {
     const text = `cannot list backups: ${error.message}; ${setting} names another directory`;
     throw new StatusError(StatusCode.notFound, text);
@@ -97,10 +85,7 @@ interface Found {
 async function describe(place: string, name: string): Promise<Found | undefined> {
   const facts = await stat(join(place, name)).catch(() => undefined);
   if (facts === undefined) return undefined;
-  const { takenAtMs, revision } = parseBackupName(name) ?? {
-    takenAtMs: facts.mtimeMs,
-    revision: 0,
-  };
+  const { takenAtMs, revision } = parseBackupName(name) ?? { takenAtMs: facts.mtimeMs, revision: 0 };
   return { name, bytes: facts.size, takenAtMs, revision };
 }
 
@@ -122,10 +107,7 @@ export async function findWriters(
   request: ConsoleWritersRequest,
   { bytesMax = Number.POSITIVE_INFINITY } = {},
 ): Promise<ConsoleWriters> {
-  const changes = checked(request).map(({ revision, type }) => ({
-    revision: Number(revision),
-    type,
-  }));
+  const changes = checked(request).map(({ revision, type }) => ({ revision: Number(revision), type }));
   const writers = new Writers(changes);
   for (const file of files) {
     // Pipes have no size.
@@ -144,8 +126,7 @@ export async function findWriters(
 
 function checked({ changes }: Partial<ConsoleWritersRequest>): ConsoleWritersRequest["changes"] {
   const isList = Array.isArray(changes) && changes.length <= changesMax;
-  if (isList && changes.every((change) => /^\d{1,16}$/.test(String(change?.revision))))
-    return changes;
+  if (isList && changes.every((change) => /^\d{1,16}$/.test(String(change?.revision)))) return changes;
   const text = `want a list of at most ${changesMax} changes, each with revision and type`;
   throw new StatusError(StatusCode.invalidArgument, text);
 }

@@ -22,7 +22,10 @@ export function foreignWebsocket(request: HttpRequest): string | undefined {
   return isTold && isSameOrigin(request) ? undefined : "the websocket comes from another site";
 }
 
-/** Browsers send `Sec-Fetch-Site` only to localhost and over TLS. It stays correct behind a reverse proxy, where the host may differ. */
+/**
+ * Browsers send `Sec-Fetch-Site` only to localhost and over TLS. It stays correct behind a reverse proxy, where the
+ * host may differ.
+ */
 function isSameOrigin({ headers, host }: HttpRequest): boolean {
   const site = headers.get("sec-fetch-site");
   if (site !== undefined) return site === "same-origin" || site === "none";
@@ -35,8 +38,8 @@ function hostOf(origin: string): string | undefined {
 }
 
 /**
- * Whether this `Host` is allowed: an IP address or a known name. Otherwise an attacker could point a name at this machine and make their
- * pages same-origin (DNS rebinding).
+ * Whether this `Host` is allowed: an IP address or a known name. Otherwise an attacker could point a name at this
+ * machine and make their pages same-origin (DNS rebinding).
  */
 export function isKnownHost(host: string, names: readonly string[]): boolean {
   const name = host

@@ -12,7 +12,10 @@ export interface AskedMember {
   readonly failure?: string;
 }
 
-/** Members may disagree about the leader for a moment, or for as long as one of them is cut off: the newest term is right. */
+/**
+ * Members may disagree about the leader for a moment, or for as long as one of them is cut off: the newest term is
+ * right.
+ */
 export function shownMembers(asked: readonly AskedMember[]): ConsoleMembers {
   const statuses = asked.flatMap(({ status }) => status ?? []);
   const newestIndex = Math.max(0, ...statuses.map(({ raftIndex }) => Number(raftIndex)));
@@ -28,7 +31,11 @@ export function shownMembers(asked: readonly AskedMember[]): ConsoleMembers {
       const { id, name, peerUrls, clientUrls, isLearner } = member;
       const isLeader = id === newest?.leader;
       return {
-        ...{ id: String(id), name, peerUrls, clientUrls, isLearner },
+        id: String(id),
+        name,
+        peerUrls,
+        clientUrls,
+        isLearner,
         ...(status !== undefined && { status: shownStatus(status, { isLeader, newestIndex }) }),
         ...(failure !== undefined && { failure }),
       };
@@ -42,10 +49,7 @@ interface ClusterFacts {
   readonly newestIndex: number;
 }
 
-function shownStatus(
-  status: StatusResponse,
-  { isLeader, newestIndex }: ClusterFacts,
-): ConsoleMemberStatus {
+function shownStatus(status: StatusResponse, { isLeader, newestIndex }: ClusterFacts): ConsoleMemberStatus {
   const { header, raftIndex, raftAppliedIndex, dbSizeQuota } = status;
   // Servers before 3.4 report no applied index, and those before 3.6 no quota.
   const applied = Number(raftAppliedIndex) || Number(raftIndex);

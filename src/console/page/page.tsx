@@ -206,11 +206,7 @@ function Header({ language, onLanguage, theme, onTheme, onLogOut }: HeaderProps)
             {t.logOut}
           </Button>
         )}
-        <select
-          aria-label={t.colours}
-          value={theme}
-          onChange={(event) => onTheme(event.currentTarget.value)}
-        >
+        <select aria-label={t.colours} value={theme} onChange={(event) => onTheme(event.currentTarget.value)}>
           {themes.map((name) => (
             <option key={name} value={name}>
               {t.themes[name]}
@@ -253,12 +249,7 @@ function Notices({ notices, onDismiss }: NoticesProps) {
   return (
     <div class="notices" role="status">
       {notices.map((notice) => (
-        <NoticeLine
-          key={notice.id}
-          notice={notice}
-          closeLabel={t.close}
-          onDismiss={() => onDismiss(notice.id)}
-        />
+        <NoticeLine key={notice.id} notice={notice} closeLabel={t.close} onDismiss={() => onDismiss(notice.id)} />
       ))}
     </div>
   );

@@ -1,7 +1,7 @@
 /**
- * A bug in the appliance. It fails the request in which it occurs; in raft, apply or background work it stops the member. Always on; the
- * message is constant, so a passing call costs one branch. Nothing that a client, a peer or a disk can send may trigger it: such input gets
- * an error.
+ * A bug in the appliance. It fails the request in which it occurs; in raft, apply or background work it stops the
+ * member. Always on; the message is constant, so a passing call costs one branch. Nothing that a client, a peer or a
+ * disk can send may trigger it: such input gets an error.
  */
 export class InvariantError extends Error {
   override readonly name = "InvariantError";

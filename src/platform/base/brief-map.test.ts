@@ -6,10 +6,7 @@ test("keys lead to their values until they are removed", () => {
   const map = new BriefMap<number, string>();
   for (const key of [3, 1, 2]) map.add(key, `value ${key}`);
   assert.deepEqual([map.size, map.get(1), map.get(4)], [3, "value 1", undefined]);
-  assert.deepEqual(
-    [map.delete(1), map.delete(1), map.get(1), map.size],
-    [true, false, undefined, 2],
-  );
+  assert.deepEqual([map.delete(1), map.delete(1), map.get(1), map.size], [true, false, undefined, 2]);
   map.add(1, "again");
   assert.deepEqual([...map.values()], ["value 3", "value 2", "again"]);
 });

@@ -4,9 +4,9 @@ interface Cell<Value> {
 }
 
 /**
- * A map for short-lived values, such as pending requests. V8 replaces the table of a `Map` every few changes, and a replaced table still
- * references its values and the next table. Once a table is in the old generation, all later requests would stay in memory until a full GC,
- * and every minor GC would copy them. This map retains only empty cells.
+ * A map for short-lived values, such as pending requests. V8 replaces the table of a `Map` every few changes, and a
+ * replaced table still references its values and the next table. Once a table is in the old generation, all later
+ * requests would stay in memory until a full GC, and every minor GC would copy them. This map retains only empty cells.
  */
 export class BriefMap<Key, Value> {
   readonly #cells = new Map<Key, Cell<Value>>();

@@ -1,5 +1,5 @@
-// CRC-32C (Castagnoli, reflected polynomial 0x82f63b78), eight bytes per step ("slicing by eight"): etcd uses it in WAL records,
-// snapshot files and key-space hashes.
+// CRC-32C (Castagnoli, reflected polynomial 0x82f63b78), eight bytes per step ("slicing by eight"): etcd uses it in WAL
+// records, snapshot files and key-space hashes.
 
 const tables: Int32Array[] = makeTables();
 

@@ -14,11 +14,7 @@ const fixture: { readonly errors: readonly ErrorRow[] } = JSON.parse(
 );
 
 test("the catalogue of client errors is etcd's, complete and word for word", () => {
-  const expected = fixture.errors.map(({ kind, codeNumber, message }) => ({
-    kind,
-    code: codeNumber,
-    message,
-  }));
+  const expected = fixture.errors.map(({ kind, codeNumber, message }) => ({ kind, code: codeNumber, message }));
   const unlisted = ["NotProposed", "PasswordTooLong", "ResponseTooLarge", "AppliedWithoutResponse"];
   const actual = Object.entries(etcdErrors)
     .filter(([kind]) => !unlisted.includes(kind))

@@ -1,6 +1,6 @@
-// All errors that a client can get, as etcd 3.5 words them (api/v3rpc/rpctypes). Clients compare the texts, so they are exact.
-// The codes are those on the wire: MemberNotEnoughStarted and RequestTooManyRequests have a status of their own in etcd's
-// table, but its servers send them, like the second half of this list, as Unknown.
+// All errors that a client can get, as etcd 3.5 words them (api/v3rpc/rpctypes). Clients compare the texts, so they are
+// exact. The codes are those on the wire: MemberNotEnoughStarted and RequestTooManyRequests have a status of their own
+// in etcd's table, but its servers send them, like the second half of this list, as Unknown.
 
 import { StatusCode as code } from "./grpc-status.ts";
 
@@ -9,22 +9,10 @@ export const etcdErrors = {
   KeyNotFound: { code: code.invalidArgument, message: "etcdserver: key not found" },
   ValueProvided: { code: code.invalidArgument, message: "etcdserver: value is provided" },
   LeaseProvided: { code: code.invalidArgument, message: "etcdserver: lease is provided" },
-  TooManyOps: {
-    code: code.invalidArgument,
-    message: "etcdserver: too many operations in txn request",
-  },
-  DuplicateKey: {
-    code: code.invalidArgument,
-    message: "etcdserver: duplicate key given in txn request",
-  },
-  Compacted: {
-    code: code.outOfRange,
-    message: "etcdserver: mvcc: required revision has been compacted",
-  },
-  FutureRev: {
-    code: code.outOfRange,
-    message: "etcdserver: mvcc: required revision is a future revision",
-  },
+  TooManyOps: { code: code.invalidArgument, message: "etcdserver: too many operations in txn request" },
+  DuplicateKey: { code: code.invalidArgument, message: "etcdserver: duplicate key given in txn request" },
+  Compacted: { code: code.outOfRange, message: "etcdserver: mvcc: required revision has been compacted" },
+  FutureRev: { code: code.outOfRange, message: "etcdserver: mvcc: required revision is a future revision" },
   NoSpace: { code: code.resourceExhausted, message: "etcdserver: mvcc: database space exceeded" },
   LeaseNotFound: { code: code.notFound, message: "etcdserver: requested lease not found" },
   LeaseExist: { code: code.failedPrecondition, message: "etcdserver: lease already exists" },
@@ -36,76 +24,43 @@ export const etcdErrors = {
     code: code.unknown,
     message: "etcdserver: re-configuration failed due to not enough started members",
   },
-  MemberBadURLs: {
-    code: code.invalidArgument,
-    message: "etcdserver: given member URLs are invalid",
-  },
+  MemberBadURLs: { code: code.invalidArgument, message: "etcdserver: given member URLs are invalid" },
   MemberNotFound: { code: code.notFound, message: "etcdserver: member not found" },
-  MemberNotLearner: {
-    code: code.failedPrecondition,
-    message: "etcdserver: can only promote a learner member",
-  },
+  MemberNotLearner: { code: code.failedPrecondition, message: "etcdserver: can only promote a learner member" },
   LearnerNotReady: {
     code: code.failedPrecondition,
     message: "etcdserver: can only promote a learner member which is in sync with leader",
   },
-  TooManyLearners: {
-    code: code.failedPrecondition,
-    message: "etcdserver: too many learner members in cluster",
-  },
+  TooManyLearners: { code: code.failedPrecondition, message: "etcdserver: too many learner members in cluster" },
   ClusterIdMismatch: { code: code.failedPrecondition, message: "etcdserver: cluster ID mismatch" },
   RequestTooLarge: { code: code.invalidArgument, message: "etcdserver: request is too large" },
   RequestTooManyRequests: { code: code.unknown, message: "etcdserver: too many requests" },
-  RootUserNotExist: {
-    code: code.failedPrecondition,
-    message: "etcdserver: root user does not exist",
-  },
-  RootRoleNotExist: {
-    code: code.failedPrecondition,
-    message: "etcdserver: root user does not have root role",
-  },
-  UserAlreadyExist: {
-    code: code.failedPrecondition,
-    message: "etcdserver: user name already exists",
-  },
+  RootUserNotExist: { code: code.failedPrecondition, message: "etcdserver: root user does not exist" },
+  RootRoleNotExist: { code: code.failedPrecondition, message: "etcdserver: root user does not have root role" },
+  UserAlreadyExist: { code: code.failedPrecondition, message: "etcdserver: user name already exists" },
   UserEmpty: { code: code.invalidArgument, message: "etcdserver: user name is empty" },
   UserNotFound: { code: code.failedPrecondition, message: "etcdserver: user name not found" },
-  RoleAlreadyExist: {
-    code: code.failedPrecondition,
-    message: "etcdserver: role name already exists",
-  },
+  RoleAlreadyExist: { code: code.failedPrecondition, message: "etcdserver: role name already exists" },
   RoleNotFound: { code: code.failedPrecondition, message: "etcdserver: role name not found" },
   RoleEmpty: { code: code.invalidArgument, message: "etcdserver: role name is empty" },
-  AuthFailed: {
-    code: code.invalidArgument,
-    message: "etcdserver: authentication failed, invalid user ID or password",
-  },
+  AuthFailed: { code: code.invalidArgument, message: "etcdserver: authentication failed, invalid user ID or password" },
   PermissionNotGiven: { code: code.invalidArgument, message: "etcdserver: permission not given" },
   PermissionDenied: { code: code.permissionDenied, message: "etcdserver: permission denied" },
-  RoleNotGranted: {
-    code: code.failedPrecondition,
-    message: "etcdserver: role is not granted to the user",
-  },
-  PermissionNotGranted: {
-    code: code.failedPrecondition,
-    message: "etcdserver: permission is not granted to the role",
-  },
-  AuthNotEnabled: {
-    code: code.failedPrecondition,
-    message: "etcdserver: authentication is not enabled",
-  },
+  RoleNotGranted: { code: code.failedPrecondition, message: "etcdserver: role is not granted to the user" },
+  PermissionNotGranted: { code: code.failedPrecondition, message: "etcdserver: permission is not granted to the role" },
+  AuthNotEnabled: { code: code.failedPrecondition, message: "etcdserver: authentication is not enabled" },
   InvalidAuthToken: { code: code.unauthenticated, message: "etcdserver: invalid auth token" },
   InvalidAuthMgmt: { code: code.invalidArgument, message: "etcdserver: invalid auth management" },
-  AuthOldRevision: {
-    code: code.invalidArgument,
-    message: "etcdserver: revision of auth store is old",
-  },
+  AuthOldRevision: { code: code.invalidArgument, message: "etcdserver: revision of auth store is old" },
   NoLeader: { code: code.unavailable, message: "etcdserver: no leader" },
   NotLeader: { code: code.failedPrecondition, message: "etcdserver: not leader" },
   LeaderChanged: { code: code.unavailable, message: "etcdserver: leader changed" },
   NotCapable: { code: code.unavailable, message: "etcdserver: not capable" },
   Stopped: { code: code.unavailable, message: "etcdserver: server stopped" },
-  /** Go's text for an expired `context`: there was no leader for as long as a request may take, and the request had no effect. */
+  /**
+   * Go's text for an expired `context`: there was no leader for as long as a request may take, and the request had no
+   * effect.
+   */
   NotProposed: { code: code.deadlineExceeded, message: "context deadline exceeded" },
   Timeout: { code: code.unavailable, message: "etcdserver: request timed out" },
   TimeoutDueToLeaderFail: {
@@ -122,14 +77,8 @@ export const etcdErrors = {
   },
   Unhealthy: { code: code.unavailable, message: "etcdserver: unhealthy cluster" },
   Corrupt: { code: code.dataLoss, message: "etcdserver: corrupt cluster" },
-  NotSupportedForLearner: {
-    code: code.unavailable,
-    message: "etcdserver: rpc not supported for learner",
-  },
-  BadLeaderTransferee: {
-    code: code.failedPrecondition,
-    message: "etcdserver: bad leader transferee",
-  },
+  NotSupportedForLearner: { code: code.unavailable, message: "etcdserver: rpc not supported for learner" },
+  BadLeaderTransferee: { code: code.failedPrecondition, message: "etcdserver: bad leader transferee" },
   ClusterVersionUnavailable: {
     code: code.unavailable,
     message: "etcdserver: cluster version not found during downgrade",
@@ -142,23 +91,11 @@ export const etcdErrors = {
     code: code.invalidArgument,
     message: "etcdserver: invalid downgrade target version",
   },
-  DowngradeInProcess: {
-    code: code.failedPrecondition,
-    message: "etcdserver: cluster has a downgrade job in progress",
-  },
-  NoInflightDowngrade: {
-    code: code.failedPrecondition,
-    message: "etcdserver: no inflight downgrade job",
-  },
+  DowngradeInProcess: { code: code.failedPrecondition, message: "etcdserver: cluster has a downgrade job in progress" },
+  NoInflightDowngrade: { code: code.failedPrecondition, message: "etcdserver: no inflight downgrade job" },
   Canceled: { code: code.cancelled, message: "etcdserver: request canceled" },
-  DeadlineExceeded: {
-    code: code.deadlineExceeded,
-    message: "etcdserver: context deadline exceeded",
-  },
-  InvalidClientAPIVersion: {
-    code: code.invalidArgument,
-    message: "etcdserver: invalid client api version",
-  },
+  DeadlineExceeded: { code: code.deadlineExceeded, message: "etcdserver: context deadline exceeded" },
+  InvalidClientAPIVersion: { code: code.invalidArgument, message: "etcdserver: invalid client api version" },
   InvalidSortOption: { code: code.invalidArgument, message: "etcdserver: invalid sort option" },
   UnknownMethod: { code: code.unknown, message: "etcdserver: unknown method" },
   RequestCancelled: { code: code.unknown, message: "etcdserver: request cancelled" },
@@ -170,10 +107,7 @@ export const etcdErrors = {
     code: code.unknown,
     message: "auth: authentication failed, password was given for no password user",
   },
-  PasswordTooLong: {
-    code: code.unknown,
-    message: "bcrypt: password length exceeds 72 bytes",
-  },
+  PasswordTooLong: { code: code.unknown, message: "bcrypt: password length exceeds 72 bytes" },
   // These two are the appliance's own: see apply/read-budget.ts.
   ResponseTooLarge: {
     code: code.resourceExhausted,
@@ -187,17 +121,11 @@ export const etcdErrors = {
   InvalidAuthMethod: { code: code.unknown, message: "auth: invalid auth signature method" },
   AuthKeyMissing: { code: code.unknown, message: "auth: missing key data" },
   AuthKeyMismatch: { code: code.unknown, message: "auth: public and private keys don't match" },
-  AuthVerifyOnly: {
-    code: code.unknown,
-    message: "auth: token signing attempted with verify-only key",
-  },
+  AuthVerifyOnly: { code: code.unknown, message: "auth: token signing attempted with verify-only key" },
   NotPrimaryLessor: { code: code.unknown, message: "not a primary lessor" },
   WatcherNotExist: { code: code.unknown, message: "mvcc: watcher does not exist" },
   WatcherRangeEmpty: { code: code.unknown, message: "mvcc: watcher range is empty" },
-  WatcherDuplicateId: {
-    code: code.unknown,
-    message: "mvcc: duplicate watch ID provided on the WatchStream",
-  },
+  WatcherDuplicateId: { code: code.unknown, message: "mvcc: duplicate watch ID provided on the WatchStream" },
   ElectionNotLeader: { code: code.unknown, message: "election: not leader" },
   LockSessionExpired: { code: code.unknown, message: "mutex: session is expired" },
   ElectionNoLeader: { code: code.unknown, message: "election: no leader" },

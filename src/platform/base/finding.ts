@@ -27,9 +27,7 @@ export function found(
 const severities: readonly Severity[] = ["problem", "warning", "note", "fine"];
 
 export function worstFirst<T extends Finding>(findings: readonly T[]): T[] {
-  return findings.toSorted(
-    (a, b) => severities.indexOf(a.severity) - severities.indexOf(b.severity),
-  );
+  return findings.toSorted((a, b) => severities.indexOf(a.severity) - severities.indexOf(b.severity));
 }
 
 /** One line, and a second one if there is something to do; no newline at the end. */

@@ -1,7 +1,7 @@
 /**
- * Frees the memory of a large, unused buffer at once. Otherwise it is freed by the next garbage collection, and V8 scans its whole
- * heap for every 64 MB of new buffers: code that reads much more than that would spend half of its time on it. Buffers that share
- * their memory are left alone.
+ * Frees the memory of a large, unused buffer at once. Otherwise it is freed by the next garbage collection, and V8
+ * scans its whole heap for every 64 MB of new buffers: code that reads much more than that would spend half of its time
+ * on it. Buffers that share their memory are left alone.
  */
 export function freeBuffer({ buffer, byteLength }: Buffer): void {
   if (byteLength > 0 && byteLength === buffer.byteLength) freeMemory(buffer);

@@ -62,8 +62,7 @@ function sequenceBytes(bytes: Buffer, at: number): number {
   return sequence.toString("utf8").includes("\ufffd") ? 0 : size;
 }
 
-const escapePattern =
-  /\\(?:([abfnrtv\\'"])|x([\da-fA-F]{2})|([0-7]{3})|u([\da-fA-F]{4})|U([\da-fA-F]{8}))/y;
+const escapePattern = /\\(?:([abfnrtv\\'"])|x([\da-fA-F]{2})|([0-7]{3})|u([\da-fA-F]{4})|U([\da-fA-F]{8}))/y;
 const plainByLetter: Readonly<Record<string, number>> = {
   a: 7,
   b: 8,

@@ -3,7 +3,10 @@ import { test } from "node:test";
 import { hashOfBytes, hashOfId, hashOfKey } from "./key-hash.ts";
 import { fc } from "./testing/fast-check.ts";
 
-/** If two keys collide, so do all pairs with the same difference. That costs little: a map is slow only if many keys share one hash. */
+/**
+ * If two keys collide, so do all pairs with the same difference. That costs little: a map is slow only if many keys
+ * share one hash.
+ */
 const keysPerHashMax = 8;
 
 function assertSpread(hashes: readonly number[]): void {

@@ -1,16 +1,23 @@
-// Hashes of keys that clients choose. Each process has its own factors, so nobody can find keys that collide ("multilinear" hashing: two
-// different keys of up to 1,024 characters collide as rarely as random ones, whatever they are).
+// Hashes of keys that clients choose. Each process has its own factors, so nobody can find keys that collide
+// ("multilinear" hashing: two different keys of up to 1,024 characters collide as rarely as random ones, whatever they
+// are).
 
 const factorsBits = 10;
 const factors = Int32Array.from({ length: 2 ** factorsBits }, () => Math.random() * 2 ** 32);
 const lastFactor = factors.length - 1;
 
-/** Applied every 1,024 characters, where the factors repeat. Otherwise swapping two such blocks would not change the hash. */
+/**
+ * Applied every 1,024 characters, where the factors repeat. Otherwise swapping two such blocks would not change the
+ * hash.
+ */
 function scramble(sum: number): number {
   return Math.imul(sum ^ (sum >>> 15), factors[0]! | 1);
 }
 
-/** Maps use the low bits. Sums of numbered keys are evenly spaced, so with some factors many low-bit values would never occur. */
+/**
+ * Maps use the low bits. Sums of numbered keys are evenly spaced, so with some factors many low-bit values would never
+ * occur.
+ */
 function mixed(sum: number): number {
   const once = Math.imul(sum ^ (sum >>> 16), 0x85ebca6b);
   const twice = Math.imul(once ^ (once >>> 13), 0xc2b2ae35);

@@ -1,5 +1,6 @@
-// The interfaces to the outside world for the server and everything below it. Each port has a real implementation in host/ and a
-// simulated one for tests; the composition root passes them in. Nothing below the server uses clocks or randomness otherwise.
+// The interfaces to the outside world for the server and everything below it. Each port has a real implementation in
+// host/ and a simulated one for tests; the composition root passes them in. Nothing below the server uses clocks or
+// randomness otherwise.
 
 /** Milliseconds on a clock that never goes back; only differences are meaningful. */
 export type MonotonicMs = number;
@@ -47,13 +48,18 @@ export interface Logger {
   error(msg: string, fields?: LogFields): void;
 }
 
-/** An open file. Positions and lengths are bytes. All methods reject with the system error (`code` ENOSPC, EIO, ...). */
+/**
+ * An open file. Positions and lengths are bytes. All methods reject with the system error (`code` ENOSPC, EIO, ...).
+ */
 export interface DiskFile {
   /** Writes all of `bytes` at `position`; durable only after `sync`. */
   write(bytes: Buffer, position: number): Promise<void>;
   /** Writes all of `bytes` at `position` and resolves once they are durable (data and size). One system call. */
   writeDurable(bytes: Buffer, position: number): Promise<void>;
-  /** Fills `into` from `position`; resolves with the number of bytes read, fewer than requested only at the end of the file. */
+  /**
+   * Fills `into` from `position`; resolves with the number of bytes read, fewer than requested only at the end of the
+   * file.
+   */
   read(into: Buffer, position: number): Promise<number>;
   sync(): Promise<void>;
   truncate(length: number): Promise<void>;
@@ -71,9 +77,9 @@ export type OpenMode = "create" | "existing" | "bulk";
 /** A file system. Creating, renaming or removing is durable only after `syncDirectory` of the parent. */
 export interface Disk {
   /**
-   * Opens for reading and writing. "create" creates the file and fails if it exists; "existing" fails if it does not. "bulk" is
-   * "create" for a file that is written once, in consecutive blocks, and not read soon: if the system supports it, the data is not
-   * cached in memory. Use blocks of `pageAlignedBlocks` for that.
+   * Opens for reading and writing. "create" creates the file and fails if it exists; "existing" fails if it does not.
+   * "bulk" is "create" for a file that is written once, in consecutive blocks, and not read soon: if the system
+   * supports it, the data is not cached in memory. Use blocks of `pageAlignedBlocks` for that.
    */
   open(path: string, mode: OpenMode): Promise<DiskFile>;
   readFile(path: string): Promise<Buffer>;

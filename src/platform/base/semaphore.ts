@@ -17,8 +17,9 @@ const cancelled = etcdError("Canceled");
 /**
  * Runs a few costly jobs at a time. The others wait in order, and are dropped when their callers give up.
  *
- * When callers give up, the queue is longer than their patience. The oldest job is then about to time out as well, so strict order would
- * serve nobody. Every second place then goes to the newest job. The others go to the oldest, so a patient caller still gets its turn.
+ * When callers give up, the queue is longer than their patience. The oldest job is then about to time out as well, so
+ * strict order would serve nobody. Every second place then goes to the newest job. The others go to the oldest, so a
+ * patient caller still gets its turn.
  */
 export class Semaphore {
   readonly #jobsMax: number;

@@ -3,8 +3,8 @@ const singleMapEntriesMax = 2_048;
 /** Number of shards above that size: a million entries give about a thousand per shard. */
 const shards = 1_024;
 /**
- * Maps the low bits of a hash to a shard. The last shards get twice as many entries as the first, so that they do not all grow at once.
- * Otherwise a thousand consecutive inserts would copy everything.
+ * Maps the low bits of a hash to a shard. The last shards get twice as many entries as the first, so that they do not
+ * all grow at once. Otherwise a thousand consecutive inserts would copy everything.
  */
 const shardOfHash = Uint16Array.from({ length: 4 * shards }, (_, end) =>
   Math.floor(shards * Math.log2(1 + end / (4 * shards))),
@@ -21,11 +21,11 @@ interface Entry<Key, Value> {
 type Shard<Key, Value> = Map<number, Entry<Key, Value>>;
 
 /**
- * A map for millions of entries. A single `Map` of that size copies itself whenever it grows or shrinks, which takes up to a tenth of a
- * second; here, only one of many small ones does.
+ * A map for millions of entries. A single `Map` of that size copies itself whenever it grows or shrinks, which takes up
+ * to a tenth of a second; here, only one of many small ones does.
  *
- * V8 keeps strings that are keys of a `Map` in one table of the whole process, which causes similar pauses. So the keys of those
- * small maps are numbers.
+ * V8 keeps strings that are keys of a `Map` in one table of the whole process, which causes similar pauses. So the keys
+ * of those small maps are numbers.
  */
 export class ShardedMap<Key, Value> {
   #shards: (Shard<Key, Value> | undefined)[] = [undefined];
@@ -41,7 +41,9 @@ export class ShardedMap<Key, Value> {
     this.#isSame = isSame;
   }
 
-  /** Copy-on-write: a shard is copied when either map changes it, so a million entries take no longer than a thousand. */
+  /**
+   * Copy-on-write: a shard is copied when either map changes it, so a million entries take no longer than a thousand.
+   */
   copy(): ShardedMap<Key, Value> {
     const copy = new ShardedMap<Key, Value>(this.#hash, this.#isSame);
     copy.#shards = [...this.#shards];

@@ -11,14 +11,16 @@ test("a URL is shown without its user and password", () => {
     '"u:secret@host:1" [u:secret@host:1]': '"***@host:1" [***@host:1]',
     'cannot reach "http://u:secret@host": no': 'cannot reach "http://***@host": no',
   };
-  for (const [text, wanted] of Object.entries(shown))
-    assert.equal(withoutCredentials(text), wanted);
+  for (const [text, wanted] of Object.entries(shown)) assert.equal(withoutCredentials(text), wanted);
 });
 
 test("a text without credentials stays as it is", () => {
   const texts = [
-    ...["http://host:2379/a@b", "http://host/a@b", "http://a:2379,http://b:2379/c@d"],
-    ...["user@host", '"http://a:1","b@c"'],
+    "http://host:2379/a@b",
+    "http://host/a@b",
+    "http://a:2379,http://b:2379/c@d",
+    "user@host",
+    '"http://a:1","b@c"',
   ];
   for (const text of texts) assert.equal(withoutCredentials(text), text);
 });

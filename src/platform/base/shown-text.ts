@@ -3,15 +3,13 @@
 const mask = "***";
 
 /**
- * The user and password of a URL: up to the "@" before its first slash, or up to the last one if the password has characters that should have
- * been escaped. `http://host:2379/a@b` has neither.
+ * The user and password of a URL: up to the "@" before its first slash, or up to the last one if the password has
+ * characters that should have been escaped. `http://host:2379/a@b` has neither.
  */
-const credentialsInUrl =
-  /:\/\/(?:[^\s"/?#]*|[^\s"/?#:]*:(?!\d+(?:[/?#,]|$))(?:(?!:\/\/)[^\s"])*)@/g;
+const credentialsInUrl = /:\/\/(?:[^\s"/?#]*|[^\s"/?#:]*:(?!\d+(?:[/?#,]|$))(?:(?!:\/\/)[^\s"])*)@/g;
 
 /** Credentials in an endpoint without a scheme. The match is bounded, as clients control the logged text. */
-const credentialsOfHost =
-  /(?<![^\s"[(=,])[^\s"/:@[(=,]{1,64}:[^\s"/@,]{1,256}@(?=[\w.-]{1,256}:\d)/g;
+const credentialsOfHost = /(?<![^\s"[(=,])[^\s"/:@[(=,]{1,64}:[^\s"/@,]{1,256}@(?=[\w.-]{1,256}:\d)/g;
 
 /** The text without the credentials in its URLs: `https://***@host:2379`. */
 export function withoutCredentials(text: string): string {
@@ -20,7 +18,8 @@ export function withoutCredentials(text: string): string {
 }
 
 /**
- * Flags that carry secrets in any of the programs: `--password`, `--discovery-password`, and `--user`, whose value may be `name:password`.
+ * Flags that carry secrets in any of the programs: `--password`, `--discovery-password`, and `--user`, whose value may
+ * be `name:password`.
  */
 const secretFlag = /(?:^|-)(?:user|(?<!^no-)password)$/;
 

@@ -1,6 +1,8 @@
 import manifest from "../../../package.json" with { type: "json" };
 
-/** The release of etcd whose behaviour is provided, and the version reported to clients, members and users of the tools. */
+/**
+ * The release of etcd whose behaviour is provided, and the version reported to clients, members and users of the tools.
+ */
 export const etcdVersion = "3.7.4";
 
 /** Version of the appliance, and of its packages. */

@@ -12,9 +12,7 @@ test("a power cut at any moment leaves the old file or the new one, complete", a
     await disk.syncDirectory("/");
     await writeFile(disk, path, Buffer.from("before"));
     const from = disk.operations;
-    disk.configure({
-      onOperation: ({ number }) => (number === from + cut ? "power-cut" : undefined),
-    });
+    disk.configure({ onOperation: ({ number }) => (number === from + cut ? "power-cut" : undefined) });
     const isDone = await writeFile(disk, path, Buffer.from("after")).then(
       () => true,
       () => false,

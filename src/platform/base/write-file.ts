@@ -4,8 +4,8 @@ import type { Disk } from "./ports.ts";
 const unfinishedSuffix = ".tmp";
 
 /**
- * Writes a file, replacing any earlier one. Durable when it resolves; a crash leaves the new file or the earlier state, and
- * perhaps `<path>.tmp`.
+ * Writes a file, replacing any earlier one. Durable when it resolves; a crash leaves the new file or the earlier state,
+ * and perhaps `<path>.tmp`.
  */
 export async function writeFile(disk: Disk, path: string, bytes: Buffer): Promise<void> {
   const unfinished = path + unfinishedSuffix;

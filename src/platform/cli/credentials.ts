@@ -13,22 +13,16 @@ interface Credentials {
 }
 
 /**
- * Parses `name:password`, or `name` with the password given separately or asked for. Undefined without a name, or with an empty
- * password: upstream clients do not authenticate with one either (etcd: client/v3/client.go).
+ * Parses `name:password`, or `name` with the password given separately or asked for. Undefined without a name, or with
+ * an empty password: upstream clients do not authenticate with one either (etcd: client/v3/client.go).
  */
-export async function readCredentials(
-  world: CliWorld,
-  flags: CredentialFlags,
-): Promise<Credentials | undefined> {
+export async function readCredentials(world: CliWorld, flags: CredentialFlags): Promise<Credentials | undefined> {
   if (flags.user === "") return undefined;
   const read = await credentialsOf(world, flags);
   return read.password === "" ? undefined : read;
 }
 
-async function credentialsOf(
-  world: CliWorld,
-  { user, password, prompt }: CredentialFlags,
-): Promise<Credentials> {
+async function credentialsOf(world: CliWorld, { user, password, prompt }: CredentialFlags): Promise<Credentials> {
   if (password !== "") return { user, password };
   const colon = user.indexOf(":");
   if (colon !== -1) return { user: user.slice(0, colon), password: user.slice(colon + 1) };

@@ -33,8 +33,7 @@ function quotedField(line: string, start: number): { text: string; end: number }
   let at = start + 1;
   for (;;) {
     const quote = line.indexOf('"', at);
-    if (quote === -1)
-      throw new Error(csvFault(line.length, 'extraneous or missing " in quoted-field'));
+    if (quote === -1) throw new Error(csvFault(line.length, 'extraneous or missing " in quoted-field'));
     text += line.slice(at, quote);
     const next = line[quote + 1];
     if (next === undefined || next === ",") return { text, end: quote + 1 };

@@ -13,8 +13,9 @@ interface EnvironmentOptions {
 }
 
 /**
- * Sets flags from variables: `--dial-timeout` from `ETCDCTL_DIAL_TIMEOUT`. A variable together with its flag ends the program; an
- * unknown variable or a bad value causes a warning (etcd: pkg/flags/flag.go, which ignores bad values silently).
+ * Sets flags from variables: `--dial-timeout` from `ETCDCTL_DIAL_TIMEOUT`. A variable together with its flag ends the
+ * program; an unknown variable or a bad value causes a warning (etcd: pkg/flags/flag.go, which ignores bad values
+ * silently).
  */
 export function readEnvironment(
   world: CliWorld,
@@ -39,12 +40,7 @@ export function readEnvironment(
       values.set(name, text);
     } catch (error) {
       const reason = (error as Error).message;
-      logLine(
-        world,
-        "warn",
-        `invalid value of environment variable is ignored: ${reason}`,
-        variable,
-      );
+      logLine(world, "warn", `invalid value of environment variable is ignored: ${reason}`, variable);
     }
   }
   for (const [variable, text] of Object.entries(world.env)) {

@@ -25,10 +25,7 @@ export class FlagValues {
     const value = parseFlagValue(flag.kind, text);
     const earlier = this.#given.get(name);
     const isMore = flag.kind === "strings" && earlier !== undefined;
-    this.#given.set(
-      name,
-      isMore ? [...(earlier as readonly string[]), ...(value as readonly string[])] : value,
-    );
+    this.#given.set(name, isMore ? [...(earlier as readonly string[]), ...(value as readonly string[])] : value);
   }
 
   isGiven(name: string): boolean {

@@ -10,12 +10,7 @@ class GoNumberError extends Error {
   }
 }
 
-const digitsByBase: Readonly<Record<number, RegExp>> = {
-  2: /^[01]+$/,
-  8: /^[0-7]+$/,
-  10: /^\d+$/,
-  16: /^[\da-f]+$/i,
-};
+const digitsByBase: Readonly<Record<number, RegExp>> = { 2: /^[01]+$/, 8: /^[0-7]+$/, 10: /^\d+$/, 16: /^[\da-f]+$/i };
 const bigintPrefix: Readonly<Record<number, string>> = { 2: "0b", 8: "0o", 10: "", 16: "0x" };
 
 /** Base 0 detects the base by the prefix, and allows underscores between digits. */
@@ -26,8 +21,7 @@ function parseDigits(text: string, base: number): bigint | undefined {
     base = prefix === undefined ? 10 : { b: 2, o: 8, x: 16 }[prefix]!;
     if (prefix !== undefined) digits = text.slice(2);
     else if (/^0\d/.test(text)) base = 8;
-    if (/(^|_)_|_$/.test(prefix === undefined ? digits : digits.replace(/^_/, "")))
-      return undefined;
+    if (/(^|_)_|_$/.test(prefix === undefined ? digits : digits.replace(/^_/, ""))) return undefined;
     digits = digits.replaceAll("_", "");
   }
   if (!digitsByBase[base]!.test(digits)) return undefined;

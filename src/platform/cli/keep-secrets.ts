@@ -3,7 +3,8 @@ import { shownArguments } from "../base/index.ts";
 
 /**
  * Hides passwords, tokens and keys from other processes. Call it first.
- * @returns the arguments after the program's name, as given; `process.argv` and `ps` have them without secrets from now on
+ * @returns the arguments after the program's name, as given; `process.argv` and `ps` have them without secrets from now
+ * on
  */
 export function keepSecrets(): readonly string[] {
   leaveMemoryOutOfCoreFiles();
@@ -17,8 +18,8 @@ export function keepSecrets(): readonly string[] {
 }
 
 /**
- * A core size limit of 0 is not enough: programs that the kernel pipes core files to may ignore it. The file is absent without /proc, and
- * not writable in some sandboxes.
+ * A core size limit of 0 is not enough: programs that the kernel pipes core files to may ignore it. The file is absent
+ * without /proc, and not writable in some sandboxes.
  */
 function leaveMemoryOutOfCoreFiles(): void {
   try {

@@ -13,7 +13,10 @@ export class LineReader {
     this.#chunks = stream[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
   }
 
-  /** The next line without its end. Text after the last "\n" is not a line. @throws {CliError} for a line that is too long */
+  /**
+   * The next line without its end. Text after the last "\n" is not a line.
+   * @throws {CliError} for a line that is too long
+   */
   async next(): Promise<string | undefined> {
     for (let searchedFrom = 0; ; ) {
       const end = this.#pending.indexOf(newline, searchedFrom);

@@ -60,18 +60,12 @@ const refusals: readonly [args: string[], message: string][] = [
   [["--=a"], "bad flag syntax: --=a"],
   [["--limit"], "flag needs an argument: --limit"],
   [["-w"], "flag needs an argument: 'w' in -w"],
-  [
-    ["--limit=x"],
-    'invalid argument "x" for "--limit" flag: strconv.ParseInt: parsing "x": invalid syntax',
-  ],
+  [["--limit=x"], 'invalid argument "x" for "--limit" flag: strconv.ParseInt: parsing "x": invalid syntax'],
   [
     ["-i=maybe"],
     'invalid argument "maybe" for "-i, --interactive" flag: strconv.ParseBool: parsing "maybe": invalid syntax',
   ],
-  [
-    ["--dial-timeout=5"],
-    'invalid argument "5" for "--dial-timeout" flag: time: missing unit in duration "5"',
-  ],
+  [["--dial-timeout=5"], 'invalid argument "5" for "--dial-timeout" flag: time: missing unit in duration "5"'],
   [
     ['--endpoints=a"b'],
     'invalid argument "a\\"b" for "--endpoints" flag: parse error on line 1, column 2: bare " in non-quoted-field',

@@ -64,8 +64,6 @@ function setFlag(flag: Flag, text: string, values: FlagValues): void {
   } catch (error) {
     const name = flag.short === undefined ? `--${flag.name}` : `-${flag.short}, --${flag.name}`;
     const reason = (error as Error).message;
-    throw new Error(`invalid argument ${goQuoteText(text)} for "${name}" flag: ${reason}`, {
-      cause: error,
-    });
+    throw new Error(`invalid argument ${goQuoteText(text)} for "${name}" flag: ${reason}`, { cause: error });
   }
 }

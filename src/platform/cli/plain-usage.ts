@@ -23,9 +23,7 @@ export function plainUsageText(path: readonly Command[]): string {
     ...(below.length === 0 ? [] : [["Available Commands:", ...below.map(commandLine)]]),
     ["Flags:", ...flagLines(own)],
     ...(inherited.length === 0 ? [] : [["Global Flags:", ...flagLines(inherited)]]),
-    ...(below.length === 0
-      ? []
-      : [[`Use "${name} [command] --help" for more information about a command.`]]),
+    ...(below.length === 0 ? [] : [[`Use "${name} [command] --help" for more information about a command.`]]),
   ];
   return `${sections.map((lines) => lines.join("\n")).join("\n\n")}\n`;
 }
@@ -43,9 +41,7 @@ function commandLine({ name, short }: Command): string {
 }
 
 function flagLines(flags: readonly Flag[]): string[] {
-  const shown = flags
-    .filter(({ hidden }) => !hidden)
-    .toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  const shown = flags.filter(({ hidden }) => !hidden).toSorted((a, b) => (a.name < b.name ? -1 : 1));
   const names = shown.map(nameOf);
   const columns = Math.max(...names.map(({ length }) => length));
   return shown.map((flag, n) => `${names[n]!.padEnd(columns)}   ${flag.help}${defaultOf(flag)}`);

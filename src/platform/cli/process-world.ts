@@ -112,7 +112,10 @@ function processInput(): CliInput {
   };
 }
 
-/** Reads keys until Enter, without showing them. Node's terminals do not keep the process alive, so a listener must do it. */
+/**
+ * Reads keys until Enter, without showing them. Node's terminals do not keep the process alive, so a listener must do
+ * it.
+ */
 async function secretFromTerminal(prompt: string): Promise<string> {
   const { stdin } = process;
   const secret = new TypedSecret();

@@ -20,9 +20,7 @@ function endless() {
 }
 
 test("lines are returned one after the other, however they are split", async () => {
-  const lines = new LineReader(
-    Readable.from(["a\nb", "", "c\n\nd\nre", "st"].map((s) => Buffer.from(s))),
-  );
+  const lines = new LineReader(Readable.from(["a\nb", "", "c\n\nd\nre", "st"].map((s) => Buffer.from(s))));
   const found: (string | undefined)[] = [];
   for (let n = 0; n < 5; n += 1) found.push(await lines.next());
   assert.deepEqual(found, ["a", "bc", "", "d", undefined]);
@@ -30,11 +28,7 @@ test("lines are returned one after the other, however they are split", async () 
 
 test("an endless line is refused, and reading stops", async () => {
   const { stream, read } = endless();
-  const refused = {
-    name: "CliError",
-    exitCode: 3,
-    message: /a line of standard input has more than/,
-  };
+  const refused = { name: "CliError", exitCode: 3, message: /a line of standard input has more than/ };
   await assert.rejects(new LineReader(stream).next(), refused);
   assert.ok(read() < 2 * inputBytesMax, `${read()} bytes were read`);
 });
@@ -42,11 +36,7 @@ test("an endless line is refused, and reading stops", async () => {
 test("input is read to its end, unless it is larger than any request may be", async () => {
   assert.equal((await readAll(Readable.from([chunk, chunk]))).length, 2 * chunk.length);
   const { stream, read } = endless();
-  const refused = {
-    name: "CliError",
-    exitCode: 3,
-    message: /^standard input has more than 16777216 bytes$/,
-  };
+  const refused = { name: "CliError", exitCode: 3, message: /^standard input has more than 16777216 bytes$/ };
   await assert.rejects(readAll(stream), refused);
   assert.ok(read() < 2 * inputBytesMax, `${read()} bytes were read`);
 });

@@ -7,11 +7,7 @@ import { type Operands, parseFlags } from "./parse-flags.ts";
 import type { CliWorld } from "./world.ts";
 
 /** Runs a command line, without the program's name, and returns the exit code. */
-export async function runProgram(
-  program: Program,
-  argv: readonly string[],
-  world: CliWorld,
-): Promise<number> {
+export async function runProgram(program: Program, argv: readonly string[], world: CliWorld): Promise<number> {
   try {
     await runCommandLine(program, argv, world);
     return exitCodes.success;
@@ -31,11 +27,7 @@ export function parseCommandLine(root: Command, argv: readonly string[]) {
   return { path, ...parseFlags(args, flags), flags };
 }
 
-async function runCommandLine(
-  program: Program,
-  argv: readonly string[],
-  world: CliWorld,
-): Promise<void> {
+async function runCommandLine(program: Program, argv: readonly string[], world: CliWorld): Promise<void> {
   const { path, args } = find(program, argv, world);
   const { own, inherited } = flagsOf(path);
   const flags = new FlagValues([...own, ...inherited]);
@@ -46,9 +38,7 @@ async function runCommandLine(
     await printUsage(program, path, world);
     return;
   }
-  const missing = own.filter(
-    ({ name, required }) => required && (!flags.isGiven(name) || flags.shown(name) === ""),
-  );
+  const missing = own.filter(({ name, required }) => required && (!flags.isGiven(name) || flags.shown(name) === ""));
   if (missing.length > 0) throw await misused(missingText(missing), place);
   const run = await command.load();
   await run({ world, program, path, ...operands, flags });
@@ -72,11 +62,7 @@ interface Place {
   readonly world: CliWorld;
 }
 
-async function readFlags(
-  args: readonly string[],
-  flags: FlagValues,
-  place: Place,
-): Promise<Operands> {
+async function readFlags(args: readonly string[], flags: FlagValues, place: Place): Promise<Operands> {
   try {
     return parseFlags(args, flags);
   } catch (error) {
@@ -114,11 +100,7 @@ export async function printHelp(program: Program, words: readonly string[], worl
   }
 }
 
-async function printUsage(
-  program: Program,
-  path: readonly Command[],
-  world: CliWorld,
-): Promise<void> {
+async function printUsage(program: Program, path: readonly Command[], world: CliWorld): Promise<void> {
   if (program.help === "plain") {
     const { plainHelpText } = await import("./plain-usage.ts");
     world.stdout.write(plainHelpText(path));

@@ -18,10 +18,7 @@ test("a program ends with its own exit code", () => {
 });
 
 test("a program that runs out of work before it is done has failed", () => {
-  for (const program of [
-    "new Promise(() => {})",
-    "new Promise((resolve) => setTimeout(resolve, 9, 0).unref())",
-  ]) {
+  for (const program of ["new Promise(() => {})", "new Promise((resolve) => setTimeout(resolve, 9, 0).unref())"]) {
     const { status, stderr } = run(program);
     assert.equal(status, 1);
     assert.match(stderr, /^Error: the command ended before its work was done/);

@@ -57,11 +57,7 @@ PowerShell:
 }
 
 export function versionCommand(program: string): Command {
-  return {
-    name: "version",
-    short: `Prints the version of ${program}`,
-    load: async () => printVersion,
-  };
+  return { name: "version", short: `Prints the version of ${program}`, load: async () => printVersion };
 }
 
 async function printVersion({ world, program }: CliInvocation): Promise<void> {

@@ -1,5 +1,5 @@
-// Aligns columns with tabs like Go's text/tabwriter with tabs of 8 and padding of 1: cells that end with a tab and are below one
-// another in adjacent lines form a column, which is as wide as its widest cell.
+// Aligns columns with tabs like Go's text/tabwriter with tabs of 8 and padding of 1: cells that end with a tab and are
+// below one another in adjacent lines form a column, which is as wide as its widest cell.
 
 const tabWidth = 8;
 

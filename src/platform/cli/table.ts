@@ -4,10 +4,7 @@
 const cellColumnsMax = 30;
 
 /** A box of ASCII lines with right-aligned cells. */
-export function asciiTable(
-  header: readonly string[],
-  rows: readonly (readonly string[])[],
-): string {
+export function asciiTable(header: readonly string[], rows: readonly (readonly string[])[]): string {
   const titles = header.map(title);
   const cells = rows.map((row) => row.map(wrap));
   const widths = titles.map((text, column) =>
@@ -68,7 +65,10 @@ function wrap(text: string): string[] {
   return lines;
 }
 
-/** Columns that a text takes on a terminal: two for wide East Asian characters, none for combining marks (as in go-runewidth). */
+/**
+ * Columns that a text takes on a terminal: two for wide East Asian characters, none for combining marks (as in
+ * go-runewidth).
+ */
 function displayWidth(text: string): number {
   let width = 0;
   for (const character of text) width += widthOf(character);

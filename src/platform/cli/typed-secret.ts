@@ -3,7 +3,10 @@ const interruptKey = "\u0003";
 const endKeys = ["\r", "\n", "\u0004"];
 const eraseKeys = ["\u007f", "\b"];
 
-/** Text typed at a terminal without echo, up to Enter. A chunk may contain several keys, for example pasted text, or half a character. */
+/**
+ * Text typed at a terminal without echo, up to Enter. A chunk may contain several keys, for example pasted text, or
+ * half a character.
+ */
 export class TypedSecret {
   readonly #decoder = new TextDecoder("utf-8", { ignoreBOM: true });
   readonly #characters: string[] = [];

@@ -9,8 +9,8 @@ export interface CliWorld {
   /** Wall clock. */
   date(): Date;
   /**
-   * Resolves when a signal asks the program to end, with the signal's name. After the first call, signals no longer end the process by
-   * themselves.
+   * Resolves when a signal asks the program to end, with the signal's name. After the first call, signals no longer end
+   * the process by themselves.
    */
   interrupted(): Promise<NodeJS.Signals>;
 }

@@ -10,18 +10,14 @@ const noFile = async (): Promise<never> => {
   throw new Error("ENOENT: no such file");
 };
 
-const check = (argv: string[], env: Record<string, string> = {}) =>
-  checkSettings({ argv, env, readFile: noFile });
+const check = (argv: string[], env: Record<string, string> = {}) => checkSettings({ argv, env, readFile: noFile });
 
 const namesOf = (mistakes: readonly { setting: string; exitCode: number }[]) =>
   mistakes.map(({ setting, exitCode }) => `${setting} ${exitCode}`);
 
 test("--check-config requests a check, in some format, and can be switched off", async () => {
   assert.deepEqual(await resolveIn({ argv: ["--check-config"] }), { kind: "check", form: "text" });
-  assert.deepEqual(await resolveIn({ argv: ["--check-config=json", "--name=a"] }), {
-    kind: "check",
-    form: "json",
-  });
+  assert.deepEqual(await resolveIn({ argv: ["--check-config=json", "--name=a"] }), { kind: "check", form: "json" });
   assert.equal((await resolveIn({ argv: ["--check-config=false"] })).kind, "run");
   await assert.rejects(resolveIn({ argv: ["--check-config=xml"] }), /allowed: one of true, text/);
 });
@@ -30,17 +26,14 @@ test("every invalid value is found, wherever it was given", async () => {
   const { mistakes, resolution } = await check(["--heartbeat-interval=fast", "--pre-vote=maybe"], {
     ETCD_QUOTA_BACKEND_BYTES: "8GB",
   });
-  assert.deepEqual(namesOf(mistakes), [
-    "quota-backend-bytes 1",
-    "heartbeat-interval 2",
-    "pre-vote 2",
-  ]);
+  assert.deepEqual(namesOf(mistakes), ["quota-backend-bytes 1", "heartbeat-interval 2", "pre-vote 2"]);
   assert.equal(resolution, undefined);
 });
 
 test("every contradiction between settings is found", async () => {
   const { mistakes, resolution } = await check([
-    ...["--listen-client-urls=http://example.com:2379", "--heartbeat-interval=500"],
+    "--listen-client-urls=http://example.com:2379",
+    "--heartbeat-interval=500",
     "--initial-cluster=a=http://127.0.0.1:2380,b=http://127.0.0.1:2380",
   ]);
   assert.deepEqual(namesOf(mistakes), [
@@ -60,10 +53,7 @@ test("unreadable input is a single mistake", async () => {
 test("the service reads its unit's files: the later one counts, and they may contain flags", async () => {
   const { environment, argv } = readServiceSettings([
     { path: "/etc/etcd/etcd.conf", text: "ETCD_NAME=one\nETCD_MAX_WALS=x\n" },
-    {
-      path: "/etc/default/etcd",
-      text: `ETCD_NAME=two\nDAEMON_ARGS="--log-level debug --data-dir '/srv/two words'"\n`,
-    },
+    { path: "/etc/default/etcd", text: `ETCD_NAME=two\nDAEMON_ARGS="--log-level debug --data-dir '/srv/two words'"\n` },
   ]);
   assert.deepEqual(argv, ["--log-level", "debug", "--data-dir", "/srv/two words"]);
   const input = { argv, env: {}, readFile: noFile };
@@ -77,10 +67,7 @@ test("the service reads its unit's files: the later one counts, and they may con
 test("the unit's data directory counts unless a file names another", async () => {
   const dataDirOf = async (text: string) => {
     const { environment, argv } = readServiceSettings([{ path: "/etc/etcd/etcd.conf", text }]);
-    const { resolution, warnings } = await checkSettings(
-      { argv, env: {}, readFile: noFile },
-      environment,
-    );
+    const { resolution, warnings } = await checkSettings({ argv, env: {}, readFile: noFile }, environment);
     assert.deepEqual(warnings, []);
     return resolution?.settings.dataDir;
   };

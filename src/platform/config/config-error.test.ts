@@ -33,14 +33,7 @@ test("the message stays one line, whatever was given", () => {
 test("a very long value is cut in the message and kept in the error", () => {
   const given = "x".repeat(100_000);
   const source = { kind: "argument" } as const;
-  const error = new ConfigError({
-    setting: "name",
-    given,
-    source,
-    reason: "no",
-    allowed: "",
-    exitCode: 2,
-  });
+  const error = new ConfigError({ setting: "name", given, source, reason: "no", allowed: "", exitCode: 2 });
   assert.ok(error.message.length < 400);
   assert.equal(error.given.length, 100_000);
 });

@@ -23,7 +23,9 @@ export interface ConfigErrorFacts {
   readonly hint?: string | undefined;
 }
 
-/** Stops the start. Its message is one line that names the setting, its value, where that came from and what is allowed. */
+/**
+ * Stops the start. Its message is one line that names the setting, its value, where that came from and what is allowed.
+ */
 export class ConfigError extends Error {
   override readonly name = "ConfigError";
   readonly setting: string;
@@ -35,11 +37,7 @@ export class ConfigError extends Error {
   readonly hint: string | undefined;
 
   constructor(given: ConfigErrorFacts) {
-    const facts = {
-      ...given,
-      given: withoutCredentials(given.given),
-      reason: withoutCredentials(given.reason),
-    };
+    const facts = { ...given, given: withoutCredentials(given.given), reason: withoutCredentials(given.reason) };
     const hint = facts.hint ?? leftoverIn(facts.given);
     super(messageOf({ ...facts, hint }));
     this.hint = hint;
@@ -66,8 +64,5 @@ export function quote(value: string): string {
 
 /** Escapes control characters and line separators, so that text from outside cannot forge a second log line. */
 function oneLine(text: string): string {
-  return text.replace(
-    /[\p{Cc}\u2028\u2029]/gu,
-    (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
+  return text.replace(/[\p{Cc}\u2028\u2029]/gu, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }

@@ -5,11 +5,7 @@ import type { Merged } from "./merge.ts";
 import type { ConfigWarning } from "./readers/reading.ts";
 import type { Provenance, Settings } from "./settings.ts";
 import type { SettingName, SettingValues } from "./table/settings-table.ts";
-import {
-  type AutoCompactionRetention,
-  parseRetention,
-  retentionAllowed,
-} from "./values/auto-compaction.ts";
+import { type AutoCompactionRetention, parseRetention, retentionAllowed } from "./values/auto-compaction.ts";
 import { type EtcdUrl, parseEtcdUrl } from "./values/etcd-url.ts";
 import { ValueError } from "./values/kind.ts";
 
@@ -33,15 +29,10 @@ export interface DeriveOptions {
 export function derive(merged: Merged, options: DeriveOptions): Derived {
   const { values, provenance } = merged;
   const isSet = (name: SettingName) => provenance[name].source.kind !== "default";
-  const advertise = (
-    name: "initialAdvertisePeerUrls" | "advertiseClientUrls",
-    listen: EtcdUrl[],
-  ) => (isSet(name) ? values[name] : advertisedByDefault(values[name], { listen, ...options }));
-  const initialAdvertisePeerUrls = advertise("initialAdvertisePeerUrls", [
-    ...values.listenPeerUrls,
-  ]);
-  const found =
-    values.discovery !== "" || values.discoverySrv !== "" || values.discoveryEndpoints.length > 0;
+  const advertise = (name: "initialAdvertisePeerUrls" | "advertiseClientUrls", listen: EtcdUrl[]) =>
+    isSet(name) ? values[name] : advertisedByDefault(values[name], { listen, ...options });
+  const initialAdvertisePeerUrls = advertise("initialAdvertisePeerUrls", [...values.listenPeerUrls]);
+  const found = values.discovery !== "" || values.discoverySrv !== "" || values.discoveryEndpoints.length > 0;
   const ownEntry = { name: values.name, peerUrls: initialAdvertisePeerUrls };
   const settings: Settings = {
     ...values,
@@ -49,8 +40,7 @@ export function derive(merged: Merged, options: DeriveOptions): Derived {
     initialAdvertisePeerUrls,
     advertiseClientUrls: advertise("advertiseClientUrls", [...values.listenClientUrls]),
     initialCluster: isSet("initialCluster") ? values.initialCluster : found ? [] : [ownEntry],
-    quotaBackendBytes:
-      values.quotaBackendBytes < 0 ? Number.MAX_SAFE_INTEGER : values.quotaBackendBytes,
+    quotaBackendBytes: values.quotaBackendBytes < 0 ? Number.MAX_SAFE_INTEGER : values.quotaBackendBytes,
     autoCompactionRetention: retentionOf(values, provenance),
     raftReadTimeoutMs: Math.max(values.raftReadTimeoutMs, raftTimeoutMsMin),
     raftWriteTimeoutMs: Math.max(values.raftWriteTimeoutMs, raftTimeoutMsMin),
@@ -61,8 +51,8 @@ export function derive(merged: Merged, options: DeriveOptions): Derived {
 }
 
 /**
- * For a listener on all addresses, etcd advertises the default route's address. Otherwise it keeps localhost, whatever the listener's own
- * address.
+ * For a listener on all addresses, etcd advertises the default route's address. Otherwise it keeps localhost, whatever
+ * the listener's own address.
  */
 function advertisedByDefault(
   fallback: readonly EtcdUrl[],
@@ -98,13 +88,9 @@ function isBcryptCost(cost: number): boolean {
   return cost >= bcryptCostMin && cost <= bcryptCostMax;
 }
 
-function warningsAbout(
-  values: SettingValues,
-  isSet: (name: SettingName) => boolean,
-): ConfigWarning[] {
+function warningsAbout(values: SettingValues, isSet: (name: SettingName) => boolean): ConfigWarning[] {
   const warnings: ConfigWarning[] = [];
-  const warn = (message: string, fields: ConfigWarning["fields"]) =>
-    warnings.push({ message, fields });
+  const warn = (message: string, fields: ConfigWarning["fields"]) => warnings.push({ message, fields });
   if (!isBcryptCost(values.bcryptCost)) {
     warn("bcrypt-cost is outside 4 to 31", { given: values.bcryptCost, used: bcryptCostDefault });
   }

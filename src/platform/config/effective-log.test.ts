@@ -27,9 +27,6 @@ test("every setting is listed once, with its source unless it has the default", 
 });
 
 test("the variables that determined a setting are known, for etcd's line about them", async () => {
-  const { provenance } = await runIn({
-    argv: ["--name=m1"],
-    env: { ETCD_MAX_TXN_OPS: "64", ETCD_NAME: "m2" },
-  });
+  const { provenance } = await runIn({ argv: ["--name=m1"], env: { ETCD_MAX_TXN_OPS: "64", ETCD_NAME: "m2" } });
   assert.deepEqual(usedVariables(provenance), [{ name: "ETCD_MAX_TXN_OPS", value: "64" }]);
 });

@@ -9,8 +9,8 @@ import { rowOf, type SettingName, settingNames } from "./table/settings-table.ts
 export const effectiveSettingsMessage = "effective settings";
 
 /**
- * Fields of that line: `given` has the effective value and source of each setting that was given, `default` the effective values of all
- * others.
+ * Fields of that line: `given` has the effective value and source of each setting that was given, `default` the
+ * effective values of all others.
  */
 export function effectiveSettingsFields(resolved: Resolved): LogFields {
   const given: Record<string, LogFields> = {};
@@ -29,7 +29,10 @@ function effectiveText({ settings, provenance }: Resolved, name: SettingName): s
   return shownText(name, rowOf(name).kind.format(settings[name]));
 }
 
-/** The environment variables that determined a setting. Like etcd, the member logs a line for each, which tools look for. */
+/**
+ * The environment variables that determined a setting. Like etcd, the member logs a line for each, which tools look
+ * for.
+ */
 export function usedVariables(provenance: Provenance): { name: string; value: string }[] {
   return settingNames.flatMap((setting) => {
     const { source, given } = provenance[setting];

@@ -9,8 +9,7 @@ const path = "/etc/etcd/etcd.conf";
 const text = readFileSync(new URL("../../../etc/etcd.conf", import.meta.url), "utf8");
 const commented = /^#(ETCD_[A-Z0-9_]+)=(.*)$/gm;
 
-const runWith = (content: string) =>
-  runIn({ argv: [`--config-file=${path}`], file: { path, text: content } });
+const runWith = (content: string) => runIn({ argv: [`--config-file=${path}`], file: { path, text: content } });
 
 test("as installed it changes nothing", async () => {
   const { settings } = await runIn({});
@@ -46,11 +45,7 @@ test("a line shows the default unless its comment calls it an example", () => {
 
 test("it listens on this machine only", async () => {
   const { settings } = await runWith(text.replaceAll(commented, "$1=$2"));
-  const listeners = [
-    ...settings.listenPeerUrls,
-    ...settings.listenClientUrls,
-    ...settings.listenMetricsUrls,
-  ];
+  const listeners = [...settings.listenPeerUrls, ...settings.listenClientUrls, ...settings.listenMetricsUrls];
   for (const url of listeners) {
     assert.ok(url.kind === "tcp" && ["localhost", "127.0.0.1"].includes(url.host), url.href);
   }

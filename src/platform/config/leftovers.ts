@@ -1,5 +1,5 @@
-// Detects leftover syntax in a value. As in systemd and docker, quotes, comments and references are never stripped from a value.
-// Instead, the message about an unexpected value points out that they are part of it.
+// Detects leftover syntax in a value. As in systemd and docker, quotes, comments and references are never stripped from
+// a value. Instead, the message about an unexpected value points out that they are part of it.
 
 interface Leftover {
   readonly pattern: RegExp;
@@ -7,18 +7,9 @@ interface Leftover {
 }
 
 const leftovers: readonly Leftover[] = [
-  {
-    pattern: /^["'].*["']$|^["']|["']$/s,
-    text: "the quotes are part of the value here: take them away",
-  },
-  {
-    pattern: /[\u2018-\u201f\u00ab\u00bb]/,
-    text: "the typographic quotes are part of the value here: take them away",
-  },
-  {
-    pattern: /\s#|#\s/,
-    text: "the comment is part of the value here: give it a line of its own",
-  },
+  { pattern: /^["'].*["']$|^["']|["']$/s, text: "the quotes are part of the value here: take them away" },
+  { pattern: /[\u2018-\u201f\u00ab\u00bb]/, text: "the typographic quotes are part of the value here: take them away" },
+  { pattern: /\s#|#\s/, text: "the comment is part of the value here: give it a line of its own" },
   {
     pattern: /\$\{.*?\}|\$\(.*?\)|\$[A-Za-z_]\w*/,
     text: "references to variables are not replaced here: write the value itself",

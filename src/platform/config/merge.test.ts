@@ -60,9 +60,7 @@ test("of two values from one source the later one wins, with a warning", async (
 });
 
 test("an old name alone sets the setting", async () => {
-  const { settings, provenance } = await runIn({
-    env: { ETCD_EXPERIMENTAL_WARNING_APPLY_DURATION: "1s" },
-  });
+  const { settings, provenance } = await runIn({ env: { ETCD_EXPERIMENTAL_WARNING_APPLY_DURATION: "1s" } });
   assert.equal(settings.warningApplyDurationMs, 1000);
   assert.equal(provenance.warningApplyDurationMs.flag, "experimental-warning-apply-duration");
 });
@@ -91,9 +89,7 @@ test("an old and a new name with different values stop the start", async () => {
 });
 
 test("a feature gate sets the setting that it replaces, and a contradiction stops the start", async () => {
-  const { settings } = await runIn({
-    argv: ["--feature-gates=TxnModeWriteWithSharedBuffer=false"],
-  });
+  const { settings } = await runIn({ argv: ["--feature-gates=TxnModeWriteWithSharedBuffer=false"] });
   assert.equal(settings.txnModeWriteWithSharedBuffer, false);
   const error = await refusalIn({
     argv: ["--feature-gates=TxnModeWriteWithSharedBuffer=false"],
@@ -103,10 +99,7 @@ test("a feature gate sets the setting that it replaces, and a contradiction stop
 });
 
 test("an invalid value stops the start even if a stronger source would win", async () => {
-  const error = await refusalIn({
-    argv: ["--max-txn-ops=5"],
-    env: { ETCD_MAX_TXN_OPS: "many" },
-  });
+  const error = await refusalIn({ argv: ["--max-txn-ops=5"], env: { ETCD_MAX_TXN_OPS: "many" } });
   assert.equal(error.exitCode, 1);
   assert.match(error.message, /value "many" from environment ETCD_MAX_TXN_OPS, allowed: a whole/);
 });

@@ -4,13 +4,7 @@ import { ConfigError, quote } from "./config-error.ts";
 import type { ConfigWarning, Given } from "./readers/reading.ts";
 import { type Origin, type Provenance, shownText } from "./settings.ts";
 import { describeSource } from "./source.ts";
-import {
-  rowOf,
-  type SettingName,
-  type SettingValues,
-  settingNames,
-  settingsTable,
-} from "./table/settings-table.ts";
+import { rowOf, type SettingName, type SettingValues, settingNames, settingsTable } from "./table/settings-table.ts";
 import { featureSwitch } from "./values/feature-gates.ts";
 import { ValueError } from "./values/kind.ts";
 
@@ -75,11 +69,7 @@ export function merge(givens: readonly Given[]): Merged {
     settingNames.every((name) => name in values),
     "every setting has a value",
   );
-  return {
-    values: values as SettingValues,
-    provenance: provenance as Provenance,
-    warnings,
-  };
+  return { values: values as SettingValues, provenance: provenance as Provenance, warnings };
 }
 
 /** The switches in feature-gates as values of the settings that they replace. */
@@ -132,9 +122,7 @@ function overridden(winner: ParsedGiven, other: ParsedGiven): ConfigWarning {
 /** For renamed settings, the table has the present name; feature-gates replaces the flags that it covers. */
 function conflictingNames(winner: ParsedGiven, other: ParsedGiven): ConfigError {
   const row = rowOf(winner.setting);
-  const present = [winner, other].some((given) => given.flag === "feature-gates")
-    ? "feature-gates"
-    : row.flag;
+  const present = [winner, other].some((given) => given.flag === "feature-gates") ? "feature-gates" : row.flag;
   const [newer, older] = winner.flag === present ? [winner, other] : [other, winner];
   const olderValue = quote(shownText(older.setting, older.text));
   return new ConfigError({

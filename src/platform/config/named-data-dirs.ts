@@ -1,5 +1,5 @@
-// Every data directory that is named anywhere. One of them is used. But if that would create a new member while another directory already
-// has one, the settings are probably wrong.
+// Every data directory that is named anywhere. One of them is used. But if that would create a new member while another
+// directory already has one, the settings are probably wrong.
 import { bareText } from "./leftovers.ts";
 import type { Given, Reading } from "./readers/reading.ts";
 import { describeSource } from "./source.ts";
@@ -18,7 +18,10 @@ export function namedDataDirs(givens: readonly Given[]): NamedDataDir[] {
   return isNamed ? named : givens.filter(({ setting }) => setting === "name").map(byName);
 }
 
-/** From a configuration file. Upstream etcd then reads nothing else, so without a directory in the file, its member uses the default. */
+/**
+ * From a configuration file. Upstream etcd then reads nothing else, so without a directory in the file, its member uses
+ * the default.
+ */
 export function dataDirsOfFile({ givens }: Reading, path: string): NamedDataDir[] {
   const named = givens.filter(({ setting }) => setting === "dataDir").flatMap(asNamed);
   if (named.length > 0) return named;

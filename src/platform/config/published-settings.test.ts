@@ -1,5 +1,5 @@
-// Settings from widely used distributions and guides, without their TLS files. All of them start upstream etcd. Here, none may stop a
-// start, and a warning names those without effect.
+// Settings from widely used distributions and guides, without their TLS files. All of them start upstream etcd. Here,
+// none may stop a start, and a warning names those without effect.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { checkSettings } from "./index.ts";
@@ -181,11 +181,7 @@ for (const [name, { argv = "", env = {}, file, idle = [] }] of Object.entries(se
 
 test("a negative duration, which upstream etcd accepts, causes a warning with its meaning", async () => {
   const argv = ["--backend-batch-interval=-1s", "--corrupt-check-time=-1s"];
-  const { mistakes, warnings } = await checkSettings({
-    argv,
-    env: {},
-    readFile: async () => Buffer.alloc(0),
-  });
+  const { mistakes, warnings } = await checkSettings({ argv, env: {}, readFile: async () => Buffer.alloc(0) });
   assert.deepEqual(mistakes, []);
   assert.deepEqual(warnings.map(({ message }) => message).sort(), [
     "a negative duration counts as 0",

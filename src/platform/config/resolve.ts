@@ -81,7 +81,8 @@ export interface SettingsCheck {
 }
 
 /**
- * Every mistake in the settings, instead of the first: either all invalid values, or all contradictions between valid ones.
+ * Every mistake in the settings, instead of the first: either all invalid values, or all contradictions between valid
+ * ones.
  * @param environment - Read instead of the process environment.
  */
 export async function checkSettings(
@@ -128,8 +129,8 @@ function givensOf({ environment, file, commandLine }: Omit<Sources, "dataDirs">)
 }
 
 /**
- * The variables beside a configuration file. Upstream etcd then reads none, so one that is invalid, or contradicts the file, does not stop
- * the start. But variables about security are never ignored.
+ * The variables beside a configuration file. Upstream etcd then reads none, so one that is invalid, or contradicts the
+ * file, does not stop the start. But variables about security are never ignored.
  */
 function withoutObstacles(sources: Sources): Reading {
   let { environment } = sources;
@@ -139,18 +140,13 @@ function withoutObstacles(sources: Sources): Reading {
     const { givens } = environment;
     const mistake = firstMistake(givens);
     if (mistake === undefined) return environment;
-    const obstacle = givens.find(
-      (given) => !isProtective(given) && firstMistake(without(givens, given)) !== mistake,
-    );
+    const obstacle = givens.find((given) => !isProtective(given) && firstMistake(without(givens, given)) !== mistake);
     if (obstacle === undefined) return environment;
     const warning = {
       message: "ignored a variable that does not go with the configuration file",
       fields: { from: describeSource(obstacle.source), mistake },
     };
-    environment = {
-      givens: without(givens, obstacle),
-      warnings: [...environment.warnings, warning],
-    };
+    environment = { givens: without(givens, obstacle), warnings: [...environment.warnings, warning] };
   }
 }
 
@@ -220,10 +216,7 @@ function settle(sources: Sources, options: DeriveOptions): Settled {
 function nestedFileWarnings(file: Reading): ConfigWarning[] {
   return file.givens
     .filter(({ setting }) => setting === "configFile")
-    .map(({ text }) => ({
-      message: "ignored config-file inside a configuration file",
-      fields: { given: text },
-    }));
+    .map(({ text }) => ({ message: "ignored config-file inside a configuration file", fields: { given: text } }));
 }
 
 /** Warns about values that may be intended but are probably mistakes, and says how they are understood. */

@@ -1,4 +1,5 @@
-// The settings of the etcd service from its unit (systemd/etcd.service): a variable, two files, and flags that these may contain.
+// The settings of the etcd service from its unit (systemd/etcd.service): a variable, two files, and flags that these
+// may contain.
 import { ConfigError } from "./config-error.ts";
 import { type NamedDataDir, namedDataDirs } from "./named-data-dirs.ts";
 import { passedOverAdvice, readEnvironmentFile } from "./readers/env-file.ts";
@@ -30,15 +31,11 @@ export function readServiceSettings(files: readonly ServiceFile[]): ServiceSetti
     .findLast(({ name }) => name === argumentsVariable);
   return {
     environment: {
-      givens: givens.some(({ setting }) => setting === "dataDir")
-        ? givens
-        : [unitDataDir, ...givens],
+      givens: givens.some(({ setting }) => setting === "dataDir") ? givens : [unitDataDir, ...givens],
       warnings: readings.flatMap((reading) => reading.warnings),
     },
     argv: wordsOf(daemonArguments?.value ?? ""),
-    dataDirs: files.flatMap(({ path, text }) =>
-      namedDataDirs(readEnvironmentFile(text, path).givens),
-    ),
+    dataDirs: files.flatMap(({ path, text }) => namedDataDirs(readEnvironmentFile(text, path).givens)),
   };
 }
 
@@ -52,7 +49,10 @@ export function linesPassedOver(files: readonly ServiceFile[]): ConfigWarning[] 
   );
 }
 
-/** A mistake in a variable is reported at its last line in these files, if it has any: that is where the unit has read it. */
+/**
+ * A mistake in a variable is reported at its last line in these files, if it has any: that is where the unit has read
+ * it.
+ */
 export function placedInFiles(error: ConfigError, files: readonly ServiceFile[]): ConfigError {
   const { source } = error;
   if (source.kind !== "environment") return error;
@@ -65,7 +65,12 @@ export function placedInFiles(error: ConfigError, files: readonly ServiceFile[])
   if (place === undefined) return error;
   const { setting, given, reason, allowed, exitCode, hint } = error;
   return new ConfigError({
-    ...{ setting, given, reason, allowed, exitCode, hint },
+    setting,
+    given,
+    reason,
+    allowed,
+    exitCode,
+    hint,
     source: { kind: "file", style: "environment", key: source.variable, ...place },
   });
 }

@@ -1,13 +1,7 @@
 // docs/settings.md, made from the table.
 import { notesOf } from "./help.ts";
 import { type Group, groups, variableOf } from "./table/setting.ts";
-import {
-  flagsOf,
-  ignoredFlags,
-  rowOf,
-  type SettingName,
-  settingNames,
-} from "./table/settings-table.ts";
+import { flagsOf, ignoredFlags, rowOf, type SettingName, settingNames } from "./table/settings-table.ts";
 
 const opening = `# Settings
 
@@ -29,8 +23,7 @@ export function settingsMarkdown(): string {
 
 function sectionOf(group: Group): string {
   const rows = settingNames.filter((name) => rowOf(name).group === group).map(lineOf);
-  const head =
-    "| Flag | Variable | YAML key | Type | Default | Meaning |\n|---|---|---|---|---|---|";
+  const head = "| Flag | Variable | YAML key | Type | Default | Meaning |\n|---|---|---|---|---|---|";
   return `## ${groups[group]}\n\n${head}\n${rows.join("\n")}\n`;
 }
 

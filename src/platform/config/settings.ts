@@ -4,8 +4,8 @@ import { rowOf, type SettingName, type SettingValues } from "./table/settings-ta
 import type { AutoCompactionRetention } from "./values/auto-compaction.ts";
 
 /**
- * Every setting with its effective value: the given one or the default, with everything that follows from other settings. A zero that means
- * another number is replaced by it; "no limit" is Number.MAX_SAFE_INTEGER.
+ * Every setting with its effective value: the given one or the default, with everything that follows from other
+ * settings. A zero that means another number is replaced by it; "no limit" is Number.MAX_SAFE_INTEGER.
  */
 export interface Settings extends Omit<SettingValues, "autoCompactionRetention"> {
   readonly autoCompactionRetention: AutoCompactionRetention;

@@ -14,7 +14,10 @@ export type Source =
     }
   | { readonly kind: "default" };
 
-/** The source in a few words that fit after "from": `flag --name`, `environment ETCD_NAME`, `file etcd.conf:3 (ETCD_NAME)`. */
+/**
+ * The source in a few words that fit after "from": `flag --name`, `environment ETCD_NAME`, `file etcd.conf:3
+ * (ETCD_NAME)`.
+ */
 export function describeSource(source: Source): string {
   switch (source.kind) {
     case "flag":

@@ -55,8 +55,6 @@ test("a pending timer does not keep the process alive", () => {
     const { RealClock } = await import(${JSON.stringify(new URL("clock.ts", import.meta.url).href)});
     new RealClock().after(600_000, () => {});
   `;
-  const child = spawnSync(process.execPath, ["--input-type=module", "-e", script], {
-    timeout: 30_000,
-  });
+  const child = spawnSync(process.execPath, ["--input-type=module", "-e", script], { timeout: 30_000 });
   assert.equal(child.status, 0, String(child.stderr));
 });

@@ -1,6 +1,6 @@
-// One process per data directory. Node has no flock, so the lock is the one that SQLite, which is part of Node, takes for an
-// exclusive transaction: fcntl record locks on a file that stays empty. The kernel releases them however the process dies, and
-// they work between containers that share a volume. See docs/decisions/0007.
+// One process per data directory. Node has no flock, so the lock is the one that SQLite, which is part of Node, takes
+// for an exclusive transaction: fcntl record locks on a file that stays empty. The kernel releases them however the
+// process dies, and they work between containers that share a volume. See docs/decisions/0007.
 import { lstatSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
@@ -25,7 +25,10 @@ export interface DataDirLockOptions {
   readonly signal?: AbortSignal;
 }
 
-/** The lock, or undefined if another process (or this one) holds it. @param path - A file that is created if missing; it replaces a link. */
+/**
+ * The lock, or undefined if another process (or this one) holds it.
+ * @param path - A file that is created if missing; it replaces a link.
+ */
 export function tryLock(path: string): DataDirLock | undefined {
   // SQLite resolves links itself, which bypasses even the kernel's protection of directories such as /tmp.
   if (lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink()) rmSync(path, { force: true });
@@ -42,14 +45,11 @@ export function tryLock(path: string): DataDirLock | undefined {
 }
 
 /**
- * Waits for exclusive use of a data directory, with a warning every ten seconds, as in etcd: so a restart that overlaps the stop
- * of its predecessor succeeds.
+ * Waits for exclusive use of a data directory, with a warning every ten seconds, as in etcd: so a restart that overlaps
+ * the stop of its predecessor succeeds.
  * @throws {Error} If the lock file cannot be created, or with the signal's reason when it aborts the wait.
  */
-export async function lockDataDir(
-  dataDir: string,
-  options: DataDirLockOptions,
-): Promise<DataDirLock> {
+export async function lockDataDir(dataDir: string, options: DataDirLockOptions): Promise<DataDirLock> {
   const { clock, log, signal } = options;
   const path = join(dataDir, dataDirLockName);
   let warnAtMs = clock.monotonicMs();
@@ -65,9 +65,7 @@ export async function lockDataDir(
     }
     if (lock !== undefined) return lock;
     if (clock.monotonicMs() >= warnAtMs) {
-      log.warn("another etcd process is using the same data directory; waiting for it to exit", {
-        path: dataDir,
-      });
+      log.warn("another etcd process is using the same data directory; waiting for it to exit", { path: dataDir });
       warnAtMs += warnMs;
     }
     await new Promise<void>((resolve) => {

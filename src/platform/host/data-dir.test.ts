@@ -69,8 +69,5 @@ test("a member that cannot be read is not taken for a missing one", async (t) =>
 test("a path that is not a directory is refused, and the error names its setting", async (t) => {
   const path = join(await tempFolder(t), "file");
   await writeFile(path, "");
-  await assert.rejects(
-    prepareDataDir(path, options),
-    /Cannot use data directory .* \(--data-dir\)/,
-  );
+  await assert.rejects(prepareDataDir(path, options), /Cannot use data directory .* \(--data-dir\)/);
 });

@@ -22,8 +22,8 @@ export interface DataDirReport {
   /** Top-level entries not created by etcd, sorted, at most 32. */
   readonly foreignNames: readonly string[];
   /**
-   * "empty": no member. "member": one of the appliance. "official": one of upstream etcd (its key space is the bbolt file
-   * member/snap/db). "proxy": a directory of `--proxy` mode.
+   * "empty": no member. "member": one of the appliance. "official": one of upstream etcd (its key space is the bbolt
+   * file member/snap/db). "proxy": a directory of `--proxy` mode.
    */
   readonly holds: "empty" | "member" | "official" | "proxy";
   /** One line for the operator if the appliance cannot use the content as it is; otherwise undefined. */
@@ -48,8 +48,8 @@ export interface DataDirOptions {
 }
 
 /**
- * Creates the directory (mode 0700), durably, if it is missing, and describes its content. Loose permissions of an existing one
- * are reported, not changed: they may be intended.
+ * Creates the directory (mode 0700), durably, if it is missing, and describes its content. Loose permissions of an
+ * existing one are reported, not changed: they may be intended.
  * @throws {Error} If it cannot be created or read; one line that names setting and path.
  */
 export function prepareDataDir(dataDir: string, options: DataDirOptions): Promise<DataDirReport> {
@@ -70,11 +70,7 @@ export function prepareDataDir(dataDir: string, options: DataDirOptions): Promis
  * @throws {Error} If it cannot be read; one line that names setting and path.
  */
 export function lookAtDataDir(dataDir: string, options: DataDirOptions): Promise<DataDirReport> {
-  return orComplain(
-    dataDir,
-    options,
-    async () => (await contentReport(dataDir, options)) ?? missing,
-  );
+  return orComplain(dataDir, options, async () => (await contentReport(dataDir, options)) ?? missing);
 }
 
 const missing: DataDirReport = {
@@ -86,17 +82,12 @@ const missing: DataDirReport = {
 };
 
 /** Undefined: the directory does not exist. */
-async function contentReport(
-  dataDir: string,
-  options: DataDirOptions,
-): Promise<DataDirReport | undefined> {
+async function contentReport(dataDir: string, options: DataDirOptions): Promise<DataDirReport | undefined> {
   const found = await stat(dataDir).catch(() => undefined);
   if (found === undefined) return undefined;
   const mode = found.mode & 0o777;
   const names = await readdir(dataDir);
-  const foreign = names.filter(
-    (name) => !(knownNames.has(name) || importName.test(name) || name === options.lockName),
-  );
+  const foreign = names.filter((name) => !(knownNames.has(name) || importName.test(name) || name === options.lockName));
   const holds = await contentOf(dataDir, options.ourStore);
   return {
     existed: true,

@@ -12,10 +12,7 @@ async function temporaryDirectory(t: { after(run: () => Promise<void>): void }):
   return dir;
 }
 
-testDiskContract("host disk", async (t) => ({
-  disk: hostDisk(),
-  dir: await temporaryDirectory(t),
-}));
+testDiskContract("host disk", async (t) => ({ disk: hostDisk(), dir: await temporaryDirectory(t) }));
 
 test("files and directories are for their owner only", async (t) => {
   const dir = await temporaryDirectory(t);

@@ -1,24 +1,8 @@
-// The Disk port on the machine's file system: node:fs with plain descriptors and callbacks, the cheapest way in Node to make one
-// system call.
-import {
-  close,
-  constants,
-  fdatasync,
-  fstat,
-  ftruncate,
-  open,
-  promises,
-  read,
-  write,
-} from "node:fs";
+// The Disk port on the machine's file system: node:fs with plain descriptors and callbacks, the cheapest way in Node to
+// make one system call.
+import { close, constants, fdatasync, fstat, ftruncate, open, promises, read, write } from "node:fs";
 import { promisify } from "node:util";
-import {
-  type Disk,
-  type DiskEntry,
-  type DiskFile,
-  memoryPageBytes,
-  type OpenMode,
-} from "../base/index.ts";
+import { type Disk, type DiskEntry, type DiskFile, memoryPageBytes, type OpenMode } from "../base/index.ts";
 import { syncDirectory } from "./names.ts";
 
 const openFile = promisify(open);
@@ -62,8 +46,9 @@ function readFully(fd: number, into: Buffer, position: number): Promise<number> 
 }
 
 /**
- * Descriptors of one file: a plain one; one with O_DSYNC, where a write returns once it is on the medium, which is faster than a
- * write and an fdatasync with two trips through Node's thread pool; and, for a bulk file, one with O_DIRECT.
+ * Descriptors of one file: a plain one; one with O_DSYNC, where a write returns once it is on the medium, which is
+ * faster than a write and an fdatasync with two trips through Node's thread pool; and, for a bulk file, one with
+ * O_DIRECT.
  */
 class HostFile implements DiskFile {
   readonly #path: string;
@@ -77,14 +62,12 @@ class HostFile implements DiskFile {
   }
 
   /**
-   * Writes whole pages past the page cache, if the file system supports it. Copying them into new cache pages costs three times the
-   * processor time, and more on virtual machines, whose memory may have to come from the host.
+   * Writes whole pages past the page cache, if the file system supports it. Copying them into new cache pages costs
+   * three times the processor time, and more on virtual machines, whose memory may have to come from the host.
    */
   async writeDirectly(): Promise<void> {
     if (process.platform !== "linux") return;
-    this.#directFd = await openFile(this.#alias(), constants.O_WRONLY | constants.O_DIRECT).catch(
-      () => undefined,
-    );
+    this.#directFd = await openFile(this.#alias(), constants.O_WRONLY | constants.O_DIRECT).catch(() => undefined);
   }
 
   async write(bytes: Buffer, position: number): Promise<void> {

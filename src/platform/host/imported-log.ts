@@ -1,4 +1,5 @@
-// An upstream member's log in another directory (`--wal-dir`) is replaced inside that directory, which may be a mount point:
+// An upstream member's log in another directory (`--wal-dir`) is replaced inside that directory, which may be a mount
+// point:
 //
 //   <wal-dir>/imported           the new log, complete; <wal-dir> itself contains the upstream log until that is moved aside
 //   <wal-dir>/placing            the same later, without the files already moved to <wal-dir>

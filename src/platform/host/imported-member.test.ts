@@ -3,12 +3,7 @@ import { mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from "node:f
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { type TestContext, test } from "node:test";
-import {
-  finishImport,
-  importedDir,
-  isImportUnfinished,
-  putImportedInPlace,
-} from "./imported-member.ts";
+import { finishImport, importedDir, isImportUnfinished, putImportedInPlace } from "./imported-member.ts";
 import { type Left, PowerCut, writeLeft } from "./testing/power-cut.ts";
 
 const now = new Date("2026-11-21T16:40:05.123Z");

@@ -1,11 +1,11 @@
-// A member created from upstream etcd's data replaces the original inside the data directory, which may be a mount point and so
-// cannot itself be renamed:
+// A member created from upstream etcd's data replaces the original inside the data directory, which may be a mount
+// point and so cannot itself be renamed:
 //
 //   imported/member              the new member, complete
 //   member                       the upstream member, until it becomes member.official-<time>
 //
-// Between the two renames there is no `member`: the next start must then finish the replacement, not create a new member. If the
-// log is in another directory, imported/wal-dir contains its path, and it is replaced between the two.
+// Between the two renames there is no `member`: the next start must then finish the replacement, not create a new
+// member. If the log is in another directory, imported/wal-dir contains its path, and it is replaced between the two.
 import { readdir, readFile, rename, rm } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { putLogInPlace } from "./imported-log.ts";
@@ -28,11 +28,7 @@ export interface KeptOriginal {
 }
 
 /** @param walDir directory of the log, old and new; empty if it is in the data directory */
-export async function putImportedInPlace(
-  dataDir: string,
-  walDir: string,
-  now: Date,
-): Promise<KeptOriginal> {
+export async function putImportedInPlace(dataDir: string, walDir: string, now: Date): Promise<KeptOriginal> {
   const time = now.toISOString().replaceAll(":", "").slice(0, 17);
   const aside = `official-${time}Z`;
   if (walDir !== "") {
@@ -78,9 +74,7 @@ async function finishLog(dataDir: string, walDir: string): Promise<void> {
   if (!(await isThere(path))) return;
   const mark = await readFile(path, "utf8");
   if (walDir === "" || resolve(walDir) !== mark) {
-    throw new Error(
-      `Cannot finish taking over ${dataDir}: its log lies at ${mark}: start with --wal-dir ${mark}`,
-    );
+    throw new Error(`Cannot finish taking over ${dataDir}: its log lies at ${mark}: start with --wal-dir ${mark}`);
   }
   await putLogInPlace(walDir, await asideOf(dataDir));
 }

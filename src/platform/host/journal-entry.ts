@@ -1,5 +1,5 @@
-// One entry of systemd's journal in its native protocol (systemd.io/JOURNAL_NATIVE_PROTOCOL): lines of NAME=value in one
-// datagram. What operators search for has its own fields, besides the line that all outputs have:
+// One entry of systemd's journal in its native protocol (systemd.io/JOURNAL_NATIVE_PROTOCOL): lines of NAME=value in
+// one datagram. What operators search for has its own fields, besides the line that all outputs have:
 //
 //   PRIORITY, SYSLOG_IDENTIFIER, CODE_FILE   as usual; for journalctl -p warning, -t etcd
 //   ETCD_EVENT                               the message without its facts

@@ -9,9 +9,6 @@ test("the process waits for a timer of the clock during the work, and exits afte
     void keepAliveDuring(fired).then(() => console.log("fired"));
   `;
   const args = ["--input-type=module", "--eval", script];
-  const { status, stdout } = spawnSync(process.execPath, args, {
-    encoding: "utf8",
-    timeout: 60_000,
-  });
+  const { status, stdout } = spawnSync(process.execPath, args, { encoding: "utf8", timeout: 60_000 });
   assert.deepEqual({ status, stdout }, { status: 0, stdout: "fired\n" });
 });

@@ -1,5 +1,5 @@
-// Node exits as soon as no handle is referenced, and the timers of `RealClock` are not. Work that may wait for such a timer while no socket
-// is open has to keep the process alive itself.
+// Node exits as soon as no handle is referenced, and the timers of `RealClock` are not. Work that may wait for such a
+// timer while no socket is open has to keep the process alive itself.
 
 /** The timer does nothing, so any long interval will do. */
 const intervalMs = 3_600_000;

@@ -36,8 +36,6 @@ async function addressOfName(host: string, setting: string): Promise<string> {
     return (await lookup(host)).address;
   } catch (cause) {
     const reason = (cause as Error).message;
-    throw new Error(`Cannot listen on "${host}" (${setting}): cannot resolve it: ${reason}`, {
-      cause,
-    });
+    throw new Error(`Cannot listen on "${host}" (${setting}): cannot resolve it: ${reason}`, { cause });
   }
 }

@@ -18,17 +18,8 @@ test("parseListenUrl accepts the URLs that etcd accepts", () => {
     host: "127.0.0.1",
     port: 2379,
   });
-  assert.deepEqual(parseListenUrl("https://[::1]:0"), {
-    kind: "tcp",
-    scheme: "https",
-    host: "::1",
-    port: 0,
-  });
-  assert.deepEqual(parseListenUrl("unix://localhost:2379"), {
-    kind: "unix",
-    scheme: "unix",
-    path: "localhost:2379",
-  });
+  assert.deepEqual(parseListenUrl("https://[::1]:0"), { kind: "tcp", scheme: "https", host: "::1", port: 0 });
+  assert.deepEqual(parseListenUrl("unix://localhost:2379"), { kind: "unix", scheme: "unix", path: "localhost:2379" });
   assert.equal(parseListenUrl("unixs:///run/etcd.sock").kind, "unix");
 });
 
@@ -45,10 +36,7 @@ test("parseListenUrl refuses names, missing ports and other schemes", () => {
 
 test("a listener on port 0 reports its port and passes connections on", async () => {
   const accepted = Promise.withResolvers<Socket>();
-  const listener = await openListener("http://localhost:0", {
-    setting,
-    onConnection: accepted.resolve,
-  });
+  const listener = await openListener("http://localhost:0", { setting, onConnection: accepted.resolve });
   assert.match(listener.url, /^http:\/\/localhost:[1-9]\d*$/);
   const client = connect(listener.port, "127.0.0.1");
   const socket = await accepted.promise;
@@ -61,10 +49,7 @@ test("a listener on port 0 reports its port and passes connections on", async ()
 
 test("the IPv4 wildcard accepts IPv4 connections", async () => {
   const accepted = Promise.withResolvers<Socket>();
-  const listener = await openListener("http://0.0.0.0:0", {
-    setting,
-    onConnection: accepted.resolve,
-  });
+  const listener = await openListener("http://0.0.0.0:0", { setting, onConnection: accepted.resolve });
   const client = connect(listener.port, "127.0.0.1");
   (await accepted.promise).destroy();
   client.destroy();
@@ -76,10 +61,7 @@ test("a port in use is reported with its setting in one line", async () => {
   await assert.rejects(openListener(first.url, { setting, onConnection: drop }), (error) => {
     assert.ok(error instanceof ListenError);
     assert.equal(error.code, "EADDRINUSE");
-    assert.equal(
-      error.message,
-      `Cannot listen on ${first.url} (${setting}): address already in use, want a free one`,
-    );
+    assert.equal(error.message, `Cannot listen on ${first.url} (${setting}): address already in use, want a free one`);
     return true;
   });
   await first.close();
@@ -100,9 +82,7 @@ test("a unix socket left by a crash is replaced, one in use is not", async (t) =
   const path = join(folder, "etcd.sock");
   const owner = createServer();
   await new Promise<void>((resolve) => owner.listen(path, resolve));
-  await assert.rejects(openListener(`unix://${path}`, { setting, onConnection: drop }), {
-    code: "EADDRINUSE",
-  });
+  await assert.rejects(openListener(`unix://${path}`, { setting, onConnection: drop }), { code: "EADDRINUSE" });
   await new Promise((resolve) => owner.close(resolve));
 
   const listener = await openListener(`unix://${path}`, { setting, onConnection: drop });
@@ -111,9 +91,7 @@ test("a unix socket left by a crash is replaced, one in use is not", async (t) =
   await listener.close();
 
   await writeFile(path, "an ordinary file");
-  await assert.rejects(openListener(`unix://${path}`, { setting, onConnection: drop }), {
-    code: "EADDRINUSE",
-  });
+  await assert.rejects(openListener(`unix://${path}`, { setting, onConnection: drop }), { code: "EADDRINUSE" });
 });
 
 test("two listeners may share a port if both ask for it", async () => {

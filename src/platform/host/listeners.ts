@@ -34,8 +34,8 @@ export class ListenError extends Error {
 }
 
 /**
- * Parses a listen URL like etcd: `http(s)://` with an IP address or `localhost` and a port, or `unix(s)://path`, where the path
- * is everything after the slashes and relative to the working directory.
+ * Parses a listen URL like etcd: `http(s)://` with an IP address or `localhost` and a port, or `unix(s)://path`, where
+ * the path is everything after the slashes and relative to the working directory.
  * @throws {RangeError} If it is none of these; with etcd's text if there is one.
  */
 export function parseListenUrl(url: string): ListenTarget {
@@ -140,8 +140,7 @@ async function bind(server: Server, target: ListenTarget, reusePort: boolean): P
   try {
     await listen(server, { host, port: target.port, reusePort });
   } catch (error) {
-    const withoutIpv6 =
-      target.host === "0.0.0.0" && (error as { code?: string }).code !== "EADDRINUSE";
+    const withoutIpv6 = target.host === "0.0.0.0" && (error as { code?: string }).code !== "EADDRINUSE";
     if (!withoutIpv6) throw error;
     await listen(server, { host: target.host, port: target.port, reusePort });
   }

@@ -19,13 +19,7 @@ export interface LogRotation {
   readonly compress: boolean;
 }
 
-const rotationDefaults: LogRotation = {
-  maxsize: 100,
-  maxage: 0,
-  maxbackups: 0,
-  localtime: false,
-  compress: false,
-};
+const rotationDefaults: LogRotation = { maxsize: 100, maxage: 0, maxbackups: 0, localtime: false, compress: false };
 const dayMs = 86_400_000;
 
 /** @throws {Error} With etcd's text, if the text is not a rotation config. */
@@ -43,8 +37,7 @@ export function parseLogRotation(json: string): LogRotation {
   for (const [key, fallback] of Object.entries(rotationDefaults)) {
     const value: unknown = values.get(key) ?? fallback;
     const fits =
-      typeof value === typeof fallback &&
-      (typeof value !== "number" || (Number.isInteger(value) && value >= 0));
+      typeof value === typeof fallback && (typeof value !== "number" || (Number.isInteger(value) && value >= 0));
     if (!fits) {
       throw new Error(`invalid log rotation config: ${key} is ${JSON.stringify(value)}`);
     }
@@ -100,18 +93,12 @@ export class FileSink extends DescriptorSink {
   #tidying: Promise<void> = Promise.resolve();
 
   /** @throws {Error} If the file cannot be opened; the message names the setting and the path. */
-  constructor(
-    path: string,
-    rotation: LogRotation | undefined,
-    { droppedLine, setting }: OutputOptions,
-  ) {
+  constructor(path: string, rotation: LogRotation | undefined, { droppedLine, setting }: OutputOptions) {
     let fd: number;
     try {
       fd = openSync(path, "a", 0o640);
     } catch (error) {
-      throw new Error(
-        `Cannot open log file ${path} (${setting}): ${(error as Error).message}, want a writable path`,
-      );
+      throw new Error(`Cannot open log file ${path} (${setting}): ${(error as Error).message}, want a writable path`);
     }
     super(path, fd, { droppedLine });
     this.#rotation = rotation;
@@ -143,8 +130,6 @@ export class FileSink extends DescriptorSink {
       // The folder became read-only or full: keep appending to the current file, and try again at the next write.
       return;
     }
-    this.#tidying = this.#tidying
-      .then(() => tidyBackups(this.name, rotation))
-      .catch(() => undefined);
+    this.#tidying = this.#tidying.then(() => tidyBackups(this.name, rotation)).catch(() => undefined);
   }
 }

@@ -13,7 +13,10 @@ export const journalStreamPath = "/run/systemd/journal/stdout";
 /** How long `flush` waits for the journal, in milliseconds. */
 const flushMsMax = 2_000;
 
-/** Writes entries to the journal; when journald restarts, the next line reconnects, and lines lost meanwhile are counted. */
+/**
+ * Writes entries to the journal; when journald restarts, the next line reconnects, and lines lost meanwhile are
+ * counted.
+ */
 export class JournalStreamSink implements LogSink {
   readonly name = "systemd/journal";
   readonly #path: string;
@@ -26,9 +29,7 @@ export class JournalStreamSink implements LogSink {
   /** @throws {Error} If there is no journal on this machine. */
   constructor(path: string, { droppedLine, setting }: OutputOptions) {
     if (!existsSync(path)) {
-      throw new Error(
-        `Cannot log to systemd/journal (${setting}): ${path} does not exist, want a running journald`,
-      );
+      throw new Error(`Cannot log to systemd/journal (${setting}): ${path} does not exist, want a running journald`);
     }
     this.#path = path;
     this.#droppedLine = droppedLine;

@@ -47,16 +47,23 @@ test("an entry has its priority, its event, and fields for member, peer, client 
   const [starting, lost, slow] = entries();
   assert.deepEqual(starting, {
     MESSAGE: starting!.MESSAGE,
-    ...{ PRIORITY: "6", SYSLOG_IDENTIFIER: "etcd" },
-    ...{ CODE_FILE: "bin/etcd.ts", ETCD_EVENT: "starting" },
+    PRIORITY: "6",
+    SYSLOG_IDENTIFIER: "etcd",
+    CODE_FILE: "bin/etcd.ts",
+    ETCD_EVENT: "starting",
   });
   assert.match(starting!.MESSAGE!, /^\{"level":"info",.*"msg":"starting"\}$/);
   const { MESSAGE: _, ...fields } = lost!;
   assert.deepEqual(fields, {
-    ...{ PRIORITY: "4", SYSLOG_IDENTIFIER: "etcd", CODE_FILE: "peer/transport.ts" },
-    ...{ ETCD_EVENT: "lost a peer", ETCD_PEER: "91bc3c398fb3c146" },
-    ...{ ETCD_MEMBER: context.member, ETCD_CLUSTER: context.cluster },
-    ...{ ETCD_TERM: "3", ETCD_REVISION: "77" },
+    PRIORITY: "4",
+    SYSLOG_IDENTIFIER: "etcd",
+    CODE_FILE: "peer/transport.ts",
+    ETCD_EVENT: "lost a peer",
+    ETCD_PEER: "91bc3c398fb3c146",
+    ETCD_MEMBER: context.member,
+    ETCD_CLUSTER: context.cluster,
+    ETCD_TERM: "3",
+    ETCD_REVISION: "77",
   });
   assert.equal(slow!.PRIORITY, "3");
   assert.equal(slow!.ETCD_TERM, "4");
@@ -115,10 +122,7 @@ test("standard error gets entries with fields if it is the journal, otherwise pl
   assert.ok(!isJournal(fd, ""));
   assert.ok(!isJournal(fd, undefined));
   const own = fstatSync(2);
-  const { log, entries } = setUp(t, {
-    outputs: ["default"],
-    journalStream: `${own.dev}:${own.ino}`,
-  });
+  const { log, entries } = setUp(t, { outputs: ["default"], journalStream: `${own.dev}:${own.ino}` });
   log.logger("a.ts").warn("through systemd");
   assert.deepEqual(
     entries().map(({ ETCD_EVENT }) => ETCD_EVENT),

@@ -1,5 +1,5 @@
-// Writes entries with fields to systemd's journal, by datagrams to /run/systemd/journal/socket. A journal that does not keep up
-// blocks nothing: entries wait here, and beyond a limit are only counted.
+// Writes entries with fields to systemd's journal, by datagrams to /run/systemd/journal/socket. A journal that does not
+// keep up blocks nothing: entries wait here, and beyond a limit are only counted.
 import { fstatSync } from "node:fs";
 import { journalEntry, type LogEntry, type MemberContext } from "./journal-entry.ts";
 import { type DroppedLine, droppedMessage, type LogSink, pendingCharsMax } from "./log-sink.ts";
@@ -80,9 +80,7 @@ export class JournalSink implements LogSink {
   }
 
   #tryAgain(): void {
-    this.#retry = this.#sendPending()
-      ? undefined
-      : setTimeout(() => this.#tryAgain(), retryMs).unref();
+    this.#retry = this.#sendPending() ? undefined : setTimeout(() => this.#tryAgain(), retryMs).unref();
   }
 
   /** Whether nothing is waiting any more. */

@@ -53,12 +53,7 @@ test("long strings, long arrays and deep nesting are cut", () => {
 });
 
 test("any fields make one line of valid JSON", () => {
-  const value = fc.oneof(
-    fc.string({ unit: "binary" }),
-    fc.double(),
-    fc.boolean(),
-    fc.constant(null),
-  );
+  const value = fc.oneof(fc.string({ unit: "binary" }), fc.double(), fc.boolean(), fc.constant(null));
   fc.assert(
     fc.property(fc.string({ unit: "binary" }), value, (msg, field) => {
       const line = encodeLogLine({ ...head, msg, fields: { field } }, "json");

@@ -45,8 +45,8 @@ interface DescriptorOptions {
 }
 
 /**
- * Writes lines to a file descriptor: one asynchronous write at a time, with all lines that arrived during the one before. A pipe
- * whose reader has stalled blocks one thread of Node's pool, never the event loop.
+ * Writes lines to a file descriptor: one asynchronous write at a time, with all lines that arrived during the one
+ * before. A pipe whose reader has stalled blocks one thread of Node's pool, never the event loop.
  */
 export class DescriptorSink implements LogSink {
   readonly name: string;

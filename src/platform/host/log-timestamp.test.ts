@@ -6,10 +6,7 @@ import { WallTimestamps } from "./log-timestamp.ts";
 
 test("a timestamp is RFC 3339 in UTC with six digits", () => {
   assert.equal(new WallTimestamps(new ManualClock(0)).now(), "1970-01-01T00:00:00.000000Z");
-  assert.match(
-    new WallTimestamps(new RealClock()).now(),
-    /^20\d\d-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z$/,
-  );
+  assert.match(new WallTimestamps(new RealClock()).now(), /^20\d\d-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z$/);
 });
 
 test("microseconds come from the monotonic clock", async () => {

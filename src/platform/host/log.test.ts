@@ -106,8 +106,7 @@ test("a rotated log is removed only once its compressed copy is durable", async 
   const rotation = parseLogRotation('{"maxsize":1,"compress":true}');
   const log = new Log({ clock: new ManualClock(), outputs: [join(folder, "etcd.log")], rotation });
   for (const round of ["first", "second"]) {
-    for (let i = 0; i < 200; i++)
-      log.logger("a.ts").info(`${round} ${i}`, { filler: "x".repeat(4_000) });
+    for (let i = 0; i < 200; i++) log.logger("a.ts").info(`${round} ${i}`, { filler: "x".repeat(4_000) });
     await log.flush();
   }
   await log.close();
@@ -196,9 +195,7 @@ test("an unread standard error neither blocks the process nor keeps a signal fro
     process.once("SIGTERM", dieOf);
     setInterval(() => {}, 1000);
   `;
-  const child = spawn(process.execPath, ["--input-type=module", "-e", script], {
-    stdio: ["ignore", "pipe", "pipe"],
-  });
+  const child = spawn(process.execPath, ["--input-type=module", "-e", script], { stdio: ["ignore", "pipe", "pipe"] });
   const ended = new Promise((resolve) => child.once("exit", (_code, signal) => resolve(signal)));
   const word = await new Promise((resolve) => child.stdout.once("data", resolve));
   assert.equal(String(word), "alive\n");

@@ -67,8 +67,8 @@ export class Log {
   }
 
   /**
-   * Opens an output for other lines, without sampling or levels. If the log has the same output, both share it, so that their lines are not
-   * torn. It is closed with the log.
+   * Opens an output for other lines, without sampling or levels. If the log has the same output, both share it, so that
+   * their lines are not torn. It is closed with the log.
    * @param setting - the setting that contains it, for error messages @throws {Error} if it cannot be opened
    */
   openOutput(output: string, setting: string): LogSink {
@@ -127,12 +127,7 @@ export class Log {
   #open(output: string, setting: string): LogSink {
     const options = this.#options;
     const droppedLine = (name: string, count: number): string =>
-      this.#encode({
-        level: "warn",
-        caller: "host/log.ts",
-        msg: droppedMessage,
-        fields: { output: name, count },
-      });
+      this.#encode({ level: "warn", caller: "host/log.ts", msg: droppedMessage, fields: { output: name, count } });
     const standard = standardDescriptors[output];
     const isToJournal = output === "systemd/journal";
     if (standard === undefined && !isToJournal) {
@@ -143,14 +138,10 @@ export class Log {
       const path = options.journalDatagramPath ?? journalDatagramPath;
       const sender = existsSync(path) ? openDatagrams(path) : undefined;
       const context = () => this.#member();
-      if (sender !== undefined)
-        return new JournalSink({ name: output, sender, droppedLine, context });
+      if (sender !== undefined) return new JournalSink({ name: output, sender, droppedLine, context });
     }
     if (standard === undefined) {
-      return new JournalStreamSink(options.journalStreamPath ?? journalStreamPath, {
-        droppedLine,
-        setting,
-      });
+      return new JournalStreamSink(options.journalStreamPath ?? journalStreamPath, { droppedLine, setting });
     }
     return new DescriptorSink(output, standard, { droppedLine, hasPriorities });
   }
@@ -180,11 +171,8 @@ function checkOutputs(outputs: readonly string[], rotation: LogRotation | undefi
       "Cannot log to an empty output (--log-outputs): want default, stderr, stdout, systemd/journal or a file path",
     );
   }
-  const isFile = (output: string): boolean =>
-    standardDescriptors[output] === undefined && output !== "systemd/journal";
+  const isFile = (output: string): boolean => standardDescriptors[output] === undefined && output !== "systemd/journal";
   if (rotation !== undefined && outputs.filter(isFile).length !== 1) {
-    throw new Error(
-      "--log-outputs requires a single file path when --log-rotate-config-json is defined",
-    );
+    throw new Error("--log-outputs requires a single file path when --log-rotate-config-json is defined");
   }
 }

@@ -4,8 +4,8 @@ import { totalmem } from "node:os";
 const limitBytesMax = 2 ** 50;
 
 /**
- * Bytes of memory this process may use in total: the machine's, or the limit of its container or unit (cgroup memory.max) if that
- * is lower. Cache sizes are shares of it.
+ * Bytes of memory this process may use in total: the machine's, or the limit of its container or unit (cgroup
+ * memory.max) if that is lower. Cache sizes are shares of it.
  */
 export function memoryLimitBytes(
   machineBytes: number = totalmem(),

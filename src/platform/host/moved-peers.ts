@@ -1,5 +1,5 @@
-// `member/MOVED`: new peer URLs of members whose machines were moved while all of them were down. `etcdctl cluster move --offline` writes
-// it, and the member uses it until the cluster has recorded the new URLs.
+// `member/MOVED`: new peer URLs of members whose machines were moved while all of them were down. `etcdctl cluster move
+// --offline` writes it, and the member uses it until the cluster has recorded the new URLs.
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -29,9 +29,7 @@ export async function readMovedPeers(dataDir: string): Promise<MovedPeers | unde
   try {
     return JSON.parse(text) as MovedPeers;
   } catch (error) {
-    throw new Error(`${path} is damaged: run "etcdctl cluster move --offline" again`, {
-      cause: error,
-    });
+    throw new Error(`${path} is damaged: run "etcdctl cluster move --offline" again`, { cause: error });
   }
 }
 

@@ -1,5 +1,5 @@
-// Names in the file system: whether they exist, and how they become durable. By POSIX a new file or directory may be lost in a
-// power cut until its parent directory is synced, even if its own content was.
+// Names in the file system: whether they exist, and how they become durable. By POSIX a new file or directory may be
+// lost in a power cut until its parent directory is synced, even if its own content was.
 import { constants } from "node:fs";
 import { mkdir, open, stat } from "node:fs/promises";
 import { dirname } from "node:path";
@@ -28,13 +28,10 @@ export async function syncDirectory(path: string): Promise<void> {
 }
 
 /**
- * Makes the names on a path durable, up to the root. This includes existing directories: the process that created them a moment
- * ago may have been killed before it synced them.
+ * Makes the names on a path durable, up to the root. This includes existing directories: the process that created them
+ * a moment ago may have been killed before it synced them.
  */
-export async function makeNamesDurable(
-  disk: Pick<Disk, "syncDirectory">,
-  path: string,
-): Promise<void> {
+export async function makeNamesDurable(disk: Pick<Disk, "syncDirectory">, path: string): Promise<void> {
   for (let name = path; dirname(name) !== name; name = dirname(name)) {
     try {
       await disk.syncDirectory(dirname(name));
@@ -61,8 +58,8 @@ function isForeign(error: unknown): boolean {
 }
 
 /**
- * Some file systems, mostly network ones, cannot sync a directory, so there is nothing to wait for. A backup there is better than
- * none. A member's log does not get this far: it fails if any sync does.
+ * Some file systems, mostly network ones, cannot sync a directory, so there is nothing to wait for. A backup there is
+ * better than none. A member's log does not get this far: it fails if any sync does.
  */
 function isUnsyncable(error: unknown): boolean {
   const code = codeOf(error);

@@ -18,15 +18,13 @@ interface HandOver {
 }
 
 /**
- * Makes the account the owner of the entries that match `names`, and of the directory unless it has other entries. It works on open
- * descriptors, so a link is never followed. Call it before locking a file in there: closing another descriptor releases the lock.
+ * Makes the account the owner of the entries that match `names`, and of the directory unless it has other entries. It
+ * works on open descriptors, so a link is never followed. Call it before locking a file in there: closing another
+ * descriptor releases the lock.
  * @returns whether the directory itself was handed over
  * @throws {UntrustedLinkError} or the system's error
  */
-export async function handOver(
-  path: string,
-  { account, names, isDedicated = false }: HandOver,
-): Promise<boolean> {
+export async function handOver(path: string, { account, names, isDedicated = false }: HandOver): Promise<boolean> {
   // A path that ends in "/." cannot be opened unless it is a directory.
   const directory = await openTrusted(`${path}/.`);
   try {
@@ -53,8 +51,7 @@ async function giveTree(parent: FileHandle, name: string, account: Account): Pro
   try {
     const stats = await entry.stat();
     if (stats.isDirectory()) {
-      for (const inner of await readdir(descriptorPath(entry)))
-        await giveTree(entry, inner, account);
+      for (const inner of await readdir(descriptorPath(entry))) await giveTree(entry, inner, account);
     } else if (stats.nlink > 1 && !(await areHardLinksProtected())) return;
     await give(entry, account);
   } finally {
@@ -73,8 +70,9 @@ async function areHardLinksProtected(): Promise<boolean> {
 }
 
 /**
- * Runs `work`, which fills these directories, as the account that one of them belongs to (see `findOwner`). Before that, root hands the others
- * over, and creates those that the account cannot create. They are removed again if `work` fails and leaves them empty.
+ * Runs `work`, which fills these directories, as the account that one of them belongs to (see `findOwner`). Before
+ * that, root hands the others over, and creates those that the account cannot create. They are removed again if `work`
+ * fails and leaves them empty.
  */
 export async function fillAsOwner<T>(paths: readonly string[], work: () => Promise<T>): Promise<T> {
   let account: Account | undefined;
@@ -105,7 +103,9 @@ async function mayCreate(account: Account, path: string): Promise<boolean> {
   return (await refusalOf(account, parent, ["write", "enter"])) === undefined;
 }
 
-/** Removes a tree, if it exists: its content as its owner, who may lack the permission to remove the directory itself. */
+/**
+ * Removes a tree, if it exists: its content as its owner, who may lack the permission to remove the directory itself.
+ */
 export async function removeAsOwner(path: string): Promise<void> {
   const options = { recursive: true, force: true };
   const found = await lstat(path).catch(() => undefined);

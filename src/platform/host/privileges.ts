@@ -1,5 +1,5 @@
-// Root does not work in the directories of the service's account with its own permissions: that account could replace any name in them by a
-// link at any time. It switches to the account instead, so that the kernel checks every access.
+// Root does not work in the directories of the service's account with its own permissions: that account could replace
+// any name in them by a link at any time. It switches to the account instead, so that the kernel checks every access.
 import type { SpawnOptions } from "node:child_process";
 import { dirname, resolve } from "node:path";
 import { assert } from "../base/index.ts";
@@ -10,9 +10,10 @@ import { isRoot, type PathEntry, rejectUntrustedLinks, resolveTrusted } from "./
 let acting: { readonly account: Account; readonly restore: () => void; calls: number } | undefined;
 
 /**
- * The account to use a directory as: the service's account if it can change a directory on the path, otherwise the directory's owner. A
- * directory of root may have to be handed over first: see `handOver`.
- * Undefined if this process is not root, or stays root: only root is involved, or the account cannot reach or create the directory.
+ * The account to use a directory as: the service's account if it can change a directory on the path, otherwise the
+ * directory's owner. A directory of root may have to be handed over first: see `handOver`.
+ * Undefined if this process is not root, or stays root: only root is involved, or the account cannot reach or create
+ * the directory.
  * @throws {UntrustedLinkError}
  */
 export async function findOwner(directory: string): Promise<Account | undefined> {
@@ -21,8 +22,7 @@ export async function findOwner(directory: string): Promise<Account | undefined>
   if (target === undefined) return findCreator(entries);
   if (!target.stats.isDirectory()) return undefined;
   const { stats } = target;
-  const owner =
-    (await findServiceIn(entries)) ?? (stats.uid === 0 ? undefined : await findAccountById(stats));
+  const owner = (await findServiceIn(entries)) ?? (stats.uid === 0 ? undefined : await findAccountById(stats));
   if (owner === undefined) return undefined;
   // A directory that the owner has closed itself does not count: it must not get root to do the work that way.
   const isReachable = entries.every(
@@ -39,8 +39,8 @@ export async function findOwner(directory: string): Promise<Account | undefined>
 }
 
 /**
- * The account to create, rename or remove a name as. These calls do not follow the last name, so only the service's account matters: what root
- * creates in the directory of another user stays root's.
+ * The account to create, rename or remove a name as. These calls do not follow the last name, so only the service's
+ * account matters: what root creates in the directory of another user stays root's.
  * @throws {UntrustedLinkError}
  */
 export async function findOwnerOfName(path: string): Promise<Account | undefined> {
@@ -81,8 +81,9 @@ function canSwitchTo(account: Account): boolean {
 }
 
 /**
- * Runs `work` with the permissions of the account; unchanged if it is undefined. This affects all threads, so nothing that needs root may run
- * meanwhile, and code has to be loaded before. `work` must not start programs: their real user would be root.
+ * Runs `work` with the permissions of the account; unchanged if it is undefined. This affects all threads, so nothing
+ * that needs root may run meanwhile, and code has to be loaded before. `work` must not start programs: their real user
+ * would be root.
  */
 export async function actAs<T>(account: Account | undefined, work: () => Promise<T>): Promise<T> {
   if (account === undefined) return work();
@@ -118,9 +119,7 @@ export function becomeAccount({ uid, gids }: Account): void {
 }
 
 /** Options that start a program as the account, without its supplementary groups. Not for use within `actAs`. */
-export function childOptions(
-  account: Account | undefined,
-): Pick<SpawnOptions, "uid" | "gid" | "env"> {
+export function childOptions(account: Account | undefined): Pick<SpawnOptions, "uid" | "gid" | "env"> {
   if (account === undefined) return {};
   const { uid, gids, home = "/" } = account;
   return { uid, gid: gids[0]!, env: { ...process.env, HOME: home } };

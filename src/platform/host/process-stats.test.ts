@@ -3,8 +3,7 @@ import { test } from "node:test";
 import { parseLimit, parseStat, readProcessStats } from "./process-stats.ts";
 
 test("parseStat handles a process name with blanks and brackets", () => {
-  const stat =
-    "42 (a ) b) S 1 2 3 4 5 6 7 8 9 10 250 50 13 14 20 0 11 0 100 999424 300 18446744073709551615";
+  const stat = "42 (a ) b) S 1 2 3 4 5 6 7 8 9 10 250 50 13 14 20 0 11 0 100 999424 300 18446744073709551615";
   assert.deepEqual(parseStat(stat), { cpuSeconds: 3, threads: 11, virtualBytes: 999424 });
 });
 

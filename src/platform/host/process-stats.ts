@@ -29,16 +29,10 @@ export function parseLimit(limits: string, name: string): number {
 }
 
 /** Fields of /proc/self/stat after the name, which may itself contain blanks and brackets. */
-export function parseStat(
-  stat: string,
-): Pick<ProcessStats, "cpuSeconds" | "threads" | "virtualBytes"> {
+export function parseStat(stat: string): Pick<ProcessStats, "cpuSeconds" | "threads" | "virtualBytes"> {
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   const field = (number: number): number => Number(fields[number - 3]);
-  return {
-    cpuSeconds: (field(14) + field(15)) / ticksPerSecond,
-    threads: field(20),
-    virtualBytes: field(23),
-  };
+  return { cpuSeconds: (field(14) + field(15)) / ticksPerSecond, threads: field(20), virtualBytes: field(23) };
 }
 
 /** Reads procfs off the event loop. @throws {Error} Where there is no procfs. */

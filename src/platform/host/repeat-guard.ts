@@ -9,8 +9,8 @@ interface Subject {
 }
 
 /**
- * For a warning that may occur thousands of times a second: it is logged once, then once per interval with the number of
- * suppressed ones. The caller logs only what is admitted:
+ * For a warning that may occur thousands of times a second: it is logged once, then once per interval with the number
+ * of suppressed ones. The caller logs only what is admitted:
  *
  *     const held = guard.admit(peerId);
  *     if (held !== undefined) log.warn("dropped a raft message", { to: peerId, "held-back": held });

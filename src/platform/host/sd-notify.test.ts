@@ -13,12 +13,7 @@ import { SystemdNotify } from "./sd-notify.ts";
 function recorder() {
   const sent: string[] = [];
   const warnings: string[] = [];
-  const log: Logger = {
-    debug: () => {},
-    info: () => {},
-    warn: (msg) => warnings.push(msg),
-    error: () => {},
-  };
+  const log: Logger = { debug: () => {}, info: () => {}, warn: (msg) => warnings.push(msg), error: () => {} };
   const load = () => ({ sendState: (state: string) => sent.push(state) });
   return { sent, warnings, log, load, clock: new ManualClock(), pid: 42 };
 }
@@ -100,9 +95,7 @@ test("systemd's socket receives ready, watchdog and stopping", async (t) => {
   const folder = mkdtempSync(join(tmpdir(), "etcd-notify-"));
   t.after(() => rmSync(folder, { recursive: true }));
   const path = join(folder, "notify.sock");
-  const listener = spawn(python, ["-c", listenerScript, path], {
-    stdio: ["ignore", "pipe", "inherit"],
-  });
+  const listener = spawn(python, ["-c", listenerScript, path], { stdio: ["ignore", "pipe", "inherit"] });
   const lines = createInterface(listener.stdout)[Symbol.asyncIterator]();
   assert.equal((await lines.next()).value, "bound");
 
@@ -116,10 +109,7 @@ test("systemd's socket receives ready, watchdog and stopping", async (t) => {
     notify.close();
   `;
   const env = { ...process.env, NOTIFY_SOCKET: path, WATCHDOG_USEC: "60000000" };
-  const child = spawn(process.execPath, ["--input-type=module", "-e", script], {
-    env,
-    stdio: "inherit",
-  });
+  const child = spawn(process.execPath, ["--input-type=module", "-e", script], { env, stdio: "inherit" });
   const received: unknown[] = [];
   for (let i = 0; i < 3; i++) received.push((await lines.next()).value);
   assert.equal(await new Promise((resolve) => child.on("exit", resolve)), 0);

@@ -12,7 +12,8 @@ export interface StopHandlers {
 }
 
 /**
- * Passes the first SIGTERM or SIGINT to `graceful`; a second one kills the process. SIGPIPE never does (Node ignores it).
+ * Passes the first SIGTERM or SIGINT to `graceful`; a second one kills the process. SIGPIPE never does (Node ignores
+ * it).
  * @returns A function that restores the default behaviour.
  */
 export function onStopSignals(handlers: StopHandlers): () => void {

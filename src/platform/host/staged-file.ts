@@ -21,11 +21,7 @@ export class StagedFile {
   }
 
   /** @throws the system's error, after removing everything */
-  static async write(
-    target: string,
-    content: string | Buffer,
-    { mode, owner }: FileOptions,
-  ): Promise<StagedFile> {
+  static async write(target: string, content: string | Buffer, { mode, owner }: FileOptions): Promise<StagedFile> {
     const staged = new StagedFile(target);
     // Left by a killed process with the same pid.
     await rm(staged.path, { force: true });
@@ -63,24 +59,17 @@ export class StagedFile {
 }
 
 /** Readers see the old file or all of the new one, which is durable when it resolves. */
-export async function replaceFile(
-  path: string,
-  content: string | Buffer,
-  options: FileOptions,
-): Promise<void> {
+export async function replaceFile(path: string, content: string | Buffer, options: FileOptions): Promise<void> {
   const staged = await StagedFile.write(path, content, options);
   await staged.putInPlace();
 }
 
 /**
- * Like `replaceFile`, but for a new name, and with the permissions of the umask. A killed process may leave an empty file.
+ * Like `replaceFile`, but for a new name, and with the permissions of the umask. A killed process may leave an empty
+ * file.
  * @throws with code EEXIST if the name exists
  */
-export async function writeNewFile(
-  path: string,
-  content: string | Buffer,
-  options: FileOptions,
-): Promise<void> {
+export async function writeNewFile(path: string, content: string | Buffer, options: FileOptions): Promise<void> {
   const own = await open(path, "wx", options.mode);
   try {
     const mode = (await own.stat()).mode & 0o777;

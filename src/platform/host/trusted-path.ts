@@ -1,5 +1,5 @@
-// Paths that root uses although other users can change parts of them. A symbolic link of such a user could point anywhere, so root follows it
-// only to something that the same user owns.
+// Paths that root uses although other users can change parts of them. A symbolic link of such a user could point
+// anywhere, so root follows it only to something that the same user owns.
 import { constants, type Stats } from "node:fs";
 import { type FileHandle, lstat, open, readdir, readlink } from "node:fs/promises";
 import { dirname, isAbsolute, join } from "node:path";
@@ -83,7 +83,8 @@ async function findEntry(path: string): Promise<PathEntry | undefined> {
 }
 
 /**
- * Opens a file or directory for reading. For root, it is the one that `resolveTrusted` finds, even if another user replaces a name meanwhile.
+ * Opens a file or directory for reading. For root, it is the one that `resolveTrusted` finds, even if another user
+ * replaces a name meanwhile.
  * @throws {UntrustedLinkError} or the system's error
  */
 export async function openTrusted(path: string): Promise<FileHandle> {
@@ -118,8 +119,8 @@ export function descriptorPath({ fd }: FileHandle): string {
 }
 
 /**
- * For root, checks the links on a path and everywhere below it. This finds links that were left there, not those that a running process
- * creates later: prefer `asOwnerOf` where root's permissions are not needed.
+ * For root, checks the links on a path and everywhere below it. This finds links that were left there, not those that a
+ * running process creates later: prefer `asOwnerOf` where root's permissions are not needed.
  * @param names - the entries of the directory that will be used; all by default
  * @throws {UntrustedLinkError}
  */

@@ -1,4 +1,5 @@
-// Sends datagrams to a unix socket, which Node's own modules cannot: two functions of the C library, called through node:ffi.
+// Sends datagrams to a unix socket, which Node's own modules cannot: two functions of the C library, called through
+// node:ffi.
 //
 //   sockaddr_un   u16 family (AF_UNIX, native byte order) | path | 0
 import { endianness } from "node:os";
@@ -31,9 +32,7 @@ export function openDatagrams(path: string): DatagramSender | undefined {
     return {
       send(bytes) {
         const length = BigInt(bytes.length);
-        return (
-          library.functions.sendto(fd, bytes, length, flags, address, address.length) === length
-        );
+        return library.functions.sendto(fd, bytes, length, flags, address, address.length) === length;
       },
     };
   } catch {

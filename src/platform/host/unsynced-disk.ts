@@ -1,8 +1,8 @@
 import type { Disk, DiskFile } from "../base/index.ts";
 
 /**
- * `--unsafe-no-fsync`: the same disk without waiting for it. Data that the kernel has not written yet is lost if the machine
- * crashes, acknowledged or not; a crash of only the process loses nothing.
+ * `--unsafe-no-fsync`: the same disk without waiting for it. Data that the kernel has not written yet is lost if the
+ * machine crashes, acknowledged or not; a crash of only the process loses nothing.
  */
 export function withoutFsync(disk: Disk): Disk {
   return {

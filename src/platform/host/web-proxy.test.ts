@@ -19,44 +19,31 @@ test("no_proxy excepts addresses, ranges and domains, as Go's HTTP client reads 
   const isExcepted = (host: string, rule: string) =>
     proxyOf(`http://${host}:2379`, { no_proxy: `other, ${rule}` }) === undefined;
   const excepted = [
-    ...[
-      ["10.0.0.1", "*"],
-      ["10.0.0.1", "10.0.0.1"],
-      ["10.0.0.1", "10.0.0.0/24"],
-    ],
-    ...[
-      ["m1.test", "test"],
-      ["m1.test", ".test"],
-      ["m1.test", "*.test"],
-      ["m1.test", "M1.TEST"],
-    ],
-    ...[
-      ["m1.test", "m1.test:2379"],
-      ["[fd00::1]", "fd00::1"],
-      ["[fd00::1]", "fd00::/8"],
-    ],
+    ["10.0.0.1", "*"],
+    ["10.0.0.1", "10.0.0.1"],
+    ["10.0.0.1", "10.0.0.0/24"],
+    ["m1.test", "test"],
+    ["m1.test", ".test"],
+    ["m1.test", "*.test"],
+    ["m1.test", "M1.TEST"],
+    ["m1.test", "m1.test:2379"],
+    ["[fd00::1]", "fd00::1"],
+    ["[fd00::1]", "fd00::/8"],
   ] as const;
   for (const [host, rule] of excepted) assert.ok(isExcepted(host!, rule!), `${host} ${rule}`);
   const others = [
-    ...[
-      ["10.0.1.1", "10.0.0.0/24"],
-      ["10.0.0.1", "10.0.0.0/33"],
-      ["[fd00::1]", "fd00::/129"],
-      ["10.0.0.1", "0.0.1"],
-      ["m1.test", "m1.test:80"],
-    ],
-    ...[
-      ["test", ".test"],
-      ["mytest", "test"],
-      ["m1.test", "10.0.0.0/8"],
-    ],
+    ["10.0.1.1", "10.0.0.0/24"],
+    ["10.0.0.1", "10.0.0.0/33"],
+    ["[fd00::1]", "fd00::/129"],
+    ["10.0.0.1", "0.0.1"],
+    ["m1.test", "m1.test:80"],
+    ["test", ".test"],
+    ["mytest", "test"],
+    ["m1.test", "10.0.0.0/8"],
   ] as const;
   for (const [host, rule] of others) assert.ok(!isExcepted(host!, rule!), `${host} ${rule}`);
 });
 
 test("a web proxy of another kind is refused by name", () => {
-  assert.throws(
-    () => proxyOf("http://10.0.0.1", { http_proxy: "socks5://web:1080" }),
-    /http_proxy/,
-  );
+  assert.throws(() => proxyOf("http://10.0.0.1", { http_proxy: "socks5://web:1080" }), /http_proxy/);
 });

@@ -1,5 +1,5 @@
-// The web proxy that the environment names for a URL, by the rules of Go's HTTP client, which upstream etcd follows: `http_proxy`,
-// `https_proxy` and `no_proxy`, in either case. This machine itself is never reached through one.
+// The web proxy that the environment names for a URL, by the rules of Go's HTTP client, which upstream etcd follows:
+// `http_proxy`, `https_proxy` and `no_proxy`, in either case. This machine itself is never reached through one.
 import { request as requestPlain } from "node:http";
 import { request as requestSecure } from "node:https";
 import { BlockList, isIP } from "node:net";
@@ -35,22 +35,19 @@ function isThisMachine(host: string): boolean {
 }
 
 /**
- * @param rule `*`, a range such as `10.0.0.0/8`, an address, or a domain (subdomains only, if it has a leading dot); the last two may have
- * a port
+ * @param rule `*`, a range such as `10.0.0.0/8`, an address, or a domain (subdomains only, if it has a leading dot);
+ * the last two may have a port
  */
 function isExcepted(rule: string, host: string, port: string): boolean {
   if (rule === "") return false;
   if (rule === "*") return true;
   const [, range, bits] = /^(.+)\/(\d+)$/.exec(rule) ?? [];
   if (range !== undefined && isIP(range) !== 0) return isWithin(host, range, Number(bits));
-  const [, name = rule, wantedPort] =
-    isIP(rule) === 6 ? [] : (/^\[?(.+?)\]?(?::(\d+))?$/.exec(rule) ?? []);
+  const [, name = rule, wantedPort] = isIP(rule) === 6 ? [] : (/^\[?(.+?)\]?(?::(\d+))?$/.exec(rule) ?? []);
   if (wantedPort !== undefined && wantedPort !== port) return false;
   if (isIP(name) !== 0 || isIP(host) !== 0) return name === host;
   const domain = name.replace(/^\*/, "");
-  return domain.startsWith(".")
-    ? host.endsWith(domain)
-    : host === domain || host.endsWith(`.${domain}`);
+  return domain.startsWith(".") ? host.endsWith(domain) : host === domain || host.endsWith(`.${domain}`);
 }
 
 function isWithin(host: string, range: string, bits: number): boolean {
@@ -70,21 +67,18 @@ export function openTunnel(proxy: URL, target: string): Promise<Duplex> {
   const open = protocol === "https:" ? requestSecure : requestPlain;
   return new Promise((resolve, reject) => {
     const failed = (reason: string): void => {
-      reject(
-        new Error(`the web proxy ${hostname}:${port || 80} does not reach ${target}: ${reason}`),
-      );
+      reject(new Error(`the web proxy ${hostname}:${port || 80} does not reach ${target}: ${reason}`));
     };
     const request = open({
-      ...{ method: "CONNECT", path: target, agent: false, timeout: tunnelWithinMs },
-      ...{
-        host: hostname.replace(/^\[|\]$/g, ""),
-        port: port || (protocol === "https:" ? 443 : 80),
-      },
+      method: "CONNECT",
+      path: target,
+      agent: false,
+      timeout: tunnelWithinMs,
+      host: hostname.replace(/^\[|\]$/g, ""),
+      port: port || (protocol === "https:" ? 443 : 80),
       headers: {
         host: target,
-        ...(username !== "" && {
-          "proxy-authorization": `Basic ${Buffer.from(credentials).toString("base64")}`,
-        }),
+        ...(username !== "" && { "proxy-authorization": `Basic ${Buffer.from(credentials).toString("base64")}` }),
       },
     });
     request.once("connect", ({ statusCode }, socket, head) => {

@@ -51,10 +51,7 @@ test("unusable certificates are logged with the reason", async (t) => {
   await log.matching(/\(CN=old\) expired on .*this machine's clock says/);
   assert.notEqual(await as(await authority.issue("coming", coming)), "hello");
   await log.matching(/\(CN=coming\) is valid only from /);
-  assert.notEqual(
-    await as(await authority.issue("server-only", { usages: ["serverAuth"] })),
-    "hello",
-  );
+  assert.notEqual(await as(await authority.issue("server-only", { usages: ["serverAuth"] })), "hello");
   await log.matching(/\(CN=server-only\) lacks clientAuth in its extended key usage/);
 });
 
@@ -73,9 +70,7 @@ test("if names are configured, only these are accepted", async (t) => {
   const hosts = ["*.a.test"];
   assert.equal(await byHost.as(await byHost.authority.issue("b", { hosts })), "hello");
   assert.notEqual(await byHost.as(await byHost.authority.issue("c")), "hello");
-  await byHost.log.matching(
-    /it is for localhost, 127\.0\.0\.1, and none of these is allowed: x\.a/,
-  );
+  await byHost.log.matching(/it is for localhost, 127\.0\.0\.1, and none of these is allowed: x\.a/);
 });
 
 test("members must connect from an address of their certificate", async (t) => {
@@ -92,9 +87,7 @@ test("members must connect from an address of their certificate", async (t) => {
     const name = `stranger ${hosts}`.replaceAll("*", "any");
     assert.notEqual(await as(await authority.issue(name, { hosts })), "hello", name);
   }
-  await log.matching(
-    /on peer endpoint .*it comes from 127\.0\.0\.1, and its certificate is for 10\.0\.0\.1/,
-  );
+  await log.matching(/on peer endpoint .*it comes from 127\.0\.0\.1, and its certificate is for 10\.0\.0\.1/);
 });
 
 /** The session of a connection on which the port has said hello. */

@@ -46,13 +46,11 @@ export interface AcceptorOptions {
 }
 
 /**
- * What Node's own server does after a handshake (internal/tls/wrap, onServerSocketSecure). Node's server either closes a refused socket
- * before its certificate can be read, or makes certificates optional, so it is done here.
+ * What Node's own server does after a handshake (internal/tls/wrap, onServerSocketSecure). Node's server either closes
+ * a refused socket before its certificate can be read, or makes certificates optional, so it is done here.
  */
 interface ServerSide extends TLSSocket {
-  readonly ssl:
-    | (HandshakeSocket["ssl"] & { verifyError(): NodeJS.ErrnoException | null | undefined })
-    | null;
+  readonly ssl: (HandshakeSocket["ssl"] & { verifyError(): NodeJS.ErrnoException | null | undefined }) | null;
   /** From then on, the socket emits the connection's errors. */
   _releaseControl(): boolean;
 }
@@ -88,14 +86,14 @@ function visitorOf(socket: TLSSocket): Visitor {
 const sweepMs = 250;
 
 /**
- * Terminates TLS on sockets that others accept. Duration and number of handshakes are limited, and only a few begin per turn of the event
- * loop: thousands of clients that reconnect at once delay neither heartbeats nor existing connections.
+ * Terminates TLS on sockets that others accept. Duration and number of handshakes are limited, and only a few begin per
+ * turn of the event loop: thousands of clients that reconnect at once delay neither heartbeats nor existing
+ * connections.
  */
 export class TlsAcceptor {
   readonly #options: AcceptorOptions;
   readonly #complaints: RepeatGuard;
-  readonly #waiting: { readonly raw: Socket; readonly onSocket: (socket: TLSSocket) => void }[] =
-    [];
+  readonly #waiting: { readonly raw: Socket; readonly onSocket: (socket: TLSSocket) => void }[] = [];
   readonly #handshakes = new Set<Handshake>();
   readonly #turns: HandshakeTurns;
   readonly #proven: ProvenConnections;
@@ -209,9 +207,7 @@ export class TlsAcceptor {
       return verificationText(failure?.code ?? "", other);
     }
     const { revoked } = keeper.current;
-    const refusal =
-      (revoked && revokedAmong(serialsOf(certificate), revoked)) ??
-      nameRefusal(certificate, allowed);
+    const refusal = (revoked && revokedAmong(serialsOf(certificate), revoked)) ?? nameRefusal(certificate, allowed);
     if (refusal !== undefined || names === undefined) return refusal;
     return this.#addressRefusal(certificate, address, names);
   }

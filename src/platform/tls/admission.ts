@@ -20,8 +20,7 @@ export function nameRefusal(
     if (commonNames.includes(name)) return undefined;
     return `its common name is ${JSON.stringify(name)}, allowed: ${commonNames.join(", ")}`;
   }
-  if (hostnames.length === 0 || hostnames.some((name) => isFor(certificate, name)))
-    return undefined;
+  if (hostnames.length === 0 || hostnames.some((name) => isFor(certificate, name))) return undefined;
   return `it is for ${shownNames(certificate)}, and none of these is allowed: ${hostnames.join(", ")}`;
 }
 
@@ -39,10 +38,7 @@ export function serialsOf(certificate: X509Certificate): string[] {
 /** OpenSSL verifies no longer chains. */
 const chainLengthMax = 100;
 
-export function revokedAmong(
-  serials: readonly string[],
-  revoked: RevocationList | undefined,
-): string | undefined {
+export function revokedAmong(serials: readonly string[], revoked: RevocationList | undefined): string | undefined {
   const found = serials.find((serial) => revoked?.serials.has(serial));
   return found === undefined ? undefined : `the certificate with serial number ${found} is revoked`;
 }
@@ -55,8 +51,8 @@ export interface NameService {
 }
 
 /**
- * Why a certificate may not be used from `address`: a member's certificate must be for its address, or for a name that resolves to it or
- * that it resolves to. Certificates without names and connections by a unix socket are not checked.
+ * Why a certificate may not be used from `address`: a member's certificate must be for its address, or for a name that
+ * resolves to it or that it resolves to. Certificates without names and connections by a unix socket are not checked.
  */
 export async function addressRefusal(
   certificate: X509Certificate,
@@ -76,9 +72,7 @@ async function isAddressOf(
   { dns, names }: { readonly dns: readonly string[]; readonly names: NameService },
 ): Promise<boolean> {
   const plain = dns.filter((name) => !name.startsWith("*."));
-  const found = await Promise.all(
-    plain.map((name) => names.addressesOf(name).catch((): readonly string[] => [])),
-  );
+  const found = await Promise.all(plain.map((name) => names.addressesOf(name).catch((): readonly string[] => [])));
   if (found.some((addresses) => addresses.includes(address))) return true;
   const name = await names.nameOf(address).catch(() => undefined);
   return name !== undefined && isNameOf(name, certificate, dns);

@@ -15,8 +15,7 @@ export function namesOf({ subjectAltName = "" }: X509Certificate): CertificateNa
     kind,
     value: value!.startsWith('"') ? String(JSON.parse(value!)) : value!,
   }));
-  const ofKind = (wanted: string) =>
-    names.filter(({ kind }) => kind === wanted).map(({ value }) => value);
+  const ofKind = (wanted: string) => names.filter(({ kind }) => kind === wanted).map(({ value }) => value);
   return { dns: ofKind("DNS"), ip: ofKind("IP Address") };
 }
 
@@ -35,16 +34,10 @@ function covers(name: string, host: string): boolean {
   return dot > 0 && host.slice(dot) === name.slice(1);
 }
 
-const usageIds = {
-  serverAuth: "1.3.6.1.5.5.7.3.1",
-  clientAuth: "1.3.6.1.5.5.7.3.2",
-} as const;
+const usageIds = { serverAuth: "1.3.6.1.5.5.7.3.1", clientAuth: "1.3.6.1.5.5.7.3.2" } as const;
 
 /** A certificate without an extended key usage is for all. */
-export function lacksUsage(
-  certificate: X509Certificate,
-  usage: "serverAuth" | "clientAuth",
-): boolean {
+export function lacksUsage(certificate: X509Certificate, usage: "serverAuth" | "clientAuth"): boolean {
   const usages: readonly string[] | undefined = certificate.keyUsage;
   return usages !== undefined && usages.length > 0 && !usages.includes(usageIds[usage]);
 }
@@ -55,8 +48,8 @@ export function subjectText(distinguishedName: string | undefined): string {
 }
 
 /**
- * The common name in the subject of an X509Certificate, which has one line for each part, `CN=alice`, escaped as in RFC 2253. The last of
- * several counts, as in Go. undefined if there is none.
+ * The common name in the subject of an X509Certificate, which has one line for each part, `CN=alice`, escaped as in RFC
+ * 2253. The last of several counts, as in Go. undefined if there is none.
  */
 export function commonNameIn(subject: string | undefined): string | undefined {
   const parts = (subject ?? "").split("\n").flatMap((line) => line.split(" + "));

@@ -46,9 +46,7 @@ test("keys of every kind are read", () => {
       assert.ok(readKey(file, bytes).equals(key), `${key.asymmetricKeyType} ${type} ${format}`);
     }
   }
-  const withParameters = execFileSync("openssl", ["ecparam", "-name", "prime256v1", "-genkey"], {
-    stdio: "pipe",
-  });
+  const withParameters = execFileSync("openssl", ["ecparam", "-name", "prime256v1", "-genkey"], { stdio: "pipe" });
   assert.equal(readKey(file, withParameters).asymmetricKeyType, "ec");
 });
 
@@ -62,27 +60,15 @@ test("an unusable file is reported with its name and the reason", async (t) => {
   const modern = privateKey.export({ type: "pkcs8", format: "pem", ...secret }).toString();
   const old = privateKey.export({ type: "sec1", format: "pem", ...secret }).toString();
   const refused: [typeof readCertificates | typeof readKey, string, RegExp][] = [
-    [
-      readCertificates,
-      "",
-      /^Cannot use a\.crt \(--cert-file\): there is no certificate in it: it is empty$/,
-    ],
+    [readCertificates, "", /^Cannot use a\.crt \(--cert-file\): there is no certificate in it: it is empty$/],
     [readCertificates, "hello", /there is no certificate in it: it is not PEM$/],
     [readCertificates, key, /there is no certificate in it, but PRIVATE KEY$/],
     [readCertificates, cert.slice(0, 200), /there is no certificate in it: its end is missing$/],
-    [
-      readCertificates,
-      cert + cert.replace(/\n.{20}/, "\n"),
-      /certificate 2 of 2 in it is damaged or cut off$/,
-    ],
+    [readCertificates, cert + cert.replace(/\n.{20}/, "\n"), /certificate 2 of 2 in it is damaged or cut off$/],
     [readKey, cert, /there is no private key in it, but CERTIFICATE$/],
     [readKey, modern, /the key is encrypted: want one without a passphrase \(openssl pkey/],
     [readKey, old, /the key is encrypted/],
-    [
-      readKey,
-      key.replace(/\n.{20}/, "\n"),
-      /the private key in it is damaged or of an unknown kind$/,
-    ],
+    [readKey, key.replace(/\n.{20}/, "\n"), /the private key in it is damaged or of an unknown kind$/],
   ];
   for (const [read, text, message] of refused) {
     assert.throws(() => read(file, Buffer.from(text)), { name: "TlsFileError", message });
@@ -90,11 +76,7 @@ test("an unusable file is reported with its name and the reason", async (t) => {
   const keyFile = { setting: "--key-file", path: "a.key" };
   const otherKey = other.privateKey.export({ type: "pkcs8", format: "pem" });
   assert.throws(
-    () =>
-      identityOf(
-        { file, bytes: Buffer.from(cert) },
-        { file: keyFile, bytes: Buffer.from(otherKey) },
-      ),
+    () => identityOf({ file, bytes: Buffer.from(cert) }, { file: keyFile, bytes: Buffer.from(otherKey) }),
     /^TlsFileError: Cannot use a\.key \(--key-file\): it is not the key of the certificate in a\.crt \(--cert-file\)$/,
   );
   const behind = Buffer.from(authority.certificate + cert);

@@ -91,10 +91,7 @@ export function identityOf(
   const leaf = certificates.find((certificate) => certificate.checkPrivateKey(privateKey));
   if (leaf === undefined) {
     const { path, setting } = cert.file;
-    throw new TlsFileError(
-      key.file,
-      `it is not the key of the certificate in ${path} (${setting})`,
-    );
+    throw new TlsFileError(key.file, `it is not the key of the certificate in ${path} (${setting})`);
   }
   const chain = [leaf, ...certificates.filter((certificate) => certificate !== leaf)];
   return { leaf, chain, key: privateKey };

@@ -1,16 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
-import {
-  copyFile,
-  mkdir,
-  readFile,
-  rename,
-  rm,
-  symlink,
-  truncate,
-  writeFile,
-} from "node:fs/promises";
+import { copyFile, mkdir, readFile, rename, rm, symlink, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { connect } from "node:tls";
@@ -33,9 +24,7 @@ test("files that are replaced one after another are used once they match", async
 
   await rename(second.cert, first.cert);
   await keeper.reload();
-  await logger.matching(
-    /the old ones stay in use.*first\.key .*it is not the key of the certificate in/,
-  );
+  await logger.matching(/the old ones stay in use.*first\.key .*it is not the key of the certificate in/);
   assert.equal(keeper.current.identity?.leaf.subject, "CN=first");
   assert.equal(await heard(port, { ca }), "hello");
 
@@ -98,12 +87,7 @@ test("a revoked client is disconnected within a second and refused from then on;
   const ca = await readFile(authority.caFile);
   const open = async ({ cert, key }: { readonly cert: string; readonly key: string }) => {
     const own = { ca, cert: await readFile(cert), key: await readFile(key) };
-    const socket = connect({
-      port,
-      host: "127.0.0.1",
-      servername: "localhost",
-      ...own,
-    });
+    const socket = connect({ port, host: "127.0.0.1", servername: "localhost", ...own });
     socket.on("error", () => {});
     await once(socket, "data");
     return socket;

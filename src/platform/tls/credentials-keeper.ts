@@ -27,8 +27,8 @@ interface KeeperOptions {
 }
 
 /**
- * The contents of the files, read again when they change. Files may be replaced one after another, or read while they are written: the old
- * contents stay in use until the new ones can be read and match.
+ * The contents of the files, read again when they change. Files may be replaced one after another, or read while they
+ * are written: the old contents stay in use until the new ones can be read and match.
  */
 export class CredentialsKeeper {
   readonly #options: KeeperOptions;

@@ -42,9 +42,7 @@ export async function readCredentials(files: TlsFiles, reading: FileReading): Pr
     identity,
     clientIdentity,
     authorities: authorities && readCertificates(authorities, await read(authorities, reading)),
-    revoked:
-      revoked &&
-      (await readRevocationList(revoked, await read(revoked, reading), reading.nextTurn)),
+    revoked: revoked && (await readRevocationList(revoked, await read(revoked, reading), reading.nextTurn)),
   };
 }
 
@@ -54,10 +52,7 @@ async function readIdentity(
   reading: FileReading,
 ): Promise<Identity | undefined> {
   if (cert === undefined || key === undefined) return undefined;
-  return identityOf(
-    { file: cert, bytes: await read(cert, reading) },
-    { file: key, bytes: await read(key, reading) },
-  );
+  return identityOf({ file: cert, bytes: await read(cert, reading) }, { file: key, bytes: await read(key, reading) });
 }
 
 async function read(file: TlsFile, { readFile }: FileReading): Promise<Buffer> {
@@ -82,8 +77,8 @@ function readingFailure(cause: unknown): string {
 /** For accepted connections. */
 export interface ServerContexts {
   /**
-   * With the certificate, and without authorities. Where OpenSSL has some, it looks in every handshake for issuers to send along and checks
-   * their signatures, and clients check them once more.
+   * With the certificate, and without authorities. Where OpenSSL has some, it looks in every handshake for issuers to
+   * send along and checks their signatures, and clients check them once more.
    */
   readonly own: SecureContext;
   /** With the authorities as well, for `setKeyCert`; undefined if clients need no certificate. */
@@ -101,17 +96,19 @@ export function serverContexts(
 ): ServerContexts | undefined {
   if (identity === undefined) return undefined;
   const shown = pemOf({ ...identity, chain: withIssuers(identity.chain, authorities) });
-  // A resumed session is not verified again, though its certificate may have expired; and tickets cost a tenth of a handshake.
+  // A resumed session is not verified again, though its certificate may have expired; and tickets cost a tenth of a
+  // handshake.
   const options = { ...protocol, ...shown, secureOptions: constants.SSL_OP_NO_TICKET };
   return {
     own: createSecureContext({ ...options, ca: [] }),
-    trusting: asksForCertificate
-      ? createSecureContext({ ...options, ...trust(authorities) })
-      : undefined,
+    trusting: asksForCertificate ? createSecureContext({ ...options, ...trust(authorities) }) : undefined,
   };
 }
 
-/** A certificate that is alone in its file, with the issuers below the root that only the file of authorities has: clients may need them. */
+/**
+ * A certificate that is alone in its file, with the issuers below the root that only the file of authorities has:
+ * clients may need them.
+ */
 function withIssuers(
   chain: readonly X509Certificate[],
   authorities: readonly X509Certificate[] = [],
@@ -128,10 +125,7 @@ function withIssuers(
 }
 
 /** For outgoing connections. @throws {Error} from OpenSSL */
-export function clientContext(
-  { clientIdentity, authorities }: Credentials,
-  protocol: ProtocolOptions,
-): SecureContext {
+export function clientContext({ clientIdentity, authorities }: Credentials, protocol: ProtocolOptions): SecureContext {
   const own = clientIdentity === undefined ? {} : pemOf(clientIdentity);
   return createSecureContext({ ...protocol, ...trust(authorities), ...own });
 }
@@ -143,8 +137,5 @@ function trust(authorities: readonly X509Certificate[] | undefined) {
 }
 
 function pemOf({ chain, key }: Identity): { readonly cert: string; readonly key: string } {
-  return {
-    cert: chain.map(String).join(""),
-    key: key.export({ type: "pkcs8", format: "pem" }).toString(),
-  };
+  return { cert: chain.map(String).join(""), key: key.export({ type: "pkcs8", format: "pem" }).toString() };
 }

@@ -56,8 +56,7 @@ export function* derValuesIn(content: Buffer): Generator<DerValue> {
 /** UTCTime and GeneralizedTime as in certificates (RFC 5280, 4.1.2.5): `YYMMDDHHMMSSZ`, `YYYYMMDDHHMMSSZ`. */
 export function derTime({ tag, content }: DerValue): Date {
   const digits = content.toString("latin1").replace(/Z$/, "");
-  const century =
-    tag === derTag.generalizedTime ? "" : Number(digits.slice(0, 2)) < 50 ? "20" : "19";
+  const century = tag === derTag.generalizedTime ? "" : Number(digits.slice(0, 2)) < 50 ? "20" : "19";
   const parts = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)$/.exec(century + digits);
   if (parts === null) throw new SyntaxError("it has an impossible time");
   const [year, month, day, hour, minute, second] = parts.slice(1).map(Number) as number[];

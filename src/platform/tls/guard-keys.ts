@@ -17,7 +17,8 @@ async function guardKey(file: TlsFile, logger: Logger): Promise<void> {
   const found = await stat(file.path).catch(() => undefined);
   // A missing file is reported when it is read.
   if (found === undefined) return;
-  // Access for another group is left alone: programs may share the key, or the member itself reads it through the group.
+  // Access for another group is left alone: programs may share the key, or the member itself reads it through the
+  // group.
   const extra = found.mode & (found.gid === process.getgid!() ? group | others : others);
   if (extra === 0) return;
   const mode = (found.mode & 0o777).toString(8);
@@ -34,7 +35,9 @@ async function guardKey(file: TlsFile, logger: Logger): Promise<void> {
 /** From statfs(2): tmpfs and ramfs. */
 const memoryFileSystems: ReadonlySet<number> = new Set([0x01021994, 0x858458f6]);
 
-/** Kubernetes secrets and systemd credentials are in memory, and accessible to the service only, whatever their mode. */
+/**
+ * Kubernetes secrets and systemd credentials are in memory, and accessible to the service only, whatever their mode.
+ */
 async function isInMemory(path: string): Promise<boolean> {
   const { type } = await statfs(path);
   return memoryFileSystems.has(type);

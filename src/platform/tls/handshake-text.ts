@@ -15,10 +15,7 @@ interface OtherSide {
 }
 
 /** Describes what is wrong with a certificate, by OpenSSL's code. */
-export function verificationText(
-  code: string,
-  { certificate, authorities, side, nowMs }: OtherSide,
-): string {
+export function verificationText(code: string, { certificate, authorities, side, nowMs }: OtherSide): string {
   if (certificate === undefined) return "it showed no certificate, and one is asked for";
   const subject = `its certificate (${subjectText(certificate.subject)})`;
   switch (code) {
@@ -84,10 +81,7 @@ const handshakeTexts: readonly [RegExp, string][] = [
  */
 export function handshakeText(
   error: Error,
-  {
-    own,
-    wanted,
-  }: { readonly own: X509Certificate | undefined; readonly wanted: string | undefined },
+  { own, wanted }: { readonly own: X509Certificate | undefined; readonly wanted: string | undefined },
 ): string {
   const code = "code" in error ? String(error.code) : "";
   const complaint = complaints.find(([pattern]) => pattern.test(code))?.[1];

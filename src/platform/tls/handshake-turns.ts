@@ -26,8 +26,8 @@ interface Watched {
 }
 
 /**
- * Many clients may speak at the same moment, and the event loop would work on all their handshakes in one turn. After some milliseconds,
- * those that are left wait for later turns.
+ * Many clients may speak at the same moment, and the event loop would work on all their handshakes in one turn. After
+ * some milliseconds, those that are left wait for later turns.
  */
 export class HandshakeTurns {
   readonly #clock: Clock;

@@ -1,15 +1,10 @@
-// node:crypto reads certificates but cannot create them: node-forge writes their structure (RFC 5280, 4.1), node:crypto signs it.
+// node:crypto reads certificates but cannot create them: node-forge writes their structure (RFC 5280, 4.1), node:crypto
+// signs it.
 //
 //   Certificate ::= SEQUENCE { TBSCertificate, AlgorithmIdentifier, signature BIT STRING }
-//   TBSCertificate ::= SEQUENCE { version, serial, AlgorithmIdentifier, issuer, validity, subject, SubjectPublicKeyInfo, extensions }
-import {
-  createHash,
-  createPublicKey,
-  type KeyObject,
-  randomBytes,
-  sign,
-  X509Certificate,
-} from "node:crypto";
+//   TBSCertificate ::= SEQUENCE { version, serial, AlgorithmIdentifier, issuer, validity, subject,
+//   SubjectPublicKeyInfo, extensions }
+import { createHash, createPublicKey, type KeyObject, randomBytes, sign, X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import type { asn1, pki } from "node-forge";
 import { derValueAt, derValuesIn } from "./der.ts";
@@ -87,9 +82,7 @@ function described(
   certificate.validity.notAfter = request.to;
   certificate.setSubject(attributesOf(request.subject));
   certificate.setIssuer(attributesOf(issuer.subject));
-  const altNames = hosts.map((host) =>
-    isIP(host) === 0 ? { type: 2, value: host } : { type: 7, ip: host },
-  );
+  const altNames = hosts.map((host) => (isIP(host) === 0 ? { type: 2, value: host } : { type: 7, ip: host }));
   certificate.setExtensions([
     { name: "basicConstraints", critical: true, cA: isAuthority },
     {
@@ -124,8 +117,8 @@ function attributesOf(parts: SubjectParts): pki.CertificateField[] {
 }
 
 /**
- * Identifiers of the certificate's and its issuer's key: SHA-1 of the public key, as with most authorities (RFC 5280, 4.2.1.2). Strict
- * readers refuse certificates without them (Python since 3.13).
+ * Identifiers of the certificate's and its issuer's key: SHA-1 of the public key, as with most authorities (RFC 5280,
+ * 4.2.1.2). Strict readers refuse certificates without them (Python since 3.13).
  */
 function keyIdentifiers(publicKey: KeyObject, issuerKey: KeyObject) {
   const [own, above] = [keyIdentifier(publicKey), keyIdentifier(createPublicKey(issuerKey))];
@@ -136,7 +129,8 @@ function keyIdentifiers(publicKey: KeyObject, issuerKey: KeyObject) {
 }
 
 /**
- * 20 bytes, as latin1. The key itself is the last part of a SubjectPublicKeyInfo, a BIT STRING after its byte for unused bits.
+ * 20 bytes, as latin1. The key itself is the last part of a SubjectPublicKeyInfo, a BIT STRING after its byte for
+ * unused bits.
  */
 export function keyIdentifier(publicKey: KeyObject): string {
   const spki = derValueAt(publicKey.export({ type: "spki", format: "der" }), 0);

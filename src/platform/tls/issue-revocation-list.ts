@@ -1,5 +1,5 @@
-// Creates certificate revocation lists (RFC 5280, 5.1) as DER, since upstream etcd 3.6 does not read PEM. See revocation-list.ts for
-// the structure.
+// Creates certificate revocation lists (RFC 5280, 5.1) as DER, since upstream etcd 3.6 does not read PEM. See
+// revocation-list.ts for the structure.
 import { type KeyObject, sign, verify, type X509Certificate } from "node:crypto";
 import { derOf, derTag, derValueAt, derValuesIn } from "./der.ts";
 import { keyIdentifier } from "./issue-certificate.ts";
@@ -26,20 +26,14 @@ interface RevocationListRequest {
 
 const { sequence, integer, objectIdentifier, octetString } = derTag;
 const explicit = 0xa0;
-const identifiers = {
-  ecdsaWithSha256: "2a8648ce3d040302",
-  authorityKeyIdentifier: "551d23",
-  listNumber: "551d14",
-};
+const identifiers = { ecdsaWithSha256: "2a8648ce3d040302", authorityKeyIdentifier: "551d23", listNumber: "551d14" };
 
 export function issueRevocationList(
   { certificate, privateKey }: Authority,
   { revoked, number, from, nextUpdate }: RevocationListRequest,
 ): Buffer {
   const algorithm = derOf(sequence, identifier(identifiers.ecdsaWithSha256));
-  const entries = revoked.map(({ serialNumber, at }) =>
-    derOf(sequence, positive(serialNumber), time(at)),
-  );
+  const entries = revoked.map(({ serialNumber, at }) => derOf(sequence, positive(serialNumber), time(at)));
   const keyId = Buffer.from(keyIdentifier(certificate.publicKey), "latin1");
   const extensions = [
     extension(identifiers.authorityKeyIdentifier, derOf(sequence, derOf(0x80, keyId))),
@@ -61,10 +55,7 @@ export function issueRevocationList(
 }
 
 /** Whether one of these authorities has signed the list, which may be PEM. */
-export function isRevocationListOf(
-  authorities: readonly X509Certificate[],
-  bytes: Buffer,
-): boolean {
+export function isRevocationListOf(authorities: readonly X509Certificate[], bytes: Buffer): boolean {
   try {
     const [list, , signature] = [...derValuesIn(derValueAt(pemBlocks(bytes)[0]!.der, 0).content)];
     const signed = derOf(list!.tag, list!.content);

@@ -7,15 +7,15 @@ export const fileLookMs = 300;
 export const replacementMaxMs = 30_000;
 
 /**
- * A longer handshake is aborted, as in upstream etcd. The time in the queue and the time in which the server does not read the socket do not
- * count: after a restart, thousands of clients wait for the server.
+ * A longer handshake is aborted, as in upstream etcd. The time in the queue and the time in which the server does not
+ * read the socket do not count: after a restart, thousands of clients wait for the server.
  */
 export const handshakeMaxMs = 10_000;
 /** Concurrent handshakes on one port; each takes 80 KB. Further connections wait. */
 export const handshakesMax = 10_000;
 /**
- * While others wait: maximum duration of a handshake, and how long a client may take to begin it. Pauses count here, or clients that keep the
- * server busy could also keep every slot.
+ * While others wait: maximum duration of a handshake, and how long a client may take to begin it. Pauses count here, or
+ * clients that keep the server busy could also keep every slot.
  */
 export const handshakeCrowdedMs = 3_000;
 export const helloCrowdedMs = 1_000;
@@ -23,7 +23,10 @@ export const helloCrowdedMs = 1_000;
 export const abortedPerTurn = 100;
 /** Connections waiting for their handshake; further ones are closed. */
 export const waitingMax = 10_000;
-/** Handshakes begun per turn of the event loop: each takes about a millisecond of it in all, and there are thousands after a restart. */
+/**
+ * Handshakes begun per turn of the event loop: each takes about a millisecond of it in all, and there are thousands
+ * after a restart.
+ */
 export const handshakesPerTurn = 4;
 /** Time for handshakes in one turn; then the others wait, and this many of them are read in each of the next turns. */
 export const handshakesMsPerTurn = 3;

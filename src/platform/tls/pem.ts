@@ -1,5 +1,5 @@
-// PEM (RFC 7468) as found in practice: with CRLF or a byte-order mark, in UTF-16 from Windows, with text around the blocks or before each
-// line, or just the DER inside of it.
+// PEM (RFC 7468) as found in practice: with CRLF or a byte-order mark, in UTF-16 from Windows, with text around the
+// blocks or before each line, or just the DER inside of it.
 
 /** The contents of a file cannot be used for TLS; the message names the file and its setting. */
 export class TlsFileError extends Error {

@@ -18,15 +18,12 @@ export interface ProtocolOptions {
 }
 
 /** AES-128 first, as in Go's servers: the others are no safer here, but slower. */
-const newSuites = [
-  "TLS_AES_128_GCM_SHA256",
-  "TLS_AES_256_GCM_SHA384",
-  "TLS_CHACHA20_POLY1305_SHA256",
-];
+const newSuites = ["TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256"];
 
 /**
- * In the order of Go's servers. By default Node chooses P-384, which costs a server three times as much as the rest of a handshake. Of the
- * groups before the slash, one for which the client already sent a key is chosen, which saves a round trip.
+ * In the order of Go's servers. By default Node chooses P-384, which costs a server three times as much as the rest of
+ * a handshake. Of the groups before the slash, one for which the client already sent a key is chosen, which saves a
+ * round trip.
  */
 const keyExchanges = "X25519MLKEM768:X25519:P-256/P-384:P-521";
 
@@ -53,9 +50,7 @@ export function protocolOptions(settings: ProtocolSettings): ProtocolOptions {
   const missing = new Set(missingSuites(cipherSuites).map(openSslName));
   const usable = old.filter((name) => !missing.has(name));
   if (usable.length === 0 && old.length > 0) {
-    throw new RangeError(
-      `this build of OpenSSL has none of the cipher suites ${wanted.join(", ")}`,
-    );
+    throw new RangeError(`this build of OpenSSL has none of the cipher suites ${wanted.join(", ")}`);
   }
   return {
     minVersion: versions[minVersion],
@@ -72,12 +67,12 @@ const versions = { "TLS1.2": "TLSv1.2", "TLS1.3": "TLSv1.3" } as const;
 function missingSuites(names: readonly string[]): string[] {
   if (names.length === 0) return [];
   const known = new Set(getCiphers().map((name) => name.toUpperCase()));
-  return names.filter(
-    (name) => !newSuites.includes(name) && !known.has(openSslName(name).toUpperCase()),
-  );
+  return names.filter((name) => !newSuites.includes(name) && !known.has(openSslName(name).toUpperCase()));
 }
 
-/** `TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256` is `ECDHE-RSA-AES128-GCM-SHA256`; a key exchange with RSA alone is not named. */
+/**
+ * `TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256` is `ECDHE-RSA-AES128-GCM-SHA256`; a key exchange with RSA alone is not named.
+ */
 function openSslName(name: string): string {
   return name
     .replace(/^TLS_/, "")

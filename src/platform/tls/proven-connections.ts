@@ -8,10 +8,7 @@ export class ProvenConnections {
   /** With the serial numbers; only kept while there is a revocation list. */
   readonly #open = new Map<TLSSocket, readonly string[]>();
 
-  constructor(
-    keeper: CredentialsKeeper,
-    onRevoked: (socket: TLSSocket, reason: string) => void = () => {},
-  ) {
+  constructor(keeper: CredentialsKeeper, onRevoked: (socket: TLSSocket, reason: string) => void = () => {}) {
     this.#keeper = keeper;
     keeper.onChange(({ revoked }) => {
       for (const [socket, serials] of this.#open) {

@@ -1,7 +1,9 @@
-// Certificate revocation lists (RFC 5280, 5.1), as DER or PEM; a PEM file may have several. node:crypto does not read them.
+// Certificate revocation lists (RFC 5280, 5.1), as DER or PEM; a PEM file may have several. node:crypto does not read
+// them.
 //
 //   CertificateList ::= SEQUENCE { TBSCertList, AlgorithmIdentifier, BIT STRING }
-//   TBSCertList ::= SEQUENCE { version INTEGER OPTIONAL, AlgorithmIdentifier, issuer Name, thisUpdate Time, nextUpdate Time OPTIONAL,
+//   TBSCertList ::= SEQUENCE { version INTEGER OPTIONAL, AlgorithmIdentifier, issuer Name, thisUpdate Time, nextUpdate
+//   Time OPTIONAL,
 //                              SEQUENCE OF SEQUENCE { serial INTEGER, revocationDate Time, ... } OPTIONAL, ... }
 import { type DerValue, derTag, derTime, derValueAt, derValuesIn } from "./der.ts";
 import { pemBlocks, type TlsFile, TlsFileError } from "./pem.ts";
@@ -25,9 +27,7 @@ export async function readRevocationList(
   bytes: Buffer,
   nextTurn: () => Promise<void>,
 ): Promise<RevocationList> {
-  const blocks = pemBlocks(bytes).filter(
-    ({ label }) => label === undefined || label === "X509 CRL",
-  );
+  const blocks = pemBlocks(bytes).filter(({ label }) => label === undefined || label === "X509 CRL");
   if (blocks.length === 0) {
     throw new TlsFileError(file, "there is no list of revoked certificates in it (X509 CRL)");
   }
@@ -36,10 +36,7 @@ export async function readRevocationList(
   try {
     for (const { der } of blocks) {
       const list = partsOf(der);
-      if (
-        list.nextUpdate !== undefined &&
-        !(nextUpdate !== undefined && nextUpdate < list.nextUpdate)
-      ) {
+      if (list.nextUpdate !== undefined && !(nextUpdate !== undefined && nextUpdate < list.nextUpdate)) {
         nextUpdate = list.nextUpdate;
       }
       let entries = 0;

@@ -57,8 +57,7 @@ test("members with a good certificate are connected to, others fail with a reaso
   };
   const agent = new SecureAgent({}, options);
   t.after(() => agent.destroy());
-  const outcome = async (own: IssuedFiles, host?: string) =>
-    asked(agent, await memberWith(t, own), host);
+  const outcome = async (own: IssuedFiles, host?: string) => asked(agent, await memberWith(t, own), host);
 
   assert.equal(await outcome(await authority.issue("good")), "200");
   assert.match(

@@ -3,13 +3,7 @@ import { Agent, type AgentOptions, type ClientRequestArgs } from "node:http";
 import type { Duplex } from "node:stream";
 import { type ConnectionOptions, connect, type PeerCertificate, type TLSSocket } from "node:tls";
 import type { Clock } from "../base/index.ts";
-import {
-  type AllowedNames,
-  nameRefusal,
-  revokedAmong,
-  serialsOf,
-  shownNames,
-} from "./admission.ts";
+import { type AllowedNames, nameRefusal, revokedAmong, serialsOf, shownNames } from "./admission.ts";
 import { isFor } from "./certificate-names.ts";
 import type { CredentialsKeeper } from "./credentials-keeper.ts";
 import { handshakeText, verificationText } from "./handshake-text.ts";
@@ -36,8 +30,8 @@ export type TunnelTo = (target: string) => Promise<Duplex> | undefined;
 type OnSocket = (error: Error | null, stream: Duplex) => void;
 
 /**
- * TLS to other members, with the current files. Unlike an agent of node:https it never resumes a session, as that is not verified again, and
- * servers without TLS need not load node:tls for it.
+ * TLS to other members, with the current files. Unlike an agent of node:https it never resumes a session, as that is
+ * not verified again, and servers without TLS need not load node:tls for it.
  */
 export class SecureAgent extends Agent {
   readonly defaultPort = 443;
@@ -51,10 +45,7 @@ export class SecureAgent extends Agent {
     this.#proven = new ProvenConnections(options.keeper);
   }
 
-  override createConnection(
-    request: ClientRequestArgs,
-    onSocket?: OnSocket,
-  ): Duplex | null | undefined {
+  override createConnection(request: ClientRequestArgs, onSocket?: OnSocket): Duplex | null | undefined {
     const tunnel = this.#options.tunnelTo?.(`${request.host}:${request.port}`);
     if (tunnel === undefined) return this.#secure(request);
     tunnel.then(
@@ -83,8 +74,7 @@ export class SecureAgent extends Agent {
     const { allowed, keeper } = this.#options;
     const { revoked } = keeper.current;
     const refusal = isFor(certificate, host)
-      ? ((revoked && revokedAmong(serialsOf(certificate), revoked)) ??
-        nameRefusal(certificate, allowed))
+      ? ((revoked && revokedAmong(serialsOf(certificate), revoked)) ?? nameRefusal(certificate, allowed))
       : `the certificate is for ${shownNames(certificate)}, not for ${host}`;
     return refusal === undefined ? undefined : new Error(`tls: ${refusal}`);
   }
@@ -106,12 +96,7 @@ export class SecureAgent extends Agent {
       const code = String(error.code);
       const text =
         certificate !== undefined
-          ? verificationText(code, {
-              certificate,
-              authorities,
-              side: "server",
-              nowMs: clock.wallMs(),
-            })
+          ? verificationText(code, { certificate, authorities, side: "server", nowMs: clock.wallMs() })
           : code.startsWith("ERR_SSL_")
             ? handshakeText(error, { own: keeper.current.clientIdentity?.leaf, wanted: undefined })
             : undefined;

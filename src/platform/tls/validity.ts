@@ -28,7 +28,8 @@ interface ValidityOptions {
 }
 
 /**
- * Reports what others refuse or soon will: as a number for monitoring, and in the log, at the start, whenever files change, and once a day.
+ * Reports what others refuse or soon will: as a number for monitoring, and in the log, at the start, whenever files
+ * change, and once a day.
  */
 export function watchValidity(
   files: TlsFiles,
@@ -54,10 +55,7 @@ export function watchValidity(
   return { cancel: () => timer.cancel() };
 }
 
-function passingOf(
-  { cert, clientCert, authorities, revoked }: TlsFiles,
-  { current }: CredentialsKeeper,
-): Passing[] {
+function passingOf({ cert, clientCert, authorities, revoked }: TlsFiles, { current }: CredentialsKeeper): Passing[] {
   const all: Passing[] = [];
   const add = (file: TlsFile | undefined, certificate: X509Certificate | undefined): void => {
     if (file === undefined || certificate === undefined) return;
@@ -102,13 +100,8 @@ function usageTroubles(
   { current }: CredentialsKeeper,
   isMember: boolean,
 ): { readonly file: TlsFile; readonly text: string }[] {
-  const look = (
-    file: TlsFile | undefined,
-    identity: Identity | undefined,
-    usage: "serverAuth" | "clientAuth",
-  ) => {
-    if (file === undefined || identity === undefined || !lacksUsage(identity.leaf, usage))
-      return [];
+  const look = (file: TlsFile | undefined, identity: Identity | undefined, usage: "serverAuth" | "clientAuth") => {
+    if (file === undefined || identity === undefined || !lacksUsage(identity.leaf, usage)) return [];
     const who = usage === "serverAuth" ? "those who connect here refuse" : "other members refuse";
     const subject = subjectText(identity.leaf.subject);
     const text = `the certificate (${subject}) lacks ${usage} in its extended key usage: ${who} it`;

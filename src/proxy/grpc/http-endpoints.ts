@@ -65,10 +65,7 @@ async function healthOf(checks: readonly (() => Promise<string>)[]): Promise<Htt
 }
 
 /** A cluster that refuses the read for lack of permission is healthy. */
-const refusals: ReadonlySet<string> = new Set([
-  etcdErrors.PermissionDenied.message,
-  etcdErrors.UserEmpty.message,
-]);
+const refusals: ReadonlySet<string> = new Set([etcdErrors.PermissionDenied.message, etcdErrors.UserEmpty.message]);
 
 async function checkRead(cluster: Cluster): Promise<string> {
   const request = etcdserverpb.RangeRequest.create({ key: Buffer.from("a") });
@@ -114,10 +111,7 @@ async function clusterMetrics(cluster: Cluster): Promise<HttpAnswer> {
 function memberMetrics(text: string, given: TlsMaterial | undefined): Promise<string> {
   const endpoint = parseEndpoint(text);
   const tls = tlsFor(endpoint, given);
-  const to =
-    endpoint.kind === "unix"
-      ? { socketPath: endpoint.path }
-      : { host: endpoint.host, port: endpoint.port };
+  const to = endpoint.kind === "unix" ? { socketPath: endpoint.path } : { host: endpoint.host, port: endpoint.port };
   const signal = AbortSignal.timeout(proxyLimits.memberMetricsMs);
   const options = { ...to, path: "/metrics", signal };
   return new Promise((resolve, reject) => {

@@ -12,12 +12,16 @@ export const proxyLimits = {
   /** Watchers that a client may have on one stream. */
   watchersPerStreamMax: 100_000,
   /**
-   * A watch gets a stream of its own client instead of the shared one if its request is larger than this, or if the shared stream has this
-   * many watches. Members end a stream at a request above 512 KiB + --max-request-bytes, and accept 100,000 watches on one.
+   * A watch gets a stream of its own client instead of the shared one if its request is larger than this, or if the
+   * shared stream has this many watches. Members end a stream at a request above 512 KiB + --max-request-bytes, and
+   * accept 100,000 watches on one.
    */
   sharedWatchBytesMax: 64 * 1024,
   sharedWatchesMax: 90_000,
-  /** Time allowed for a watch at a past revision to start replaying. Until then, watches at the current revision are not merged into it. */
+  /**
+   * Time allowed for a watch at a past revision to start replaying. Until then, watches at the current revision are not
+   * merged into it.
+   */
   historyPauseMs: 1_000,
   /** Interval at which watches of one range are joined. */
   joinMs: 1_000,

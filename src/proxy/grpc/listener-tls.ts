@@ -39,15 +39,26 @@ export async function openListenerTls(
   const keeper = await CredentialsKeeper.open({
     side: "client",
     protocol: protocolOptions(settings),
-    ...{ files, asksForCertificate, clock, logger, readFile, fingerprintOf },
+    files,
+    asksForCertificate,
+    clock,
+    logger,
+    readFile,
+    fingerprintOf,
   });
   watchValidity(files, keeper, {
-    ...{ isMember: false, clock, logger },
+    isMember: false,
+    clock,
+    logger,
     report: (setting, endSeconds) =>
       metrics.etcd.etcd_server_certificate_expiry_timestamp_seconds.labels(setting).set(endSeconds),
   });
   const acceptor = new TlsAcceptor({
-    ...{ side: "client", keeper, asksForCertificate, clock, logger },
+    side: "client",
+    keeper,
+    asksForCertificate,
+    clock,
+    logger,
     allowed: { commonNames: [], hostnames: [] },
     authorities: `${settings.authoritiesFile} (--trusted-ca-file)`,
     protocols: ["h2", "http/1.1"],
@@ -61,18 +72,12 @@ async function filesOf(
 ): Promise<TlsFiles | undefined> {
   const { certFile, keyFile, authoritiesFile, revokedFile, isAuto } = settings;
   const others = {
-    ...(authoritiesFile !== "" && {
-      authorities: { setting: "--trusted-ca-file", path: authoritiesFile },
-    }),
+    ...(authoritiesFile !== "" && { authorities: { setting: "--trusted-ca-file", path: authoritiesFile } }),
     ...(revokedFile !== "" && { revoked: { setting: "--client-crl-file", path: revokedFile } }),
   };
   if (certFile !== "") {
     const [cert, key] = [certFile, keyFile];
-    return {
-      cert: { setting: "--cert-file", path: cert },
-      key: { setting: "--key-file", path: key },
-      ...others,
-    };
+    return { cert: { setting: "--cert-file", path: cert }, key: { setting: "--key-file", path: key }, ...others };
   }
   if (!isAuto) {
     if (Object.keys(others).length === 0) return undefined;
@@ -82,7 +87,8 @@ async function filesOf(
     folder: join(settings.dataDir, "fixtures", "proxy"),
     hosts: [making.host],
     validityYears: settings.validityYears,
-    ...{ clock: making.clock, logger: making.logger },
+    clock: making.clock,
+    logger: making.logger,
   };
   const { cert, key } = await provideSelfSigned(options);
   renewSelfSigned(options);

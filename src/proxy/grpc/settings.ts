@@ -27,17 +27,13 @@ export function proxyGroup(flags: FlagValues): ProxyGroup {
   const ttlSeconds = Number(flags.integer("resolver-ttl"));
   const advertised = flags.text("advertise-client-url");
   if (prefix !== "" && ttlSeconds < 1) {
-    throw new Error(
-      `invalid resolver-ttl ${ttlSeconds}: want seconds, as --resolver-prefix is set`,
-    );
+    throw new Error(`invalid resolver-ttl ${ttlSeconds}: want seconds, as --resolver-prefix is set`);
   }
   if (prefix === "" && ttlSeconds > 0) {
     throw new Error('invalid resolver-prefix "": want a key, as --resolver-ttl is set');
   }
   if (prefix !== "" && advertised === "") {
-    throw new Error(
-      'invalid advertise-client-url "": want the address of this proxy, as --resolver-prefix is set',
-    );
+    throw new Error('invalid advertise-client-url "": want the address of this proxy, as --resolver-prefix is set');
   }
   return { advertised, prefix, ttlSeconds, host: hostname() };
 }
@@ -66,7 +62,12 @@ export function listenerTls(flags: FlagValues): ListenerTlsSettings {
     );
   }
   return {
-    ...{ certFile, keyFile, isAuto, validityYears, cipherSuites, maxVersion },
+    certFile,
+    keyFile,
+    isAuto,
+    validityYears,
+    cipherSuites,
+    maxVersion,
     minVersion: minVersion === "" ? "TLS1.2" : minVersion,
     authoritiesFile: flags.text("trusted-ca-file"),
     revokedFile: flags.text("client-crl-file"),
@@ -77,16 +78,11 @@ export function listenerTls(flags: FlagValues): ListenerTlsSettings {
 function tlsVersion(flags: FlagValues, name: string): "" | "TLS1.2" | "TLS1.3" {
   const text = flags.text(name);
   if (text === "" || text === "TLS1.2" || text === "TLS1.3") return text;
-  throw new Error(
-    `${name} is invalid: unexpected TLS version "${text}" (must be one of: TLS1.2, TLS1.3)`,
-  );
+  throw new Error(`${name} is invalid: unexpected TLS version "${text}" (must be one of: TLS1.2, TLS1.3)`);
 }
 
 /** The files for connections to members. */
-export function clusterTls(
-  flags: FlagValues,
-  endpoints: readonly string[],
-): TlsOptions | undefined {
+export function clusterTls(flags: FlagValues, endpoints: readonly string[]): TlsOptions | undefined {
   return tlsOfFlags(
     {
       caFile: flags.text("cacert"),
@@ -123,9 +119,5 @@ export function messageLimits(flags: FlagValues): {
     const name = sendBytesMax < 1 ? "max-send-bytes" : "max-recv-bytes";
     throw new Error(`invalid ${name} ${flags.integer(name)}: want a number of bytes above 0`);
   }
-  return {
-    sendBytesMax,
-    receiveBytesMax,
-    requestBytesMax: Math.max(proxyLimits.receiveBytesMin, sendBytesMax),
-  };
+  return { sendBytesMax, receiveBytesMax, requestBytesMax: Math.max(proxyLimits.receiveBytesMin, sendBytesMax) };
 }

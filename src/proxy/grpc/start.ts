@@ -2,12 +2,7 @@ import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { discoverServers, urlOf } from "../../client/srv/index.ts";
 import type { Logger } from "../../platform/base/index.ts";
-import {
-  CliError,
-  type CliInvocation,
-  exitCodes,
-  type FlagValues,
-} from "../../platform/cli/index.ts";
+import { CliError, type CliInvocation, exitCodes, type FlagValues } from "../../platform/cli/index.ts";
 import {
   compileSooner,
   internalErrorReporter,
@@ -26,12 +21,7 @@ import { createGrpcServer, type GrpcServer } from "../../wire/grpc/index.ts";
 import { http1Server, http2Handler, profileEndpoints } from "../../wire/http/index.ts";
 import { worldOf } from "./cluster/client-world.ts";
 import { Cluster } from "./cluster/cluster.ts";
-import {
-  followFiles,
-  followMembers,
-  refuseNamedCertificate,
-  reloadFiles,
-} from "./cluster/follow.ts";
+import { followFiles, followMembers, refuseNamedCertificate, reloadFiles } from "./cluster/follow.ts";
 import { credentialsIn, OwnCalls } from "./cluster/own-calls.ts";
 import { httpEndpoints } from "./http-endpoints.ts";
 import { proxyLimits } from "./limits.ts";
@@ -73,10 +63,7 @@ async function serve(flags: FlagValues, modules: Modules): Promise<void> {
   const group = proxyGroup(flags);
   const tlsSettings = listenerTls(flags);
   const limits = messageLimits(flags);
-  const url = await listenUrlOf(flags.text("listen-addr"), {
-    setting: listenSetting,
-    scheme: "http",
-  });
+  const url = await listenUrlOf(flags.text("listen-addr"), { setting: listenSetting, scheme: "http" });
   const target = parseListenUrl(url);
   const host = target.kind === "tcp" ? target.host : "localhost";
   const tls = await openListenerTls(tlsSettings, { ...modules, host });
@@ -88,12 +75,18 @@ async function serve(flags: FlagValues, modules: Modules): Promise<void> {
   const memberModules = { own, namespace, clock, logger };
   const leasingPrefix = flags.text("experimental-leasing-prefix");
   const owned = new OwnedKeys({
-    ...{ ...memberModules, cluster, prefix: leasingPrefix },
+    ...memberModules,
+    cluster,
+    prefix: leasingPrefix,
     onHit: () => metrics.etcd.etcd_grpc_proxy_cache_hits_total.inc(),
   });
   const leasing = leasingPrefix === "" ? undefined : { prefix: leasingPrefix, owned };
   const methods = allMethods({
-    ...{ cluster, namespace, clock, world: worldOf(clock), metrics },
+    cluster,
+    namespace,
+    clock,
+    world: worldOf(clock),
+    metrics,
     isOrdered: flags.bool("experimental-serializable-ordering"),
     leasing,
     messages: flags.bool("experimental-enable-grpc-logging") ? new MessageLog(logger) : undefined,
@@ -104,7 +97,11 @@ async function serve(flags: FlagValues, modules: Modules): Promise<void> {
   const onInternalError = internalErrorReporter({ clock, logger, metrics: metrics.etcd });
   const http1 = http1Server(endpoints, logger, { onInternalError });
   const server = createGrpcServer({
-    ...{ clock, logger, onInternalError, http1, maxReceiveBytes: limits.requestBytesMax },
+    clock,
+    logger,
+    onInternalError,
+    http1,
+    maxReceiveBytes: limits.requestBytesMax,
     hooks: callHooks(metrics),
     onPlainRequest: http2Handler(endpoints.answer, logger, { onInternalError }),
     maxConcurrentStreams: flags.number("max-concurrent-streams"),
@@ -144,10 +141,7 @@ async function serve(flags: FlagValues, modules: Modules): Promise<void> {
   surviveUncaughtErrors(onInternalError);
   await Promise.all([registration?.start(), leasing?.owned.start()]);
   await runUntilStopped({ log, logger, notify }, async () => {
-    await Promise.all([
-      ...[registration?.stop(), leasing?.owned.stop()],
-      ...listeners.map((listener) => listener.close()),
-    ]);
+    await Promise.all([registration?.stop(), leasing?.owned.stop(), ...listeners.map((listener) => listener.close())]);
     await stopWithin(server, clock);
     cluster.close();
   });
@@ -168,12 +162,12 @@ async function openCluster(
   }
   const cluster = new Cluster(
     {
-      ...{ endpoints, tls, ...limits },
+      endpoints,
+      tls,
+      ...limits,
       pingsIdleServers: flags.bool("permit-without-stream"),
       keepaliveTimeMs: pingMs > 0 ? pingMs : proxyLimits.pingMs,
-      keepaliveTimeoutMs: isPongGiven
-        ? flags.durationMs("dial-keepalive-timeout")
-        : proxyLimits.pongMs,
+      keepaliveTimeoutMs: isPongGiven ? flags.durationMs("dial-keepalive-timeout") : proxyLimits.pongMs,
     },
     // The check above cannot cover a certificate that is replaced later.
     { clock, logger, hidesCertificate: tls?.certFile !== undefined },
@@ -205,17 +199,11 @@ async function listenForMetrics(url: string, page: Server, tls: ListenerTls | un
   }
   return openListener(url, {
     setting: "--metrics-addr",
-    onConnection: acceptWith(
-      (socket) => void page.emit("connection", socket),
-      isSecure ? tls : undefined,
-    ),
+    onConnection: acceptWith((socket) => void page.emit("connection", socket), isSecure ? tls : undefined),
   });
 }
 
-function acceptWith(
-  accept: (socket: Socket) => void,
-  tls: ListenerTls | undefined,
-): (socket: Socket) => void {
+function acceptWith(accept: (socket: Socket) => void, tls: ListenerTls | undefined): (socket: Socket) => void {
   return tls === undefined ? accept : (socket) => tls.acceptor.accept(socket, accept);
 }
 

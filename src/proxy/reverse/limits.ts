@@ -19,7 +19,10 @@ export const upstreamLimits = {
   answerMs: 5_000,
   /** Largest response to such a request. */
   answerBytesMax: 1 * mib,
-  /** How many log entries a member may lag behind the cluster's recent index (etcd: 5,000 between committed and applied). */
+  /**
+   * How many log entries a member may lag behind the cluster's recent index (etcd: 5,000 between committed and
+   * applied).
+   */
   behindEntriesMax: 5_000,
   /** Consecutive bad reports after which streams leave a member. */
   badReportsMax: 3,
@@ -35,15 +38,23 @@ export const callLimits = {
   attemptsMax: 5,
   /** Request bytes buffered for a retry until a member responds. Larger requests are not retried. */
   keptBytesMax: 2 * mib,
-  /** Request messages up to this size are forwarded only when complete. A member rejects a larger one at its prefix, unless it allows them. */
+  /**
+   * Request messages up to this size are forwarded only when complete. A member rejects a larger one at its prefix,
+   * unless it allows them.
+   */
   bufferedMessageBytesMax: 32 * mib,
   /** Largest transaction that a read-only proxy inspects. Must fit in a stream's window. */
   checkedBytesMax: 1 * mib,
-  /** Response bytes held for all clients that do not read, beyond their windows. Past it, the next such response ends. */
+  /**
+   * Response bytes held for all clients that do not read, beyond their windows. Past it, the next such response ends.
+   */
   heldBytesMax: 512 * mib,
   /** That does not apply to a client connection with no more unread bytes than this. */
   freeUnreadBytes: 256 * kib,
-  /** Watch and lease renewal messages up to this size are tracked. Larger ones are forwarded, but their stream cannot move. */
+  /**
+   * Watch and lease renewal messages up to this size are tracked. Larger ones are forwarded, but their stream cannot
+   * move.
+   */
   followedBytesMax: 1 * mib,
   /** Lease renewals of one stream without a response. */
   renewalsMax: 10_000,
@@ -60,8 +71,8 @@ export const httpLimits = {
 } as const;
 
 /**
- * Limits for member connections. The connection window exceeds the sum of the stream windows; otherwise one client that does not read would
- * block the others.
+ * Limits for member connections. The connection window exceeds the sum of the stream windows; otherwise one client that
+ * does not read would block the others.
  */
 export const memberHttp2Limits: Http2Limits = {
   ...http2Limits,

@@ -4,8 +4,8 @@ import { etcdserverpb, type MethodDescriptor, services } from "../../wire/protob
 const { AlarmAction, AlarmRequest, DowngradeAction, DowngradeRequest, TxnRequest } = etcdserverpb;
 
 /**
- * "read": may be retried. "write": never retried once a member may have received it. "depends": decided by the message. "watch" and
- * "renewals": streams that can resume on another member.
+ * "read": may be retried. "write": never retried once a member may have received it. "depends": decided by the message.
+ * "watch" and "renewals": streams that can resume on another member.
  */
 type MethodKind = "read" | "write" | "depends" | "watch" | "renewals";
 
@@ -22,11 +22,23 @@ const Auth = services["etcdserverpb.Auth"];
 const Election = services["v3electionpb.Election"];
 
 const reads: readonly { readonly path: string }[] = [
-  ...[KV.Range, KV.RangeStream, Lease.LeaseTimeToLive, Lease.LeaseLeases],
+  KV.Range,
+  KV.RangeStream,
+  Lease.LeaseTimeToLive,
+  Lease.LeaseLeases,
   services["etcdserverpb.Cluster"].MemberList,
-  ...[Maintenance.Status, Maintenance.Hash, Maintenance.HashKV, Maintenance.Snapshot],
-  ...[Auth.AuthStatus, Auth.Authenticate, Auth.UserGet, Auth.UserList, Auth.RoleGet, Auth.RoleList],
-  ...[Election.Leader, Election.Observe],
+  Maintenance.Status,
+  Maintenance.Hash,
+  Maintenance.HashKV,
+  Maintenance.Snapshot,
+  Auth.AuthStatus,
+  Auth.Authenticate,
+  Auth.UserGet,
+  Auth.UserList,
+  Auth.RoleGet,
+  Auth.RoleList,
+  Election.Leader,
+  Election.Observe,
   ...Object.values(services["grpc.health.v1.Health"]),
 ];
 
@@ -40,10 +52,7 @@ const known: ReadonlyMap<string, ProxiedMethod> = new Map<string, ProxiedMethod>
   [services["etcdserverpb.Watch"].Watch.path, { kind: "watch" }],
   [Lease.LeaseKeepAlive.path, { kind: "renewals" }],
   [KV.Txn.path, dependsOn((message) => isReadTxn(TxnRequest.decode(message)))],
-  [
-    Maintenance.Alarm.path,
-    dependsOn((message) => AlarmRequest.decode(message).action === AlarmAction.GET),
-  ],
+  [Maintenance.Alarm.path, dependsOn((message) => AlarmRequest.decode(message).action === AlarmAction.GET)],
   [
     Maintenance.Downgrade.path,
     dependsOn((message) => DowngradeRequest.decode(message).action === DowngradeAction.VALIDATE),

@@ -87,7 +87,10 @@ export class ClusterProxy {
     this.#pool = pool;
     this.#follower = new ClusterFollower(shared, pool, options.known);
     const plain = new PlainProxy({
-      ...{ pool, headers, isReadonly, access },
+      pool,
+      headers,
+      isReadonly,
+      access,
       metrics: () => world.metrics(),
       forwarder: new HttpForwarder({ ...shared, pool }),
       answered: (method, status) => world.answered(method, status),
@@ -98,7 +101,11 @@ export class ClusterProxy {
     this.#server = new Http2Server({
       clock,
       handler: new CallRouter({
-        ...{ clock, pool, headers, isReadonly, held: new HeldBytes() },
+        clock,
+        pool,
+        headers,
+        isReadonly,
+        held: new HeldBytes(),
         onPlainRequest: http2Proxy(plain, world.onInternalError),
         ended: (status) => world.answered("POST", 200, status),
       }),

@@ -21,27 +21,10 @@ export const gateway: Command = {
           initial: "127.0.0.1:2379",
           help: "servers of the cluster, separated by commas",
         },
-        {
-          name: "retry-delay",
-          kind: "duration",
-          initial: "1m",
-          help: "time until a failed server is tried again",
-        },
-        {
-          name: "discovery-srv",
-          kind: "string",
-          help: "domain whose SRV records name the servers",
-        },
-        {
-          name: "discovery-srv-name",
-          kind: "string",
-          help: "suffix of the service in these records",
-        },
-        {
-          name: "insecure-discovery",
-          kind: "bool",
-          help: "accept servers without TLS from these records",
-        },
+        { name: "retry-delay", kind: "duration", initial: "1m", help: "time until a failed server is tried again" },
+        { name: "discovery-srv", kind: "string", help: "domain whose SRV records name the servers" },
+        { name: "discovery-srv-name", kind: "string", help: "suffix of the service in these records" },
+        { name: "insecure-discovery", kind: "bool", help: "accept servers without TLS from these records" },
         {
           name: "trusted-ca-file",
           kind: "string",

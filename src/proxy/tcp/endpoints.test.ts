@@ -19,10 +19,10 @@ function setUp(all: readonly Endpoint[], tickets: readonly number[] = []) {
       if (port === 9) throw new Error("refused");
     },
     below: () => left.shift() ?? 0,
-    ...{ clock, logger },
+    clock,
+    logger,
   });
-  const ports = (count: number) =>
-    Array.from({ length: count }, () => endpoints.next(new Set())?.port);
+  const ports = (count: number) => Array.from({ length: count }, () => endpoints.next(new Set())?.port);
   return { clock, endpoints, ports, probed };
 }
 

@@ -25,7 +25,10 @@ interface EndpointsOptions {
   readonly below: (bound: number) => number;
 }
 
-/** Chooses an endpoint for each connection: in turn, or by priority and weight if the DNS has them. Failed ones are left out for a while. */
+/**
+ * Chooses an endpoint for each connection: in turn, or by priority and weight if the DNS has them. Failed ones are left
+ * out for a while.
+ */
 export class Endpoints {
   readonly #options: EndpointsOptions;
   readonly #all: readonly Endpoint[];
@@ -38,7 +41,10 @@ export class Endpoints {
     this.#options = options;
   }
 
-  /** An endpoint that is not in `tried`; undefined if there is none left. If all have failed, failed ones are tried again. */
+  /**
+   * An endpoint that is not in `tried`; undefined if there is none left. If all have failed, failed ones are tried
+   * again.
+   */
   next(tried: ReadonlySet<Endpoint>): Endpoint | undefined {
     const left = this.#all.filter((endpoint) => !tried.has(endpoint));
     const working = left.filter((endpoint) => !this.#failed.has(endpoint));

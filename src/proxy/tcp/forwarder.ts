@@ -41,9 +41,7 @@ export class Forwarder {
     const cut = this.#modules.clock.after(graceMs, () => {
       for (const client of open) client.destroy();
     });
-    await Promise.all(
-      open.map((client) => client.destroyed || new Promise((end) => client.once("close", end))),
-    );
+    await Promise.all(open.map((client) => client.destroyed || new Promise((end) => client.once("close", end))));
     cut.cancel();
   }
 
@@ -90,8 +88,12 @@ export function dial(endpoint: Endpoint): Promise<Socket> {
   const { dialMaxMs, keepAliveIdleMs } = gatewayLimits;
   return new Promise((resolve, reject) => {
     const socket = connect({
-      ...{ host: endpoint.host, port: endpoint.port, allowHalfOpen: true, noDelay: true },
-      ...{ keepAlive: true, keepAliveInitialDelay: keepAliveIdleMs },
+      host: endpoint.host,
+      port: endpoint.port,
+      allowHalfOpen: true,
+      noDelay: true,
+      keepAlive: true,
+      keepAliveInitialDelay: keepAliveIdleMs,
     });
     const impatience = setTimeout(
       () => socket.destroy(new Error(`connect ${addressOf(endpoint)}: timed out`)),

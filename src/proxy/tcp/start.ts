@@ -1,12 +1,7 @@
 import { lookup } from "node:dns/promises";
 import { type Discovery, discoverServers } from "../../client/srv/index.ts";
 import type { Logger } from "../../platform/base/index.ts";
-import {
-  CliError,
-  type CliInvocation,
-  exitCodes,
-  type FlagValues,
-} from "../../platform/cli/index.ts";
+import { CliError, type CliInvocation, exitCodes, type FlagValues } from "../../platform/cli/index.ts";
 import {
   internalErrorReporter,
   Log,
@@ -48,17 +43,15 @@ interface Modules {
 
 async function serve(flags: FlagValues, { clock, log, logger }: Modules): Promise<void> {
   const found = await endpointsOf(flags, logger);
-  const url = await listenUrlOf(flags.text("listen-addr"), {
-    setting: listenSetting,
-    scheme: "http",
-  });
+  const url = await listenUrlOf(flags.text("listen-addr"), { setting: listenSetting, scheme: "http" });
   await refuseLoops(found, url, logger);
   const random = new RealRandom();
   const endpoints = new Endpoints(found, {
     retryDelayMs: flags.durationMs("retry-delay") || retryDelayDefaultMs,
     probe: async (endpoint) => void (await dial(endpoint)).destroy(),
     below: (bound) => random.below(bound),
-    ...{ clock, logger },
+    clock,
+    logger,
   });
   const forwarder = new Forwarder({ endpoints, clock, logger });
   const listener = await openListener(url, {
@@ -113,11 +106,7 @@ function readEndpoint(text: string): Endpoint {
 }
 
 /** A gateway that forwards to itself would use up its connections. A name that does not resolve yet is allowed. */
-async function refuseLoops(
-  endpoints: readonly Endpoint[],
-  url: string,
-  logger: Logger,
-): Promise<void> {
+async function refuseLoops(endpoints: readonly Endpoint[], url: string, logger: Logger): Promise<void> {
   const target = parseListenUrl(url);
   if (target.kind === "unix") return;
   for (const endpoint of endpoints) {

@@ -1,4 +1,5 @@
-// Configuration changes as readable entry data, standing in for the protobuf codec: "v1 add 3", "v2 auto add 3 learner 4".
+// Configuration changes as readable entry data, standing in for the protobuf codec: "v1 add 3", "v2 auto add 3 learner
+// 4".
 
 import {
   type ConfChange,
@@ -36,11 +37,7 @@ export function parseConfChange(text: string): ConfChange | ConfChangeV2 {
   if (version !== "v2" || !isKey(transitionNames, transition)) {
     throw new SyntaxError(`not a configuration change: "${text}"`);
   }
-  return {
-    transition: transitionNames[transition],
-    changes: parseChanges(rest),
-    context: undefined,
-  };
+  return { transition: transitionNames[transition], changes: parseChanges(rest), context: undefined };
 }
 
 /** The change in an entry; empty data is how a leader leaves a joint configuration by itself. */

@@ -2,20 +2,10 @@
 
 import type { Ready } from "../ready.ts";
 import type { RaftStatus } from "../status.ts";
-import {
-  type ConfState,
-  type Entry,
-  EntryType,
-  type HardState,
-  type Message,
-  MessageType,
-} from "../types.ts";
+import { type ConfState, type Entry, EntryType, type HardState, type Message, MessageType } from "../types.ts";
 
 const messageNames = new Map<number, string>(
-  Object.entries(MessageType).map(([name, number]) => [
-    number,
-    `Msg${name[0]!.toUpperCase()}${name.slice(1)}`,
-  ]),
+  Object.entries(MessageType).map(([name, number]) => [number, `Msg${name[0]!.toUpperCase()}${name.slice(1)}`]),
 );
 
 export function describeEntry(entry: Entry): string {
@@ -78,9 +68,7 @@ export function describeReady(ready: Ready): string[] {
 /** One line per member, as its leader sees it. */
 export function describeFollowers(status: RaftStatus): string[] {
   return status.followers.map((follower) => {
-    const parts = [
-      `${follower.id}: ${follower.state} match=${follower.match} next=${follower.next}`,
-    ];
+    const parts = [`${follower.id}: ${follower.state} match=${follower.match} next=${follower.next}`];
     if (follower.isLearner) parts.push("learner");
     if (follower.paused) parts.push("paused");
     if (!follower.recentActive) parts.push("inactive");

@@ -1,13 +1,7 @@
 import { emptyConfState, type Message } from "../types.ts";
 import type { Command } from "./command.ts";
 import { encodeConfChange, parseConfChange } from "./conf-change-text.ts";
-import {
-  describeConfState,
-  describeEntry,
-  describeFollowers,
-  describeMessage,
-  describeReady,
-} from "./describe.ts";
+import { describeConfState, describeEntry, describeFollowers, describeMessage, describeReady } from "./describe.ts";
 import { SimulatedMember } from "./simulated-member.ts";
 
 type Handler = (command: Command) => string[];
@@ -26,10 +20,8 @@ export class Interaction {
     "read-index": (c) => [this.#node(c).readIndex(Buffer.from(c.words[1]!, "latin1"))],
     "transfer-leadership": (c) => this.#transfer(c),
     "forget-leader": (c) => this.#input(c, (member) => member.node.forgetLeader()),
-    "report-unreachable": (c) =>
-      this.#input(c, (member) => member.node.reportUnreachable(BigInt(c.words[1]!))),
-    "report-snapshot": (c) =>
-      this.#input(c, (m) => m.node.reportSnapshot(BigInt(c.words[1]!), c.words[2] === "ok")),
+    "report-unreachable": (c) => this.#input(c, (member) => member.node.reportUnreachable(BigInt(c.words[1]!))),
+    "report-snapshot": (c) => this.#input(c, (m) => m.node.reportSnapshot(BigInt(c.words[1]!), c.words[2] === "ok")),
     "process-ready": (c) => this.#processReady(c),
     "take-ready": (c) => this.#takeReady(c),
     "finish-write": (c) => this.#input(c, (member) => member.finishWrite()),
@@ -69,7 +61,10 @@ export class Interaction {
     return [];
   }
 
-  /** `index=` starts the members with a snapshot at that index; a member that is neither voter nor learner knows no cluster. */
+  /**
+   * `index=` starts the members with a snapshot at that index; a member that is neither voter nor learner knows no
+   * cluster.
+   */
   #addNodes({ words, options }: Command): string[] {
     const numberOf = (name: string, or: number): number => Number(options.get(name) ?? or);
     const confState = {
@@ -92,11 +87,7 @@ export class Interaction {
           messageBytesMax: numberOf("message-bytes", 1 << 20),
           uncommittedBytesMax: numberOf("uncommitted-bytes", 1 << 30),
         },
-        {
-          confState,
-          index: numberOf("index", 0),
-          send: (message) => this.#inTransit.push(message),
-        },
+        { confState, index: numberOf("index", 0), send: (message) => this.#inTransit.push(message) },
       );
       this.#members.set(id, member);
     }
@@ -115,10 +106,7 @@ export class Interaction {
 
   #proposeConfChange(command: Command): string[] {
     const text = command.words.slice(1).join(" ");
-    const result = this.#node(command).proposeConfChange(
-      parseConfChange(text),
-      encodeConfChange(text),
-    );
+    const result = this.#node(command).proposeConfChange(parseConfChange(text), encodeConfChange(text));
     return [resultText(result)];
   }
 
@@ -142,9 +130,7 @@ export class Interaction {
 
   /** Takes a Ready and leaves its write in flight. */
   #takeReady({ words }: Command): string[] {
-    return words.flatMap((id) =>
-      indented(`Ready ${id}:`, describeReady(this.#member(id).takeReady())),
-    );
+    return words.flatMap((id) => indented(`Ready ${id}:`, describeReady(this.#member(id).takeReady())));
   }
 
   #deliver({ words, options }: Command): string[] {
@@ -167,7 +153,10 @@ export class Interaction {
     return lines.length > 0 ? [`to ${id}:`, ...lines] : [];
   }
 
-  /** Runs Readies and deliveries among the named members (default: all) until nothing happens; messages to `drop` are lost. */
+  /**
+   * Runs Readies and deliveries among the named members (default: all) until nothing happens; messages to `drop` are
+   * lost.
+   */
   #stabilize({ words, options }: Command): string[] {
     const ids = words.length > 0 ? words.map(BigInt) : [...this.#members.keys()];
     const drops = new Set(idsOf(options.get("drop")));

@@ -52,8 +52,9 @@ export class SafetyChecker {
   }
 
   /**
-   * Log matching: the same (term, index) means the same entry and the same log before it. Costs a pass over the log. Entries of
-   * a term that is not durable yet are left out: a sole voter may forget that it has led, and lead in that term again.
+   * Log matching: the same (term, index) means the same entry and the same log before it. Costs a pass over the log.
+   * Entries of a term that is not durable yet are left out: a sole voter may forget that it has led, and lead in that
+   * term again.
    */
   checkLog({ node, durableTerm }: SimulatedMember): void {
     for (const entry of node.entries(node.firstIndex, node.lastIndex + 1, Infinity)) {

@@ -3,15 +3,7 @@ import type { RaftOptions } from "../options.ts";
 import { emptyHardState, type PersistedState } from "../persisted-state.ts";
 import { RaftNode } from "../raft-node.ts";
 import type { Ready } from "../ready.ts";
-import type {
-  ConfChange,
-  ConfChangeV2,
-  ConfState,
-  Entry,
-  HardState,
-  Message,
-  Snapshot,
-} from "../types.ts";
+import type { ConfChange, ConfChangeV2, ConfState, Entry, HardState, Message, Snapshot } from "../types.ts";
 import { EntryType } from "../types.ts";
 import { confChangeOf } from "./conf-change-text.ts";
 
@@ -134,10 +126,7 @@ export class SimulatedMember {
     this.#disk.checkpoint = this.machine;
     this.#disk.snapshot = snapshot;
     this.#disk.entries = this.#disk.entries.filter((entry) => entry.index > applied);
-    this.#disk.hardState = {
-      ...this.#disk.hardState,
-      commit: Math.max(this.#disk.hardState.commit, applied),
-    };
+    this.#disk.hardState = { ...this.#disk.hardState, commit: Math.max(this.#disk.hardState.commit, applied) };
     this.node.recordSnapshot(snapshot);
     this.node.compact(Math.min(index, applied));
   }
@@ -201,9 +190,7 @@ export class SimulatedMember {
 }
 
 function withoutEffect(change: ConfChange | ConfChangeV2): ConfChange {
-  return "changes" in change
-    ? { type: 0, nodeId: 0n, context: undefined, id: 0n }
-    : { ...change, nodeId: 0n };
+  return "changes" in change ? { type: 0, nodeId: 0n, context: undefined, id: 0n } : { ...change, nodeId: 0n };
 }
 
 function snapshotOf(machine: StateMachine, term: number): Snapshot {

@@ -27,8 +27,8 @@ export interface SimulationOptions {
 const transitMax = 300;
 
 /**
- * Random members on a random network: messages are lost, duplicated, reordered and cut off by partitions; members crash in the
- * middle of writes, change the membership, compact. All of it from one seed; safety is checked after every step.
+ * Random members on a random network: messages are lost, duplicated, reordered and cut off by partitions; members crash
+ * in the middle of writes, change the membership, compact. All of it from one seed; safety is checked after every step.
  */
 export class Simulation {
   readonly #options: SimulationOptions;
@@ -46,9 +46,7 @@ export class Simulation {
   constructor(options: SimulationOptions) {
     this.#options = options;
     this.#random = new SeededRandom(options.seed);
-    const initial = options.changesMembership
-      ? Math.ceil(options.memberCount / 2)
-      : options.memberCount;
+    const initial = options.changesMembership ? Math.ceil(options.memberCount / 2) : options.memberCount;
     const voters = Array.from({ length: initial }, (_, i) => BigInt(i + 1));
     const preVote = this.#random.chance(50);
     const checkQuorum = this.#random.chance(50);
@@ -70,7 +68,8 @@ export class Simulation {
         },
         {
           confState: i < initial ? { ...emptyConfState, voters } : emptyConfState,
-          // The first entry stands for the founding of the cluster: a member that joins later needs a snapshot to learn of it.
+          // The first entry stands for the founding of the cluster: a member that joins later needs a snapshot to learn
+          // of it.
           index: i < initial ? 1 : 0,
           send: (message) => this.#transit.push(message),
           refused: doesNotFit,
@@ -94,21 +93,18 @@ export class Simulation {
     }
   }
 
-  /** On a healed network without crashes the cluster makes progress: a new entry reaches all members of the configuration. */
+  /**
+   * On a healed network without crashes the cluster makes progress: a new entry reaches all members of the
+   * configuration.
+   */
   heal(): void {
     this.#sideOf = undefined;
     for (let round = 0; round < 300; round++) {
       const { confState } = this.#mostAdvanced().machine;
-      const current = new Set([
-        ...confState.voters,
-        ...confState.learners,
-        ...confState.votersOutgoing,
-      ]);
+      const current = new Set([...confState.voters, ...confState.learners, ...confState.votersOutgoing]);
       for (const member of this.#members) if (current.has(member.id)) member.node.tick();
       this.#exchangeAll();
-      const leader = this.#members.find(
-        ({ node, id }) => node.role === "leader" && current.has(id),
-      );
+      const leader = this.#members.find(({ node, id }) => node.role === "leader" && current.has(id));
       if (leader !== undefined && round > 100) this.#propose(leader);
       this.#exchangeAll();
       const behind = this.#members.filter(
@@ -121,10 +117,10 @@ export class Simulation {
   }
 
   /**
-   * The one known way to get stuck, shared with etcd: a leader is demoted or removed while its log has entries that no other
-   * member has. It may not campaign; the voters do not know yet that they can do without it and need its vote, which the longer
-   * log forbids. Raft thesis 4.2.2 lets it campaign; members that put changes into force when applying cannot. Operators
-   * transfer leadership first.
+   * The one known way to get stuck, shared with etcd: a leader is demoted or removed while its log has entries that no
+   * other member has. It may not campaign; the voters do not know yet that they can do without it and need its vote,
+   * which the longer log forbids. Raft thesis 4.2.2 lets it campaign; members that put changes into force when applying
+   * cannot. Operators transfer leadership first.
    */
   #strandsOthers({ id, node }: SimulatedMember): boolean {
     const { voters } = node.confState();
@@ -217,16 +213,12 @@ export class Simulation {
     });
     const version = this.#random.pick(["v1", "v2 auto", "v2 implicit", "v2 explicit"]);
     const leave = this.#random.chance(30);
-    const text = leave
-      ? "v2 auto"
-      : `${version} ${(version === "v1" ? words.slice(0, 1) : words).join(" ")}`;
+    const text = leave ? "v2 auto" : `${version} ${(version === "v1" ? words.slice(0, 1) : words).join(" ")}`;
     member.node.proposeConfChange(parseConfChange(text), encodeConfChange(text));
   }
 
   #mostAdvanced(): SimulatedMember {
-    return this.#members.reduce((best, each) =>
-      each.machine.applied > best.machine.applied ? each : best,
-    );
+    return this.#members.reduce((best, each) => (each.machine.applied > best.machine.applied ? each : best));
   }
 
   #exchangeAll(): void {

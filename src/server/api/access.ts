@@ -3,8 +3,8 @@ import type { Need } from "../../store/auth/index.ts";
 import type { MethodDescriptor, services } from "../../wire/protobuf/index.ts";
 
 /**
- * "as asked": depends on the request, so the handler passes the caller to the member, which decides. A caller without a user may do
- * nothing.
+ * "as asked": depends on the request, so the handler passes the caller to the member, which decides. A caller without a
+ * user may do nothing.
  */
 type Access = "open" | "as asked" | Extract<Need["to"], "enter" | "administer">;
 

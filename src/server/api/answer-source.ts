@@ -1,17 +1,11 @@
 // Responses that are too large to build at once: they are encoded in slices, as fast as the client reads.
 //
-// Fields may come in any order on the wire, and repeated ones in parts. So each slice is a response of the same type: the first has
-// everything but the pairs, the others have the pairs.
+// Fields may come in any order on the wire, and repeated ones in parts. So each slice is a response of the same type:
+// the first has everything but the pairs, the others have the pairs.
 
 import type { MessageEncoder } from "../../wire/grpc/index.ts";
 import type { PullSource } from "../../wire/http2/index.ts";
-import type {
-  DeleteRangeResult,
-  OperationResult,
-  Payload,
-  RangeResult,
-  TxnResult,
-} from "../core/index.ts";
+import type { DeleteRangeResult, OperationResult, Payload, RangeResult, TxnResult } from "../core/index.ts";
 import {
   type Answer,
   deleteRangeResponse,
@@ -39,7 +33,10 @@ export class AnswerSource implements PullSource {
 
   constructor(
     answer: Answer<LargeResult>,
-    /** `length`: encoded size of the response. `onClose`: called once, when the response was read or is no longer wanted. */
+    /**
+     * `length`: encoded size of the response. `onClose`: called once, when the response was read or is no longer
+     * wanted.
+     */
     { length, onClose }: { readonly length: number; readonly onClose: () => void },
   ) {
     this.length = length;

@@ -22,7 +22,9 @@ function putOf(key: Buffer, value: Buffer): AskedPut {
 /** Stands for the IDs of leases that the server will create. Real IDs are positive. */
 let placeholderLease = 0n;
 
-/** The key that a lock or campaign creates. Without a lease the server creates one, so each such request has a new key. */
+/**
+ * The key that a lock or campaign creates. Without a lease the server creates one, so each such request has a new key.
+ */
 function candidate(name: Buffer, lease: bigint, value: Buffer): AskedPut {
   return putOf(candidateKey(name, lease === 0n ? --placeholderLease : lease), value);
 }

@@ -68,9 +68,7 @@ function shownRange({ key, end }: KeyRange): ShownKeys {
   if (end === "") return Object.fromEntries([field("key", key)]);
   const last = key.charCodeAt(key.length - 1);
   const isPrefix = end === key.slice(0, -1) + String.fromCharCode(last + 1);
-  return Object.fromEntries(
-    isPrefix ? [field("prefix", key)] : [field("key", key), field("end", end)],
-  );
+  return Object.fromEntries(isPrefix ? [field("prefix", key)] : [field("key", key), field("end", end)]);
 }
 
 /** Fields of requests with names and IDs, by service, and their names in a line. */
@@ -89,9 +87,7 @@ function namesIn(path: string, request: unknown): Readonly<Record<string, string
     const text = typeof value === "bigint" ? BigInt.asUintN(64, value).toString(16) : value;
     return [shown, shownName(typeof text === "string" && text !== "0" ? text : undefined)] as const;
   });
-  return Object.fromEntries(
-    found.filter((pair): pair is [string, string] => pair[1] !== undefined),
-  );
+  return Object.fromEntries(found.filter((pair): pair is [string, string] => pair[1] !== undefined));
 }
 
 export function subjectOf(path: string, request: unknown): Subject {

@@ -18,8 +18,7 @@ function about<Request>({ path }: MethodDescriptor<Request, unknown>, request: R
 }
 
 const bytes = (text: string) => Buffer.from(text, "latin1");
-const range = (key: string, end = "") =>
-  RangeRequest.create({ key: bytes(key), rangeEnd: bytes(end) });
+const range = (key: string, end = "") => RangeRequest.create({ key: bytes(key), rangeEnd: bytes(end) });
 
 test("a line contains keys, prefixes and ranges, as text if possible", () => {
   const shown = (key: string, end?: string) => about(KV.Range, range(key, end)).keys?.[0];
@@ -49,24 +48,15 @@ test("a line contains names of users and roles and IDs of leases, but no passwor
   const perm = authpb.Permission.create({ key: bytes("a") });
   const cases = [
     [
-      about(
-        Auth.UserAdd,
-        etcdserverpb.AuthUserAddRequest.create({ name: "eve", password: "secret" }),
-      ),
+      about(Auth.UserAdd, etcdserverpb.AuthUserAddRequest.create({ name: "eve", password: "secret" })),
       { about: { name: "eve" } },
     ],
     [
-      about(
-        Auth.RoleGrantPermission,
-        etcdserverpb.AuthRoleGrantPermissionRequest.create({ name: "app", perm }),
-      ),
+      about(Auth.RoleGrantPermission, etcdserverpb.AuthRoleGrantPermissionRequest.create({ name: "app", perm })),
       { keys: [{ key: "a" }], about: { name: "app" } },
     ],
     [
-      about(
-        services["etcdserverpb.Lease"].LeaseRevoke,
-        etcdserverpb.LeaseRevokeRequest.create({ id: 255n }),
-      ),
+      about(services["etcdserverpb.Lease"].LeaseRevoke, etcdserverpb.LeaseRevokeRequest.create({ id: 255n })),
       { about: { lease: "ff" } },
     ],
     [
@@ -97,8 +87,14 @@ test("a line contains user, method, keys, outcome and revision, and marks writes
     })(request, call);
     audit.onCallEnd(
       {
-        ...{ path: method.path, remoteAddress: "10.0.0.7:1", code: 0, durationMs: 1.23456 },
-        ...{ receivedBytes: 0, sentBytes: 0, receivedMessages: 1, sentMessages: 1 },
+        path: method.path,
+        remoteAddress: "10.0.0.7:1",
+        code: 0,
+        durationMs: 1.23456,
+        receivedBytes: 0,
+        sentBytes: 0,
+        receivedMessages: 1,
+        sentMessages: 1,
       },
       call,
     );
@@ -109,12 +105,17 @@ test("a line contains user, method, keys, outcome and revision, and marks writes
   const key = bytes("k");
   const result = { kind: "put", revision: 7, previous: undefined };
   assert.deepEqual(await ask(KV.Put, PutRequest.create({ key }), { header, result }), {
-    ...{ ...common, method: KV.Put.path, keys: [{ key: "k" }], wrote: true },
+    ...common,
+    method: KV.Put.path,
+    keys: [{ key: "k" }],
+    wrote: true,
   });
   const nothing = { kind: "deleteRange", revision: 7, deleted: 0, previous: [] };
   const deletion = DeleteRangeRequest.create({ key });
   assert.deepEqual(await ask(KV.DeleteRange, deletion, { header, result: nothing }), {
-    ...{ ...common, method: KV.DeleteRange.path, keys: [{ key: "k" }] },
+    ...common,
+    method: KV.DeleteRange.path,
+    keys: [{ key: "k" }],
   });
 });
 

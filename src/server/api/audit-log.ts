@@ -19,7 +19,9 @@ const { WatchResponse } = etcdserverpb;
 const watchPath = services["etcdserverpb.Watch"].Watch.path;
 const revokePath = services["etcdserverpb.Lease"].LeaseRevoke.path;
 const { Campaign, Proclaim, Resign } = services["v3electionpb.Election"];
-/** Their lines say `"wrote":false`, because `etcdctl history` has to guess about lines of these methods that do not say. */
+/**
+ * Their lines say `"wrote":false`, because `etcdctl history` has to guess about lines of these methods that do not say.
+ */
 const recipePaths: ReadonlySet<string> = new Set(
   [Campaign, Proclaim, Resign, ...Object.values(services["v3lockpb.Lock"])].map(({ path }) => path),
 );
@@ -64,8 +66,8 @@ export class AuditLog {
   }
 
   /**
-   * Wraps the handler of a unary method, and remembers user, request and revision. A write is applied even if its client stops waiting, so
-   * the line waits for the handler.
+   * Wraps the handler of a unary method, and remembers user, request and revision. A write is applied even if its
+   * client stops waiting, so the line waits for the handler.
    */
   noting<Answer>(path: string, serve: Serve<Answer>): Serve<Answer> {
     return (request, call) => {
@@ -188,10 +190,7 @@ export class AuditLog {
     });
   }
 
-  #write(
-    { peer }: Client,
-    { user, ...rest }: Omit<AuditLine, "time" | "remote" | "certificate">,
-  ): void {
+  #write({ peer }: Client, { user, ...rest }: Omit<AuditLine, "time" | "remote" | "certificate">): void {
     const { output, clock } = this.#modules;
     const { remoteAddress: remote } = peer;
     const line: AuditLine = {
@@ -202,12 +201,7 @@ export class AuditLog {
       ...rest,
     };
     const fields = { remote, revision: rest.revision };
-    output.write(formatLine(line), {
-      level: "info",
-      caller: "api/audit",
-      msg: "audit",
-      fields,
-    });
+    output.write(formatLine(line), { level: "info", caller: "api/audit", msg: "audit", fields });
   }
 }
 
@@ -215,8 +209,7 @@ export class AuditLog {
 const lineBreaks = /[\u0085\u2028\u2029]/g;
 
 function formatLine(line: AuditLine): string {
-  const toEscape = (character: string): string =>
-    `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  const toEscape = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
   return JSON.stringify(line).replace(lineBreaks, toEscape);
 }
 
@@ -231,17 +224,14 @@ function revisionIn(response: unknown): number | undefined {
   return header?.revision || undefined;
 }
 
-function describeWrites(
-  path: string,
-  note: Note,
-): Pick<AuditLine, "revision" | "wrote" | "created"> {
+function describeWrites(path: string, note: Note): Pick<AuditLine, "revision" | "wrote" | "created"> {
   const revision = note.revision ?? note.created.at(-1);
   if (revision === undefined) return {};
   const others = note.created.filter((created) => created !== revision);
   const facts = { revision, created: others.length > 0 ? others : undefined };
   if (note.created.includes(revision)) return { ...facts, wrote: true };
-  // The result of a revocation does not say whether it deleted keys, but it cannot have created a revision that existed before.
-  const isKnown =
-    note.startRevision === undefined ? recipePaths.has(path) : revision <= note.startRevision;
+  // The result of a revocation does not say whether it deleted keys, but it cannot have created a revision that existed
+  // before.
+  const isKnown = note.startRevision === undefined ? recipePaths.has(path) : revision <= note.startRevision;
   return { ...facts, wrote: isKnown ? false : undefined };
 }

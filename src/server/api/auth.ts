@@ -62,11 +62,7 @@ export function authService(member: Member, lists: LongLists): readonly Method[]
     unary(shapes.UserList, async (_request, { who }) => {
       const items = await users.ask(who, { to: "administer" }, (auth) => auth.userNames());
       const rest = AuthUserListResponse.create(answer());
-      return lists.answer(AuthUserListResponse, {
-        items,
-        rest,
-        fields: (names) => ({ users: names }),
-      });
+      return lists.answer(AuthUserListResponse, { items, rest, fields: (names) => ({ users: names }) });
     }),
     unary(shapes.UserDelete, async (authUserDelete, { who }) => {
       await users.change({ authUserDelete }, who);

@@ -3,18 +3,16 @@ import { type Member, pairOf } from "../core/index.ts";
 import { onChangesFor } from "./call-changes.ts";
 import { type Caller, onGivenUp } from "./method.ts";
 
-// Locks and elections work alike: each candidate puts a key, named after its lease, under a common prefix. The oldest key (smallest create
-// revision) wins, and the others wait until the keys before theirs are deleted (etcd: concurrency).
+// Locks and elections work alike: each candidate puts a key, named after its lease, under a common prefix. The oldest
+// key (smallest create revision) wins, and the others wait until the keys before theirs are deleted (etcd:
+// concurrency).
 
 const { RangeRequest, RequestOp, PutRequest, Compare } = etcdserverpb;
 const { CompareResult, CompareTarget, SortOrder, SortTarget } = etcdserverpb;
 
 /** The key of a candidate: `<name>/<lease in hex>`. */
 export function candidateKey(name: Buffer, lease: bigint): Buffer {
-  return Buffer.concat([
-    candidatePrefix(name),
-    Buffer.from(BigInt.asUintN(64, lease).toString(16)),
-  ]);
+  return Buffer.concat([candidatePrefix(name), Buffer.from(BigInt.asUintN(64, lease).toString(16))]);
 }
 
 export function candidatePrefix(name: Buffer): Buffer {
@@ -66,11 +64,7 @@ export function createdAt(key: Buffer, revision: number): etcdserverpb.Compare {
 /** Resolves when no candidate older than `revision` is left; rejects if the call ends first. */
 export async function waitForTurn(
   member: Member,
-  {
-    name,
-    revision,
-    caller,
-  }: { readonly name: Buffer; readonly revision: number; readonly caller: Caller },
+  { name, revision, caller }: { readonly name: Buffer; readonly revision: number; readonly caller: Caller },
 ): Promise<void> {
   const prefix = candidatePrefix(name);
   for (;;) {

@@ -3,22 +3,14 @@ import { test } from "node:test";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from "./check-kv.ts";
 
-const { Compare, DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } =
-  etcdserverpb;
+const { Compare, DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;
 
-const put = (key: string) =>
-  RequestOp.create({ requestPut: PutRequest.create({ key: Buffer.from(key) }) });
+const put = (key: string) => RequestOp.create({ requestPut: PutRequest.create({ key: Buffer.from(key) }) });
 const deletion = (key: string, end = "") =>
   RequestOp.create({
-    requestDeleteRange: DeleteRangeRequest.create({
-      key: Buffer.from(key),
-      rangeEnd: Buffer.from(end),
-    }),
+    requestDeleteRange: DeleteRangeRequest.create({ key: Buffer.from(key), rangeEnd: Buffer.from(end) }),
   });
-const nested = (
-  success: etcdserverpb.RequestOp[],
-  failure: etcdserverpb.RequestOp[] = [],
-): etcdserverpb.RequestOp =>
+const nested = (success: etcdserverpb.RequestOp[], failure: etcdserverpb.RequestOp[] = []): etcdserverpb.RequestOp =>
   RequestOp.create({ requestTxn: TxnRequest.create({ success, failure }) });
 
 function refusal(operations: etcdserverpb.RequestOp[], operationsMax = 128): string {
@@ -52,14 +44,8 @@ test("a sort option out of range is refused", () => {
 test("a put that keeps the value or lease must not give one", () => {
   const key = Buffer.from("a");
   const value = Buffer.from("v");
-  assert.throws(
-    () => checkPut(PutRequest.create({ key, value, ignoreValue: true })),
-    /value is provided/,
-  );
-  assert.throws(
-    () => checkPut(PutRequest.create({ key, lease: 1n, ignoreLease: true })),
-    /lease is provided/,
-  );
+  assert.throws(() => checkPut(PutRequest.create({ key, value, ignoreValue: true })), /value is provided/);
+  assert.throws(() => checkPut(PutRequest.create({ key, lease: 1n, ignoreLease: true })), /lease is provided/);
 });
 
 test("an empty operation is refused", () => {
@@ -105,8 +91,7 @@ test("nested deletes are compared with later puts, not with earlier nested ones,
 
 test("adjacent and overlapping deletes are merged", () => {
   const operations = [deletion("a", "c"), deletion("e", "g"), deletion("b", "f")];
-  for (const key of ["a", "c", "e", "f"])
-    assert.equal(refusal([...operations, put(key)]), duplicate);
+  for (const key of ["a", "c", "e", "f"]) assert.equal(refusal([...operations, put(key)]), duplicate);
   assert.equal(refusal([...operations, put("g")]), "");
 });
 
@@ -114,12 +99,9 @@ test("a put that keeps a value cannot follow an open-ended delete of its key, on
   const range = { key: Buffer.from("b"), rangeEnd: Buffer.of(0) };
   const deletion = RequestOp.create({ requestDeleteRange: DeleteRangeRequest.create(range) });
   const keep = (key: string) =>
-    RequestOp.create({
-      requestPut: PutRequest.create({ key: Buffer.from(key), ignoreValue: true }),
-    });
+    RequestOp.create({ requestPut: PutRequest.create({ key: Buffer.from(key), ignoreValue: true }) });
   const inFailure = RequestOp.create({ requestTxn: TxnRequest.create({ failure: [deletion] }) });
-  const check = (fields: Partial<etcdserverpb.TxnRequest>) => () =>
-    checkTxn(TxnRequest.create(fields), 128);
+  const check = (fields: Partial<etcdserverpb.TxnRequest>) => () => checkTxn(TxnRequest.create(fields), 128);
   assert.throws(check({ success: [deletion, keep("b")] }), { kind: "KeyNotFound" });
   assert.throws(check({ failure: [inFailure, keep("c")] }), { kind: "KeyNotFound" });
   assert.doesNotThrow(check({ success: [keep("b"), deletion, keep("a")] }));

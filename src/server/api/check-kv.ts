@@ -14,7 +14,10 @@ export function checkRange(request: etcdserverpb.RangeRequest): void {
   if (request.sortTarget < 0 || request.sortTarget > 4) throw etcdError("InvalidSortOption");
 }
 
-/** @throws {StatusError} Unimplemented, if the whole range must be read before the first pair can be sent; or as `checkRange` */
+/**
+ * @throws {StatusError} Unimplemented, if the whole range must be read before the first pair can be sent; or as
+ * `checkRange`
+ */
 export function checkRangeStream(request: etcdserverpb.RangeRequest): void {
   checkRange(request);
   const isDescending = request.sortOrder === SortOrder.DESCEND;
@@ -46,14 +49,13 @@ export function checkTxn(request: etcdserverpb.TxnRequest, operationsMax: number
     return;
   }
   checkOperations(request, operationsMax);
-  if (givesKeyTwice(request.success) || givesKeyTwice(request.failure))
-    throw etcdError("DuplicateKey");
+  if (givesKeyTwice(request.success) || givesKeyTwice(request.failure)) throw etcdError("DuplicateKey");
   checkKeptKeys(request, undefined);
 }
 
 /**
- * A put that keeps the value or lease of a key cannot follow an open-ended delete of that key. The check for duplicate keys does not cover
- * such deletes, and upstream members panic when they apply the put.
+ * A put that keeps the value or lease of a key cannot follow an open-ended delete of that key. The check for duplicate
+ * keys does not cover such deletes, and upstream members panic when they apply the put.
  * @param deletedFrom - the lowest key from which everything may have been deleted before the transaction
  * @returns the same after it
  */
@@ -84,11 +86,7 @@ function lower(a: Buffer | undefined, b: Buffer | undefined): Buffer | undefined
 }
 
 function checkOperations(request: etcdserverpb.TxnRequest, operationsMax: number): void {
-  const operations = Math.max(
-    request.compare.length,
-    request.success.length,
-    request.failure.length,
-  );
+  const operations = Math.max(request.compare.length, request.success.length, request.failure.length);
   if (operations > operationsMax) throw etcdError("TooManyOps");
   for (const compare of request.compare) {
     if (compare.key.length === 0) throw etcdError("EmptyKey");
@@ -100,8 +98,7 @@ function checkOperations(request: etcdserverpb.TxnRequest, operationsMax: number
 function checkOperation(operation: etcdserverpb.RequestOp, operationsMax: number): void {
   if (operation.requestRange !== undefined) checkRange(operation.requestRange);
   else if (operation.requestPut !== undefined) checkPut(operation.requestPut);
-  else if (operation.requestDeleteRange !== undefined)
-    checkDeleteRange(operation.requestDeleteRange);
+  else if (operation.requestDeleteRange !== undefined) checkDeleteRange(operation.requestDeleteRange);
   else if (operation.requestTxn !== undefined) checkOperations(operation.requestTxn, operationsMax);
   else throw etcdError("KeyNotFound");
 }

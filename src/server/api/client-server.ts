@@ -8,13 +8,7 @@ import {
   type GrpcServer,
   LocalCalls,
 } from "../../wire/grpc/index.ts";
-import {
-  type HttpEndpoints,
-  type HttpHandler,
-  http1Server,
-  http2Handler,
-  jsonGateway,
-} from "../../wire/http/index.ts";
+import { type HttpEndpoints, type HttpHandler, http1Server, http2Handler, jsonGateway } from "../../wire/http/index.ts";
 import type { KeepaliveOptions, OnInternalError } from "../../wire/http2/index.ts";
 import { methods } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
@@ -77,7 +71,8 @@ export function createClientServer(options: ClientServerOptions): ClientServer {
   const calls = { clock, logger, onInternalError, maxReceiveBytes: receiveBytesMax, hooks };
   const endpoints = options.http(
     jsonGateway({
-      ...{ clock, receiveBytesMax },
+      clock,
+      receiveBytesMax,
       calls: new LocalCalls(methods, calls),
       isAuthEnabled: () => member.users.areAsked,
     }),
@@ -102,11 +97,7 @@ export function createClientServer(options: ClientServerOptions): ClientServer {
 }
 
 function slowCallsOf({ clock, logger, metrics, warnUnaryMs }: ClientServerOptions): SlowCallLog {
-  return slowCallLog({
-    ...{ clock, logger, methods },
-    stages: metrics.stages,
-    warnMs: warnUnaryMs,
-  });
+  return slowCallLog({ clock, logger, methods, stages: metrics.stages, warnMs: warnUnaryMs });
 }
 
 function hooksOf(

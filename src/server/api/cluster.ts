@@ -16,27 +16,17 @@ const shapes = services["etcdserverpb.Cluster"];
 /** etcdserverpb.Cluster: the members. Its headers carry no revision. */
 export function clusterService(member: Member): readonly Method[] {
   const answer = (members: readonly ClusterMember[]) => ({
-    header: ResponseHeader.create({
-      clusterId: member.clusterId,
-      memberId: member.id,
-      raftTerm: member.raft.term,
-    }),
+    header: ResponseHeader.create({ clusterId: member.clusterId, memberId: member.id, raftTerm: member.raft.term }),
     members: members.map(messageOf),
   });
   return [
     unary(shapes.MemberAdd, async ({ peerUrls, isLearner }) => {
       const added = await member.members.add({ peerUrls, isLearner });
       const { id } = added.member;
-      const message = etcdserverpb.Member.create({
-        id,
-        peerUrls: added.member.peerUrls,
-        isLearner,
-      });
+      const message = etcdserverpb.Member.create({ id, peerUrls: added.member.peerUrls, isLearner });
       return MemberAddResponse.create({ ...answer(added.members), member: message });
     }),
-    unary(shapes.MemberRemove, async ({ id }) =>
-      MemberRemoveResponse.create(answer(await member.members.remove(id))),
-    ),
+    unary(shapes.MemberRemove, async ({ id }) => MemberRemoveResponse.create(answer(await member.members.remove(id)))),
     unary(shapes.MemberUpdate, async ({ id, peerUrls }) =>
       MemberUpdateResponse.create(answer(await member.members.update(id, peerUrls))),
     ),
@@ -49,12 +39,6 @@ export function clusterService(member: Member): readonly Method[] {
   ];
 }
 
-function messageOf({
-  id,
-  name,
-  peerUrls,
-  clientUrls,
-  isLearner,
-}: ClusterMember): etcdserverpb.Member {
+function messageOf({ id, name, peerUrls, clientUrls, isLearner }: ClusterMember): etcdserverpb.Member {
   return etcdserverpb.Member.create({ id, name, peerUrls, clientUrls, isLearner });
 }

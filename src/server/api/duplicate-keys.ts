@@ -2,8 +2,8 @@ import { hashOfKey, ShardedMap } from "../../platform/base/index.ts";
 import type { etcdserverpb } from "../../wire/protobuf/index.ts";
 
 /**
- * The deletions of one branch as disjoint intervals of keys, so that a put is checked in logarithmic time, however many operations a
- * transaction has. Keys are latin1 strings.
+ * The deletions of one branch as disjoint intervals of keys, so that a put is checked in logarithmic time, however many
+ * operations a transaction has. Keys are latin1 strings.
  */
 class DeletedKeys {
   #starts: string[] = [];
@@ -45,11 +45,11 @@ interface Branch {
 }
 
 /**
- * Whether one branch of a transaction, including nested ones, puts a key twice, or puts a key that a delete of the same branch covers. The
- * two branches of a nested transaction exclude each other, so they may put the same key.
+ * Whether one branch of a transaction, including nested ones, puts a key twice, or puts a key that a delete of the same
+ * branch covers. The two branches of a nested transaction exclude each other, so they may put the same key.
  *
- * As in etcd, a range end of one zero byte (elsewhere "all keys from here on") sorts before any key and so covers nothing here, and a
- * nested branch's puts are compared with the deletes of earlier nested transactions.
+ * As in etcd, a range end of one zero byte (elsewhere "all keys from here on") sorts before any key and so covers
+ * nothing here, and a nested branch's puts are compared with the deletes of earlier nested transactions.
  */
 export function givesKeyTwice(operations: readonly etcdserverpb.RequestOp[]): boolean {
   return collect(operations) === "duplicate";
@@ -60,10 +60,7 @@ function collect(operations: readonly etcdserverpb.RequestOp[]): Branch | "dupli
   for (const { requestDeleteRange: deletion } of operations) {
     if (deletion === undefined) continue;
     const start = deletion.key.toString("latin1");
-    branch.deletions.add(
-      start,
-      deletion.rangeEnd.length > 0 ? deletion.rangeEnd.toString("latin1") : `${start}\0`,
-    );
+    branch.deletions.add(start, deletion.rangeEnd.length > 0 ? deletion.rangeEnd.toString("latin1") : `${start}\0`);
   }
   for (const { requestTxn: nested } of operations) {
     if (nested !== undefined && !mergeNested(branch, nested)) return "duplicate";

@@ -1,12 +1,6 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import {
-  beginLife,
-  type Life,
-  Machine,
-  passTimeUntil,
-  settle,
-} from "../../../test/sim/member-life.ts";
+import { beginLife, type Life, Machine, passTimeUntil, settle } from "../../../test/sim/member-life.ts";
 import { etcdserverpb, v3electionpb, v3lockpb } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
 import { onChangesFor } from "./call-changes.ts";
@@ -38,8 +32,7 @@ test("the oldest candidate leads, and the next one when it resigns", async (t) =
   const first = await run(member, "one");
   const second = run(member, "two");
   await settle();
-  const leads = async () =>
-    (await leader(member, LeaderRequest.create({ name }), openCall())).kv!.value.toString();
+  const leads = async () => (await leader(member, LeaderRequest.create({ name }), openCall())).kv!.value.toString();
   assert.equal(await leads(), "one");
   await resign(member, ResignRequest.create({ leader: first.leader! }), openCall());
   assert.equal((await second).leader!.name.toString(), "election");
@@ -78,9 +71,7 @@ test("a campaign that its client cancels leaves no candidate behind", async (t) 
   call.giveUp();
   await given;
   await resign(member, ResignRequest.create({ leader: first.leader! }), openCall());
-  await assert.rejects(leader(member, LeaderRequest.create({ name }), openCall()), {
-    message: "election: no leader",
-  });
+  await assert.rejects(leader(member, LeaderRequest.create({ name }), openCall()), { message: "election: no leader" });
 });
 
 test("a former leader cannot proclaim", async (t) => {
@@ -95,14 +86,8 @@ test("a leader without a key is refused before it reaches the log", async (t) =>
   const member = await startMember(t);
   const nobody = LeaderKey.create({ name });
   const missing = { message: "etcdserver: key is not provided" };
-  await assert.rejects(
-    proclaim(member, ProclaimRequest.create({ leader: nobody }), openCall()),
-    missing,
-  );
-  await assert.rejects(
-    resign(member, ResignRequest.create({ leader: nobody }), openCall()),
-    missing,
-  );
+  await assert.rejects(proclaim(member, ProclaimRequest.create({ leader: nobody }), openCall()), missing);
+  await assert.rejects(resign(member, ResignRequest.create({ leader: nobody }), openCall()), missing);
   await assert.rejects(unlock(member, UnlockRequest.create(), openCall()), missing);
 });
 
@@ -121,11 +106,7 @@ test("an observer sees each proclaimed value, and the next leader", async (t) =>
   const first = await run(member, "one");
   await settle();
   const say = (value: string) =>
-    proclaim(
-      member,
-      ProclaimRequest.create({ leader: first.leader!, value: Buffer.from(value) }),
-      openCall(),
-    );
+    proclaim(member, ProclaimRequest.create({ leader: first.leader!, value: Buffer.from(value) }), openCall());
   await Promise.all(["a", "b", "c"].map(say));
   const second = run(member, "two");
   await settle();
@@ -150,11 +131,7 @@ test("a slow observer gets the latest state once it reads again", async (t) => {
   const { leader: key } = await run(member, "one");
   await settle();
   for (const value of ["a", "b", "c"]) {
-    await proclaim(
-      member,
-      ProclaimRequest.create({ leader: key!, value: Buffer.from(value) }),
-      openCall(),
-    );
+    await proclaim(member, ProclaimRequest.create({ leader: key!, value: Buffer.from(value) }), openCall());
   }
   assert.deepEqual(seen, ["one"]);
   drained();
@@ -201,10 +178,7 @@ test("a waiter whose session ends before its turn does not get the lock", async 
 test("a lock whose call is cancelled before it starts to wait leaves nothing behind", async (t) => {
   const member = await startMember(t);
   const held = await lock(member, LockRequest.create({ name }), openCall());
-  const cancelled = {
-    ...openCall(),
-    onCancel: (listener: (reason: "client") => void) => listener("client"),
-  };
+  const cancelled = { ...openCall(), onCancel: (listener: (reason: "client") => void) => listener("client") };
   await assert.rejects(lock(member, LockRequest.create({ name }), cancelled), /context canceled/);
   await unlock(member, UnlockRequest.create({ key: held.key }), openCall());
   await lock(member, LockRequest.create({ name }), openCall());

@@ -1,20 +1,12 @@
 import { etcdError } from "../../platform/base/index.ts";
 import { etcdserverpb, v3electionpb } from "../../wire/protobuf/index.ts";
 import { type Member, pairOf, type RangeResult } from "../core/index.ts";
-import {
-  candidateKey,
-  createdAt,
-  getOperation,
-  oldestCandidate,
-  putOperation,
-  waitForTurn,
-} from "./candidates.ts";
+import { candidateKey, createdAt, getOperation, oldestCandidate, putOperation, waitForTurn } from "./candidates.ts";
 import type { Caller } from "./method.ts";
 import { recorded } from "./recorded-write.ts";
 
 const { DeleteRangeRequest, RequestOp, TxnRequest } = etcdserverpb;
-const { CampaignResponse, LeaderKey, LeaderResponse, ProclaimResponse, ResignResponse } =
-  v3electionpb;
+const { CampaignResponse, LeaderKey, LeaderResponse, ProclaimResponse, ResignResponse } = v3electionpb;
 
 /** v3electionpb.Election/Campaign: enters the election and waits until elected. */
 export async function campaign(
@@ -74,11 +66,7 @@ interface Candidate {
   readonly caller: Pick<Caller, "who" | "recordWrite">;
 }
 
-async function proclaimAs(
-  member: Member,
-  { leader, caller }: Candidate,
-  value: Buffer,
-): Promise<number> {
+async function proclaimAs(member: Member, { leader, caller }: Candidate, value: Buffer): Promise<number> {
   const result = await member.txn(
     TxnRequest.create({
       compare: [createdAt(leader.key, Number(leader.rev))],

@@ -12,11 +12,7 @@ import { grpcMethods } from "./grpc-methods.ts";
 import { type Method, streaming } from "./method.ts";
 import { openCall } from "./testing/caller.ts";
 
-const voter = {
-  isLearner: false,
-  raft: { leader: 7n },
-  users: { areAsked: false },
-} as unknown as Member;
+const voter = { isLearner: false, raft: { leader: 7n }, users: { areAsked: false } } as unknown as Member;
 const learner = { ...voter, isLearner: true } as Member;
 const gateOf = (member: Member): Gate => new Gate({ member, metrics: new Metrics().etcd });
 
@@ -24,9 +20,7 @@ const gateOf = (member: Member): Gate => new Gate({ member, metrics: new Metrics
 function served(isLearner: boolean): string[] {
   const gate = gateOf(isLearner ? learner : voter);
   const nothing = new Metadata([]);
-  return methods
-    .filter((shape) => gate.refusal(shape, nothing) === undefined)
-    .map(({ path }) => path);
+  return methods.filter((shape) => gate.refusal(shape, nothing) === undefined).map(({ path }) => path);
 }
 
 test("a learner serves its status, reads of its own data and snapshots, and nothing else", () => {
@@ -135,10 +129,7 @@ test("clients are counted by kind of call and version, up to a maximum number of
   call(put, { "client-api-version": "3.5" });
   call(watch, { "client-api-version": "3.5" });
   call(put, {});
-  assert.deepEqual(
-    [counted("unary", "3.5"), counted("stream", "3.5"), counted("unary", "unknown")],
-    [2, 1, 1],
-  );
+  assert.deepEqual([counted("unary", "3.5"), counted("stream", "3.5"), counted("unary", "unknown")], [2, 1, 1]);
   for (let n = 0; n < 200; n++) call(put, { "client-api-version": `evil ${n}` });
   assert.equal(counted("unary", "unknown"), 103);
 });

@@ -16,8 +16,8 @@ import { shownBy, tokenIn } from "./shown-identity.ts";
 const { Range } = services["etcdserverpb.KV"];
 const { Snapshot, Status } = services["etcdserverpb.Maintenance"];
 /**
- * A learner has a copy of the data but no vote, and may be far behind. It serves its own status, its own data, and snapshots (etcd:
- * isRPCSupportedForLearner). Range depends on the request: see `checkRangeOnLearner`.
+ * A learner has a copy of the data but no vote, and may be far behind. It serves its own status, its own data, and
+ * snapshots (etcd: isRPCSupportedForLearner). Range depends on the request: see `checkRangeOnLearner`.
  */
 const servedByLearners: ReadonlySet<string> = new Set([Range.path, Status.path, Snapshot.path]);
 
@@ -47,13 +47,12 @@ export class Gate {
     }
     const kind = method.requestStream || method.responseStream ? "stream" : "unary";
     this.#count(kind, metadata.get("client-api-version") ?? "unknown");
-    return requiresLeader(metadata) && member.raft.leader === 0n
-      ? etcdError("NoLeader")
-      : undefined;
+    return requiresLeader(metadata) && member.raft.leader === 0n ? etcdError("NoLeader") : undefined;
   }
 
   /**
-   * Ends a stream whose client requires a leader when the member has had none for some time, so that the client turns to another member.
+   * Ends a stream whose client requires a leader when the member has had none for some time, so that the client turns
+   * to another member.
    */
   holdToLeader(caller: Pick<Caller, "metadata" | "abort" | "onOver">): void {
     if (!requiresLeader(caller.metadata)) return;

@@ -1,23 +1,13 @@
 // Serves the methods of the API over gRPC, each behind the gate.
 import type { EtcdError } from "../../platform/base/index.ts";
-import {
-  type ServerCall,
-  type ServerMethod,
-  serverStreaming,
-  streaming,
-  unary,
-} from "../../wire/grpc/index.ts";
+import { type ServerCall, type ServerMethod, serverStreaming, streaming, unary } from "../../wire/grpc/index.ts";
 import type { AuditLog } from "./audit-log.ts";
 import type { Gate } from "./gate.ts";
 import { GrpcCaller } from "./grpc-caller.ts";
 import type { Method } from "./method.ts";
 
 /** @param audit - undefined if there is no audit log, which then costs nothing */
-export function grpcMethods(
-  methods: readonly Method[],
-  gate: Gate,
-  audit?: AuditLog,
-): readonly ServerMethod[] {
+export function grpcMethods(methods: readonly Method[], gate: Gate, audit?: AuditLog): readonly ServerMethod[] {
   return methods.map((method) => {
     const served = grpcMethod(method, gate, audit);
     return {
@@ -45,9 +35,7 @@ function grpcMethod(method: Method, gate: Gate, audit: AuditLog | undefined): Se
         const caller = new GrpcCaller(call, callerOptions);
         audit?.followWrites(call, caller);
         const known = gate.whenKnown(call);
-        return known === undefined
-          ? handle(request, caller)
-          : known.then(() => handle(request, caller));
+        return known === undefined ? handle(request, caller) : known.then(() => handle(request, caller));
       };
       return unary(shape, audit?.noting(path, serve) ?? serve);
     }
@@ -76,8 +64,8 @@ function grpcMethod(method: Method, gate: Gate, audit: AuditLog | undefined): Se
 }
 
 /**
- * Refuses a call after the client's first message. A streaming client that is refused earlier learns only that the stream has ended ("EOF"
- * in grpc-go), not why.
+ * Refuses a call after the client's first message. A streaming client that is refused earlier learns only that the
+ * stream has ended ("EOF" in grpc-go), not why.
  */
 function refuseAfterWord({ shape }: Method, error: EtcdError): ServerMethod {
   return streaming(shape, (call) => {

@@ -2,8 +2,7 @@ import { StatusCode, StatusError } from "../../wire/grpc/index.ts";
 import { healthpb, services } from "../../wire/protobuf/index.ts";
 import { type Method, serverStreaming, unary } from "./method.ts";
 
-const { HealthCheckResponse, HealthListResponse, HealthListResponseStatusesEntry, ServingStatus } =
-  healthpb;
+const { HealthCheckResponse, HealthListResponse, HealthListResponseStatusesEntry, ServingStatus } = healthpb;
 const shapes = services["grpc.health.v1.Health"];
 /** Only the server as a whole has a health status, as in etcd. */
 const served: ReadonlySet<string> = new Set([""]);

@@ -3,27 +3,15 @@ import { test } from "node:test";
 import { fc } from "../../platform/base/testing/fast-check.ts";
 import type { MessageEncoder } from "../../wire/grpc/index.ts";
 import { etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
-import type {
-  DeleteRangeResult,
-  OperationResult,
-  Payload,
-  PutResult,
-  RangeResult,
-  TxnResult,
-} from "../core/index.ts";
+import type { DeleteRangeResult, OperationResult, Payload, PutResult, RangeResult, TxnResult } from "../core/index.ts";
 import { AnswerSource } from "./answer-source.ts";
-import {
-  deleteRangeResponse,
-  type HeaderStamp,
-  putResponse,
-  rangeResponse,
-  txnResponse,
-} from "./kv-encoding.ts";
+import { deleteRangeResponse, type HeaderStamp, putResponse, rangeResponse, txnResponse } from "./kv-encoding.ts";
 
 const { DeleteRangeResponse, PutResponse, RangeResponse, TxnResponse } = etcdserverpb;
 const { ResponseHeader, ResponseOp } = etcdserverpb;
 
-// Generated codecs encode messages, the appliance's encode results: each result comes with the message that it must equal on the wire.
+// Generated codecs encode messages, the appliance's encode results: each result comes with the message that it must
+// equal on the wire.
 
 interface Made<Result, Message> {
   readonly result: Result;
@@ -74,16 +62,8 @@ const put: fc.Arbitrary<Made<PutResult, etcdserverpb.PutResponse>> = fc
 const deleteRange: fc.Arbitrary<Made<DeleteRangeResult, etcdserverpb.DeleteRangeResponse>> = fc
   .record({ pairs, deleted: count, revision: count })
   .map(({ deleted, revision, ...made }) => ({
-    result: {
-      kind: "deleteRange",
-      revision,
-      deleted,
-      previous: made.pairs.map(({ result }) => result),
-    },
-    message: DeleteRangeResponse.create({
-      deleted,
-      prevKvs: made.pairs.map(({ message }) => message),
-    }),
+    result: { kind: "deleteRange", revision, deleted, previous: made.pairs.map(({ result }) => result) },
+    message: DeleteRangeResponse.create({ deleted, prevKvs: made.pairs.map(({ message }) => message) }),
   }));
 
 /** Parts of a transaction have their own header with only a revision; that of a nested transaction is empty. */
@@ -119,16 +99,8 @@ const { txn } = fc.letrec<{ txn: Made<TxnResult, etcdserverpb.TxnResponse> }>((t
       operations: operations.flatMap((operation) => Array(times).fill(operation)),
     }))
     .map(({ succeeded, revision, operations }) => ({
-      result: {
-        kind: "txn",
-        revision,
-        succeeded,
-        responses: operations.map(({ result }) => result),
-      },
-      message: TxnResponse.create({
-        succeeded,
-        responses: operations.map(({ message }) => message),
-      }),
+      result: { kind: "txn", revision, succeeded, responses: operations.map(({ result }) => result) },
+      message: TxnResponse.create({ succeeded, responses: operations.map(({ message }) => message) }),
     })),
 }));
 
@@ -144,8 +116,7 @@ const head = fc
       revision,
       raftTerm,
     }),
-    message: (revision: number) =>
-      ResponseHeader.create({ clusterId, memberId, revision, raftTerm }),
+    message: (revision: number) => ResponseHeader.create({ clusterId, memberId, revision, raftTerm }),
   }));
 
 function encodeAnswer<Result>(
@@ -165,10 +136,7 @@ test("a range response is byte for byte that of the generated codec", () => {
   fc.assert(
     fc.property(range, head, ({ result, message }, { stamp, message: header }) => {
       const wanted = RangeResponse.encode({ ...message, header: header(result.revision) });
-      assert.deepEqual(
-        encodeAnswer(rangeResponse, { header: stamp(result.revision), result }),
-        wanted,
-      );
+      assert.deepEqual(encodeAnswer(rangeResponse, { header: stamp(result.revision), result }), wanted);
     }),
   );
 });
@@ -177,10 +145,7 @@ test("a put response is byte for byte that of the generated codec", () => {
   fc.assert(
     fc.property(put, head, ({ result, message }, { stamp, message: header }) => {
       const wanted = PutResponse.encode({ ...message, header: header(result.revision) });
-      assert.deepEqual(
-        encodeAnswer(putResponse, { header: stamp(result.revision), result }),
-        wanted,
-      );
+      assert.deepEqual(encodeAnswer(putResponse, { header: stamp(result.revision), result }), wanted);
     }),
   );
 });
@@ -189,10 +154,7 @@ test("a delete response is byte for byte that of the generated codec", () => {
   fc.assert(
     fc.property(deleteRange, head, ({ result, message }, { stamp, message: header }) => {
       const wanted = DeleteRangeResponse.encode({ ...message, header: header(result.revision) });
-      assert.deepEqual(
-        encodeAnswer(deleteRangeResponse, { header: stamp(result.revision), result }),
-        wanted,
-      );
+      assert.deepEqual(encodeAnswer(deleteRangeResponse, { header: stamp(result.revision), result }), wanted);
     }),
   );
 });
@@ -201,10 +163,7 @@ test("the response of a transaction, however nested, is byte for byte that of th
   fc.assert(
     fc.property(txn, head, ({ result, message }, { stamp, message: header }) => {
       const wanted = TxnResponse.encode({ ...message, header: header(result.revision) });
-      assert.deepEqual(
-        encodeAnswer(txnResponse, { header: stamp(result.revision), result }),
-        wanted,
-      );
+      assert.deepEqual(encodeAnswer(txnResponse, { header: stamp(result.revision), result }), wanted);
     }),
   );
 });
@@ -244,7 +203,10 @@ test("a response read in pieces of any size is the same", () => {
     range.map(({ result }) => result),
     deleteRange.map(({ result }) => result),
     txn.map(({ result }) => result),
-    ...[largeRange, largeDelete, flatTxn, nestedTxn],
+    largeRange,
+    largeDelete,
+    flatTxn,
+    nestedTxn,
   );
   const pieces = fc.array(fc.integer({ min: 1, max: 100_000 }), { minLength: 1 });
   fc.assert(

@@ -1,5 +1,5 @@
-// Encodes the results of key-value requests. Pairs are copied in as the store keeps them. Like all codecs here, it writes from the end to
-// the start.
+// Encodes the results of key-value requests. Pairs are copied in as the store keeps them. Like all codecs here, it
+// writes from the end to the start.
 //
 //   RangeResponse        1 header, 2 kvs (repeated), 3 more, 4 count
 //   RangeStreamResponse  1 range_response
@@ -10,14 +10,7 @@
 import { unreachable } from "../../platform/base/index.ts";
 import type { MessageEncoder } from "../../wire/grpc/index.ts";
 import { sizeDelimited, sizeVarint, writeVarintBefore } from "../../wire/protobuf/index.ts";
-import type {
-  DeleteRangeResult,
-  OperationResult,
-  Payload,
-  PutResult,
-  RangeResult,
-  TxnResult,
-} from "../core/index.ts";
+import type { DeleteRangeResult, OperationResult, Payload, PutResult, RangeResult, TxnResult } from "../core/index.ts";
 
 /** A ResponseHeader with its constant part already encoded: cluster and member id are long and never change. */
 export interface HeaderStamp {
@@ -103,11 +96,7 @@ function sizePayloads(payloads: readonly Payload[]): number {
   return size;
 }
 
-function writePayloadsBefore(
-  field: number,
-  payloads: readonly Payload[],
-  { into, end }: Writing,
-): number {
+function writePayloadsBefore(field: number, payloads: readonly Payload[], { into, end }: Writing): number {
   for (let n = payloads.length - 1; n >= 0; n--) {
     const payload = payloads[n]!;
     const start = end - (payload.end - payload.start);
@@ -119,12 +108,7 @@ function writePayloadsBefore(
 
 export const rangeResponse: MessageEncoder<Answer<RangeResult>> = {
   size({ header, result }) {
-    return (
-      sizeHeader(header) +
-      sizePayloads(result.payloads) +
-      (result.more ? 2 : 0) +
-      sizeCount(result.count)
-    );
+    return sizeHeader(header) + sizePayloads(result.payloads) + (result.more ? 2 : 0) + sizeCount(result.count);
   },
   writeBefore({ header, result }, into, end) {
     end = writeCountBefore(4, result.count, { into, end });
@@ -145,9 +129,7 @@ export const rangeStreamResponse: MessageEncoder<Answer<RangeResult>> = {
 
 export const putResponse: MessageEncoder<Answer<PutResult>> = {
   size({ header, result }) {
-    return (
-      sizeHeader(header) + (result.previous === undefined ? 0 : sizePayloads([result.previous]))
-    );
+    return sizeHeader(header) + (result.previous === undefined ? 0 : sizePayloads([result.previous]));
   },
   writeBefore({ header, result }, into, end) {
     if (result.previous !== undefined) {
@@ -174,8 +156,7 @@ export const txnResponse: MessageEncoder<Answer<TxnResult>> = {
     let last: OperationResult | undefined;
     let lastSize = 0;
     for (const response of result.responses) {
-      if (response !== last)
-        lastSize = 1 + sizeDelimited(1 + sizeDelimited(sizeOperation(response)));
+      if (response !== last) lastSize = 1 + sizeDelimited(1 + sizeDelimited(sizeOperation(response)));
       last = response;
       size += lastSize;
     }
@@ -192,10 +173,7 @@ export const txnResponse: MessageEncoder<Answer<TxnResult>> = {
         end -= lastSize;
         continue;
       }
-      const start = writeDelimiterBefore(3, into, {
-        start: writeOperationBefore(response, into, end),
-        end,
-      });
+      const start = writeDelimiterBefore(3, into, { start: writeOperationBefore(response, into, end), end });
       last = response;
       lastSize = end - start;
       end = start;

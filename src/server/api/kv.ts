@@ -32,26 +32,15 @@ export function kvService(
   const range = { ...shapes.Range, response: rangeResponse };
   const put = { ...shapes.Put, response: putResponse };
   const deleteRange = { ...shapes.DeleteRange, response: deleteRangeResponse };
-  const txn = {
-    ...shapes.Txn,
-    request: boundedTxnCodec(member.limits.txnOperationsMax),
-    response: txnResponse,
-  };
+  const txn = { ...shapes.Txn, request: boundedTxnCodec(member.limits.txnOperationsMax), response: txnResponse };
   const { clusterId, id: memberId } = member;
   const identity = ResponseHeader.encode(ResponseHeader.create({ clusterId, memberId }));
-  const stamp = (revision: number): HeaderStamp => ({
-    identity,
-    revision,
-    raftTerm: member.raft.term,
-  });
+  const stamp = (revision: number): HeaderStamp => ({ identity, revision, raftTerm: member.raft.term });
   const pending = new PendingAnswers();
   const pendingSlices = new PendingAnswers(pendingSliceBytesMax);
   /** @throws {EtcdError} If too many large responses are still being read. */
   const answer = <Result extends LargeResult>(
-    {
-      path,
-      response,
-    }: { readonly path: string; readonly response: MessageEncoder<Answer<Result>> },
+    { path, response }: { readonly path: string; readonly response: MessageEncoder<Answer<Result>> },
     result: Result,
     { peer: { remoteAddress } }: Caller,
   ): Answer<Result> | LargeMessage => {

@@ -25,9 +25,7 @@ export function leaseService(member: Member, lists: LongLists): readonly Method[
       const revision = await member.leases.revoke(id, caller.who);
       return LeaseRevokeResponse.create({ header: member.header(revision) });
     }),
-    unary(shapes.LeaseTimeToLive, (request, caller) =>
-      timeToLive({ member, lists }, request, caller),
-    ),
+    unary(shapes.LeaseTimeToLive, (request, caller) => timeToLive({ member, lists }, request, caller)),
     unary(shapes.LeaseLeases, async (_request, caller) => {
       const items = await member.leases.listFor(caller.who);
       return lists.answer(LeaseLeasesResponse, {
@@ -57,8 +55,8 @@ async function timeToLive(
 type KeepAlives = Exchange<etcdserverpb.LeaseKeepAliveRequest, etcdserverpb.LeaseKeepAliveResponse>;
 
 /**
- * Answers the requests of a stream in order, one at a time; further ones wait in the stream's window. For an expired lease the response has
- * TTL 0, and the stream continues.
+ * Answers the requests of a stream in order, one at a time; further ones wait in the stream's window. For an expired
+ * lease the response has TTL 0, and the stream continues.
  */
 function keepAlive(member: Member, exchange: KeepAlives, caller: Caller): void {
   let ended = false;

@@ -2,8 +2,8 @@
 export const snapshotPieceBytes = 32 * 1024;
 
 /**
- * Concurrent streams of ranges with more than one part, over all connections. etcd has no such limit; each may hold `partsAheadMax` parts
- * of 256 KiB that its client does not read.
+ * Concurrent streams of ranges with more than one part, over all connections. etcd has no such limit; each may hold
+ * `partsAheadMax` parts of 256 KiB that its client does not read.
  */
 export const rangeStreamsMax = 500;
 /** Parts that may be on their way to the client while the next one is read. */
@@ -12,12 +12,15 @@ export const partsAheadMax = 2;
 export const rangeStallMs = 10_000;
 
 /**
- * How long a client may take to read half of what is queued on its stream, 512 KiB, before its snapshot is aborted. etcd has no such limit;
- * as long as a snapshot holds a state of the store, disk space of data overwritten since cannot be freed.
+ * How long a client may take to read half of what is queued on its stream, 512 KiB, before its snapshot is aborted.
+ * etcd has no such limit; as long as a snapshot holds a state of the store, disk space of data overwritten since cannot
+ * be freed.
  */
 export const snapshotStallMs = 60_000;
 
-/** Encoded slices of large responses that wait for their clients, over all connections. Each response keeps one slice. */
+/**
+ * Encoded slices of large responses that wait for their clients, over all connections. Each response keeps one slice.
+ */
 export const pendingSliceBytesMax = 1024 ** 3;
 
 /** Longer lists of names, leases, permissions or keys are encoded in parts. */

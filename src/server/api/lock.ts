@@ -1,14 +1,7 @@
 import { etcdError } from "../../platform/base/index.ts";
 import { etcdserverpb, v3lockpb } from "../../wire/protobuf/index.ts";
 import { type Member, pairOf, type RangeResult } from "../core/index.ts";
-import {
-  candidateKey,
-  createdAt,
-  getOperation,
-  oldestCandidate,
-  putOperation,
-  waitForTurn,
-} from "./candidates.ts";
+import { candidateKey, createdAt, getOperation, oldestCandidate, putOperation, waitForTurn } from "./candidates.ts";
 import type { Caller } from "./method.ts";
 import { recorded } from "./recorded-write.ts";
 
@@ -16,8 +9,8 @@ const { DeleteRangeRequest, RangeRequest, RequestOp, TxnRequest } = etcdserverpb
 const noValue = Buffer.alloc(0);
 
 /**
- * v3lockpb.Lock/Lock: waits until this lease's key is the oldest under the name. Without a lease, one of 60 s is created that nobody
- * renews. A call that ends while it waits deletes its key.
+ * v3lockpb.Lock/Lock: waits until this lease's key is the oldest under the name. Without a lease, one of 60 s is
+ * created that nobody renews. A call that ends while it waits deletes its key.
  */
 export async function lock(
   member: Member,
@@ -37,9 +30,7 @@ export async function lock(
     who,
   );
   const [own, oldest] = recorded(caller, entered).responses;
-  const revision = entered.succeeded
-    ? entered.revision
-    : firstPair(own as RangeResult)!.createRevision;
+  const revision = entered.succeeded ? entered.revision : firstPair(own as RangeResult)!.createRevision;
   const holder = firstPair(oldest as RangeResult);
   if (holder === undefined || holder.createRevision === revision) {
     return v3lockpb.LockResponse.create({ header: member.header(entered.revision), key });

@@ -32,9 +32,7 @@ export class LongLists {
       message: (some) => codec.create(fields(some)),
       pause: () => this.#clock.yield(),
     });
-    const source = new ListSource(rest, [codec.encode(rest), ...list], () =>
-      this.#pending.remove(source.length),
-    );
+    const source = new ListSource(rest, [codec.encode(rest), ...list], () => this.#pending.remove(source.length));
     if (!this.#pending.add(source.length)) throw etcdError("RequestTooManyRequests");
     return new LargeMessage(source);
   }

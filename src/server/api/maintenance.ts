@@ -51,10 +51,7 @@ export function maintenanceService(member: Member, version: string): readonly Me
   ];
 }
 
-function downgrade(
-  { downgrades }: Member,
-  { action, version }: etcdserverpb.DowngradeRequest,
-): Promise<string> {
+function downgrade({ downgrades }: Member, { action, version }: etcdserverpb.DowngradeRequest): Promise<string> {
   switch (action) {
     case DowngradeAction.VALIDATE:
       return downgrades.validate(version);
@@ -91,7 +88,10 @@ function statusErrors(member: Member): string[] {
   return member.raft.leader === 0n ? ["etcdserver: no leader", ...errors] : errors;
 }
 
-/** Like protobuf's text format, in which upstream etcd prints an alarm: zero fields are omitted, and a space follows each field. */
+/**
+ * Like protobuf's text format, in which upstream etcd prints an alarm: zero fields are omitted, and a space follows
+ * each field.
+ */
 export function alarmText({ memberId, alarm }: etcdserverpb.AlarmMember): string {
   const member = memberId === 0n ? "" : `memberID:${memberId} `;
   return alarm === AlarmType.NONE ? member : `${member}alarm:${enumName(AlarmType, alarm)} `;

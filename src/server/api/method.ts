@@ -56,10 +56,7 @@ interface MethodShape<Request, Response> extends WireShape<Request, Response> {
 interface UnaryMethod<Request = unknown, Response = unknown> {
   readonly kind: "unary";
   readonly shape: MethodShape<Request, Response>;
-  handle(
-    request: Request,
-    caller: Caller,
-  ): Response | LargeMessage | Promise<Response | LargeMessage>;
+  handle(request: Request, caller: Caller): Response | LargeMessage | Promise<Response | LargeMessage>;
 }
 
 /** Answers one request with a stream of responses, which it ends. */
@@ -100,10 +97,7 @@ export function streaming<Request, Response>(
 }
 
 /** Runs `listener` with the reason if the caller gives up before `stop` is called. @returns `stop` */
-export function onGivenUp(
-  caller: Pick<Caller, "onCancel">,
-  listener: (reason: Error) => void,
-): () => void {
+export function onGivenUp(caller: Pick<Caller, "onCancel">, listener: (reason: Error) => void): () => void {
   let isListening = true;
   caller.onCancel((reason) => {
     if (isListening) listener(givenUp(reason));

@@ -14,7 +14,8 @@ interface Observation {
 }
 
 /**
- * v3electionpb.Election/Observe: the leader's pair now, then every value that it proclaims; after its key is deleted, the next leader's.
+ * v3electionpb.Election/Observe: the leader's pair now, then every value that it proclaims; after its key is deleted,
+ * the next leader's.
  * @returns a function to call when there is room again.
  */
 export async function observe(member: Member, observation: Observation): Promise<() => void> {
@@ -44,26 +45,23 @@ class ElectionObserver {
 
   /** @returns a function that stops it */
   start(): () => void {
-    return onChangesFor(
-      { member: this.#member, caller: this.#observation.caller },
-      (revision, written) => {
-        if (written === undefined || written.span !== undefined) {
-          this.#changedAt = revision;
-          this.#leader = undefined;
-        }
-        for (const { key, kind, payload } of written?.changes ?? []) {
-          if (!key.startsWith(this.#prefix)) continue;
-          this.#changedAt = revision;
-          if (key !== this.#leader) continue;
-          if (kind === "put") this.#show(pairOf(payload), revision);
-          else this.#leader = undefined;
-        }
-        // As in etcd, a failed search ends nothing: the next change starts another one.
-        if (this.#leader === undefined && this.#changedAt === revision) {
-          this.look().catch(() => undefined);
-        }
-      },
-    );
+    return onChangesFor({ member: this.#member, caller: this.#observation.caller }, (revision, written) => {
+      if (written === undefined || written.span !== undefined) {
+        this.#changedAt = revision;
+        this.#leader = undefined;
+      }
+      for (const { key, kind, payload } of written?.changes ?? []) {
+        if (!key.startsWith(this.#prefix)) continue;
+        this.#changedAt = revision;
+        if (key !== this.#leader) continue;
+        if (kind === "put") this.#show(pairOf(payload), revision);
+        else this.#leader = undefined;
+      }
+      // As in etcd, a failed search ends nothing: the next change starts another one.
+      if (this.#leader === undefined && this.#changedAt === revision) {
+        this.look().catch(() => undefined);
+      }
+    });
   }
 
   /** Finds and shows the current leader. */

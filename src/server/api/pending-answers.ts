@@ -1,6 +1,7 @@
 /**
- * Pairs of large responses that clients have not yet read, over all connections. Each takes some 64 bytes, besides its page: a quarter of a
- * gigabyte. Without this limit, clients that request much and read nothing would use up the memory.
+ * Pairs of large responses that clients have not yet read, over all connections. Each takes some 64 bytes, besides its
+ * page: a quarter of a gigabyte. Without this limit, clients that request much and read nothing would use up the
+ * memory.
  */
 const pendingPairsMax = 4_000_000;
 

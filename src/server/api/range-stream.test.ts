@@ -30,9 +30,7 @@ function ask(parts: number, fields: Partial<etcdserverpb.RangeRequest> = {}) {
     },
     release: () => void seen.releases++,
   };
-  const member = { rangeParts: async () => range } as unknown as Parameters<
-    typeof rangeStreamMethod
-  >[0]["member"];
+  const member = { rangeParts: async () => range } as unknown as Parameters<typeof rangeStreamMethod>[0]["member"];
   const identity = Buffer.alloc(0);
   const stamp = (revision: number) => ({ identity, revision, raftTerm: 3 });
   const request = RangeRequest.encode(RangeRequest.create({ key: Buffer.from("k"), ...fields }));
@@ -50,15 +48,10 @@ test("each part is a message, and the last one has the header and the totals", a
     assert.deepEqual([kvs[0]!.key[0], kvs[0]!.value.length], [place + 1, valueBytes]);
     const isLast = place === 11;
     assert.deepEqual([more, count], isLast ? [true, 99] : [false, 0]);
-    assert.deepEqual(
-      [header?.revision, header?.raftTerm],
-      isLast ? [9, 3] : [undefined, undefined],
-    );
+    assert.deepEqual([header?.revision, header?.raftTerm], isLast ? [9, 3] : [undefined, undefined]);
   }
   // Merged as by clients.
-  const merged = RangeResponse.decode(
-    Buffer.concat(messages.map((one) => RangeResponse.encode(one))),
-  );
+  const merged = RangeResponse.decode(Buffer.concat(messages.map((one) => RangeResponse.encode(one))));
   assert.equal(merged.kvs.length, 12);
   assert.equal(seen.releases, 1);
 });

@@ -1,4 +1,5 @@
-// KV.RangeStream: the response of Range in parts, for ranges of any size. Merged in order, the messages are that response.
+// KV.RangeStream: the response of Range in parts, for ranges of any size. Merged in order, the messages are that
+// response.
 import { type Clock, etcdError, freeMemory } from "../../platform/base/index.ts";
 import { services } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";

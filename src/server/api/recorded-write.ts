@@ -3,10 +3,7 @@ import type { OperationResult } from "../core/index.ts";
 import type { Caller } from "./method.ts";
 
 /** Reports the result's revision to the caller if the operation created it. */
-export function recorded<Result extends OperationResult>(
-  caller: Pick<Caller, "recordWrite">,
-  result: Result,
-): Result {
+export function recorded<Result extends OperationResult>(caller: Pick<Caller, "recordWrite">, result: Result): Result {
   if (hasWritten(result)) caller.recordWrite(result.revision);
   return result;
 }

@@ -9,16 +9,13 @@ import { Gate } from "./gate.ts";
 import { shownBy } from "./shown-identity.ts";
 import { openCall } from "./testing/caller.ts";
 
-const { AuthEnableRequest, AuthUserAddRequest, AuthUserGrantRoleRequest, PutRequest } =
-  etcdserverpb;
+const { AuthEnableRequest, AuthUserAddRequest, AuthUserGrantRoleRequest, PutRequest } = etcdserverpb;
 
 /** A call from a client whose certificate has this common name. */
 function callOf(commonName: string | undefined, headers: Readonly<Record<string, string>> = {}) {
   const call = openCall(headers);
   const certificate = () =>
-    commonName === undefined
-      ? undefined
-      : ({ subject: { CN: commonName } } as unknown as PeerCertificate);
+    commonName === undefined ? undefined : ({ subject: { CN: commonName } } as unknown as PeerCertificate);
   return { ...call, peer: { ...call.peer, certificate } };
 }
 

@@ -20,7 +20,6 @@ export function shownBy({ metadata, peer }: Call): Shown {
   return {
     token: tokenIn(metadata),
     /** A JSON gateway forwards calls over its own connection, so the certificate is not the client's. */
-    commonName: () =>
-      metadata.get("grpcgateway-accept") === undefined ? commonNameOf(peer) : undefined,
+    commonName: () => (metadata.get("grpcgateway-accept") === undefined ? commonNameOf(peer) : undefined),
   };
 }

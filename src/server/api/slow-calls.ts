@@ -26,16 +26,10 @@ export interface SlowCallLog {
 }
 
 /**
- * Logs slow calls in the words of etcd 3.5 (logUnaryRequestStats), without the request's content, but with the stage that took most of the
- * time; for each method, once in a burst. Streams last as long as their clients like.
+ * Logs slow calls in the words of etcd 3.5 (logUnaryRequestStats), without the request's content, but with the stage
+ * that took most of the time; for each method, once in a burst. Streams last as long as their clients like.
  */
-export function slowCallLog({
-  clock,
-  logger,
-  methods,
-  stages,
-  warnMs,
-}: SlowCallModules): SlowCallLog {
+export function slowCallLog({ clock, logger, methods, stages, warnMs }: SlowCallModules): SlowCallLog {
   const complaints = new RepeatGuard(clock);
   const streams = methods.filter((method) => method.requestStream || method.responseStream);
   const streamPaths = new Set(streams.map(({ path }) => path));

@@ -21,14 +21,15 @@ interface Call {
 }
 
 interface SnapshotModules {
-  readonly member: Pick<Member, "storageVersion"> & {
-    readonly snapshots: Pick<Member["snapshots"], "open">;
-  };
+  readonly member: Pick<Member, "storageVersion"> & { readonly snapshots: Pick<Member["snapshots"], "open"> };
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
-/** Maintenance.Snapshot. A client that disconnects, or reads nothing for `snapshotStallMs`, no longer holds a state of the store. */
+/**
+ * Maintenance.Snapshot. A client that disconnects, or reads nothing for `snapshotStallMs`, no longer holds a state of
+ * the store.
+ */
 export function snapshotMethod(modules: SnapshotModules): Method {
   const shape = services["etcdserverpb.Maintenance"].Snapshot;
   return serverStreaming(shape, async ({ withV2Store: withV2 }, responses, caller) => {
@@ -65,11 +66,7 @@ class SnapshotSending {
 
   async send(snapshot: ClientSnapshot): Promise<void> {
     const totalBytes = await snapshot.prepare();
-    const facts = {
-      "total-bytes": totalBytes,
-      size: humanBytes(totalBytes),
-      "storage-version": this.#storageVersion,
-    };
+    const facts = { "total-bytes": totalBytes, size: humanBytes(totalBytes), "storage-version": this.#storageVersion };
     this.#logger.info("sending database snapshot to client", facts);
     let leftBytes = totalBytes;
     for await (const chunk of snapshot.chunks()) {
@@ -92,10 +89,7 @@ class SnapshotSending {
       }
     }
     this.#sendSum(totalBytes);
-    this.#logger.info("successfully sent database snapshot to client", {
-      ...facts,
-      took: this.#took,
-    });
+    this.#logger.info("successfully sent database snapshot to client", { ...facts, took: this.#took });
     this.#call.responses.end();
   }
 
@@ -113,9 +107,7 @@ class SnapshotSending {
   }
 
   #sendPiece(blob: Buffer, remainingBytes: number): void {
-    const head = SnapshotResponse.encode(
-      SnapshotResponse.create({ remainingBytes, version: this.#storageVersion }),
-    );
+    const head = SnapshotResponse.encode(SnapshotResponse.create({ remainingBytes, version: this.#storageVersion }));
     this.#room.sent(this.#call.responses.sendEncoded([head, blobField(blob.length), blob]));
   }
 }
@@ -154,9 +146,7 @@ class RoomToSend {
   async there(): Promise<void> {
     if (!this.#isFull) return;
     this.#waiting = Promise.withResolvers<void>();
-    const timer: Timer = this.#clock.after(snapshotStallMs, () =>
-      this.#call.caller.abort(stalled()),
-    );
+    const timer: Timer = this.#clock.after(snapshotStallMs, () => this.#call.caller.abort(stalled()));
     await this.#waiting.promise;
     timer.cancel();
   }

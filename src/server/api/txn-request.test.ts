@@ -2,12 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../../platform/base/testing/fast-check.ts";
 import { encodeEntry, etcdserverpb, ProtobufError } from "../../wire/protobuf/index.ts";
-import {
-  type BoundedTxn,
-  boundedTxnCodec,
-  operationsInAllMax,
-  txnDepthMax,
-} from "./txn-request.ts";
+import { type BoundedTxn, boundedTxnCodec, operationsInAllMax, txnDepthMax } from "./txn-request.ts";
 
 const { Compare, PutRequest, RequestOp, TxnRequest } = etcdserverpb;
 const tooMany = "too many operations";
@@ -48,8 +43,7 @@ test("a nested transaction gets what the outer one left", () => {
 });
 
 test("a tree within the limit on each level has a limit in total", () => {
-  const level = (inner: etcdserverpb.RequestOp) =>
-    nested({ success: Array.from({ length: 32 }, () => inner) });
+  const level = (inner: etcdserverpb.RequestOp) => nested({ success: Array.from({ length: 32 }, () => inner) });
   assert.ok(32 ** 3 > operationsInAllMax(128));
   assert.equal(decode(encoded({ success: [level(level(level(put)))] })), tooMany);
 });
@@ -66,8 +60,7 @@ test("a transaction may be nested as deeply as every member can decode it in a l
     for (let level = 0; level < depth; level++) operation = nested({ success: [operation] });
     return TxnRequest.create({ success: [operation] });
   };
-  const entryOf = (depth: number) =>
-    encodeEntry(etcdserverpb.InternalRaftRequest.create({ txn: atDepth(depth) }));
+  const entryOf = (depth: number) => encodeEntry(etcdserverpb.InternalRaftRequest.create({ txn: atDepth(depth) }));
   assert.deepEqual(decode(encoded(atDepth(txnDepthMax))), atDepth(txnDepthMax));
   assert.doesNotThrow(() => entryOf(txnDepthMax));
   assert.equal(decode(encoded(atDepth(txnDepthMax + 1))), tooMany);
@@ -93,9 +86,7 @@ function lengthOf(bytes: Buffer): Buffer {
 test("any input is decoded or refused as without the count, or has too many operations", () => {
   fc.assert(
     fc.property(
-      fc.array(fc.constantFrom(0x0a, 0x12, 0x1a, 0x22, 0, 1, 2, 3, 5, 8, 0x80, 0xff), {
-        maxLength: 60,
-      }),
+      fc.array(fc.constantFrom(0x0a, 0x12, 0x1a, 0x22, 0, 1, 2, 3, 5, 8, 0x80, 0xff), { maxLength: 60 }),
       (array) => {
         const bytes = Buffer.from(array);
         let plain: BoundedTxn | undefined;

@@ -1,14 +1,9 @@
 import type { MessageCodec } from "../../wire/grpc/index.ts";
-import {
-  etcdserverpb,
-  nestingDepthMax,
-  PlainPuts,
-  Reader,
-  readPlainPuts,
-} from "../../wire/protobuf/index.ts";
+import { etcdserverpb, nestingDepthMax, PlainPuts, Reader, readPlainPuts } from "../../wire/protobuf/index.ts";
 
-// A transaction of two megabytes may have a million operations of two bytes each, and decoding those would block the event loop for a tenth
-// of a second. So they are first counted on the wire, which stops at the first one beyond the limit:
+// A transaction of two megabytes may have a million operations of two bytes each, and decoding those would block the
+// event loop for a tenth of a second. So they are first counted on the wire, which stops at the first one beyond the
+// limit:
 //
 //   TxnRequest  1 compare, 2 success, 3 failure (repeated, tags 0x0a 0x12 0x1a)
 //   RequestOp   4 request_txn (tag 0x22)
@@ -21,16 +16,17 @@ const name = "etcdserverpb.TxnRequest";
 const noFields = { name, fields: [] };
 
 /**
- * Comparisons and operations in a whole tree of transactions, whatever each level may have: four levels of 32 are a million leaves. Grows
- * with `--max-txn-ops`.
+ * Comparisons and operations in a whole tree of transactions, whatever each level may have: four levels of 32 are a
+ * million leaves. Grows with `--max-txn-ops`.
  */
 export function operationsInAllMax(operationsMax: number): number {
   return Math.max(10_000, 4 * operationsMax);
 }
 
 /**
- * Levels of transactions inside a transaction: 48. In a log entry, each level takes two levels of messages, and the outermost
- * transaction, its operation and the request in it take three. Released members skip an entry that is nested more deeply.
+ * Levels of transactions inside a transaction: 48. In a log entry, each level takes two levels of messages, and the
+ * outermost transaction, its operation and the request in it take three. Released members skip an entry that is nested
+ * more deeply.
  */
 export const txnDepthMax = Math.floor((nestingDepthMax - 3) / 2);
 
@@ -72,7 +68,8 @@ class OperationCount {
   }
 
   /**
-   * Whether each kind has at most `operationsMax` on this level, and nested transactions at most what the largest kind left.
+   * Whether each kind has at most `operationsMax` on this level, and nested transactions at most what the largest kind
+   * left.
    * @throws {ProtobufError} If the bytes are not such a message.
    */
   fits({ start, end, depth }: Span, operationsMax: number): boolean {

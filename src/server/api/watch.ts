@@ -6,13 +6,10 @@ import { type Caller, type Method, streaming } from "./method.ts";
 import type { UserLimits } from "./user-limits/user-limits.ts";
 
 /**
- * etcdserverpb.Watch. Many watchers share a stream. A slow client delays only its own stream: the hub stops pushing to it, and no further
- * requests are read until there is room again.
+ * etcdserverpb.Watch. Many watchers share a stream. A slow client delays only its own stream: the hub stops pushing to
+ * it, and no further requests are read until there is room again.
  */
-export function watchService(
-  member: Member,
-  limits?: Pick<UserLimits, "refusalOfWatch">,
-): readonly Method[] {
+export function watchService(member: Member, limits?: Pick<UserLimits, "refusalOfWatch">): readonly Method[] {
   return [
     streaming(services["etcdserverpb.Watch"].Watch, (exchange, caller) => {
       const stream = member.openWatchStream({
@@ -26,8 +23,7 @@ export function watchService(
       exchange.onMessage(({ createRequest, cancelRequest, progressRequest }) => {
         if (createRequest !== undefined) {
           const refusal =
-            refusalOf(createRequest, { member, caller }) ??
-            goErrorOf(limits?.refusalOfWatch(caller, stream));
+            refusalOf(createRequest, { member, caller }) ?? goErrorOf(limits?.refusalOfWatch(caller, stream));
           if (refusal === undefined) stream.create(createRequest);
           else stream.refuse(refusal);
         } else if (cancelRequest !== undefined) stream.cancel(cancelRequest.watchId);

@@ -89,17 +89,11 @@ test("a complete cluster accepts no more members", async () => {
 test("members of the same name are refused", async () => {
   const service = new Registry("2");
   await service.register("a", "m1=http://other:2380");
-  await assert.rejects(
-    discover(service, 1n).text,
-    /have the same --name: m1=http:\/\/other:2380,m1=/,
-  );
+  await assert.rejects(discover(service, 1n).text, /have the same --name: m1=http:\/\/other:2380,m1=/);
 });
 
 test("an invalid size is refused", async () => {
-  await assert.rejects(
-    discover(new Registry(undefined), 1n).text,
-    /size key not found at the registry/,
-  );
+  await assert.rejects(discover(new Registry(undefined), 1n).text, /size key not found at the registry/);
   for (const size of ["0", "-1", "three", ""]) {
     await assert.rejects(discover(new Registry(size), 1n).text, /size key is bad at the registry/);
   }

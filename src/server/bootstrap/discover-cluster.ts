@@ -1,5 +1,5 @@
-// Discovery: members of a new cluster meet at a service that they all know. Each registers itself. The first ones, as many as the cluster's
-// size, are its members, in the order of their registrations.
+// Discovery: members of a new cluster meet at a service that they all know. Each registers itself. The first ones, as
+// many as the cluster's size, are its members, in the order of their registrations.
 import { type Clock, idText, type Logger } from "../../platform/base/index.ts";
 import { BootstrapError, FullClusterError, reasonOf } from "./bootstrap-error.ts";
 
@@ -57,8 +57,8 @@ const retryFirstMs = 1_000;
 const retryLastMs = 256_000;
 
 /**
- * Registers this member and waits until the cluster is complete. While the service is unavailable, it keeps trying. Returns the members in
- * the form of --initial-cluster.
+ * Registers this member and waits until the cluster is complete. While the service is unavailable, it keeps trying.
+ * Returns the members in the form of --initial-cluster.
  * @throws {BootstrapError} if the cluster has no size, or is complete without this member
  */
 export async function discoverCluster(newcomer: Newcomer, world: DiscoveryWorld): Promise<string> {
@@ -90,9 +90,7 @@ function complete(members: readonly Registration[], { name }: DiscoveryService):
   const text = members.map(({ value }) => value).join(",");
   const names = new Set(members.map(({ value }) => value.split("=")[0]));
   if (names.size === members.length) return text;
-  throw new BootstrapError(
-    `Cannot discover the cluster: members at ${name} have the same --name: ${text}`,
-  );
+  throw new BootstrapError(`Cannot discover the cluster: members at ${name} have the same --name: ${text}`);
 }
 
 function sizeOf(text: string | undefined, { name }: DiscoveryService): number {
@@ -125,10 +123,7 @@ function refuseFull(
 }
 
 /** Repeats queries while the service is unavailable. */
-async function patiently<T>(
-  { service, clock, logger }: DiscoveryWorld,
-  ask: () => Promise<T>,
-): Promise<T> {
+async function patiently<T>({ service, clock, logger }: DiscoveryWorld, ask: () => Promise<T>): Promise<T> {
   for (let waitMs = retryFirstMs; ; waitMs = Math.min(2 * waitMs, retryLastMs)) {
     try {
       return await ask();

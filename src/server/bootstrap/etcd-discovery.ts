@@ -6,12 +6,7 @@ import { Client } from "../../client/core/index.ts";
 import { ClientError, type ClientOptions, TlsFileError } from "../../client/light/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { BootstrapError } from "./bootstrap-error.ts";
-import {
-  type DiscoveryService,
-  PassingError,
-  type Registration,
-  type Registrations,
-} from "./discover-cluster.ts";
+import { type DiscoveryService, PassingError, type Registration, type Registrations } from "./discover-cluster.ts";
 
 const { Range, Put } = services["etcdserverpb.KV"];
 const { Watch } = services["etcdserverpb.Watch"];
@@ -51,16 +46,12 @@ class EtcdDiscovery implements DiscoveryService {
 
   async size(): Promise<string | undefined> {
     const key = Buffer.from(`${this.#prefix}_config/size`);
-    const { kvs } = await passing(
-      this.#client.unary(Range, RangeRequest.create({ key }), this.#call),
-    );
+    const { kvs } = await passing(this.#client.unary(Range, RangeRequest.create({ key }), this.#call));
     return kvs[0]?.value.toString();
   }
 
   async registrations(): Promise<Registrations> {
-    const { kvs, header } = await passing(
-      this.#client.unary(Range, RangeRequest.create(this.#members()), this.#call),
-    );
+    const { kvs, header } = await passing(this.#client.unary(Range, RangeRequest.create(this.#members()), this.#call));
     const prefixLength = this.#members().key.length;
     const members = kvs.map(
       ({ key, value, createRevision }): Registration => ({
@@ -80,10 +71,7 @@ class EtcdDiscovery implements DiscoveryService {
 
   async changed(position: number): Promise<void> {
     const stream = await passing(this.#client.stream(Watch));
-    const createRequest = WatchCreateRequest.create({
-      ...this.#members(),
-      startRevision: BigInt(position + 1),
-    });
+    const createRequest = WatchCreateRequest.create({ ...this.#members(), startRevision: BigInt(position + 1) });
     stream.send(WatchRequest.create({ createRequest }));
     const responses = stream.responses();
     try {

@@ -37,9 +37,7 @@ test("a new member is refused if the others know it as started", async () => {
 test("an existing cluster is joined", async () => {
   const members = [memberOf(1n, "http://b:1", "b"), memberOf(2n, "http://a:1")];
   const cluster = { clusterId: 9n, members };
-  const found = await find(`${listed} --initial-cluster-state=existing`, {
-    clusters: { "http://b:1": cluster },
-  });
+  const found = await find(`${listed} --initial-cluster-state=existing`, { clusters: { "http://b:1": cluster } });
   assert.deepEqual(found.join, { ...cluster, memberId: 2n });
 });
 
@@ -98,8 +96,5 @@ test("the registrations of others are validated", async (t) => {
   etcd.put("/_etcd/registry/tok/_config/size", "2");
   etcd.put("/_etcd/registry/tok/members/1", "no member");
   const flags = `${own} --discovery-endpoints=${await etcd.listen(t)} --discovery-token=tok`;
-  await assert.rejects(
-    find(flags),
-    /Cannot use the discovered cluster no member,a=http:\/\/a:1: URL/,
-  );
+  await assert.rejects(find(flags), /Cannot use the discovered cluster no member,a=http:\/\/a:1: URL/);
 });

@@ -1,5 +1,5 @@
-// How a member without data finds its cluster: in --initial-cluster, in the DNS or at a discovery service; and whether that cluster is new
-// or already runs. A member with data knows its cluster.
+// How a member without data finds its cluster: in --initial-cluster, in the DNS or at a discovery service; and whether
+// that cluster is new or already runs. A member with data knows its cluster.
 import {
   bootstrapError,
   type InitialMember,
@@ -35,10 +35,7 @@ export interface FoundCluster {
  * @throws {ConfigError} for settings that contradict what was found
  * @throws {BootstrapError} if no cluster is found, or this member has no place in it
  */
-export async function findCluster(
-  resolved: Resolved,
-  world: BootstrapWorld,
-): Promise<FoundCluster> {
+export async function findCluster(resolved: Resolved, world: BootstrapWorld): Promise<FoundCluster> {
   const { settings } = resolved;
   if (settings.discovery !== "" || settings.discoveryEndpoints.length > 0) {
     const missing = unsupported(resolved, "discovery")[0];
@@ -103,10 +100,7 @@ async function newCluster(
   const peerUrls = [...new Set([...otherUrls(listed, own), ...(world.knownPeerUrls ?? [])])];
   await refuseBootstrapped({ ...newcomer, peerUrls }, world);
   if (discovery === undefined) return { initialCluster: listed, initialClusterToken };
-  const text = await discoverCluster(
-    { memberId, registration: clusterText(listed) },
-    { ...world, service: discovery },
-  );
+  const text = await discoverCluster({ memberId, registration: clusterText(listed) }, { ...world, service: discovery });
   const found = parseFound(text).map(asListed);
   await refuseBootstrapped({ ...newcomer, peerUrls: otherUrls(found, own) }, world);
   return { initialCluster: found, initialClusterToken };

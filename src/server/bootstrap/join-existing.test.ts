@@ -52,9 +52,7 @@ test("one member that responds is enough, and the others are logged", async () =
 
 test("members with differently written URLs are matched by their hosts' addresses", async () => {
   const hosts = { a: ["10.0.0.1"], b: ["10.0.0.2"], c: ["10.0.0.3"] };
-  const listed = list(
-    "a=http://10.0.0.1:1,b=http://10.0.0.2:1,c=http://10.0.0.3:1,c=http://10.0.0.3:2",
-  );
+  const listed = list("a=http://10.0.0.1:1,b=http://10.0.0.2:1,c=http://10.0.0.3:1,c=http://10.0.0.3:2");
   const reachable = { "http://10.0.0.1:1": cluster };
   const { joined } = join(listed, { clusters: reachable, hosts });
   assert.equal((await joined).memberId, 0xcn);
@@ -66,11 +64,7 @@ test("names in --initial-cluster need not be those of the cluster", async () => 
 });
 
 test("a cluster without a member that responds cannot be joined", async () => {
-  await refusal(
-    allListed,
-    {},
-    /could not retrieve cluster information .*http:\/\/a:1, http:\/\/b:1/,
-  );
+  await refusal(allListed, {}, /could not retrieve cluster information .*http:\/\/a:1, http:\/\/b:1/);
 });
 
 test("a cluster of only this member cannot be joined", async () => {

@@ -27,19 +27,14 @@ export interface Joined extends RunningCluster {
 }
 
 /** @throws {BootstrapError} that names what does not match */
-export async function joinExisting(
-  listed: readonly ListedMember[],
-  own: string,
-  world: JoinWorld,
-): Promise<Joined> {
+export async function joinExisting(listed: readonly ListedMember[], own: string, world: JoinWorld): Promise<Joined> {
   const { clock, logger, peers, lookupHost } = world;
   const peerUrls = otherUrls(listed, own);
   const cluster = await fetchCluster(peerUrls, world);
   const addresses = new AddressBook({ lookupHost, clock, logger, retryForMs });
   const members = await matchMembers(listed, cluster.members, addresses);
   const member = members.get(own);
-  if (member === undefined)
-    throw new BootstrapError(`Cannot join the cluster: ${own} is not listed`);
+  if (member === undefined) throw new BootstrapError(`Cannot join the cluster: ${own} is not listed`);
   refuseStarted(member);
   await checkVersion(peerUrls, { logger, peers });
   return { ...cluster, memberId: member.id };
@@ -53,10 +48,7 @@ export function otherUrls(listed: readonly ListedMember[], own: string): string[
     .sort();
 }
 
-async function fetchCluster(
-  peerUrls: readonly string[],
-  { logger, peers }: JoinWorld,
-): Promise<RunningCluster> {
+async function fetchCluster(peerUrls: readonly string[], { logger, peers }: JoinWorld): Promise<RunningCluster> {
   if (peerUrls.length === 0) {
     throw new BootstrapError(
       "Cannot join the cluster: --initial-cluster lists no other member; it must list all members, each under a name of its own, as `etcdctl member add` prints them",
@@ -76,8 +68,8 @@ async function fetchCluster(
 }
 
 /**
- * The others rely on what a member has acknowledged. A member that has lost its data may not continue with the same ID, as it could vote
- * twice in a term, or for a leader that lacks committed entries.
+ * The others rely on what a member has acknowledged. A member that has lost its data may not continue with the same ID,
+ * as it could vote twice in a term, or for a leader that lacks committed entries.
  */
 function refuseStarted({ id, name, clientUrls }: ClusterMember): void {
   if (clientUrls.length === 0) return;

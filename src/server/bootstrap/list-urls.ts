@@ -1,4 +1,5 @@
-// Where a proxy finds members: at the URLs of --initial-cluster, in the DNS, or at a discovery service, where it does not register.
+// Where a proxy finds members: at the URLs of --initial-cluster, in the DNS, or at a discovery service, where it does
+// not register.
 import type { Logger } from "../../platform/base/index.ts";
 import { parseInitialCluster, type Settings } from "../../platform/config/index.ts";
 import { BootstrapError } from "./bootstrap-error.ts";
@@ -24,10 +25,7 @@ export async function listUrls(settings: Settings, world: ListWorld): Promise<Li
 }
 
 /** Records for members have peer URLs, those for clients have client URLs. Either is enough. */
-async function srvUrls(
-  { discoverySrv, discoverySrvName }: Settings,
-  world: ListWorld,
-): Promise<ListedUrls> {
+async function srvUrls({ discoverySrv, discoverySrvName }: Settings, world: ListWorld): Promise<ListedUrls> {
   const suffix = discoverySrvName === "" ? "" : `-${discoverySrvName}`;
   const ask = async (service: string): Promise<readonly string[]> => {
     const [secure, plain] = await Promise.all([
@@ -48,9 +46,7 @@ async function registeredUrls(settings: Settings): Promise<ListedUrls> {
     const text = registered.members.map(({ value }) => value).join(",");
     const peerUrls = hrefsOf(parseInitialCluster(text));
     if (peerUrls.length > 0) return { peerUrls, clientUrls: [] };
-    throw new BootstrapError(
-      `Cannot find the cluster: no member is registered at ${service!.name}`,
-    );
+    throw new BootstrapError(`Cannot find the cluster: no member is registered at ${service!.name}`);
   } finally {
     service?.close();
   }

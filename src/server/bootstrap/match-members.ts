@@ -10,8 +10,8 @@ export interface ListedMember {
 }
 
 /**
- * Matches each listed member with one of the running cluster, by peer URLs: first those written identically, then the rest by the addresses
- * of their hosts (etcd: ValidateClusterAndAssignIDs).
+ * Matches each listed member with one of the running cluster, by peer URLs: first those written identically, then the
+ * rest by the addresses of their hosts (etcd: ValidateClusterAndAssignIDs).
  * @throws {BootstrapError} if a member of either side is left over.
  */
 export async function matchMembers(
@@ -27,9 +27,7 @@ export async function matchMembers(
   const matched = new Map<string, ClusterMember>();
   const left: ClusterMember[] = [];
   for (const member of existing) {
-    const twin = listed.find(
-      ({ name, peerUrls }) => !matched.has(name) && areEqual(peerUrls, member.peerUrls),
-    );
+    const twin = listed.find(({ name, peerUrls }) => !matched.has(name) && areEqual(peerUrls, member.peerUrls));
     if (twin === undefined) left.push(member);
     else matched.set(twin.name, member);
   }

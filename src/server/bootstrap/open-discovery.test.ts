@@ -43,7 +43,8 @@ test("a service that does not answer fails after the configured time", async (t)
   const endpoint = await etcd.listen(t);
   etcd.silence();
   const service = await open(
-    ...[`--discovery-endpoints=${endpoint}`, "--discovery-token=tok"],
+    `--discovery-endpoints=${endpoint}`,
+    "--discovery-token=tok",
     "--discovery-request-timeout=100ms",
   );
   assert.ok(service !== undefined);

@@ -35,10 +35,7 @@ export async function openDiscovery(settings: Settings): Promise<DiscoveryServic
 }
 
 /** The user name may include the password, after a colon. */
-function credentialsOf({
-  discoveryUser: user,
-  discoveryPassword: password,
-}: Settings): ClientOptions["credentials"] {
+function credentialsOf({ discoveryUser: user, discoveryPassword: password }: Settings): ClientOptions["credentials"] {
   if (user === "") return undefined;
   if (password !== "") return { user, password };
   const colon = user.indexOf(":");

@@ -3,7 +3,10 @@ import { idText, type Logger } from "../../platform/base/index.ts";
 import { BootstrapError } from "./bootstrap-error.ts";
 import type { PeerQuestions } from "./peer-questions.ts";
 
-/** Members of a new cluster are mostly not up yet; those without a response within this time are skipped (etcd: bootstrapTimeout). */
+/**
+ * Members of a new cluster are mostly not up yet; those without a response within this time are skipped (etcd:
+ * bootstrapTimeout).
+ */
 const answerMs = 1_000;
 
 interface Newcomer {
@@ -15,7 +18,8 @@ interface Newcomer {
 
 /**
  * A member that was removed and added again has a different ID than the settings yield, but the same peer URL.
- * @throws {BootstrapError} if a running member knows this one, either as one that has run before or as one that it waits for.
+ * @throws {BootstrapError} if a running member knows this one, either as one that has run before or as one that it
+ * waits for.
  */
 export async function refuseBootstrapped(
   { memberId, ownPeerUrls, peerUrls }: Newcomer,

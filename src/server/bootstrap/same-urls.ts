@@ -1,5 +1,5 @@
-// Whether two lists of URLs name the same sockets. Members write URLs as their operators did: a host may be a name in one list and its
-// address in the other.
+// Whether two lists of URLs name the same sockets. Members write URLs as their operators did: a host may be a name in
+// one list and its address in the other.
 import { isIP } from "node:net";
 import type { Clock, Logger } from "../../platform/base/index.ts";
 import { type EtcdUrl, type LookupHost, parseEtcdUrl } from "../../platform/config/index.ts";
@@ -36,8 +36,7 @@ export class AddressBook {
     if (areEqual(some, others)) return true;
     const left = await Promise.all(some.map((url) => this.#places(url)));
     const right = await Promise.all(others.map((url) => this.#places(url)));
-    const meets = (a: readonly string[], b: readonly string[]) =>
-      a.some((place) => b.includes(place));
+    const meets = (a: readonly string[], b: readonly string[]) => a.some((place) => b.includes(place));
     return (
       left.every((places) => right.some((candidates) => meets(places, candidates))) &&
       right.every((places) => left.some((candidates) => meets(places, candidates)))

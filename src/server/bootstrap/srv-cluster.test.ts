@@ -5,11 +5,7 @@ import { type SmallWorldOptions, smallWorld } from "./testing/small-world.ts";
 
 const http = "_etcd-server._tcp.example.com";
 const https = "_etcd-server-ssl._tcp.example.com";
-const hosts = {
-  "a.example.com": ["10.0.0.1"],
-  "b.example.com": ["10.0.0.2"],
-  "c.example.com": ["10.0.0.3"],
-};
+const hosts = { "a.example.com": ["10.0.0.1"], "b.example.com": ["10.0.0.2"], "c.example.com": ["10.0.0.3"] };
 const records = {
   [http]: [
     { name: "a.example.com.", port: 2380 },
@@ -56,10 +52,7 @@ test("records for https are members too", async () => {
 
 test("the name of the service is part of the query", async () => {
   const named = { "_etcd-server-blue._tcp.example.com": records[http]! };
-  assert.equal(
-    await text({ serviceName: "blue", ownUrls: [a] }, { records: named }),
-    `m2=${a},0=${b},1=${c}`,
-  );
+  assert.equal(await text({ serviceName: "blue", ownUrls: [a] }, { records: named }), `m2=${a},0=${b},1=${c}`);
   await assert.rejects(
     find({ serviceName: "red" }, { records: named }),
     /no SRV records at _etcd-server-ssl-red\._tcp\.example\.com and _etcd-server-red\._tcp\.example\.com: querySrv ENOTFOUND/,

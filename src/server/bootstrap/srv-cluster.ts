@@ -36,19 +36,14 @@ interface SrvWorld extends AddressBookModules {
  * This member's entry has its name. The others are numbered from 0, as the DNS does not have their names.
  * @throws {BootstrapError} that names the queries
  */
-export async function srvCluster(
-  question: SrvQuestion,
-  world: SrvWorld,
-): Promise<readonly ListedMember[]> {
+export async function srvCluster(question: SrvQuestion, world: SrvWorld): Promise<readonly ListedMember[]> {
   const { domain, serviceName, ownName, ownUrls } = question;
   const suffix = serviceName === "" ? "" : `-${serviceName}`;
   const services = [
     { scheme: "https", asked: `_etcd-server-ssl${suffix}._tcp.${domain}` },
     { scheme: "http", asked: `_etcd-server${suffix}._tcp.${domain}` },
   ];
-  const answers = await Promise.all(
-    services.map(({ scheme, asked }) => urlsFrom(asked, scheme, world)),
-  );
+  const answers = await Promise.all(services.map(({ scheme, asked }) => urlsFrom(asked, scheme, world)));
   const urls = answers.flatMap((answer) => answer.urls);
   const asked = services.map((service) => service.asked).join(" and ");
   if (urls.length === 0) {

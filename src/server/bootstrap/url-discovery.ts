@@ -3,16 +3,11 @@
 //   _config/size    3
 //   <hex id>        m1=http://10.0.0.1:2380
 //
-// Responses are {"node":{"key","value","createdIndex","nodes":[..]}} or {"errorCode","message"}; header X-Etcd-Index has the service's
-// position.
+// Responses are {"node":{"key","value","createdIndex","nodes":[..]}} or {"errorCode","message"}; header X-Etcd-Index
+// has the service's position.
 import { withoutCredentials } from "../../platform/base/index.ts";
 import { BootstrapError, reasonOf } from "./bootstrap-error.ts";
-import {
-  type DiscoveryService,
-  PassingError,
-  type Registration,
-  type Registrations,
-} from "./discover-cluster.ts";
+import { type DiscoveryService, PassingError, type Registration, type Registrations } from "./discover-cluster.ts";
 
 /** Timeout for a response, except to a long poll. */
 const answerMs = 30_000;
@@ -53,9 +48,7 @@ class UrlDiscovery implements DiscoveryService {
     const { username, password } = parsed;
     const hasUser = username !== "" || password !== "";
     const credentials = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
-    this.#headers = hasUser
-      ? { Authorization: `Basic ${Buffer.from(credentials).toString("base64")}` }
-      : {};
+    this.#headers = hasUser ? { Authorization: `Basic ${Buffer.from(credentials).toString("base64")}` } : {};
     // `fetch` refuses URLs with credentials.
     this.#base = (hasUser ? urlWithoutUser(parsed) : url).replace(/\/+$/, "");
   }
@@ -77,8 +70,7 @@ class UrlDiscovery implements DiscoveryService {
     const form = new URLSearchParams({ value });
     const { body } = await this.#ask(`/${id}?prevExist=false`, { method: "PUT", body: form });
     if (body.errorCode === undefined) return;
-    const reason =
-      body.errorCode === nodeExists ? "discovery: found duplicate id" : textOf(body.message);
+    const reason = body.errorCode === nodeExists ? "discovery: found duplicate id" : textOf(body.message);
     throw new BootstrapError(`Cannot discover the cluster: ${reason}: ${this.#base}/${id}`);
   }
 
@@ -90,10 +82,7 @@ class UrlDiscovery implements DiscoveryService {
     this.#closing.abort();
   }
 
-  async #ask(
-    path: string,
-    options: { method?: "PUT"; body?: URLSearchParams; isPoll?: true } = {},
-  ): Promise<Answer> {
+  async #ask(path: string, options: { method?: "PUT"; body?: URLSearchParams; isPoll?: true } = {}): Promise<Answer> {
     const { isPoll, ...request } = options;
     const timeout = isPoll === true ? [] : [AbortSignal.timeout(answerMs)];
     const signal = AbortSignal.any([this.#closing.signal, ...timeout]);

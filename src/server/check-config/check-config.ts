@@ -32,9 +32,7 @@ const lookupMs = 5_000;
  * @returns the exit code: 0 if the settings would not stop a start
  */
 export async function checkConfig(form: "text" | "json", input: SettingsInput): Promise<number> {
-  const { files, unreadable } = isByItself(input)
-    ? await readServiceFiles(input)
-    : { files: [], unreadable: [] };
+  const { files, unreadable } = isByItself(input) ? await readServiceFiles(input) : { files: [], unreadable: [] };
   const isService = files.length > 0;
   const service = isService ? readServiceSettings(files) : undefined;
   const check =

@@ -1,10 +1,6 @@
 // How a member without data would find its cluster, as far as this is known without asking other members.
 import { type Finding, fine, found } from "../../platform/base/index.ts";
-import {
-  bootstrapError,
-  type LookupHost,
-  type RunResolution,
-} from "../../platform/config/index.ts";
+import { bootstrapError, type LookupHost, type RunResolution } from "../../platform/config/index.ts";
 import { findingOfMistake } from "./setting-findings.ts";
 
 const about = "--initial-cluster";
@@ -47,9 +43,7 @@ async function examineHosts({ settings }: RunResolution, lookup: LookupHost): Pr
       const addresses = await lookup(host).catch((): readonly string[] => []);
       if (addresses.length > 0) return [];
       const remedy = "a name in DNS or /etc/hosts, or the address itself";
-      return [
-        found("warning", about, { text: `no address is known for the host ${host}`, remedy }),
-      ];
+      return [found("warning", about, { text: `no address is known for the host ${host}`, remedy })];
     }),
   );
   return findings.flat();

@@ -37,15 +37,10 @@ export async function examineDataDir(settings: Settings, account: Account): Prom
   } catch (error) {
     const remedy = "run the check as the member's user or as root, or name another directory";
     const text = (error as Error).message;
-    return {
-      holds: undefined,
-      isRunning: false,
-      findings: [found("problem", about, { text, remedy })],
-    };
+    return { holds: undefined, isRunning: false, findings: [found("problem", about, { text, remedy })] };
   }
   const isRunning = await isLocked(join(dataDir, dataDirLockName));
-  const importOn =
-    settings.importOfficialData || (report.holds === "official" && (await isRestored(settings)));
+  const importOn = settings.importOfficialData || (report.holds === "official" && (await isRestored(settings)));
   findings.push(...examineContent(dataDir, report, { isRunning, importOn }));
   if (await isImportUnfinished(dataDir)) {
     findings.push(
@@ -108,10 +103,7 @@ function contentFinding(
       return fine(about, `${dataDir} holds a member of the appliance${running}`);
     }
     case "empty":
-      return fine(
-        about,
-        existed ? `${dataDir} is empty: a new member` : `${dataDir} will be created`,
-      );
+      return fine(about, existed ? `${dataDir} is empty: a new member` : `${dataDir} will be created`);
     case "proxy":
       return found("note", about, {
         text: `${dataDir} holds a proxy, which starts whatever --proxy says`,
@@ -121,8 +113,7 @@ function contentFinding(
       if (importOn) return fine(about, `${dataDir} holds upstream etcd's data, to be taken over`);
       return found("problem", about, {
         text: `${dataDir} holds a member of upstream etcd`,
-        remedy:
-          "--import-official-data takes it over and keeps the original; so does etcdutl import",
+        remedy: "--import-official-data takes it over and keeps the original; so does etcdutl import",
       });
   }
 }
@@ -178,9 +169,7 @@ async function examineSpace({ dataDir, quotaBackendBytes }: Settings): Promise<F
 
 async function storeBytes(path: string): Promise<number> {
   const names = await readdir(path).catch((): string[] => []);
-  const files = await Promise.all(
-    names.map((name) => stat(join(path, name)).catch(() => undefined)),
-  );
+  const files = await Promise.all(names.map((name) => stat(join(path, name)).catch(() => undefined)));
   return files.reduce((bytes, file) => bytes + (file?.isFile() === true ? file.size : 0), 0);
 }
 

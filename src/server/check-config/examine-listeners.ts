@@ -2,20 +2,8 @@
 import { stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { type Finding, fine, found } from "../../platform/base/index.ts";
-import {
-  type EtcdUrl,
-  plainListeners,
-  type Settings,
-  type TcpUrl,
-  type UnixUrl,
-} from "../../platform/config/index.ts";
-import {
-  type Account,
-  ListenError,
-  type Listener,
-  openListener,
-  refusalOf,
-} from "../../platform/host/index.ts";
+import { type EtcdUrl, plainListeners, type Settings, type TcpUrl, type UnixUrl } from "../../platform/config/index.ts";
+import { type Account, ListenError, type Listener, openListener, refusalOf } from "../../platform/host/index.ts";
 
 interface Surroundings {
   readonly account: Account;
@@ -28,10 +16,7 @@ const socketPathBytesMax = 107;
 /** Lower ports need a capability that the service does not have. */
 const privilegedPortsEnd = 1024;
 
-export async function examineListeners(
-  settings: Settings,
-  surroundings: Surroundings,
-): Promise<Finding[]> {
+export async function examineListeners(settings: Settings, surroundings: Surroundings): Promise<Finding[]> {
   const wanted = (
     [
       ["--listen-peer-urls", settings.listenPeerUrls],
@@ -65,9 +50,7 @@ async function examineAddress(
 ): Promise<Finding[]> {
   const { href, port } = url;
   try {
-    bound.push(
-      await openListener(href, { setting: about, onConnection: (socket) => socket.destroy() }),
-    );
+    bound.push(await openListener(href, { setting: about, onConnection: (socket) => socket.destroy() }));
   } catch (error) {
     // Unusable URLs have been reported as mistakes in the settings.
     if (!(error instanceof ListenError)) return [];
@@ -87,8 +70,7 @@ async function examineAddress(
 }
 
 function remedyOf(code: string): string {
-  if (code === "EADDRINUSE")
-    return "stop the process that listens there (ss -ltnp), or choose another port";
+  if (code === "EADDRINUSE") return "stop the process that listens there (ss -ltnp), or choose another port";
   if (code === "EADDRNOTAVAIL") return "an address of this machine (ip -brief address)";
   return "an address of this machine and a port above 1023";
 }

@@ -6,24 +6,14 @@ import { type Finding, found } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 
 const execute = promisify(execFile);
-const properties = [
-  "ProtectSystem",
-  "ReadWritePaths",
-  "StateDirectory",
-  "LogsDirectory",
-  "PrivateTmp",
-];
+const properties = ["ProtectSystem", "ReadWritePaths", "StateDirectory", "LogsDirectory", "PrivateTmp"];
 
 /** Names of the unit's properties and their values; undefined without systemd. */
 type UnitProperties = ReadonlyMap<string, string>;
 
 async function propertiesOf(unit: string): Promise<UnitProperties | undefined> {
   try {
-    const { stdout } = await execute("systemctl", [
-      "show",
-      unit,
-      `--property=${properties.join(",")}`,
-    ]);
+    const { stdout } = await execute("systemctl", ["show", unit, `--property=${properties.join(",")}`]);
     const lines = stdout.split("\n").filter((line) => line.includes("="));
     return new Map(lines.map((line) => [line.slice(0, line.indexOf("=")), afterSign(line)]));
   } catch {

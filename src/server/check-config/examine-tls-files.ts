@@ -2,12 +2,7 @@
 import type { X509Certificate } from "node:crypto";
 import { readFile, stat } from "node:fs/promises";
 import { examineEnd, type Finding, found } from "../../platform/base/index.ts";
-import {
-  type EtcdUrl,
-  type RunResolution,
-  type Settings,
-  tlsPairs,
-} from "../../platform/config/index.ts";
+import { type EtcdUrl, type RunResolution, type Settings, tlsPairs } from "../../platform/config/index.ts";
 import { type Account, refusalOf } from "../../platform/host/index.ts";
 import {
   isFor,
@@ -74,11 +69,7 @@ function advertisedWith(settings: Settings, cert: string): readonly EtcdUrl[] {
   return urls.filter(({ scheme }) => scheme === "https");
 }
 
-async function readOne(
-  file: TlsFile,
-  { account }: Surroundings,
-  findings: Finding[],
-): Promise<ReadFile | undefined> {
+async function readOne(file: TlsFile, { account }: Surroundings, findings: Finding[]): Promise<ReadFile | undefined> {
   if (file.path === "") return undefined;
   const refusal = await refusalOf(account, file.path, ["read"]);
   try {
@@ -156,11 +147,7 @@ function examineValidity(about: string, certificate: X509Certificate, now: Date)
   ];
 }
 
-function orFound<T>(
-  findings: Finding[],
-  read: ReadFile,
-  parse: (read: ReadFile) => T,
-): T | undefined {
+function orFound<T>(findings: Finding[], read: ReadFile, parse: (read: ReadFile) => T): T | undefined {
   try {
     return parse(read);
   } catch (error) {

@@ -41,14 +41,10 @@ test("a private key that all users can read causes a warning", async (t) => {
   const listening = ["--listen-client-urls=https://localhost:0", `--cert-file=${cert}`];
   const advertising = "--advertise-client-urls=https://localhost:2379";
   const resolution = await resolve(...listening, advertising, `--key-file=${key}`);
-  const examine = async () =>
-    told(await examineTlsFiles(resolution, { account: root, now: new Date() })).join("\n");
+  const examine = async () => told(await examineTlsFiles(resolution, { account: root, now: new Date() })).join("\n");
   assert.doesNotMatch(await examine(), /all users/);
   await chmod(key, 0o644);
-  assert.match(
-    await examine(),
-    /^warning --key-file all users of this machine can read .* 644\)$/m,
-  );
+  assert.match(await examine(), /^warning --key-file all users of this machine can read .* 644\)$/m);
 });
 
 test("addresses are bound together and released", async (t) => {
@@ -60,7 +56,8 @@ test("addresses are bound together and released", async (t) => {
   const taken = `http://127.0.0.1:${port}`;
   const { settings } = await resolve(
     `--listen-client-urls=${taken},http://192.0.2.1:0,unix://${path}/socket,unix://${path}/none/socket`,
-    ...["--advertise-client-urls=http://localhost:2379", "--listen-peer-urls=http://127.0.0.1:0"],
+    "--advertise-client-urls=http://localhost:2379",
+    "--listen-peer-urls=http://127.0.0.1:0",
   );
   const findings = await examineListeners(settings, { account: root, isRunning: false });
   const byText = (part: string) => findings.find(({ text }) => text.includes(part))?.severity;
@@ -71,16 +68,15 @@ test("addresses are bound together and released", async (t) => {
   assert.equal(byText("http://127.0.0.1:0 can"), "fine");
   assert.deepEqual(await readdir(path), []);
   const running = await examineListeners(settings, { account: root, isRunning: true });
-  assert.match(
-    told(running).join("\n"),
-    /fine --listen-client-urls .* is in use, as a member runs/,
-  );
+  assert.match(told(running).join("\n"), /fine --listen-client-urls .* is in use, as a member runs/);
 });
 
 test("advertised URLs are checked, and plain HTTP that others can reach", async () => {
   const { settings } = await resolve(
-    ...["--name=a", "--listen-client-urls=http://0.0.0.0:2379"],
-    ...["--advertise-client-urls=http://0.0.0.0:2379", "--listen-peer-urls=http://127.0.0.1:2380"],
+    "--name=a",
+    "--listen-client-urls=http://0.0.0.0:2379",
+    "--advertise-client-urls=http://0.0.0.0:2379",
+    "--listen-peer-urls=http://127.0.0.1:2380",
     "--initial-cluster=a=http://localhost:2380,b=http://10.0.0.2:2380",
   );
   assert.deepEqual(
@@ -116,10 +112,7 @@ test("a certificate and its key are checked together", async (t) => {
   assert.match(told(look(early)).join(), /problem --cert-file the certificate is valid only from/);
   const mixed = look({ certPem: good.certPem, keyPem: old.keyPem });
   assert.match(told(mixed).join(), /problem --key-file this is not the key/);
-  assert.match(
-    told(look({ certPem: "none" })).join(),
-    /problem --cert-file f cannot be used: .*not PEM/,
-  );
+  assert.match(told(look({ certPem: "none" })).join(), /problem --cert-file f cannot be used: .*not PEM/);
   assert.match(
     told(look({ keyPem: good.certPem })).join(),
     /problem --key-file f cannot be used: there is no private key in it, but CERTIFICATE/,
@@ -146,23 +139,10 @@ test("a data directory is checked and not created", async (t) => {
     (holds) => examineContent("/d", { ...found, holds }, options)[0]?.severity,
   );
   assert.deepEqual(severities, ["fine", "fine", "problem", "note"]);
-  const importing = examineContent(
-    "/d",
-    { ...found, holds: "official" },
-    { ...options, importOn: true },
-  );
+  const importing = examineContent("/d", { ...found, holds: "official" }, { ...options, importOn: true });
   assert.deepEqual(severitiesOf(importing), ["fine"]);
-  const messy = {
-    ...found,
-    holds: "empty",
-    looseMode: "755",
-    foreignNames: ["lost+found"],
-  } as const;
-  assert.deepEqual(severitiesOf(examineContent("/d", messy, options)), [
-    "warning",
-    "warning",
-    "fine",
-  ]);
+  const messy = { ...found, holds: "empty", looseMode: "755", foreignNames: ["lost+found"] } as const;
+  assert.deepEqual(severitiesOf(examineContent("/d", messy, options)), ["warning", "warning", "fine"]);
 });
 
 test("the disk should be larger than the quota", () => {
@@ -202,10 +182,7 @@ test("how a member without data finds its cluster", async () => {
 });
 
 test("a warning includes its fields", () => {
-  const { text } = findingOfWarning({
-    message: "given twice",
-    fields: { used: "a", none: undefined },
-  });
+  const { text } = findingOfWarning({ message: "given twice", fields: { used: "a", none: undefined } });
   assert.equal(text, "given twice: used a");
 });
 
@@ -226,8 +203,5 @@ test("a folder that the unit does not let the service write to is a problem", ()
   assert.deepEqual(check("/srv/etcd", ["stderr", "/opt/etcd.log"]), [
     "problem --log-outputs the unit does not let the service write to /opt/etcd.log",
   ]);
-  assert.deepEqual(
-    told(examineWritable({ dataDir: "/x", walDir: "", logOutputs: [] }, new Map())),
-    [],
-  );
+  assert.deepEqual(told(examineWritable({ dataDir: "/x", walDir: "", logOutputs: [] }, new Map())), []);
 });

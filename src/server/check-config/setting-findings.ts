@@ -1,10 +1,6 @@
 // Mistakes in the settings themselves, as findings. Pure.
 import type { Finding, LogValue } from "../../platform/base/index.ts";
-import {
-  type ConfigError,
-  type ConfigWarning,
-  describeSource,
-} from "../../platform/config/index.ts";
+import { type ConfigError, type ConfigWarning, describeSource } from "../../platform/config/index.ts";
 
 /** For scripts, a finding about one setting repeats the facts of its text in separate fields. */
 interface SettingFinding extends Finding {
@@ -23,7 +19,10 @@ export function findingOfMistake(mistake: ConfigError): SettingFinding {
     about: setting.startsWith("-") ? setting : `--${setting}`,
     text: `${reason}: value ${JSON.stringify(given)} from ${from}`,
     remedy: hint === undefined ? `allowed: ${allowed}` : `allowed: ${allowed}; ${hint}`,
-    ...{ setting, value: given, from, allowed },
+    setting,
+    value: given,
+    from,
+    allowed,
   };
 }
 

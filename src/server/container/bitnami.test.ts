@@ -46,10 +46,7 @@ test("values come from the files that _FILE variables name, but for settings wit
 });
 
 test("a switch is on for yes, true and 1", () => {
-  assert.deepEqual(["yes", "TRUE", "1", "no", "", undefined].map(isYes), [
-    ...[true, true, true],
-    ...[false, false, false],
-  ]);
+  assert.deepEqual(["yes", "TRUE", "1", "no", "", undefined].map(isYes), [true, true, true, false, false, false]);
 });
 
 test("a missing root password is rejected unless ALLOW_NONE_AUTHENTICATION allows it", () => {
@@ -62,11 +59,7 @@ test("a missing root password is rejected unless ALLOW_NONE_AUTHENTICATION allow
     { ETCD_ON_K8S: "yes" },
     withFileContents({ ETCD_ROOT_PASSWORD_FILE: "/run/secrets/empty" }, () => "\n"),
   ]) {
-    assert.throws(
-      () => requireRootPassword(env),
-      /ETCD_ROOT_PASSWORD is empty/,
-      JSON.stringify(env),
-    );
+    assert.throws(() => requireRootPassword(env), /ETCD_ROOT_PASSWORD is empty/, JSON.stringify(env));
   }
   for (const env of [
     { ETCD_NAME: "m1" },

@@ -10,9 +10,15 @@ export interface Translation {
 
 /** In Bitnami's image, `<variable>_FILE` names a file with the value, such as a secret of Docker. */
 const readFromFile = [
-  ...["ETCD_NAME", "ETCD_LOG_LEVEL", "ETCD_ROOT_PASSWORD", "ETCD_INITIAL_CLUSTER_TOKEN"],
-  ...["ETCD_LISTEN_CLIENT_URLS", "ETCD_ADVERTISE_CLIENT_URLS", "ETCD_INITIAL_CLUSTER"],
-  ...["ETCD_LISTEN_PEER_URLS", "ETCD_INITIAL_ADVERTISE_PEER_URLS"],
+  "ETCD_NAME",
+  "ETCD_LOG_LEVEL",
+  "ETCD_ROOT_PASSWORD",
+  "ETCD_INITIAL_CLUSTER_TOKEN",
+  "ETCD_LISTEN_CLIENT_URLS",
+  "ETCD_ADVERTISE_CLIENT_URLS",
+  "ETCD_INITIAL_CLUSTER",
+  "ETCD_LISTEN_PEER_URLS",
+  "ETCD_INITIAL_ADVERTISE_PEER_URLS",
 ] as const;
 
 /** Any of these marks a configuration written for Bitnami's image, so that image's defaults apply too. */
@@ -26,10 +32,16 @@ const defaults = {
 
 /** Variables used only by the scripts of Bitnami's image. */
 const forItsScripts = new Set([
-  ...["ETCD_CLUSTER_DOMAIN", "ETCD_SNAPSHOTS_DIR", "ETCD_SNAPSHOT_HISTORY_LIMIT"],
-  ...["ETCD_PREUPGRADE_START_DELAY", "ETCD_EXTRA_AUTH_FLAGS", "ETCD_DISASTER_RECOVERY"],
-  ...["ETCD_ON_K8S", "ETCD_START_FROM_SNAPSHOT"],
-  ...["ETCD_INIT_SNAPSHOTS_DIR", "ETCD_INIT_SNAPSHOT_FILENAME"],
+  "ETCD_CLUSTER_DOMAIN",
+  "ETCD_SNAPSHOTS_DIR",
+  "ETCD_SNAPSHOT_HISTORY_LIMIT",
+  "ETCD_PREUPGRADE_START_DELAY",
+  "ETCD_EXTRA_AUTH_FLAGS",
+  "ETCD_DISASTER_RECOVERY",
+  "ETCD_ON_K8S",
+  "ETCD_START_FROM_SNAPSHOT",
+  "ETCD_INIT_SNAPSHOTS_DIR",
+  "ETCD_INIT_SNAPSHOT_FILENAME",
 ]);
 
 /** Parses a boolean like Bitnami's scripts. */
@@ -55,8 +67,8 @@ export function isForBitnami(env: Environment): boolean {
 }
 
 /**
- * As in Bitnami's image, a server without a root password has to be allowed explicitly. An empty variable counts as given: it usually comes
- * from a secret that is missing.
+ * As in Bitnami's image, a server without a root password has to be allowed explicitly. An empty variable counts as
+ * given: it usually comes from a secret that is missing.
  * @throws {Error} if the server would start without authentication although the variables do not allow that
  */
 export function requireRootPassword(env: Environment): void {

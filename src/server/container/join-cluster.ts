@@ -1,4 +1,5 @@
-// Implements ETCD_ON_K8S for a pod that starts with an empty volume while the others run: it was added by scaling, or lost its volume.
+// Implements ETCD_ON_K8S for a pod that starts with an empty volume while the others run: it was added by scaling, or
+// lost its volume.
 
 import type { UnaryCaller } from "../../client/light/index.ts";
 import type { Logger } from "../../platform/base/index.ts";
@@ -14,8 +15,8 @@ const answerMs = 5_000;
 type OwnPlace = Pick<Settings, "name" | "initialAdvertisePeerUrls">;
 
 /**
- * Adds this member to a running cluster. Returns the value for --initial-cluster, or undefined if this member is one of the initial
- * members, as in a new cluster.
+ * Adds this member to a running cluster. Returns the value for --initial-cluster, or undefined if this member is one of
+ * the initial members, as in a new cluster.
  * @throws {ClientError} if the cluster refuses, as when too few members run
  */
 export async function joinCluster(
@@ -28,9 +29,7 @@ export async function joinCluster(
   const listed = await caller
     .unary(MemberList, MemberListRequest.create({ linearizable: true }), options)
     .catch((error: unknown) => {
-      logger.warn("cannot list the members; starting as a member of a new cluster", {
-        error: String(error),
-      });
+      logger.warn("cannot list the members; starting as a member of a new cluster", { error: String(error) });
       return undefined;
     });
   if (listed === undefined) return undefined;

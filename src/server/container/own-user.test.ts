@@ -6,7 +6,10 @@ import { describe, test } from "node:test";
 import { needsRoot, SharedTree } from "../../../test/support/other-user.ts";
 import { ownUser } from "./own-user.ts";
 
-/** In another process, since it cannot become root again. @returns the user that the server would run as, or the error */
+/**
+ * In another process, since it cannot become root again.
+ * @returns the user that the server would run as, or the error
+ */
 function becomeIn(directory: string): string {
   const script = `
     import { becomeOwnUser } from ${JSON.stringify(new URL("own-user.ts", import.meta.url))};
@@ -22,9 +25,7 @@ function plantLink(path: string, target: string): void {
   lchownSync(path, ownUser.uid, ownUser.gid);
 }
 
-describe("the container's user gains nothing from what it leaves in a volume", {
-  skip: needsRoot,
-}, () => {
+describe("the container's user gains nothing from what it leaves in a volume", { skip: needsRoot }, () => {
   test("a link to a directory of root ends the start", async (t) => {
     const tree = await SharedTree.make(t);
     const [roots, data] = [tree.directory("roots", "root"), tree.directory("data", "root")];

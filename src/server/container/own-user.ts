@@ -1,5 +1,5 @@
-// The image starts as root, as upstream's does, so that it can use volumes and certificates that belong to root. The server itself
-// runs as the user etcd of the image, unless that user could not read or write what the settings name.
+// The image starts as root, as upstream's does, so that it can use volumes and certificates that belong to root. The
+// server itself runs as the user etcd of the image, unless that user could not read or write what the settings name.
 import type { Stats } from "node:fs";
 import { chmod, mkdir, mkdtemp, open, rmdir } from "node:fs/promises";
 import { join } from "node:path";
@@ -31,11 +31,7 @@ interface NeededPaths {
  * @returns why this process stays root, if it does
  * @throws {UntrustedLinkError} if the user has left a link there that root must not follow
  */
-export async function becomeOwnUser({
-  folders,
-  files,
-  check,
-}: NeededPaths): Promise<string | undefined> {
+export async function becomeOwnUser({ folders, files, check }: NeededPaths): Promise<string | undefined> {
   const { uid, gid } = ownUser;
   // Keep the supplementary groups that a platform adds for its volumes.
   const gids = [gid, ...process.getgroups!().filter((group) => group !== 0)];
@@ -58,7 +54,8 @@ export async function becomeOwnUser({
 async function takeOver(directory: string, account: Account): Promise<void> {
   await mkdir(directory, { recursive: true });
   const isOwned = await handOver(directory, { account, names: dataNames });
-  // The user decides the mode of its own directories, and must not get a server that runs as root by locking itself out.
+  // The user decides the mode of its own directories, and must not get a server that runs as root by locking itself
+  // out.
   const { entries } = await resolveTrusted(directory);
   const isLockedOut = entries.some(({ stats }) => stats.uid === account.uid && !isUsable(stats));
   await actAs(account, async () => {

@@ -41,10 +41,7 @@ export async function readLimits(path: string): Promise<LimitsTable> {
 }
 
 /** Reads the limits in the file, and reads them again when it changes. An invalid file changes nothing. */
-export async function keepLimits(
-  path: string,
-  { clock, logger }: LimitsModules,
-): Promise<KeptLimits> {
+export async function keepLimits(path: string, { clock, logger }: LimitsModules): Promise<KeptLimits> {
   let read = await fingerprintOf(path);
   let seen = read;
   const table = await readLimits(path);
@@ -62,9 +59,7 @@ export async function keepLimits(
     } catch (error) {
       const { message, cause } = error as Error;
       const text = cause instanceof Error ? `${message}: ${cause.message}` : message;
-      logger.error("cannot use the new limits file; the old limits stay in use", {
-        error: text,
-      });
+      logger.error("cannot use the new limits file; the old limits stay in use", { error: text });
     }
   };
   const lookLater = (): void => {

@@ -1,4 +1,5 @@
-// Runs in the thread that reads a large limits file. `read-in-thread.ts` starts it, and asks for one part after the other.
+// Runs in the thread that reads a large limits file. `read-in-thread.ts` starts it, and asks for one part after the
+// other.
 import { parentPort, workerData } from "node:worker_threads";
 import { decodeFileText } from "../../platform/config/index.ts";
 import type { Limits } from "../api/index.ts";

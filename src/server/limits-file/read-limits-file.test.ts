@@ -19,11 +19,11 @@ default:
   bytes-in-flight: 64MiB
   watches: 3
 `);
-  assert.deepEqual(all, {
-    ...{ requestsPerSecond: 1_000, bytesInFlight: 64 * 2 ** 20, watches: 3, prefixes: new Map() },
-  });
+  assert.deepEqual(all, { requestsPerSecond: 1_000, bytesInFlight: 64 * 2 ** 20, watches: 3, prefixes: new Map() });
   assert.deepEqual(users.get("ann"), {
-    ...{ requestsPerSecond: 50, bytesInFlight: 64 * 2 ** 20, watches: undefined },
+    requestsPerSecond: 50,
+    bytesInFlight: 64 * 2 ** 20,
+    watches: undefined,
     prefixes: new Map([
       ["app/", { keys: 10, bytes: undefined }],
       ["", { keys: undefined, bytes: 2 ** 30 }],
@@ -42,24 +42,15 @@ test("an error contains the line and what is allowed", () => {
   const cases = [
     ["defaults:\n", 'limits.yml:1: "defaults", want default or users'],
     ["default:\n  watchs: 3\n", `limits.yml:2: "watchs", want one of ${names}`],
-    [
-      "default:\n  watches: many\n",
-      'limits.yml:2: watches is "many", want a number, from 1, or none',
-    ],
+    ["default:\n  watches: many\n", 'limits.yml:2: watches is "many", want a number, from 1, or none'],
     ["default:\n  watches: 0\n", 'limits.yml:2: watches is "0", want a number, from 1, or none'],
-    [
-      "default:\n  watches: 3KiB\n",
-      'limits.yml:2: watches is "3KiB", want a number, from 1, or none',
-    ],
+    ["default:\n  watches: 3KiB\n", 'limits.yml:2: watches is "3KiB", want a number, from 1, or none'],
     [
       "users:\n  ann:\n    bytes-in-flight: 3 MB\n",
       'limits.yml:3: bytes-in-flight is "3 MB", want a number of bytes such as 64MiB, from 1, or none',
     ],
     ["users: ann\n", 'limits.yml:1: "users", want names of users, each with limits'],
-    [
-      "users:\n  ann:\n    prefixes:\n      a/: { size: 1 }\n",
-      'limits.yml:4: "size", want one of keys, bytes',
-    ],
+    ["users:\n  ann:\n    prefixes:\n      a/: { size: 1 }\n", 'limits.yml:4: "size", want one of keys, bytes'],
     ["- a\n", "limits.yml:1: the file is no map, want default and users"],
     ["default:\n  watches: 1\n  watches: 2\n", "limits.yml:3: Map keys must be unique, want YAML"],
   ];

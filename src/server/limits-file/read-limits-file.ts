@@ -11,26 +11,13 @@
 //         app/: { keys: 10000, bytes: 100MiB }
 //
 // A user without a limit of its own has the default. `none` means no limit.
-import {
-  isMap,
-  isScalar,
-  LineCounter,
-  type Pair,
-  parseDocument,
-  type Scalar,
-  type YAMLMap,
-} from "yaml";
+import { isMap, isScalar, LineCounter, type Pair, parseDocument, type Scalar, type YAMLMap } from "yaml";
 import type { Limits, LimitsTable, PrefixLimits } from "../api/index.ts";
 
 /** Prefixes with limits, of all users together: the size of each is tracked. */
 const prefixesMax = 1_000;
 
-const unitBytes: Readonly<Record<string, number>> = {
-  "": 1,
-  KiB: 2 ** 10,
-  MiB: 2 ** 20,
-  GiB: 2 ** 30,
-};
+const unitBytes: Readonly<Record<string, number>> = { "": 1, KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30 };
 
 const noLimits: Limits = {
   requestsPerSecond: undefined,
@@ -52,10 +39,7 @@ const prefixFields: Fields<PrefixLimits> = {
 };
 
 const limitFields: Fields<Limits> = {
-  "requests-per-second": (reader, pair, found) => ({
-    ...found,
-    requestsPerSecond: count(reader, pair),
-  }),
+  "requests-per-second": (reader, pair, found) => ({ ...found, requestsPerSecond: count(reader, pair) }),
   "bytes-in-flight": (reader, pair, found) => ({ ...found, bytesInFlight: bytes(reader, pair) }),
   watches: (reader, pair, found) => ({ ...found, watches: count(reader, pair) }),
   prefixes: (reader, pair, found) => {
@@ -148,10 +132,7 @@ class Reader {
   }
 
   /** undefined for `none` */
-  number(
-    pair: Pair,
-    { unit, want }: { readonly unit: RegExp; readonly want: string },
-  ): number | undefined {
+  number(pair: Pair, { unit, want }: { readonly unit: RegExp; readonly want: string }): number | undefined {
     const given = isScalar(pair.value) ? String(pair.value.source ?? pair.value.value) : "";
     if (given === "none") return undefined;
     const [, digits = "", suffix = ""] = /^(\d+) ?([A-Za-z]*)$/.exec(given) ?? [];

@@ -71,27 +71,14 @@ test("a member of another cluster gets no hash, as a difference would be taken f
 test("wrong methods and paths are refused", async (t) => {
   const peer = await TestPeer.start(t, 1n);
   const posts = ["/raft", "/raft/snapshot", "/leases", "/leases/internal", "/members/promote/1"];
-  const gets = [
-    "/raft/stream/message/2",
-    "/raft/probing",
-    "/members",
-    "/members/hashkv",
-    "/version",
-  ];
+  const gets = ["/raft/stream/message/2", "/raft/probing", "/members", "/members/hashkv", "/version"];
   for (const path of posts) {
     assert.deepEqual(await ask(peer, { method: "GET", path }), [405, "Method Not Allowed"], path);
   }
   for (const path of gets) {
     assert.deepEqual(await ask(peer, { path }), [405, "Method Not Allowed"], path);
   }
-  for (const path of [
-    "/",
-    "/raft/",
-    "/raft/streams",
-    "/v2/keys",
-    "/members/",
-    "/downgrade/enabled",
-  ]) {
+  for (const path of ["/", "/raft/", "/raft/streams", "/v2/keys", "/members/", "/downgrade/enabled"]) {
     const [status, text] = await ask(peer, { method: "GET", path });
     assert.deepEqual([status, text], [404, "404 page not found"], path);
   }
@@ -121,9 +108,7 @@ test("an endless body is cut off at the limit", async (t) => {
     closed = true;
   });
   const lines = Object.entries(ours).map(([name, value]) => `${name}: ${value}\r\n`);
-  socket.write(
-    `POST /leases HTTP/1.1\r\nHost: x\r\n${lines.join("")}Content-Length: 1000000000\r\n\r\n`,
-  );
+  socket.write(`POST /leases HTTP/1.1\r\nHost: x\r\n${lines.join("")}Content-Length: 1000000000\r\n\r\n`);
   for (let i = 0; i < 4; i++) socket.write(Buffer.alloc(32 * 1024));
   await until("it is closed", () => closed);
   assert.match(answer, /^HTTP\/1.1 413 /);
@@ -224,11 +209,7 @@ test("a message with another sender or receiver than its stream is dropped", asy
 test("strangers are forgotten, the oldest first, so that they cannot fill the memory", async (t) => {
   const peer = await TestPeer.start(t, 1n);
   for (let id = 100; id < 200; id++) {
-    const headers = {
-      ...ours,
-      "X-Server-From": id.toString(16),
-      "X-PeerURLs": "http://127.0.0.1:1",
-    };
+    const headers = { ...ours, "X-Server-From": id.toString(16), "X-PeerURLs": "http://127.0.0.1:1" };
     await ask(peer, { headers, body: vote });
   }
   peer.transport.send([message({ type: MessageType.voteResp, to: 100n })]);

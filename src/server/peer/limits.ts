@@ -1,7 +1,10 @@
-// Limits and timeouts for traffic between members, with their source in etcd (package rafthttp) if there is one. Times are in milliseconds,
-// sizes in bytes.
+// Limits and timeouts for traffic between members, with their source in etcd (package rafthttp) if there is one. Times
+// are in milliseconds, sizes in bytes.
 
-/** A connection counts as broken after this much silence, or if a write is blocked for this long. ConnReadTimeout, ConnWriteTimeout. */
+/**
+ * A connection counts as broken after this much silence, or if a write is blocked for this long. ConnReadTimeout,
+ * ConnWriteTimeout.
+ */
 export const silenceMaxMs = 5_000;
 
 /** Each side of a stream sends heartbeats at this interval. A third of ConnReadTimeout. */
@@ -13,7 +16,9 @@ export const dialRetryLongestMs = 800;
 /** Pause after a member said that this one was removed or is incompatible, which does not change quickly. */
 export const dialRetryRefusedMs = 5_000;
 
-/** Members that start together are not up at the same moment: for this long, one that was never reached is not reported. */
+/**
+ * Members that start together are not up at the same moment: for this long, one that was never reached is not reported.
+ */
 export const firstContactMs = 10_000;
 
 /** Timeout for the head of the response to a dial, including the connection. */
@@ -38,8 +43,8 @@ export const pipelineQueueMessagesMax = 64;
 export const pipelineTimeoutMs = 10_000;
 
 /**
- * Size of one raft message on the wire. etcd reads up to 512 MiB, but a member sends at most 1 MiB of entries plus one request, which its
- * own limits keep at a few MiB.
+ * Size of one raft message on the wire. etcd reads up to 512 MiB, but a member sends at most 1 MiB of entries plus one
+ * request, which its own limits keep at a few MiB.
  */
 export const messageBytesMax = 64 * 1024 * 1024;
 /** Entries in one frame of a msgapp stream, and the size added for each, as they become objects. */
@@ -55,9 +60,10 @@ export const bodyChunksHeldMax = 16;
 /** Timeout for the next bytes of a snapshot, on either side. */
 export const snapshotSilenceMaxMs = 30_000;
 /**
- * Timeout for the response after the last byte of a snapshot was written: a second more for every 4 MiB, in which the receiver builds its
- * store. A small snapshot fits into the buffers of a stalled proxy, so this is the only timeout that notices the stall. A receiver that is
- * merely slow finishes without the connection, and tells the leader through raft.
+ * Timeout for the response after the last byte of a snapshot was written: a second more for every 4 MiB, in which the
+ * receiver builds its store. A small snapshot fits into the buffers of a stalled proxy, so this is the only timeout
+ * that notices the stall. A receiver that is merely slow finishes without the connection, and tells the leader through
+ * raft.
  */
 export function snapshotResponseTimeoutMs(bodyBytes: number): number {
   return snapshotSilenceMaxMs + bodyBytes / 4_096;
@@ -86,14 +92,21 @@ export const queryTimeoutMs = 5_000;
 export const promotionTimeoutMs = 10_000;
 /** A hash requires reading the whole store. */
 export const hashTimeoutMs = 60_000;
-/** /version and /members are requested from one member after another, and some may be down. etcd: 1 s and an election timeout. */
+/**
+ * /version and /members are requested from one member after another, and some may be down. etcd: 1 s and an election
+ * timeout.
+ */
 export const versionTimeoutMs = 2_000;
 /** Connections to one address of a member for plain requests and POST /raft. */
 export const connectionsPerAddressMax = 8;
-/** Connections unused for this long are closed, before etcd closes them after ConnReadTimeout just as a request starts. */
+/**
+ * Connections unused for this long are closed, before etcd closes them after ConnReadTimeout just as a request starts.
+ */
 export const pooledIdleMaxMs = 3_000;
 
-/** Senders that are not members yet, or were not when this member last checked: they get responses but are not dialled. */
+/**
+ * Senders that are not members yet, or were not when this member last checked: they get responses but are not dialled.
+ */
 export const strangersMax = 64;
 export const strangerUrlsMax = 16;
 

@@ -5,13 +5,7 @@ import { test } from "node:test";
 import { type Message, MessageType, type ReceivedMessage } from "../../raft/index.ts";
 import { encodeMessage } from "./codec/message.ts";
 import { MessageStreamDecoder } from "./codec/message-stream.ts";
-import {
-  EntryFrames,
-  frameTypes,
-  MsgAppDecoder,
-  MsgAppEncoder,
-  type StreamDecoder,
-} from "./codec/msgapp.ts";
+import { EntryFrames, frameTypes, MsgAppDecoder, MsgAppEncoder, type StreamDecoder } from "./codec/msgapp.ts";
 
 function fixture(name: string): Buffer {
   const file = new URL(`./testdata/official-3.4.23-${name}.txt`, import.meta.url);
@@ -37,9 +31,7 @@ const ends = { from: 1n, to: 2n };
 test("an upstream msgapp stream is read, and written again byte for byte after its first frame", () => {
   const bytes = fixture("msgapp");
   const messages = decodeAll(new MsgAppDecoder(ends), bytes);
-  const puts = messages
-    .flatMap(({ entries }) => entries)
-    .map(({ data }) => data?.toString("latin1"));
+  const puts = messages.flatMap(({ entries }) => entries).map(({ data }) => data?.toString("latin1"));
   assert.equal(puts.filter((data) => data?.includes("key")).length, 3);
   assert.deepEqual(
     messages.map(({ type, term, logTerm }) => [type, term, logTerm]),

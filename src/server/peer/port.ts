@@ -19,7 +19,9 @@ export interface PeerTransport {
   stop(): Promise<void>;
 }
 
-/** Form of a store on the wire: a bbolt file, which every member accepts, or the files of the appliance's own database. */
+/**
+ * Form of a store on the wire: a bbolt file, which every member accepts, or the files of the appliance's own database.
+ */
 export type SnapshotFormat = "bolt" | "files";
 
 /** The store at one moment. */
@@ -48,15 +50,15 @@ export interface StoreCopy {
   close(): void;
 }
 
-/** Queries to one member, over its peer URLs. All reject with an Error that names the member, or with the member's EtcdError. */
+/**
+ * Queries to one member, over its peer URLs. All reject with an Error that names the member, or with the member's
+ * EtcdError.
+ */
 export interface PeerQueries {
   version(id: bigint): Promise<PeerVersions>;
   /** Renews a lease on the leader; returns its TTL in seconds. */
   renewLease(id: bigint, leaseId: bigint): Promise<bigint>;
-  leaseTimeToLive(
-    id: bigint,
-    lease: { readonly leaseId: bigint; readonly keys: boolean },
-  ): Promise<PeerLease>;
+  leaseTimeToLive(id: bigint, lease: { readonly leaseId: bigint; readonly keys: boolean }): Promise<PeerLease>;
   /** Asks the leader to promote a learner, for the client with this auth token. */
   promote(id: bigint, learnerId: bigint, token?: string): Promise<void>;
   hashKv(id: bigint, revision: number): Promise<PeerHash>;
@@ -91,14 +93,17 @@ interface PeerState {
   readonly member: string;
   /** "0" if no leader is known. */
   readonly leader: string;
-  /** Term and index of the last log entry. The member with the higher term, then the higher index, is more up to date. */
+  /**
+   * Term and index of the last log entry. The member with the higher term, then the higher index, is more up to date.
+   */
   readonly lastTerm: number;
   readonly lastIndex: number;
   readonly revision: number;
 }
 
 /**
- * The log position in a member's last vote request. This is the only way to learn the position of an upstream member that has no quorum.
+ * The log position in a member's last vote request. This is the only way to learn the position of an upstream member
+ * that has no quorum.
  */
 export interface PeerCandidate {
   readonly member: string;
@@ -113,15 +118,16 @@ export interface PeerHandler {
   /** A message for this member; its cluster and sender have been checked. */
   receive(message: ReceivedMessage): void;
   /**
-   * A snapshot for this member. Resolves once the body is safe on disk and the message was accepted; rejects, with nothing changed, if it
-   * could not be read to its end or stored.
+   * A snapshot for this member. Resolves once the body is safe on disk and the message was accepted; rejects, with
+   * nothing changed, if it could not be read to its end or stored.
    */
   receiveSnapshot(message: ReceivedMessage, body: ReceivedSnapshotBody): Promise<void>;
   /** Messages to the member were dropped. */
   unreachable(id: bigint): void;
   /**
-   * The member's process is gone: its streams broke, and every one of its peer URLs has refused a connection since. Called once, until the
-   * member is reached again. Silence, resets and network failures prove nothing, and are not reported.
+   * The member's process is gone: its streams broke, and every one of its peer URLs has refused a connection since.
+   * Called once, until the member is reached again. Silence, resets and network failures prove nothing, and are not
+   * reported.
    */
   gone(id: bigint): void;
   snapshotSent(id: bigint, ok: boolean): void;
@@ -168,10 +174,7 @@ export interface PeerMetrics {
   snapshotSendBegan(to: string): void;
   snapshotSendEnded(to: string, result: { readonly ok: boolean; readonly seconds: number }): void;
   snapshotReceiveBegan(from: string): void;
-  snapshotReceiveEnded(
-    from: string,
-    result: { readonly ok: boolean; readonly seconds: number },
-  ): void;
+  snapshotReceiveEnded(from: string, result: { readonly ok: boolean; readonly seconds: number }): void;
 }
 
 export const noPeerMetrics: PeerMetrics = {

@@ -10,13 +10,10 @@ test("messages of every kind arrive, each kind in order", async (t) => {
   const [one, two] = await startTwo(t);
   assert.ok(one.isActive(2n) && two.isActive(1n));
   const appends = Array.from({ length: 300 }, (_, i) => append(i, [`entry ${i}`]));
-  const votes = Array.from({ length: 300 }, (_, i) =>
-    message({ type: MessageType.vote, index: i }),
-  );
+  const votes = Array.from({ length: 300 }, (_, i) => message({ type: MessageType.vote, index: i }));
   one.transport.send(appends.flatMap((m, i) => [m, votes[i]!]));
   await until("all have arrived", () => two.received.length === 600);
-  const indexes = (type: number) =>
-    two.received.filter((m) => m.type === type).map(({ index }) => index);
+  const indexes = (type: number) => two.received.filter((m) => m.type === type).map(({ index }) => index);
   assert.deepEqual(indexes(MessageType.app), [...appends.keys()]);
   assert.deepEqual(indexes(MessageType.vote), [...votes.keys()]);
   const texts = two.received.flatMap(({ entries }) => entries).map(({ data }) => String(data));
@@ -29,11 +26,7 @@ test("messages of every kind arrive, each kind in order", async (t) => {
 test("a member tells what others had when they last asked it for a vote", async (t) => {
   const [one, two] = await startTwo(t);
   const asking = { type: MessageType.preVote, logTerm: 4 };
-  one.transport.send([
-    message({ ...asking, index: 8 }),
-    message({ ...asking, index: 9 }),
-    append(70, []),
-  ]);
+  one.transport.send([message({ ...asking, index: 8 }), message({ ...asking, index: 9 }), append(70, [])]);
   await until("all have arrived", () => two.received.length === 3);
   const state: unknown = await (await fetch(`${two.url}/appliance/state`)).json();
   const { agoMs, ...said } = (state as { candidates: { agoMs: number }[] }).candidates[0]!;
@@ -43,8 +36,7 @@ test("a member tells what others had when they last asked it for a vote", async 
 
 test("of a batch of acknowledgements only the last one is sent, and every rejection", async (t) => {
   const [one, two] = await startTwo(t);
-  const ack = (index: number, reject = false) =>
-    message({ type: MessageType.appResp, index, reject });
+  const ack = (index: number, reject = false) => message({ type: MessageType.appResp, index, reject });
   one.transport.send([ack(1), ack(2, true), ack(3), message({ type: MessageType.heartbeatResp })]);
   await until("the batch has arrived", () => two.received.length >= 3);
   assert.deepEqual(
@@ -179,8 +171,7 @@ test("a member that does not listen yet is awaited before it is reported", async
   const nobody = await freeAddress();
   const one = await TestPeer.start(t, 1n);
   one.transport.setMember(2n, [`http://${nobody}`]);
-  const waiting = () =>
-    one.log.filter(({ message: text }) => text === "waiting for a remote peer to listen").length;
+  const waiting = () => one.log.filter(({ message: text }) => text === "waiting for a remote peer to listen").length;
   await until("both streams are said to wait", () => waiting() === 2);
   const missed = () => one.complaints("failed to open a stream of a remote peer").length;
   assert.equal(missed(), 0);
@@ -242,10 +233,7 @@ test("after a stop no timer is left, and every connection is closed", async (t) 
   const [one, two] = await startTwo(t);
   const dead = await listen(t, () => {});
   one.transport.setMember(3n, [dead]);
-  one.transport.send([
-    message({ type: MessageType.vote }),
-    message({ type: MessageType.vote, to: 3n }),
-  ]);
+  one.transport.send([message({ type: MessageType.vote }), message({ type: MessageType.vote, to: 3n })]);
   await until("one has arrived", () => two.received.length > 0);
   await Promise.all([one.transport.stop(), two.transport.stop()]);
   one.transport.send([message({ type: MessageType.vote })]);

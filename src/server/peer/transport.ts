@@ -1,33 +1,14 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import {
-  type Clock,
-  idText,
-  type LogFields,
-  type Logger,
-  type MonotonicMs,
-} from "../../platform/base/index.ts";
+import { type Clock, idText, type LogFields, type Logger, type MonotonicMs } from "../../platform/base/index.ts";
 import { type Message, MessageType, noMember, type ReceivedMessage } from "../../raft/index.ts";
 import { logInternalErrors, type OnInternalError } from "../../wire/http2/index.ts";
 import { EntryFrames } from "./codec/msgapp.ts";
 import { type PeerDialer, peerDialer, type SecureAgentMaker, UrlPicker } from "./http/client.ts";
 import type { PeerIdentity } from "./http/identity.ts";
-import {
-  answerError,
-  Complaints,
-  HttpServer,
-  notFound,
-  RequestError,
-  type RequestListener,
-} from "./http/server.ts";
+import { answerError, Complaints, HttpServer, notFound, RequestError, type RequestListener } from "./http/server.ts";
 import { strangersMax } from "./limits.ts";
-import {
-  isAddressed,
-  type PeerDirectory,
-  serveMessage,
-  serveProbe,
-  serveStream,
-} from "./messages/endpoints.ts";
+import { isAddressed, type PeerDirectory, serveMessage, serveProbe, serveStream } from "./messages/endpoints.ts";
 import { type LinkModules, PeerLink, Pipeline } from "./messages/peer-link.ts";
 import type { StreamKind } from "./messages/stream-reader.ts";
 import {
@@ -78,11 +59,7 @@ export interface ServedTransport extends PeerTransport {
 }
 
 /** etcd's rafthttp, byte for byte, over HTTP/1.1. Contacts nobody before `setMember`. */
-export function createTransport(
-  own: PeerIdentity,
-  handler: PeerHandler,
-  modules: TransportModules,
-): ServedTransport {
+export function createTransport(own: PeerIdentity, handler: PeerHandler, modules: TransportModules): ServedTransport {
   return new HttpTransport(own, handler, modules);
 }
 
@@ -109,9 +86,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
     const { clock, logger, metrics = noPeerMetrics } = modules;
     const complaints = new Complaints({ clock, logger });
     const dialer =
-      modules.dial === undefined
-        ? peerDialer(modules.makeSecureAgent)
-        : { dial: modules.dial, close() {} };
+      modules.dial === undefined ? peerDialer(modules.makeSecureAgent) : { dial: modules.dial, close() {} };
     const { dial } = dialer;
     this.#own = own;
     this.#handler = handler;
@@ -281,16 +256,12 @@ class HttpTransport implements ServedTransport, PeerDirectory {
       return;
     }
     this.#modules.metrics.receiveFailed(idText(sender));
-    this.#complaints.warn(
-      "dropped a Raft message that is not between the ends of its stream",
-      idText(sender),
-      {
-        "remote-peer-id": idText(sender),
-        from: idText(message.from),
-        to: idText(message.to),
-        "message-type": message.type,
-      },
-    );
+    this.#complaints.warn("dropped a Raft message that is not between the ends of its stream", idText(sender), {
+      "remote-peer-id": idText(sender),
+      from: idText(message.from),
+      to: idText(message.to),
+      "message-type": message.type,
+    });
   }
 
   /** Deferred, as the handler may be in a call to `send`. */
@@ -329,8 +300,8 @@ class HttpTransport implements ServedTransport, PeerDirectory {
 }
 
 /**
- * Of a batch of acknowledgements to one member, only the last accepting one is sent, as it includes those before it. Messages without a
- * receiver are omitted.
+ * Of a batch of acknowledgements to one member, only the last accepting one is sent, as it includes those before it.
+ * Messages without a receiver are omitted.
  */
 function withoutSupersededAcks(messages: readonly Message[]): readonly Message[] {
   const isAck = (m: Message): boolean => m.type === MessageType.appResp && !m.reject;
@@ -351,10 +322,7 @@ function withoutSupersededAcks(messages: readonly Message[]): readonly Message[]
 type Endpoint = (request: IncomingMessage, response: ServerResponse) => void | Promise<void>;
 
 /** All endpoints of a peer URL. */
-function requestRouter(
-  options: SnapshotEndpointOptions,
-  onInternalError: OnInternalError,
-): RequestListener {
+function requestRouter(options: SnapshotEndpointOptions, onInternalError: OnInternalError): RequestListener {
   const snapshots = new SnapshotEndpoint(options);
   const exact: ReadonlyMap<string, Endpoint> = new Map<string, Endpoint>([
     ["/raft", (request, response) => serveMessage(options, request, response)],
@@ -364,10 +332,7 @@ function requestRouter(
     ["/members/hashkv", (request, response) => serveHash(options, request, response)],
     ["/leases", (request, response) => serveLeaseRenewal(options, request, response)],
     ["/leases/internal", (request, response) => serveLeaseTimeToLive(options, request, response)],
-    [
-      "/downgrade/enabled",
-      (request, response) => serveDowngradeEnabled(options, request, response),
-    ],
+    ["/downgrade/enabled", (request, response) => serveDowngradeEnabled(options, request, response)],
     [statePath, (request, response) => serveState(options, request, response)],
     [storePath, (request, response) => serveStore(options, request, response)],
     ["/version", (request, response) => serveVersion(options, request, response)],

@@ -1,17 +1,10 @@
-// Records a failed start for the next start and the service manager. The unit keeps RuntimeDirectory= between automatic restarts;
-// without it, nothing is remembered.
+// Records a failed start for the next start and the service manager. The unit keeps RuntimeDirectory= between automatic
+// restarts; without it, nothing is remembered.
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Clock } from "../../platform/base/index.ts";
 import { ConfigError, type Settings } from "../../platform/config/index.ts";
-import {
-  dieOf,
-  keepAlive,
-  type Log,
-  onStopSignals,
-  RealClock,
-  SystemdNotify,
-} from "../../platform/host/index.ts";
+import { dieOf, keepAlive, type Log, onStopSignals, RealClock, SystemdNotify } from "../../platform/host/index.ts";
 import { startFailure } from "./start-failure.ts";
 import { openLog } from "./start-log.ts";
 
@@ -19,8 +12,8 @@ import { openLog } from "./start-log.ts";
 export const wrongSettingsExitCode = 78;
 
 /**
- * Backoff before the next start, indexed by the number of failures, in addition to RestartSec=. Short at first, for an address that comes
- * up late. Then long, so that a disk that stays full for days does not flood the log.
+ * Backoff before the next start, indexed by the number of failures, in addition to RestartSec=. Short at first, for an
+ * address that comes up late. Then long, so that a disk that stays full for days does not flood the log.
  */
 const pausesMs = [0, 0, 5_000, 10_000, 20_000, 40_000, 60_000] as const;
 
@@ -34,8 +27,9 @@ interface Start {
 }
 
 /**
- * Starts a server, and keeps the process alive until it exits explicitly: no socket is open during the backoff, while waiting for a lock or
- * for discovery, and late in a shutdown. If `serve` fails, one line of the log says why, and the process exits with code 1.
+ * Starts a server, and keeps the process alive until it exits explicitly: no socket is open during the backoff, while
+ * waiting for a lock or for discovery, and late in a shutdown. If `serve` fails, one line of the log says why, and the
+ * process exits with code 1.
  * @throws {ConfigError} for settings that contradict the disk or the network
  */
 export async function startServer<Outcome>(

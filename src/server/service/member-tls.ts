@@ -57,17 +57,14 @@ export interface Side {
 export async function openMemberTls(resolved: Resolved, modules: TlsModules): Promise<MemberTls> {
   const { clock, logger } = modules;
   const { settings } = resolved;
-  const clients = listenersOf(settings).client.some(isTls)
-    ? await openSide("client", resolved, modules)
-    : undefined;
+  const clients = listenersOf(settings).client.some(isTls) ? await openSide("client", resolved, modules) : undefined;
   const peers = await openSide("peer", resolved, modules);
   const names = settings.peerSkipClientSanVerification ? {} : { names: nameService };
   // Members found by DNS discovery may have a certificate for the domain.
   const isForDomain = settings.discoverySrv !== "" && settings.peerTrustedCaFile === "";
   const sides = clients === undefined ? [peers] : [clients, peers];
   return {
-    clients:
-      clients && new TlsAcceptor({ ...clients, protocols: ["h2", "http/1.1"], clock, logger }),
+    clients: clients && new TlsAcceptor({ ...clients, protocols: ["h2", "http/1.1"], clock, logger }),
     peers: listenersOf(settings).peer.some(isTls)
       ? new TlsAcceptor({ ...peers, ...names, protocols: ["http/1.1"], clock, logger })
       : undefined,
@@ -130,9 +127,7 @@ export async function openSide(
 ): Promise<Side> {
   const { clock, logger, metrics } = modules;
   const named = Object.entries(fileSettings[side]).flatMap(([role, name]) =>
-    settings[name] === ""
-      ? []
-      : [[role, { setting: `--${provenance[name].flag}`, path: settings[name] }] as const],
+    settings[name] === "" ? [] : [[role, { setting: `--${provenance[name].flag}`, path: settings[name] }] as const],
   );
   const given: TlsFiles = Object.fromEntries(named);
   const isAuto = side === "client" ? settings.autoTls : settings.peerAutoTls;
@@ -144,7 +139,8 @@ export async function openSide(
       folder: join(settings.dataDir, "fixtures", side),
       hosts: hostsOf(listenersOf(settings)[side]),
       validityYears: settings.selfSignedCertValidityYears,
-      ...{ clock, logger },
+      clock,
+      logger,
     };
     const { cert, key } = await provideSelfSigned(making);
     timers.push(renewSelfSigned(making));
@@ -153,8 +149,7 @@ export async function openSide(
     files = side === "client" ? { ...given, ...own } : own;
   }
   await guardKeys(files, logger);
-  const asksForCertificate =
-    files.authorities !== undefined || (settings[askingSettings[side]] && !isSelfSigned);
+  const asksForCertificate = files.authorities !== undefined || (settings[askingSettings[side]] && !isSelfSigned);
   const keeper = await CredentialsKeeper.open({
     side,
     files,
@@ -164,7 +159,10 @@ export async function openSide(
       cipherSuites: settings.cipherSuites,
     }),
     asksForCertificate,
-    ...{ clock, logger, readFile, fingerprintOf },
+    clock,
+    logger,
+    readFile,
+    fingerprintOf,
   });
   keeper.onChange(() => {
     guardKeys(files, logger).catch((error: Error) => logger.error(error.message, { side }));
@@ -174,12 +172,14 @@ export async function openSide(
   timers.push(watchValidity(files, keeper, { isMember: side === "peer", clock, logger, report }));
   const { authorities } = files;
   return {
-    ...{ side, keeper, isSelfSigned, asksForCertificate, timers },
+    side,
+    keeper,
+    isSelfSigned,
+    asksForCertificate,
+    timers,
     allowed: allowedIn(settings, side),
     authorities:
-      authorities === undefined
-        ? "this machine's trust store"
-        : `${authorities.path} (${authorities.setting})`,
+      authorities === undefined ? "this machine's trust store" : `${authorities.path} (${authorities.setting})`,
   };
 }
 
@@ -192,10 +192,7 @@ function allowedIn(settings: Settings, side: Side["side"]): AllowedNames {
 
 function listenersOf(settings: Settings): Record<Side["side"], readonly EtcdUrl[]> {
   const { listenClientUrls, listenClientHttpUrls, listenMetricsUrls, listenPeerUrls } = settings;
-  return {
-    client: [...listenClientUrls, ...listenClientHttpUrls, ...listenMetricsUrls],
-    peer: listenPeerUrls,
-  };
+  return { client: [...listenClientUrls, ...listenClientHttpUrls, ...listenMetricsUrls], peer: listenPeerUrls };
 }
 
 export function isTls({ scheme }: Pick<EtcdUrl, "scheme">): boolean {

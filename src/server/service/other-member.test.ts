@@ -26,8 +26,7 @@ async function told(
       readFile: async () => Buffer.from(file ?? ""),
     });
     assert.ok(resolution.kind === "run");
-    const unitFiles =
-      unitFile === undefined ? [] : [{ path: "/etc/etcd/etcd.conf", text: unitFile }];
+    const unitFiles = unitFile === undefined ? [] : [{ path: "/etc/etcd/etcd.conf", text: unitFile }];
     return (await otherMember(resolution, unitFiles))?.text.replaceAll(folder, "");
   } finally {
     await rm(folder, { recursive: true });
@@ -35,18 +34,9 @@ async function told(
 }
 
 test("no member is created while another setting names a directory with one", async () => {
-  const inFile = await told(({ full, empty }) => ({
-    env: { ETCD_DATA_DIR: full },
-    file: `data-dir: ${empty}`,
-  }));
-  assert.equal(
-    inFile,
-    "/empty holds no member, and /full (from environment ETCD_DATA_DIR) holds one",
-  );
-  const byFlag = await told(({ full, empty }) => ({
-    argv: [`--data-dir=${empty}`],
-    file: `data-dir: ${full}`,
-  }));
+  const inFile = await told(({ full, empty }) => ({ env: { ETCD_DATA_DIR: full }, file: `data-dir: ${empty}` }));
+  assert.equal(inFile, "/empty holds no member, and /full (from environment ETCD_DATA_DIR) holds one");
+  const byFlag = await told(({ full, empty }) => ({ argv: [`--data-dir=${empty}`], file: `data-dir: ${full}` }));
   assert.equal(byFlag, "/empty holds no member, and /full (from file f:1 (data-dir)) holds one");
 });
 
@@ -61,9 +51,6 @@ test("a directory is also found in quotes, and in a line that systemd ignores", 
 });
 
 test("one directory in several places is fine, and so is an empty one", async () => {
-  assert.equal(
-    await told(({ empty }) => ({ env: { ETCD_DATA_DIR: empty }, file: `data-dir: ${empty}/` })),
-    undefined,
-  );
+  assert.equal(await told(({ empty }) => ({ env: { ETCD_DATA_DIR: empty }, file: `data-dir: ${empty}/` })), undefined);
   assert.equal(await told(({ empty }) => ({ argv: [`--data-dir=${empty}`] })), undefined);
 });

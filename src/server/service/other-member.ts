@@ -1,9 +1,5 @@
 import { resolve } from "node:path";
-import {
-  type RunResolution,
-  readServiceSettings,
-  type ServiceFile,
-} from "../../platform/config/index.ts";
+import { type RunResolution, readServiceSettings, type ServiceFile } from "../../platform/config/index.ts";
 import { dataDirLockName, lookAtDataDir } from "../../platform/host/index.ts";
 import { storeDir } from "./store-dir.ts";
 
@@ -13,9 +9,10 @@ interface OtherMember {
 }
 
 /**
- * Before a start creates a new member, looks for an existing one in any other directory that the settings name. Serving an empty member in
- * place of the one with the data is worse than not starting.
- * @param unitFiles - If several of them set a variable, the process sees only the last, and none from a line with `export`.
+ * Before a start creates a new member, looks for an existing one in any other directory that the settings name. Serving
+ * an empty member in place of the one with the data is worse than not starting.
+ * @param unitFiles - If several of them set a variable, the process sees only the last, and none from a line with
+ * `export`.
  */
 export async function otherMember(
   { settings, otherDataDirs }: Pick<RunResolution, "settings" | "otherDataDirs">,
@@ -27,8 +24,7 @@ export async function otherMember(
     if (resolve(path) === used || !(await holdsMember(path))) continue;
     return {
       text: `${settings.dataDir} holds no member, and ${path} (from ${from}) holds one`,
-      remedy:
-        "name the same directory in both places, or move the one away that is no longer wanted",
+      remedy: "name the same directory in both places, or move the one away that is no longer wanted",
     };
   }
   return undefined;

@@ -15,10 +15,7 @@ test("a failure is reported in one line, with its cause", () => {
 });
 
 test("a bug is reported with its stack", () => {
-  assert.match(
-    startFailure(new InvariantError("entries are applied in order"), "/data"),
-    /\n {4}at /,
-  );
+  assert.match(startFailure(new InvariantError("entries are applied in order"), "/data"), /\n {4}at /);
 });
 
 test("without a log, the command that makes a cluster from the store is shown", () => {

@@ -3,8 +3,8 @@ import { memberPaths } from "../../platform/host/index.ts";
 import { WalCorruptionError, WalMissingError } from "../../store/wal/index.ts";
 
 /**
- * Why a member did not start, in one line: the problem, the system's error, and how to continue without a log. Bugs are reported with their
- * stack.
+ * Why a member did not start, in one line: the problem, the system's error, and how to continue without a log. Bugs are
+ * reported with their stack.
  */
 export function startFailure(error: unknown, dataDir: string): string {
   const line = withoutCredentials(reasonOf(error));

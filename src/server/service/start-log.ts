@@ -19,18 +19,13 @@ export function openLog(settings: Settings, clock: Clock): Log {
     outputs: settings.logOutputs,
     format: settings.logFormat,
     journalStream: process.env.JOURNAL_STREAM,
-    ...(settings.enableLogRotation && {
-      rotation: parseLogRotation(settings.logRotationConfigJson),
-    }),
+    ...(settings.enableLogRotation && { rotation: parseLogRotation(settings.logRotationConfigJson) }),
   });
 }
 
 export function describeStart(resolution: RunResolution, logger: Logger): void {
   for (const { name, value } of usedVariables(resolution.provenance)) {
-    logger.info("recognized and used environment variable", {
-      "variable-name": name,
-      "variable-value": value,
-    });
+    logger.info("recognized and used environment variable", { "variable-name": name, "variable-value": value });
   }
   for (const warning of resolution.warnings) logger.warn(warning.message, warning.fields);
   const plain = plainListeners(resolution.settings);

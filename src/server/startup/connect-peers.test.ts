@@ -1,12 +1,7 @@
 import assert from "node:assert/strict";
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { createServer, type IncomingHttpHeaders } from "node:http";
-import {
-  type AddressInfo,
-  createServer as createListener,
-  type Server,
-  type Socket,
-} from "node:net";
+import { type AddressInfo, createServer as createListener, type Server, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
@@ -32,10 +27,7 @@ async function connect(t: TestContext, moved?: MovedMembers) {
   const dataDir = await mkdtemp(join(tmpdir(), "etcd-peers-"));
   t.after(() => rm(dataDir, { recursive: true }));
   const resolution = await runIn({
-    argv: [
-      "--initial-advertise-peer-urls=http://a.test:2380,http://b.test:2380",
-      `--data-dir=${dataDir}`,
-    ],
+    argv: ["--initial-advertise-peer-urls=http://a.test:2380,http://b.test:2380", `--data-dir=${dataDir}`],
   });
   let accept: (socket: Socket) => void = () => assert.fail("the door is not open");
   const doors = {
@@ -78,12 +70,7 @@ test("requests at the peer port are answered with the member's data and its clus
   assert.equal(members.headers.get("x-etcd-cluster-id"), "c1");
   assert.deepEqual(await members.json(), [{ id: 161 }]);
   const version = await (await fetch(`${url}/version`)).json();
-  assert.deepEqual(version, {
-    etcdserver: "3.5.0",
-    etcdcluster: "3.5.0",
-    storage: "3.5.0",
-    appliance: etcdVersion,
-  });
+  assert.deepEqual(version, { etcdserver: "3.5.0", etcdcluster: "3.5.0", storage: "3.5.0", appliance: etcdVersion });
 });
 
 test("an unexpected exception at the peer port fails its request and is counted", async (t) => {

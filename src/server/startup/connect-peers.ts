@@ -1,12 +1,7 @@
 import { readFile } from "node:fs/promises";
 import type { Clock } from "../../platform/base/index.ts";
 import { etcdVersion, type Settings } from "../../platform/config/index.ts";
-import {
-  internalErrorReporter,
-  type Log,
-  type Metrics,
-  restoreNotePath,
-} from "../../platform/host/index.ts";
+import { internalErrorReporter, type Log, type Metrics, restoreNotePath } from "../../platform/host/index.ts";
 import type { MemberWorld } from "../core/index.ts";
 import { createTransport } from "../peer/index.ts";
 import type { MemberTls } from "../service/index.ts";
@@ -32,8 +27,7 @@ export function connectPeers(
   const logger = log.logger("peer");
   return (own, handler) => {
     const identity = { ...own, peerUrls: () => peerUrls, serverVersion: etcdVersion };
-    const restoredFrom = () =>
-      readFile(restoreNotePath(settings.dataDir), "utf8").catch(() => undefined);
+    const restoredFrom = () => readFile(restoreNotePath(settings.dataDir), "utf8").catch(() => undefined);
     const transport = createTransport(
       identity,
       { ...handler, restoredFrom },

@@ -2,11 +2,11 @@ import { idText } from "../../platform/base/index.ts";
 import { readProcessStats } from "../../platform/host/index.ts";
 import type { Member } from "../core/index.ts";
 
-/** The variables of `/debug/vars`, under upstream etcd's names: Go's standard ones, the open file limit and the raft status. */
-export async function debugVars({
-  id,
-  raft,
-}: Pick<Member, "id" | "raft">): Promise<Record<string, unknown>> {
+/**
+ * The variables of `/debug/vars`, under upstream etcd's names: Go's standard ones, the open file limit and the raft
+ * status.
+ */
+export async function debugVars({ id, raft }: Pick<Member, "id" | "raft">): Promise<Record<string, unknown>> {
   const { rss, heapTotal, heapUsed } = process.memoryUsage();
   return {
     cmdline: process.argv,

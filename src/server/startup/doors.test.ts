@@ -11,8 +11,10 @@ test("URLs for HTTP only are listened on too", async () => {
   const urls = ["peer", "client", "http"].map((name) => `unix://${join(folder, name)}`);
   const resolution = await resolveSettings({
     argv: [
-      ...[`--listen-peer-urls=${urls[0]}`, `--listen-client-urls=${urls[1]}`],
-      ...["--advertise-client-urls=http://127.0.0.1:1", `--listen-client-http-urls=${urls[2]}`],
+      `--listen-peer-urls=${urls[0]}`,
+      `--listen-client-urls=${urls[1]}`,
+      "--advertise-client-urls=http://127.0.0.1:1",
+      `--listen-client-http-urls=${urls[2]}`,
     ],
     env: {},
     readFile: async () => Buffer.alloc(0),

@@ -1,21 +1,11 @@
 import type { Socket } from "node:net";
 import type { Clock, Logger } from "../../platform/base/index.ts";
 import { type EtcdUrl, etcdVersion, type Settings } from "../../platform/config/index.ts";
-import {
-  internalErrorReporter,
-  type Listener,
-  type Metrics,
-  openListener,
-} from "../../platform/host/index.ts";
+import { internalErrorReporter, type Listener, type Metrics, openListener } from "../../platform/host/index.ts";
 import type { TlsAcceptor } from "../../platform/tls/index.ts";
 import { type HttpHandler, http1Server, profileEndpoints } from "../../wire/http/index.ts";
 import type { Profiler } from "../../wire/pprof/index.ts";
-import {
-  clientEndpoints,
-  type EndpointSource,
-  metricsEndpoints,
-  v2Endpoints,
-} from "../api/http/index.ts";
+import { clientEndpoints, type EndpointSource, metricsEndpoints, v2Endpoints } from "../api/http/index.ts";
 import { type AuditOutput, createClientServer, UserLimits } from "../api/index.ts";
 import { grpcOverheadBytes, type Member } from "../core/index.ts";
 import type { KeptLimits } from "../limits-file/index.ts";
@@ -81,8 +71,8 @@ class Door {
 const waitingSocketsMax = 10_000;
 
 /**
- * All listeners of a member. They are bound first, so that an address in use stops the start before anything is changed; connections wait
- * until the member serves.
+ * All listeners of a member. They are bound first, so that an address in use stops the start before anything is
+ * changed; connections wait until the member serves.
  */
 export class Doors {
   readonly #listeners: Listener[] = [];
@@ -115,8 +105,7 @@ export class Doors {
   /** Serves other members long before clients, as nothing starts without them. */
   servePeers(accept: Accept, { logger, tls }: Pick<DoorsModules, "logger" | "tls">): void {
     this.#peers.open(accept, tls.peers);
-    for (const { url } of this.#peerListeners)
-      logger.info("serving peer traffic", { address: url });
+    for (const { url } of this.#peerListeners) logger.info("serving peer traffic", { address: url });
   }
 
   serve(settings: Settings, modules: DoorsModules): void {
@@ -140,12 +129,7 @@ export class Doors {
             profiles: profiler && profileEndpoints(profiler),
             console: modules.console?.(gateway),
             v2: settings.enableV2
-              ? v2Endpoints({
-                  ...modules,
-                  name: settings.name,
-                  areCertificatesUsers,
-                  userLimits: limits,
-                })
+              ? v2Endpoints({ ...modules, name: settings.name, areCertificatesUsers, userLimits: limits })
               : undefined,
           },
           rules,

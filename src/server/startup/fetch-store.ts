@@ -1,5 +1,6 @@
-// Fetches another member's store for a member that lost its own: over its peer URLs, or like `etcdctl snapshot save` from a member of
-// upstream etcd, which has no other way. With authentication enabled, upstream etcd requires the client certificate of a root user.
+// Fetches another member's store for a member that lost its own: over its peer URLs, or like `etcdctl snapshot save`
+// from a member of upstream etcd, which has no other way. With authentication enabled, upstream etcd requires the
+// client certificate of a root user.
 import { createHash } from "node:crypto";
 import { Client } from "../../client/core/index.ts";
 import type { TlsOptions } from "../../client/light/index.ts";
@@ -55,10 +56,7 @@ async function fromPeerUrls(
   return undefined;
 }
 
-async function* fromClientUrls(
-  endpoints: readonly string[],
-  tls: TlsOptions | undefined,
-): AsyncGenerator<Buffer> {
+async function* fromClientUrls(endpoints: readonly string[], tls: TlsOptions | undefined): AsyncGenerator<Buffer> {
   const attemptsMax = endpoints.length;
   const client = new Client({ endpoints, tls, whenUnreachable: "fail", attemptsMax });
   try {

@@ -19,9 +19,7 @@ export function memberOptions(settings: Settings, found: FoundCluster | undefine
     ...(found?.join !== undefined && { join: found.join }),
     ...(settings.forceNewCluster &&
       found === undefined && {
-        forceNewCluster: {
-          peerUrls: settings.initialAdvertisePeerUrls.map(({ href }) => href),
-        },
+        forceNewCluster: { peerUrls: settings.initialAdvertisePeerUrls.map(({ href }) => href) },
       }),
     advertiseClientUrls: settings.advertiseClientUrls.map(({ href }) => href),
     heartbeatIntervalMs: settings.heartbeatIntervalMs,
@@ -55,8 +53,5 @@ export function memberOptions(settings: Settings, found: FoundCluster | undefine
 }
 
 function listedMembers({ initialCluster }: Settings): FoundCluster["initialCluster"] {
-  return initialCluster.map(({ name, peerUrls }) => ({
-    name,
-    peerUrls: peerUrls.map(({ href }) => href),
-  }));
+  return initialCluster.map(({ name, peerUrls }) => ({ name, peerUrls: peerUrls.map(({ href }) => href) }));
 }

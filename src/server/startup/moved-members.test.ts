@@ -34,7 +34,9 @@ test("a store is fetched from where a member is, whatever a snapshot says", asyn
   const members = (await MovedMembers.read(await dataDirWith(t, JSON.stringify(moved))))!;
   const former = { peerUrls: ["http://older-b:1"], clientUrls: ["http://older-b:2"] };
   assert.deepEqual(members.placeOf({ id: 0xbn, ...former }), {
-    ...{ id: 0xbn, peerUrls: ["http://new-b:1"], clientUrls: ["http://new-b:2"] },
+    id: 0xbn,
+    peerUrls: ["http://new-b:1"],
+    clientUrls: ["http://new-b:2"],
   });
   assert.deepEqual(members.placeOf({ id: 0xcn, ...former }), { id: 0xcn, ...former });
 });

@@ -1,15 +1,14 @@
-// Handles members whose addresses changed while all were down. This member dials the new URLs, and once there is a leader, the cluster
-// commits them through its log. The set of voters never changes, so members given different addresses cannot split into two clusters.
+// Handles members whose addresses changed while all were down. This member dials the new URLs, and once there is a
+// leader, the cluster commits them through its log. The set of voters never changes, so members given different
+// addresses cannot split into two clusters.
 import { type Clock, EtcdError, idText, type Logger } from "../../platform/base/index.ts";
-import {
-  forgetMovedPeers,
-  type MovedPeer,
-  type MovedPeers,
-  readMovedPeers,
-} from "../../platform/host/index.ts";
+import { forgetMovedPeers, type MovedPeer, type MovedPeers, readMovedPeers } from "../../platform/host/index.ts";
 import type { Member, MemberPlace } from "../core/index.ts";
 
-/** Delay before updating another member's URLs. Each member knows its own best and goes first, but upstream members never update theirs. */
+/**
+ * Delay before updating another member's URLs. Each member knows its own best and goes first, but upstream members
+ * never update theirs.
+ */
 const patienceMs = 5_000;
 const betweenLooksMs = 1_000;
 
@@ -53,7 +52,10 @@ export class MovedMembers {
     return { id, peerUrls: to, clientUrls: moved };
   }
 
-  /** Call this once the member serves. Resolves when the cluster has recorded all URLs and the local record of the move is deleted. */
+  /**
+   * Call this once the member serves. Resolves when the cluster has recorded all URLs and the local record of the move
+   * is deleted.
+   */
   async record({ advertised, member, clock, logger }: Recording): Promise<void> {
     const startedMs = clock.monotonicMs();
     for (;;) {
@@ -67,9 +69,7 @@ export class MovedMembers {
       if (left.length === 0) break;
       for (const { id, last, peerUrls } of left) {
         if (id !== member.id && isPatient) continue;
-        const isTaken = members.some(
-          (other) => other.id !== id && other.peerUrls.some((url) => last.includes(url)),
-        );
+        const isTaken = members.some((other) => other.id !== id && other.peerUrls.some((url) => last.includes(url)));
         const to = isTaken ? this.#moved.get(id)?.via : last;
         // Another member has to release the URL first.
         if (to === undefined || isSame(to, peerUrls)) continue;

@@ -21,11 +21,10 @@ interface StorePlace {
 }
 
 /**
- * Opens a member's store. A damaged one is put aside, and the member builds a new one; the next start after that removes the damaged one.
+ * Opens a member's store. A damaged one is put aside, and the member builds a new one; the next start after that
+ * removes the damaged one.
  */
-export async function openStore(
-  place: StorePlace,
-): Promise<Pick<MemberWorld, "backend" | "renewal">> {
+export async function openStore(place: StorePlace): Promise<Pick<MemberWorld, "backend" | "renewal">> {
   const renewal: StoreRenewal = {
     putAside: () => openInstead(place),
     // Uses the library for streaming calls, which few members need.

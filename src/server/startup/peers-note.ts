@@ -1,5 +1,6 @@
-// The peer URLs of the other members, in a file beside the data directory. The first member of a grown cluster may still list only itself
-// in its settings. After losing its data it would otherwise bootstrap an empty cluster, and its clients would see no keys.
+// The peer URLs of the other members, in a file beside the data directory. The first member of a grown cluster may
+// still list only itself in its settings. After losing its data it would otherwise bootstrap an empty cluster, and its
+// clients would see no keys.
 import { readFile, rm } from "node:fs/promises";
 import type { Clock, Logger } from "../../platform/base/index.ts";
 import { replaceFile } from "../../platform/host/index.ts";
@@ -18,11 +19,7 @@ export function keepPeersNote(
     member,
     clock,
     logger,
-  }: {
-    readonly member: Pick<Member, "id" | "members">;
-    readonly clock: Clock;
-    readonly logger: Logger;
-  },
+  }: { readonly member: Pick<Member, "id" | "members">; readonly clock: Clock; readonly logger: Logger },
 ): void {
   const path = pathOf(dataDir);
   let kept: string | undefined;

@@ -9,8 +9,8 @@ const { AlarmType } = etcdserverpb;
 const intervalMs = 1_000;
 
 /**
- * Keeps the status line of the service manager current: trouble first, then role, leader, revision, size, and the running release, which
- * after an upgrade is not the installed one.
+ * Keeps the status line of the service manager current: trouble first, then role, leader, revision, size, and the
+ * running release, which after an upgrade is not the installed one.
  */
 export function reportStatus(
   member: Member,

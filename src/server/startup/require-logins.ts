@@ -16,7 +16,10 @@ interface Modules {
   isStopping(): boolean;
 }
 
-/** Enables authentication, and creates the user root with this password if it is missing. Other members may do the same concurrently. */
+/**
+ * Enables authentication, and creates the user root with this password if it is missing. Other members may do the same
+ * concurrently.
+ */
 export async function requireLogins(
   { users }: Pick<Member, "users">,
   password: string,

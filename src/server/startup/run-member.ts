@@ -55,7 +55,10 @@ import { watchEventLoop } from "./watch-event-loop.ts";
 /** How long running calls may take to finish when the member stops. */
 const stopGraceMs = 300;
 
-/** Runs a member until it is told to stop. Resolves when it serves, or if --discovery finds the cluster full and a proxy is wanted then. */
+/**
+ * Runs a member until it is told to stop. Resolves when it serves, or if --discovery finds the cluster full and a proxy
+ * is wanted then.
+ */
 export function runMember(
   resolution: RunResolution,
   surroundings: Surroundings,
@@ -80,11 +83,7 @@ export function runMember(
 
 async function serve(
   resolution: RunResolution,
-  {
-    clock,
-    log,
-    surroundings,
-  }: { readonly clock: Clock; readonly log: Log; readonly surroundings: Surroundings },
+  { clock, log, surroundings }: { readonly clock: Clock; readonly log: Log; readonly surroundings: Surroundings },
 ): Promise<void> {
   const { settings } = resolution;
   const logger = log.logger("bin/run-member.ts");
@@ -118,9 +117,7 @@ async function serve(
   notify.status(isNew ? "looking for the cluster" : "loading");
   const profiler = await startProfiler(settings, clock);
   const traces = await openTraces(settings, { clock, logger: log.logger("tracing") });
-  const tls = await openMemberTls(resolution, {
-    ...{ clock, metrics: metrics.etcd, logger: log.logger("tls") },
-  });
+  const tls = await openMemberTls(resolution, { clock, metrics: metrics.etcd, logger: log.logger("tls") });
   onReloadSignal(() => {
     logger.info("received signal; reading the TLS files again", { signal: "SIGHUP" });
     tls.reload().catch((error: unknown) => {
@@ -128,15 +125,11 @@ async function serve(
     });
   });
   const makeSecureAgent = tls.makePeerAgent;
-  const found = isNew
-    ? await findClusterFor(resolution, { clock, logger, makeSecureAgent })
-    : undefined;
+  const found = isNew ? await findClusterFor(resolution, { clock, logger, makeSecureAgent }) : undefined;
   const doors = await Doors.bind(settings);
   const lock = await lockDataDir(settings.dataDir, { clock, log: logger });
   const moved = isNew ? undefined : await MovedMembers.read(settings.dataDir);
-  const running = await openMember(settings, {
-    ...{ clock, log, metrics, doors, tls, moved, found, fatal },
-  });
+  const running = await openMember(settings, { clock, log, metrics, doors, tls, moved, found, fatal });
   describeMember(log, running.member);
   let stopping: Promise<void> | undefined;
   const stop = (): Promise<void> => {
@@ -185,7 +178,15 @@ async function serve(
     if (isStopping()) return;
   }
   doors.serve(settings, {
-    ...{ member, clock, logger: log.logger("api"), metrics, tls, audit, limits, profiler, traces },
+    member,
+    clock,
+    logger: log.logger("api"),
+    metrics,
+    tls,
+    audit,
+    limits,
+    profiler,
+    traces,
     console: settings.console ? await consoleOf({ member, settings, clock }) : undefined,
   });
   logger.info("ready to serve client requests");
@@ -234,16 +235,10 @@ async function checkDataDir(
   }
   const report = await prepareDataDir(dataDir, { lockName: dataDirLockName, ourStore: storeDir });
   if (report.looseMode !== undefined) {
-    logger.warn("data directory is open to other users, want mode 700", {
-      path: dataDir,
-      mode: report.looseMode,
-    });
+    logger.warn("data directory is open to other users, want mode 700", { path: dataDir, mode: report.looseMode });
   }
   if (report.foreignNames.length > 0) {
-    logger.warn("found invalid file under data directory", {
-      "data-dir": dataDir,
-      filenames: report.foreignNames,
-    });
+    logger.warn("found invalid file under data directory", { "data-dir": dataDir, filenames: report.foreignNames });
   }
   if (report.holds === "proxy") throw new Error(`Cannot start: ${dataDir} holds a proxy`);
   if (report.holds === "official") {
@@ -277,7 +272,11 @@ async function openMember(
   const credentials = await openCredentials(settings, { clock: world.clock, logger });
   const disk = settings.unsafeNoFsync ? withoutFsync(hostDisk()) : hostDisk();
   const opened = await openStore({
-    ...{ path: store, disk, clock: world.clock, logger, moved: world.moved },
+    path: store,
+    disk,
+    clock: world.clock,
+    logger,
+    moved: world.moved,
     sources: {
       ownPeerUrls: settings.initialAdvertisePeerUrls.map(({ href }) => href),
       makeSecureAgent: world.tls.makePeerAgent,
@@ -297,11 +296,7 @@ async function openMember(
       sha1: (bytes) => createHash("sha1").update(bytes).digest(),
       credentials,
     },
-    {
-      wal: walDir === "" ? join(dataDir, "member", "wal") : walDir,
-      snap: join(dataDir, "member", "snap"),
-      store,
-    },
+    { wal: walDir === "" ? join(dataDir, "member", "wal") : walDir, snap: join(dataDir, "member", "snap"), store },
   );
 }
 
@@ -316,10 +311,7 @@ function describeMember(log: Log, member: Member): void {
 }
 
 /** At log level debug, upstream etcd serves profiles too. */
-async function startProfiler(
-  { enablePprof, logLevel }: Settings,
-  clock: Clock,
-): Promise<Profiler | undefined> {
+async function startProfiler({ enablePprof, logLevel }: Settings, clock: Clock): Promise<Profiler | undefined> {
   if (!enablePprof && logLevel !== "debug") return undefined;
   const { Profiler } = await import("../../wire/pprof/index.ts");
   return Profiler.start(clock);

@@ -3,16 +3,17 @@ import type { Settings } from "../../platform/config/index.ts";
 import { hostDisk, lockDataDir, memberPaths } from "../../platform/host/index.ts";
 
 /**
- * Converts the upstream member in the data directory, if the settings allow it. A directory that upstream's `snapshot restore` has just
- * created is always converted: no member has run in it, so none depends on it.
+ * Converts the upstream member in the data directory, if the settings allow it. A directory that upstream's `snapshot
+ * restore` has just created is always converted: no member has run in it, so none depends on it.
  * @throws {Error} that says what was found, and how to take it over
  */
 export async function takeOverOfficialData(
   { dataDir, walDir, importOfficialData }: Settings,
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
 ): Promise<void> {
-  const { describeOfficialData, importInPlace, LivedInError, looksJustRestored, waysToImport } =
-    await import("../../store/datadir/index.ts");
+  const { describeOfficialData, importInPlace, LivedInError, looksJustRestored, waysToImport } = await import(
+    "../../store/datadir/index.ts"
+  );
   const found = await describeOfficialData(dataDir);
   const refusal = `Cannot start: ${found}; ${waysToImport(dataDir)}`;
   const isWanted = importOfficialData || (await looksJustRestored(memberPaths(dataDir, walDir)));

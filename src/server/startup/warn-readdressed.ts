@@ -9,8 +9,8 @@ interface OwnAddresses {
 }
 
 /**
- * Warns if the cluster has other peer URLs for this member than it advertises. As in etcd, the others use the cluster's record until it is
- * updated.
+ * Warns if the cluster has other peer URLs for this member than it advertises. As in etcd, the others use the cluster's
+ * record until it is updated.
  */
 export function warnReaddressed(own: OwnAddresses, logger: Logger): void {
   const { memberId, members, advertised } = own;

@@ -22,9 +22,7 @@ function makePair(method: string): KeyPair {
   if (namedCurve !== undefined) {
     return generateKeyPairSync("ec", { namedCurve });
   }
-  return method === "EdDSA"
-    ? generateKeyPairSync("ed25519")
-    : generateKeyPairSync("rsa", { modulusLength: 2048 });
+  return method === "EdDSA" ? generateKeyPairSync("ed25519") : generateKeyPairSync("rsa", { modulusLength: 2048 });
 }
 
 /** Files in the test's own directory. */

@@ -1,11 +1,5 @@
 import { readFile, stat } from "node:fs/promises";
-import {
-  type Clock,
-  EtcdError,
-  type Logger,
-  parseGoDuration,
-  type Timer,
-} from "../../platform/base/index.ts";
+import { type Clock, EtcdError, type Logger, parseGoDuration, type Timer } from "../../platform/base/index.ts";
 import { JwtKeys } from "./jwt.ts";
 
 /** Cache of verified tokens: clients send theirs with every request, and verifying one takes up to 0.1 ms. */
@@ -105,12 +99,7 @@ export class JwtTokens {
   }
 
   #verifyNew(token: string, nowMs: number): Verified | undefined {
-    const {
-      username: user,
-      revision,
-      exp = Number.POSITIVE_INFINITY,
-      nbf = 0,
-    } = this.#keys.verify(token) ?? {};
+    const { username: user, revision, exp = Number.POSITIVE_INFINITY, nbf = 0 } = this.#keys.verify(token) ?? {};
     if (typeof user !== "string" || typeof revision !== "number") return undefined;
     if (typeof exp !== "number" || typeof nbf !== "number") return undefined;
     if (nbf * 1_000 > nowMs) return undefined;
@@ -158,12 +147,8 @@ export class JwtTokens {
 }
 
 async function readKeys({ signMethod, publicKey, privateKey }: JwtOptions): Promise<JwtKeys> {
-  const read = async (path: string | undefined) =>
-    path === undefined ? undefined : readFile(path);
-  return new JwtKeys(signMethod, {
-    publicKey: await read(publicKey),
-    privateKey: await read(privateKey),
-  });
+  const read = async (path: string | undefined) => (path === undefined ? undefined : readFile(path));
+  return new JwtKeys(signMethod, { publicKey: await read(publicKey), privateKey: await read(privateKey) });
 }
 
 /** Changes with the files behind the paths, also through links. */

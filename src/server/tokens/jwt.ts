@@ -1,5 +1,5 @@
-// Tokens of `--auth-token jwt,sign-method=RS256,pub-key=...,priv-key=...,ttl=10m`: JSON Web Tokens (RFC 7519) with the claims
-// `username`, `revision` and `exp`, as upstream members create and accept them.
+// Tokens of `--auth-token jwt,sign-method=RS256,pub-key=...,priv-key=...,ttl=10m`: JSON Web Tokens (RFC 7519) with the
+// claims `username`, `revision` and `exp`, as upstream members create and accept them.
 import {
   constants,
   createHmac,
@@ -23,10 +23,7 @@ interface SignMethod {
   readonly options?: Omit<SignKeyObjectInput, "key"> & Omit<VerifyKeyObjectInput, "key">;
 }
 
-const pss = {
-  padding: constants.RSA_PKCS1_PSS_PADDING,
-  saltLength: constants.RSA_PSS_SALTLEN_DIGEST,
-};
+const pss = { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: constants.RSA_PSS_SALTLEN_DIGEST };
 const rsa = { family: "RSA", keyType: "rsa" } as const;
 const ecdsa = { family: "ECDSA", keyType: "ec", options: { dsaEncoding: "ieee-p1363" } } as const;
 const hmac = { family: "HMAC", keyType: "secret" } as const;
@@ -120,10 +117,7 @@ export class JwtKeys {
     const [head, body, signature, ...more] = token.split(".");
     if (head === undefined || body === undefined || signature === undefined) return undefined;
     if (more.length > 0 || decode(head)?.alg !== this.#name) return undefined;
-    const isGenuine = this.#isGenuine(
-      Buffer.from(`${head}.${body}`),
-      Buffer.from(signature, "base64url"),
-    );
+    const isGenuine = this.#isGenuine(Buffer.from(`${head}.${body}`), Buffer.from(signature, "base64url"));
     return isGenuine ? decode(body) : undefined;
   }
 

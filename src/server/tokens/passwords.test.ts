@@ -48,13 +48,7 @@ test("malformed and very costly hashes match nothing, and do not affect the pass
   const passwords = new BcryptPasswords(4);
   const hash = await passwords.hash("x");
   const rest = hash.slice(7);
-  const bad = [
-    "?".repeat(60),
-    `$2a$99$${rest}`,
-    `$2a$00$${rest}`,
-    `$2z$04$${rest}`,
-    `$2a$31$${rest}`,
-  ];
+  const bad = ["?".repeat(60), `$2a$99$${rest}`, `$2a$00$${rest}`, `$2z$04$${rest}`, `$2a$31$${rest}`];
   const results = await Promise.all([...bad, hash].map((one) => passwords.matches("x", one)));
   assert.deepEqual(results, [...bad.map(() => false), true]);
 });
@@ -71,9 +65,7 @@ test("a job that crashes its thread fails alone", async () => {
   const hash = await new BcryptPasswords(4).hash("x");
   // The library throws at a cost that is no number.
   const passwords = new BcryptPasswords("4" as unknown as number);
-  const crashing = Array.from({ length: 4 }, () =>
-    assert.rejects(passwords.hash("x"), /thread crashed/),
-  );
+  const crashing = Array.from({ length: 4 }, () => assert.rejects(passwords.hash("x"), /thread crashed/));
   const behind = Array.from({ length: 4 }, () => passwords.matches("x", hash));
   assert.deepEqual(await Promise.all(behind), [true, true, true, true]);
   await Promise.all(crashing);

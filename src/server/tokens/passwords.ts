@@ -1,5 +1,5 @@
-// Passwords are stored as bcrypt hashes, as in upstream etcd. Hashing one takes about 60 ms of processor time, so it happens in separate
-// threads, which start with the first password.
+// Passwords are stored as bcrypt hashes, as in upstream etcd. Hashing one takes about 60 ms of processor time, so it
+// happens in separate threads, which start with the first password.
 import { availableParallelism } from "node:os";
 import { Worker } from "node:worker_threads";
 import { passwordCode } from "./password-code.ts";
@@ -9,11 +9,14 @@ import type { PasswordJob, PasswordResult } from "./password-work.ts";
 const threadsMax = Math.max(1, Math.min(4, availableParallelism() - 1));
 /** Node itself takes 4 MB, a hash almost nothing. */
 const threadMemoryMb = 32;
-/** bcrypt uses only the first 72 bytes. The rest could exhaust a thread's memory. One more, so that no surrogate pair within them is cut. */
+/**
+ * bcrypt uses only the first 72 bytes. The rest could exhaust a thread's memory. One more, so that no surrogate pair
+ * within them is cut.
+ */
 const passwordCharsMax = 73;
 /**
- * Clients may store a hash with any cost, and one of 31 would occupy a thread for days. A hash whose cost is above both this, which takes
- * seconds, and `--bcrypt-cost` matches no password.
+ * Clients may store a hash with any cost, and one of 31 would occupy a thread for days. A hash whose cost is above both
+ * this, which takes seconds, and `--bcrypt-cost` matches no password.
  */
 const storedCostMax = 16;
 /** The form that the library reads. Its length and cost are known before it is sent to a thread. */

@@ -79,8 +79,5 @@ function statusText(code: number): string {
 function addressAttributes(address: string, host: string, port: string): SpanAttributes {
   const colon = address.lastIndexOf(":");
   if (colon < 0) return {};
-  return {
-    [host]: address.slice(0, colon).replace(/^\[|\]$/g, ""),
-    [port]: Number(address.slice(colon + 1)),
-  };
+  return { [host]: address.slice(0, colon).replace(/^\[|\]$/g, ""), [port]: Number(address.slice(colon + 1)) };
 }

@@ -63,9 +63,6 @@ export function encodeSpans(
     delimited(1, delimited(1, scope)),
     ...spans.map((span) => delimited(2, encodeSpan(span))),
   ]);
-  const resourceSpans = Buffer.concat([
-    delimited(1, Buffer.concat(attributes(1, resource))),
-    delimited(2, scopeSpans),
-  ]);
+  const resourceSpans = Buffer.concat([delimited(1, Buffer.concat(attributes(1, resource))), delimited(2, scopeSpans)]);
   return delimited(1, resourceSpans);
 }

@@ -1,5 +1,5 @@
-// The alarms of all members. They are replicated, so every member has the same ones. Stored in bucket `alarm`: the key is an
-// encoded AlarmMember, the value empty.
+// The alarms of all members. They are replicated, so every member has the same ones. Stored in bucket `alarm`: the key
+// is an encoded AlarmMember, the value empty.
 
 import { emptyBytes, etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { Backend } from "../backend/index.ts";

@@ -19,11 +19,7 @@ export function applyAlarm(state: ReplicatedState, request: etcdserverpb.AlarmRe
 }
 
 /** Operators look for alarms in every member's log and dashboard. */
-function told(
-  { logger, metrics }: ReplicatedState,
-  change: "raised" | "disarmed",
-  alarms: AlarmList,
-): AlarmList {
+function told({ logger, metrics }: ReplicatedState, change: "raised" | "disarmed", alarms: AlarmList): AlarmList {
   for (const { memberId, alarm } of alarms) {
     const name = enumName(AlarmType, alarm);
     const from = memberId.toString(16);

@@ -1,5 +1,5 @@
-// The comparisons of a transaction. One holds if it does for every key of its range. A missing key compares as all zeros, except that no
-// comparison of its value holds.
+// The comparisons of a transaction. One holds if it does for every key of its range. A missing key compares as all
+// zeros, except that no comparison of its value holds.
 import { etcdError } from "../../platform/base/index.ts";
 import { etcdserverpb, mvccpb, PlainPuts } from "../../wire/protobuf/index.ts";
 import type { Found, Missing, Payload, Store } from "../mvcc/index.ts";
@@ -50,8 +50,8 @@ export function comparedKeys(store: Store, compare: Compare): number {
 }
 
 /**
- * Every member must evaluate the comparisons of a committed transaction, however long that takes. So their size is limited before it is
- * proposed.
+ * Every member must evaluate the comparisons of a committed transaction, however long that takes. So their size is
+ * limited before it is proposed.
  * @throws {EtcdError} ResponseTooLarge
  */
 export function checkComparedKeys(

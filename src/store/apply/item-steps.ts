@@ -16,10 +16,7 @@ export function* filterInSteps<T>(items: readonly T[], isWanted: (item: T) => bo
   return kept;
 }
 
-export function* mapInSteps<T, Result>(
-  items: readonly T[],
-  map: (item: T) => Result,
-): Steps<Result[]> {
+export function* mapInSteps<T, Result>(items: readonly T[], map: (item: T) => Result): Steps<Result[]> {
   const results: Result[] = [];
   for (let at = 0; at < items.length; ) {
     const end = Math.min(items.length, at + stepItems);
@@ -48,11 +45,7 @@ export function* sortInSteps<T>(items: readonly T[], compare: Comparison<T>): St
   return runs[0] ?? [];
 }
 
-function* merge<T>(
-  left: readonly T[],
-  right: readonly T[],
-  compare: Comparison<T>,
-): Steps<readonly T[]> {
+function* merge<T>(left: readonly T[], right: readonly T[], compare: Comparison<T>): Steps<readonly T[]> {
   if (right.length === 0) return left;
   const merged: T[] = [];
   let leftAt = 0;

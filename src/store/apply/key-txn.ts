@@ -1,13 +1,6 @@
 import { assert, etcdError } from "../../platform/base/index.ts";
 import type { etcdserverpb } from "../../wire/protobuf/index.ts";
-import {
-  type Found,
-  type KeyState,
-  type Payload,
-  type RangeQuery,
-  singleKey,
-  type WriteTxn,
-} from "../mvcc/index.ts";
+import { type Found, type KeyState, type Payload, type RangeQuery, singleKey, type WriteTxn } from "../mvcc/index.ts";
 import { decode, keyRangeQuery, rangeQuery, shapeInSteps, shapeRange } from "./range.ts";
 import { ReadBudget } from "./read-budget.ts";
 import type { KeySpace } from "./replicated-state.ts";
@@ -44,8 +37,8 @@ export function* inKeyTxn<Result>(
 }
 
 /**
- * The operations of one entry on the key space. What they write never depends on the reads for the response, which run only while a
- * client waits and its budget lasts.
+ * The operations of one entry on the key space. What they write never depends on the reads for the response, which run
+ * only while a client waits and its budget lasts.
  */
 export class KeyTxn {
   readonly #space: KeySpace;
@@ -92,9 +85,7 @@ export class KeyTxn {
     let left = query.limit > 0 ? query.limit : Number.POSITIVE_INFINITY;
     for (let { key } = query; ; ) {
       const keysMax = Math.min(this.#space.stepKeys, left);
-      const { payloads, nextKey } = yield* whenLoaded(() =>
-        this.#write.rangeStep({ ...query, key }, keysMax),
-      );
+      const { payloads, nextKey } = yield* whenLoaded(() => this.#write.rangeStep({ ...query, key }, keysMax));
       left -= payloads.length;
       if (!visit(payloads) || nextKey === undefined || left === 0) {
         if (this.isDue(payloads.length)) yield;

@@ -8,10 +8,7 @@ export interface LeaseGranted {
   readonly ttl: bigint;
 }
 
-export function grantLease(
-  { lessor, metrics }: KeySpace,
-  request: etcdserverpb.LeaseGrantRequest,
-): LeaseGranted {
+export function grantLease({ lessor, metrics }: KeySpace, request: etcdserverpb.LeaseGrantRequest): LeaseGranted {
   const granted = lessor.grant(request.id, request.ttl);
   metrics.etcd_debugging_lease_granted_total.inc();
   metrics.etcd_debugging_lease_ttl_total.observe(Number(granted.ttl));
@@ -19,10 +16,7 @@ export function grantLease(
 }
 
 /** Deletes the lease's keys in one revision, in key order. Results in the store's revision after it. */
-export function revokeLease(
-  space: KeySpace,
-  request: etcdserverpb.LeaseRevokeRequest,
-): number | Unfinished<number> {
+export function revokeLease(space: KeySpace, request: etcdserverpb.LeaseRevokeRequest): number | Unfinished<number> {
   const keys = space.lessor.revoke(request.id);
   space.metrics.etcd_debugging_lease_revoked_total.inc();
   return begin(inKeyTxn(space, { hasClient: false }, (txn) => txn.deleteKeys(keys)));

@@ -7,11 +7,9 @@ import { costOf } from "./requests.ts";
 const { DeleteRangeRequest, InternalRaftRequest, LeaseGrantRequest, PutRequest } = etcdserverpb;
 const { RangeRequest, RequestOp, TxnRequest } = etcdserverpb;
 
-const pair = (valueBytes: number) =>
-  PutRequest.create({ key: Buffer.from("key"), value: Buffer.alloc(valueBytes) });
+const pair = (valueBytes: number) => PutRequest.create({ key: Buffer.from("key"), value: Buffer.alloc(valueBytes) });
 const putting = (valueBytes: number) => RequestOp.create({ requestPut: pair(valueBytes) });
-const request = (fields: Partial<etcdserverpb.InternalRaftRequest>) =>
-  InternalRaftRequest.create(fields);
+const request = (fields: Partial<etcdserverpb.InternalRaftRequest>) => InternalRaftRequest.create(fields);
 
 test("0 is etcd's default, and a negative setting is no quota at all", () => {
   assert.equal(new Quota(0, () => 0).limitBytes, quotaDefaultBytes);
@@ -23,11 +21,7 @@ test("a put costs its size and 256 bytes, as in etcd", () => {
   const quota = new Quota(1_000, () => 700);
   assert.equal(costOf(request({ put: pair(10) })), 256 + 3 + 10);
   assert.equal(quota.hasRoomFor(costOf(request({ put: pair(40) }))), true);
-  assert.equal(
-    quota.hasRoomFor(costOf(request({ put: pair(41) }))),
-    false,
-    "the limit itself is too much",
-  );
+  assert.equal(quota.hasRoomFor(costOf(request({ put: pair(41) }))), false, "the limit itself is too much");
 });
 
 test("a transaction costs as much as its more expensive branch, including nested ones", () => {

@@ -7,7 +7,9 @@ export const quotaDefaultBytes = 2 * 1024 * 1024 * 1024;
 const pairOverheadBytes = 256;
 export const leaseCostBytes = 64;
 
-/** Whether there is space for what a request may add (`--quota-backend-bytes`: 0 is the default, negative is no quota). */
+/**
+ * Whether there is space for what a request may add (`--quota-backend-bytes`: 0 is the default, negative is no quota).
+ */
 export class Quota {
   readonly limitBytes: number;
   readonly #sizeBytes: () => number;
@@ -47,10 +49,7 @@ function costOfLevel({ success, failure }: etcdserverpb.TxnRequest, nested: Nest
   return Math.max(costOfBranch(success, nested), costOfBranch(failure, nested));
 }
 
-function costOfBranch(
-  operations: readonly etcdserverpb.RequestOp[],
-  nestedCosts: NestedCosts,
-): number {
+function costOfBranch(operations: readonly etcdserverpb.RequestOp[], nestedCosts: NestedCosts): number {
   let cost = 0;
   for (const { requestPut, requestTxn } of operations) {
     if (requestPut !== undefined) cost += costOfPut(requestPut);
@@ -59,7 +58,10 @@ function costOfBranch(
   return cost;
 }
 
-/** Whether all puts are in nested transactions. Upstream 3.4 does not count those, and applies them while NOSPACE is raised. */
+/**
+ * Whether all puts are in nested transactions. Upstream 3.4 does not count those, and applies them while NOSPACE is
+ * raised.
+ */
 export function hasOnlyNestedPuts({ success, failure }: etcdserverpb.TxnRequest): boolean {
   return [...success, ...failure].every(({ requestPut }) => requestPut === undefined);
 }

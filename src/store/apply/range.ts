@@ -10,8 +10,8 @@ const { SortOrder, SortTarget } = etcdserverpb;
 /**
  * The store's query for a range request.
  *
- * One pair more than the limit shows whether there are more. Sorting and filtering need all pairs first (etcd: only an explicit sort order
- * counts; a sort target alone sorts what the limit left).
+ * One pair more than the limit shows whether there are more. Sorting and filtering need all pairs first (etcd: only an
+ * explicit sort order counts; a sort target alone sorts what the limit left).
  */
 export function rangeQuery(request: RangeRequest): RangeQuery {
   const isSorted = request.sortOrder !== SortOrder.NONE && orderOf(request) !== "as found";
@@ -27,15 +27,15 @@ export function rangeQuery(request: RangeRequest): RangeQuery {
 }
 
 /** The query for all current keys of a comparison or a delete. */
-export function keyRangeQuery({
-  key,
-  rangeEnd,
-}: Pick<RangeRequest, "key" | "rangeEnd">): RangeQuery {
+export function keyRangeQuery({ key, rangeEnd }: Pick<RangeRequest, "key" | "rangeEnd">): RangeQuery {
   const end = rangeEnd.toString("latin1");
   return { key: key.toString("latin1"), end, revision: 0, limit: 0, countOnly: false };
 }
 
-/** The nearest number; revisions and counts are never as large as those that it cannot represent, so comparisons stay right. */
+/**
+ * The nearest number; revisions and counts are never as large as those that it cannot represent, so comparisons stay
+ * right.
+ */
 export function clampToNumber(value: bigint): number {
   if (value > BigInt(Number.MAX_SAFE_INTEGER - 1)) return Number.MAX_SAFE_INTEGER - 1;
   if (value < BigInt(Number.MIN_SAFE_INTEGER)) return Number.MIN_SAFE_INTEGER;

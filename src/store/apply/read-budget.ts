@@ -1,5 +1,5 @@
-// Limits on what one request reads. Any request may read the whole store once, as a plain range does. A transaction can read it
-// thousands of times; the limits allow a fixed amount beyond the size of the store.
+// Limits on what one request reads. Any request may read the whole store once, as a plain range does. A transaction can
+// read it thousands of times; the limits allow a fixed amount beyond the size of the store.
 import type { Payload, Store } from "../mvcc/index.ts";
 
 export interface ReadLimits {
@@ -12,11 +12,7 @@ export interface ReadLimits {
 }
 
 /** Allowances beyond the store's own keys and bytes: about 30 MB of heap, 256 MiB, and a few seconds of CPU time. */
-export const readLimitsDefault: ReadLimits = {
-  keys: 500_000,
-  bytes: 256 * 1024 * 1024,
-  scannedKeys: 5_000_000,
-};
+export const readLimitsDefault: ReadLimits = { keys: 500_000, bytes: 256 * 1024 * 1024, scannedKeys: 5_000_000 };
 
 /** What a request may still read. Exceeding it fails the response; it never changes what is applied. */
 export class ReadBudget {

@@ -7,8 +7,7 @@ import { applyRequest } from "./requests.ts";
 import { finish, openState } from "./testing/key-space.ts";
 
 type Fields = Partial<etcdserverpb.InternalRaftRequest>;
-const { AlarmAction, AlarmRequest, AlarmType, CompactionRequest, DeleteRangeRequest } =
-  etcdserverpb;
+const { AlarmAction, AlarmRequest, AlarmType, CompactionRequest, DeleteRangeRequest } = etcdserverpb;
 const { InternalRaftRequest, LeaseGrantRequest, LeaseRevokeRequest, PutRequest } = etcdserverpb;
 const { RequestOp, TxnRequest } = etcdserverpb;
 
@@ -22,26 +21,17 @@ async function start() {
     warn: (message, fields) => void warnings.push(`${message} ${fields?.alarm} ${fields?.from}`),
   };
   const state = await openState({ logger });
-  const apply = (fields: Fields): unknown =>
-    finish(applyRequest(state, InternalRaftRequest.create(fields)));
+  const apply = (fields: Fields): unknown => finish(applyRequest(state, InternalRaftRequest.create(fields)));
   return { state, apply, warnings };
 }
 
-const put = (key: string, lease = 0n): Fields => ({
-  put: PutRequest.create({ key: Buffer.from(key), lease }),
-});
-const grant = (id: bigint, ttl: bigint): Fields => ({
-  leaseGrant: LeaseGrantRequest.create({ id, ttl }),
-});
+const put = (key: string, lease = 0n): Fields => ({ put: PutRequest.create({ key: Buffer.from(key), lease }) });
+const grant = (id: bigint, ttl: bigint): Fields => ({ leaseGrant: LeaseGrantRequest.create({ id, ttl }) });
 const revoke = (id: bigint): Fields => ({ leaseRevoke: LeaseRevokeRequest.create({ id }) });
-const compact = (revision: bigint): Fields => ({
-  compaction: CompactionRequest.create({ revision }),
+const compact = (revision: bigint): Fields => ({ compaction: CompactionRequest.create({ revision }) });
+const alarm = (action: etcdserverpb.AlarmAction, type: etcdserverpb.AlarmType, memberId = 10n): Fields => ({
+  alarm: AlarmRequest.create({ action, alarm: type, memberId }),
 });
-const alarm = (
-  action: etcdserverpb.AlarmAction,
-  type: etcdserverpb.AlarmType,
-  memberId = 10n,
-): Fields => ({ alarm: AlarmRequest.create({ action, alarm: type, memberId }) });
 
 test("a revoked lease's keys are deleted in one revision, and the lease is counted", async () => {
   const { state, apply } = await start();
@@ -106,8 +96,7 @@ test("with CORRUPT nothing is read or written through the log, but the alarm can
 
 test("alarms are logged and shown on the dashboard as they come and go", async () => {
   const { state, apply, warnings } = await start();
-  const shown = (): number =>
-    state.metrics.etcd_debugging_server_alarms.labels("a", "NOSPACE").value;
+  const shown = (): number => state.metrics.etcd_debugging_server_alarms.labels("a", "NOSPACE").value;
   apply(alarm(AlarmAction.ACTIVATE, AlarmType.NOSPACE));
   assert.equal(shown(), 1);
   apply(alarm(AlarmAction.DEACTIVATE, AlarmType.NOSPACE));

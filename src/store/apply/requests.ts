@@ -1,5 +1,5 @@
-// What each request of the log does: a row for each kind, and a function that applies it. Pure: the same state and request give the same
-// result on every member.
+// What each request of the log does: a row for each kind, and a function that applies it. Pure: the same state and
+// request give the same result on every member.
 
 import { etcdError } from "../../platform/base/index.ts";
 import { etcdserverpb, PlainPuts } from "../../wire/protobuf/index.ts";
@@ -37,21 +37,24 @@ interface AppliedEntry extends EntryContext {
 
 interface RequestRow<Request, Result> {
   /**
-   * @returns `Unfinished` if it takes several steps: until the last one, no other entry may be applied, and nothing of it may reach the
-   * disk.
+   * @returns `Unfinished` if it takes several steps: until the last one, no other entry may be applied, and nothing of
+   * it may reach the disk.
    * @throws {EtcdError} the client's error; the state is unchanged, unless only the response failed
    * @throws {UnsupportedEntryError} the member must stop
    */
   apply(state: ReplicatedState, request: Request, entry: AppliedEntry): Result;
   /** Bytes that it may add to the store. Requests with a cost are refused while the alarm NOSPACE is raised. */
   costBytes?(request: Request): number;
-  /** Permissions that its user needs while authentication is enabled. Without it, the proposer was checked before, if necessary. */
+  /**
+   * Permissions that its user needs while authentication is enabled. Without it, the proposer was checked before, if
+   * necessary.
+   */
   needs?(request: Request, lessor: ReplicatedState["lessor"]): readonly Need[];
   /** It reads or writes data that may differ between members: it is refused while the alarm CORRUPT is raised. */
   readonly touchesData: boolean;
   /**
-   * The first version that knows this kind; absent if 3.4 does, the oldest version that a member may have. 3.4 and 3.5 panic on an unknown
-   * kind.
+   * The first version that knows this kind; absent if 3.4 does, the oldest version that a member may have. 3.4 and 3.5
+   * panic on an unknown kind.
    */
   readonly since?: Version;
 }
@@ -77,12 +80,7 @@ const clusterChange = {
 
 /** Frequent kinds come first, as `kindOf` checks them in this order. */
 const rows = {
-  put: {
-    apply: put,
-    costBytes: costOfPut,
-    needs: needsOfPut,
-    touchesData: true,
-  },
+  put: { apply: put, costBytes: costOfPut, needs: needsOfPut, touchesData: true },
   txn: {
     apply: (state: ReplicatedState, request: etcdserverpb.TxnRequest, entry: AppliedEntry) =>
       request instanceof PlainPuts && request.keys.length <= state.stepKeys
@@ -92,17 +90,11 @@ const rows = {
     needs: needsOfTxn,
     touchesData: true,
   },
-  deleteRange: {
-    apply: deleteRange,
-    needs: needsOfDeleteRange,
-    touchesData: true,
-  },
+  deleteRange: { apply: deleteRange, needs: needsOfDeleteRange, touchesData: true },
   leaseGrant: { apply: grantLease, costBytes: () => leaseCostBytes, touchesData: true },
   leaseRevoke: {
     apply: revokeLease,
-    needs: ({ id }: etcdserverpb.LeaseRevokeRequest, lessor: ReplicatedState["lessor"]) => [
-      needOfLease(id, lessor),
-    ],
+    needs: ({ id }: etcdserverpb.LeaseRevokeRequest, lessor: ReplicatedState["lessor"]) => [needOfLease(id, lessor)],
     touchesData: true,
   },
   leaseCheckpoint: {
@@ -119,15 +111,11 @@ const rows = {
   alarm: { apply: applyAlarm, touchesData: false },
   /** Comes with an empty `range`, which makes upstream members of every version skip the entry. */
   v2BesideRange: {
-    apply: (state: ReplicatedState, request: etcdserverpb.Request) =>
-      applyV2(state, request, "hidden"),
+    apply: (state: ReplicatedState, request: etcdserverpb.Request) => applyV2(state, request, "hidden"),
     touchesData: false,
   },
   range: { ...question, touchesData: true },
-  v2: {
-    apply: (state: ReplicatedState, request: etcdserverpb.Request) => applyV2(state, request),
-    touchesData: false,
-  },
+  v2: { apply: (state: ReplicatedState, request: etcdserverpb.Request) => applyV2(state, request), touchesData: false },
   clusterVersionSet: clusterChange,
   clusterMemberAttrSet: clusterChange,
   downgradeInfoSet: clusterChange,
@@ -157,10 +145,7 @@ function rowOf(kind: RequestKind): RequestRow<unknown, unknown> {
 }
 
 /** Whether all members of a cluster of this version (`3.4.0`; undefined: not decided) can apply the request. */
-export function isKnownToAll(
-  request: Partial<InternalRaftRequest>,
-  clusterVersion: string | undefined,
-): boolean {
+export function isKnownToAll(request: Partial<InternalRaftRequest>, clusterVersion: string | undefined): boolean {
   const kind = kindOf(request);
   const since = kind === undefined ? undefined : rowOf(kind).since;
   if (since === undefined) return true;
@@ -169,13 +154,10 @@ export function isKnownToAll(
 }
 
 /**
- * Whether the request may be proposed to a cluster of this version. A request that sets the version is checked against the new one, as all
- * members run at least that.
+ * Whether the request may be proposed to a cluster of this version. A request that sets the version is checked against
+ * the new one, as all members run at least that.
  */
-export function mayPropose(
-  request: Partial<InternalRaftRequest>,
-  clusterVersion: string | undefined,
-): boolean {
+export function mayPropose(request: Partial<InternalRaftRequest>, clusterVersion: string | undefined): boolean {
   return isKnownToAll(request, request.clusterVersionSet?.ver ?? clusterVersion);
 }
 
@@ -199,8 +181,7 @@ export function applyRequest(
   const row = rowOf(kind);
   const costBytes = row.costBytes?.(request[kind]) ?? 0;
   if (state.auth.isEnabled) checkNeeds(state, request);
-  if (!state.alarms.isEmpty)
-    checkAlarms(state, request, { touchesData: row.touchesData, costBytes });
+  if (!state.alarms.isEmpty) checkAlarms(state, request, { touchesData: row.touchesData, costBytes });
   const overQuota = state.quota.hasRoomFor(costBytes) ? undefined : noSpaceAfter(state);
   let result: unknown;
   try {
@@ -234,15 +215,14 @@ function noSpaceAfter({ store }: ReplicatedState): () => never {
 }
 
 /** Permissions that the request's user needs while authentication is enabled. */
-export function needsOf(
-  request: Partial<InternalRaftRequest>,
-  lessor: ReplicatedState["lessor"],
-): readonly Need[] {
+export function needsOf(request: Partial<InternalRaftRequest>, lessor: ReplicatedState["lessor"]): readonly Need[] {
   const kind = kindOf(request);
   return kind === undefined ? [] : (rowOf(kind).needs?.(request[kind], lessor) ?? []);
 }
 
-/** Checked again at the request's place in the log, as its user's permissions may have changed since it was proposed. */
+/**
+ * Checked again at the request's place in the log, as its user's permissions may have changed since it was proposed.
+ */
 function checkNeeds({ auth, lessor }: ReplicatedState, request: InternalRaftRequest): void {
   const { username: user = "", authRevision: revision = 0 } = request.header ?? {};
   for (const need of needsOf(request, lessor)) auth.check({ user, revision }, need);

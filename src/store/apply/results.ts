@@ -1,6 +1,7 @@
 import type { Payload } from "../mvcc/index.ts";
 
-// Results of key-value requests. Pairs stay encoded as in the store, so that a response is built by copying, without decoding anything.
+// Results of key-value requests. Pairs stay encoded as in the store, so that a response is built by copying, without
+// decoding anything.
 
 export interface RangeResult {
   readonly kind: "range";

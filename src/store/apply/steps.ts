@@ -1,10 +1,10 @@
-// A request is applied in steps if it touches very many keys, or needs a page that is not in memory. The caller runs the next step, and
-// loads the pages: nothing here knows how long a step takes or who waits.
+// A request is applied in steps if it touches very many keys, or needs a page that is not in memory. The caller runs
+// the next step, and loads the pages: nothing here knows how long a step takes or who waits.
 import { isMissing, type Missing } from "../mvcc/index.ts";
 
 /**
- * Yields where it may be interrupted. `Missing`: these pages must be loaded before the next step, and stay in memory until a step yields
- * nothing or is the last.
+ * Yields where it may be interrupted. `Missing`: these pages must be loaded before the next step, and stay in memory
+ * until a step yields nothing or is the last.
  */
 export type Steps<Result> = Generator<Missing | undefined, Result, undefined>;
 

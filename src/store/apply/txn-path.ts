@@ -53,11 +53,7 @@ export function* choosePath(txn: KeyTxn, request: etcdserverpb.TxnRequest): Step
 }
 
 /** Errors of puts come first. @throws {EtcdError} why the transaction fails as a whole */
-export function checkOperations(
-  space: KeySpace,
-  txn: KeyTxn,
-  operations: readonly RequestOp[],
-): void {
+export function checkOperations(space: KeySpace, txn: KeyTxn, operations: readonly RequestOp[]): void {
   // The API rejects a put that follows a delete of its key, unless the range of the delete is open-ended.
   let deletedFrom: string | undefined;
   for (const { requestPut, requestDeleteRange } of operations) {
@@ -93,10 +89,7 @@ export function checkLease({ lessor }: KeySpace, { lease }: PutRequest): void {
 }
 
 /** @throws {EtcdError} Compacted, FutureRev */
-export function checkRevisions(
-  store: Revisions,
-  ranges: readonly etcdserverpb.RangeRequest[],
-): void {
+export function checkRevisions(store: Revisions, ranges: readonly etcdserverpb.RangeRequest[]): void {
   for (const { revision } of ranges) checkRevision(store, revision);
 }
 

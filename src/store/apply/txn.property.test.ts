@@ -50,8 +50,7 @@ class Model {
     const succeeded = request.compare.every((compare) => holds(compare, before));
     const operations = (succeeded ? request.success : request.failure).map((operation) => ({
       operation,
-      nested:
-        operation.requestTxn === undefined ? undefined : this.#choose(operation.requestTxn, before),
+      nested: operation.requestTxn === undefined ? undefined : this.#choose(operation.requestTxn, before),
     }));
     return { succeeded, operations };
   }
@@ -130,9 +129,7 @@ function inRange(pairs: ReadonlyMap<string, Pair>, key: string, end: string): Pa
     if (end === "") return at === key;
     return at >= key && (end === "\0" || at < end);
   };
-  return [...pairs.values()]
-    .filter((pair) => isIn(pair.key))
-    .sort((a, b) => (a.key < b.key ? -1 : 1));
+  return [...pairs.values()].filter((pair) => isIn(pair.key)).sort((a, b) => (a.key < b.key ? -1 : 1));
 }
 
 function holds(compare: etcdserverpb.Compare, pairs: ReadonlyMap<string, Pair>): boolean {
@@ -216,14 +213,15 @@ const range = fc
 const put = fc
   .record({ key, value, prevKv: fc.boolean() })
   .map((fields) => RequestOp.create({ requestPut: PutRequest.create(fields) }));
-const keepingPut = key.map((at) =>
-  RequestOp.create({ requestPut: PutRequest.create({ key: at, ignoreValue: true }) }),
-);
+const keepingPut = key.map((at) => RequestOp.create({ requestPut: PutRequest.create({ key: at, ignoreValue: true }) }));
 const deletion = fc
   .record({ key, rangeEnd: end, prevKv: fc.boolean() })
   .map((fields) => RequestOp.create({ requestDeleteRange: DeleteRangeRequest.create(fields) }));
 
-/** Puts that keep the value and deletions are not combined in one transaction: the API refuses most such pairs as duplicates. */
+/**
+ * Puts that keep the value and deletions are not combined in one transaction: the API refuses most such pairs as
+ * duplicates.
+ */
 function txnOf(write: fc.Arbitrary<RequestOp>): fc.Arbitrary<TxnRequest> {
   return fc.letrec<{ txn: TxnRequest }>((tie) => {
     const nested = tie("txn").map((requestTxn) => RequestOp.create({ requestTxn }));
@@ -231,21 +229,14 @@ function txnOf(write: fc.Arbitrary<RequestOp>): fc.Arbitrary<TxnRequest> {
     const operations = fc.array(operation, { maxLength: 4 });
     return {
       txn: fc
-        .record({
-          compare: fc.array(compare, { maxLength: 2 }),
-          success: operations,
-          failure: operations,
-        })
+        .record({ compare: fc.array(compare, { maxLength: 2 }), success: operations, failure: operations })
         .map((fields) => TxnRequest.create(fields)),
     };
   }).txn;
 }
 /** As read from the wire, where such a transaction is decoded differently. */
 const plainPuts = fc
-  .uniqueArray(fc.record({ key, value }), {
-    minLength: 1,
-    selector: (pair) => text(pair.key),
-  })
+  .uniqueArray(fc.record({ key, value }), { minLength: 1, selector: (pair) => text(pair.key) })
   .map((pairs) => {
     const success = pairs.map((pair) => RequestOp.create({ requestPut: PutRequest.create(pair) }));
     const bytes = TxnRequest.encode(TxnRequest.create({ success }));

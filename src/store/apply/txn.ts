@@ -4,14 +4,7 @@ import { inKeyTxn, type KeyTxn, needsExisting, type Responding, writePut } from 
 import type { KeySpace } from "./replicated-state.ts";
 import type { DeleteRangeResult, OperationResult, PutResult, TxnResult } from "./results.ts";
 import { begin, type Steps, type Unfinished } from "./steps.ts";
-import {
-  checkKey,
-  checkLease,
-  checkOperations,
-  choosePath,
-  type Path,
-  rangeCostKeys,
-} from "./txn-path.ts";
+import { checkKey, checkLease, checkOperations, choosePath, type Path, rangeCostKeys } from "./txn-path.ts";
 
 type TxnRequest = etcdserverpb.TxnRequest;
 
@@ -61,11 +54,7 @@ export function deleteRange(
 }
 
 /** What can fail on the chosen path is checked before anything is written, so that the transaction fails as a whole. */
-export function txn(
-  space: KeySpace,
-  request: TxnRequest,
-  responding: Responding,
-): TxnResult | Unfinished<TxnResult> {
+export function txn(space: KeySpace, request: TxnRequest, responding: Responding): TxnResult | Unfinished<TxnResult> {
   // Not an inline generator function: V8 would build a prototype and a hidden class for each request.
   return begin(inKeyTxn(space, responding, (keyTxn) => runTxn(space, keyTxn, request)));
 }

@@ -1,4 +1,7 @@
-/** The log has a request that this program cannot apply: if it went on, its data would differ from that of other members. */
+/**
+ * The log has a request that this program cannot apply: if it went on, its data would differ from that of other
+ * members.
+ */
 export class UnsupportedEntryError extends Error {
   override readonly name = "UnsupportedEntryError";
   readonly code = "unsupported-entry";

@@ -39,14 +39,10 @@ async function start() {
   const applyFor = (who: Identity, fields: Fields): unknown => {
     const header = RequestHeader.create({ username: who.user, authRevision: who.revision });
     return finish(
-      applyRequest(state, InternalRaftRequest.create({ ...fields, header }), {
-        index: 17,
-        hasClient: true,
-      }),
+      applyRequest(state, InternalRaftRequest.create({ ...fields, header }), { index: 17, hasClient: true }),
     );
   };
-  const apply = (user: string, fields: Fields): unknown =>
-    applyFor({ user, revision: state.auth.revision }, fields);
+  const apply = (user: string, fields: Fields): unknown => applyFor({ user, revision: state.auth.revision }, fields);
   const addUser = (name: string, role: string): void => {
     apply("", { authUserAdd: AuthUserAddRequest.create({ name, hashedPassword }) });
     apply("", { authUserGrantRole: AuthUserGrantRoleRequest.create({ user: name, role }) });
@@ -68,8 +64,7 @@ async function start() {
 }
 
 const denied = { name: "EtcdError", kind: "PermissionDenied" };
-const put = (fields: Partial<etcdserverpb.PutRequest> = {}) =>
-  PutRequest.create({ key: b, value: b, ...fields });
+const put = (fields: Partial<etcdserverpb.PutRequest> = {}) => PutRequest.create({ key: b, value: b, ...fields });
 const inTxn = (operation: Partial<etcdserverpb.RequestOp>) =>
   TxnRequest.create({ success: [RequestOp.create(operation)] });
 

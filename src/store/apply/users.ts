@@ -20,10 +20,7 @@ interface Named extends AnyMessage {
 const administer = (): readonly Need[] => [{ to: "administer" }];
 
 /** @param done - upstream etcd's words for the log */
-function change<Request extends Named>(
-  done: string,
-  make: (state: ReplicatedState, request: Request) => void,
-) {
+function change<Request extends Named>(done: string, make: (state: ReplicatedState, request: Request) => void) {
   return {
     touchesData: false,
     needs: administer,
@@ -46,8 +43,7 @@ function changeInSteps<Request extends Named>(
   return {
     touchesData: false,
     needs: administer,
-    apply: (state: ReplicatedState, request: Request): Unfinished<void> | void =>
-      begin(steps(state, request)),
+    apply: (state: ReplicatedState, request: Request): Unfinished<void> | void => begin(steps(state, request)),
   };
 }
 
@@ -64,8 +60,8 @@ export const userRows = {
     tokens.clear();
   }),
   /**
-   * The member that proposed it has checked the password, at an auth revision that it compares afterwards. Results in the index that is
-   * part of a simple token.
+   * The member that proposed it has checked the password, at an auth revision that it compares afterwards. Results in
+   * the index that is part of a simple token.
    */
   authenticate: {
     touchesData: false,
@@ -80,16 +76,11 @@ export const userRows = {
       return index;
     },
   },
-  authUserAdd: change("added a user", ({ auth }, request: etcdserverpb.AuthUserAddRequest) =>
-    auth.addUser(request),
-  ),
-  authUserDelete: change(
-    "deleted a user",
-    ({ auth, tokens }, request: etcdserverpb.AuthUserDeleteRequest) => {
-      auth.deleteUser(request);
-      tokens.forget(request.name);
-    },
-  ),
+  authUserAdd: change("added a user", ({ auth }, request: etcdserverpb.AuthUserAddRequest) => auth.addUser(request)),
+  authUserDelete: change("deleted a user", ({ auth, tokens }, request: etcdserverpb.AuthUserDeleteRequest) => {
+    auth.deleteUser(request);
+    tokens.forget(request.name);
+  }),
   authUserChangePassword: change(
     "changed a password of a user",
     ({ auth, tokens }, request: etcdserverpb.AuthUserChangePasswordRequest) => {
@@ -97,20 +88,16 @@ export const userRows = {
       tokens.forget(request.name);
     },
   ),
-  authUserGrantRole: change(
-    "granted a role to a user",
-    ({ auth }, request: etcdserverpb.AuthUserGrantRoleRequest) => auth.grantRole(request),
+  authUserGrantRole: change("granted a role to a user", ({ auth }, request: etcdserverpb.AuthUserGrantRoleRequest) =>
+    auth.grantRole(request),
   ),
   authUserRevokeRole: change(
     "revoked a role from a user",
     ({ auth }, request: etcdserverpb.AuthUserRevokeRoleRequest) => auth.revokeRole(request),
   ),
-  authRoleAdd: change("created a role", ({ auth }, request: etcdserverpb.AuthRoleAddRequest) =>
-    auth.addRole(request),
-  ),
-  authRoleDelete: changeInSteps(
-    "deleted a role",
-    ({ auth }, request: etcdserverpb.AuthRoleDeleteRequest) => auth.deleteRole(request),
+  authRoleAdd: change("created a role", ({ auth }, request: etcdserverpb.AuthRoleAddRequest) => auth.addRole(request)),
+  authRoleDelete: changeInSteps("deleted a role", ({ auth }, request: etcdserverpb.AuthRoleDeleteRequest) =>
+    auth.deleteRole(request),
   ),
   authRoleGrantPermission: change(
     "granted a permission to a role",
@@ -120,12 +107,14 @@ export const userRows = {
   ),
   authRoleRevokePermission: change(
     "revoked a permission from a role",
-    ({ auth }, request: etcdserverpb.AuthRoleRevokePermissionRequest) =>
-      auth.revokePermission(request),
+    ({ auth }, request: etcdserverpb.AuthRoleRevokePermissionRequest) => auth.revokePermission(request),
   ),
 };
 
-/** The password in a request of a 3.4 member, which sends it unhashed: each member hashes it before it applies the request. */
+/**
+ * The password in a request of a 3.4 member, which sends it unhashed: each member hashes it before it applies the
+ * request.
+ */
 export function clearPasswordOf(request: InternalRaftRequest): string | undefined {
   const { authUserAdd, authUserChangePassword } = request;
   const { password = "", hashedPassword = "" } = authUserAdd ?? authUserChangePassword ?? {};
@@ -134,20 +123,14 @@ export function clearPasswordOf(request: InternalRaftRequest): string | undefine
 }
 
 /** The request with a hash instead of its password. */
-export function withPasswordHash(
-  request: InternalRaftRequest,
-  hashedPassword: string,
-): InternalRaftRequest {
+export function withPasswordHash(request: InternalRaftRequest, hashedPassword: string): InternalRaftRequest {
   const hashed = { password: "", hashedPassword };
   const { authUserAdd, authUserChangePassword } = request;
   return {
     ...request,
     ...(authUserAdd && { authUserAdd: AuthUserAddRequest.create({ ...authUserAdd, ...hashed }) }),
     ...(authUserChangePassword && {
-      authUserChangePassword: AuthUserChangePasswordRequest.create({
-        ...authUserChangePassword,
-        ...hashed,
-      }),
+      authUserChangePassword: AuthUserChangePasswordRequest.create({ ...authUserChangePassword, ...hashed }),
     }),
   };
 }

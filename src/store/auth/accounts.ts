@@ -103,7 +103,9 @@ export class Accounts {
     this.#backend.put("authRoles", Buffer.from(name), encoded);
   }
 
-  /** Takes the role from all users. Nobody sees it from the first step on; until the last one, nothing else may change. */
+  /**
+   * Takes the role from all users. Nobody sees it from the first step on; until the last one, nothing else may change.
+   */
   *deleteRole(name: string): Generator<undefined, void> {
     this.#roles.delete(name);
     this.#roleNames.delete(name);
@@ -158,7 +160,8 @@ class SortedNames {
 }
 
 /**
- * Where it is among names in Go's order, or belongs. Go compares their bytes, which differs from JavaScript's order beyond U+FFFF.
+ * Where it is among names in Go's order, or belongs. Go compares their bytes, which differs from JavaScript's order
+ * beyond U+FFFF.
  */
 export function placeOf(name: string, names: readonly string[]): number {
   const bytes = Buffer.from(name);

@@ -29,11 +29,7 @@ function grant(
   name: string,
   [permType, key, rangeEnd = ""]: readonly [authpb.PermissionType, string, string?],
 ): void {
-  const perm = Permission.create({
-    permType,
-    key: Buffer.from(key),
-    rangeEnd: Buffer.from(rangeEnd),
-  });
+  const perm = Permission.create({ permType, key: Buffer.from(key), rangeEnd: Buffer.from(rangeEnd) });
   auth.grantPermission(AuthRoleGrantPermissionRequest.create({ name, perm }));
 }
 
@@ -48,8 +44,7 @@ async function startEnabled() {
   addUser(auth, "ann", "reader");
   addUser(auth, "root", "root");
   auth.enable();
-  const refusal = (user: string, need: Need) =>
-    auth.refusal({ user, revision: auth.revision }, need);
+  const refusal = (user: string, need: Need) => auth.refusal({ user, revision: auth.revision }, need);
   return { ...world, refusal };
 }
 
@@ -179,9 +174,7 @@ test("permissions are sorted by key, one for each range", async () => {
   grant(auth, "r", [READ, "b"]);
   grant(auth, "r", [WRITE, "a", "c"]);
   grant(auth, "r", [READWRITE, "b"]);
-  const shown = auth
-    .permissionsOf("r")
-    .map(({ permType, key, rangeEnd }) => [permType, `${key}`, `${rangeEnd}`]);
+  const shown = auth.permissionsOf("r").map(({ permType, key, rangeEnd }) => [permType, `${key}`, `${rangeEnd}`]);
   assert.deepEqual(shown, [
     [WRITE, "a", "c"],
     [READWRITE, "b", ""],
@@ -252,10 +245,7 @@ test("a role with very many permissions is changed, checked and stored like othe
   for (let n = 0; n < 2_000; n += 2) {
     const range = { key: Buffer.from(keyOf(n)), rangeEnd: Buffer.from(keyOf(n + 1)) };
     after.revokePermission({ role: "large", ...range });
-    assert.throws(
-      () => after.revokePermission({ role: "large", ...range }),
-      refused("PermissionNotGranted"),
-    );
+    assert.throws(() => after.revokePermission({ role: "large", ...range }), refused("PermissionNotGranted"));
   }
   assert.equal(after.permissionsOf("large").length, 2_000);
   const who = { user: "ann", revision: after.revision };

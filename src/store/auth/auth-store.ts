@@ -7,13 +7,7 @@ import { type Clock, type EtcdErrorKind, etcdError } from "../../platform/base/i
 import { authpb, emptyBytes, type etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { Backend } from "../backend/index.ts";
 import { Accounts, placeOf, withoutRole } from "./accounts.ts";
-import {
-  isGrantable,
-  type JoinedRanges,
-  type KeyRange,
-  keyRangeOf,
-  type OrderedKeys,
-} from "./key-ranges.ts";
+import { isGrantable, type JoinedRanges, type KeyRange, keyRangeOf, type OrderedKeys } from "./key-ranges.ts";
 import { type Access, joinedRanges, type Permissions } from "./permissions.ts";
 
 const { Permission, PermissionType, User, UserAddOptions } = authpb;
@@ -30,8 +24,9 @@ export interface Identity {
   /** The auth revision at login; 0 for an unauthenticated client. */
   readonly revision: number;
   /**
-   * Set for the holder of a JWT, which expires with the next change of users or roles. The identity in a log entry never has it: upstream
-   * members check the revision of an entry only for access to keys, and every member must apply it alike.
+   * Set for the holder of a JWT, which expires with the next change of users or roles. The identity in a log entry
+   * never has it: upstream members check the revision of an entry only for access to keys, and every member must apply
+   * it alike.
    */
   readonly expiresWithRevision?: true;
 }
@@ -54,7 +49,10 @@ type Asked<Request> = Omit<Request, "unknown">;
 
 type Ranges = { readonly [To in Access]: JoinedRanges };
 
-/** Users, roles, and whether authentication is enabled: replicated, so every member decides alike. All errors are `EtcdError`s. */
+/**
+ * Users, roles, and whether authentication is enabled: replicated, so every member decides alike. All errors are
+ * `EtcdError`s.
+ */
 export class AuthStore {
   readonly #backend: Backend;
   readonly #accounts: Accounts;
@@ -214,10 +212,7 @@ export class AuthStore {
     this.#changed();
   }
 
-  changePassword({
-    name,
-    hashedPassword,
-  }: Asked<etcdserverpb.AuthUserChangePasswordRequest>): void {
+  changePassword({ name, hashedPassword }: Asked<etcdserverpb.AuthUserChangePasswordRequest>): void {
     const user = this.#user(name);
     const password = user.options?.noPassword ? emptyBytes : decodeHash(hashedPassword);
     this.#accounts.putUser({ ...user, password });
@@ -257,9 +252,7 @@ export class AuthStore {
   }
 
   /** In steps, since very many users may have it: see `Accounts.deleteRole`. */
-  *deleteRole({
-    role: name,
-  }: Asked<etcdserverpb.AuthRoleDeleteRequest>): Generator<undefined, void> {
+  *deleteRole({ role: name }: Asked<etcdserverpb.AuthRoleDeleteRequest>): Generator<undefined, void> {
     if (this.#isEnabled && name === root) throw etcdError("InvalidAuthMgmt");
     this.#permissions(name);
     this.#changed();
@@ -308,19 +301,13 @@ export class AuthStore {
 }
 
 /** Loads the store from the backend. @throws {BackendError | ProtobufError} */
-export async function loadAuthStore(
-  backend: Backend,
-  clock: Pick<Clock, "yield">,
-): Promise<AuthStore> {
+export async function loadAuthStore(backend: Backend, clock: Pick<Clock, "yield">): Promise<AuthStore> {
   const store = new AuthStore(backend);
   await store.load(clock);
   return store;
 }
 
-const everything = Permission.create({
-  permType: PermissionType.READWRITE,
-  rangeEnd: Buffer.from([0]),
-});
+const everything = Permission.create({ permType: PermissionType.READWRITE, rangeEnd: Buffer.from([0]) });
 
 function isRoot(user: authpb.User): boolean {
   return user.roles.includes(root);

@@ -3,11 +3,7 @@ import { test } from "node:test";
 import { fc } from "../../platform/base/testing/fast-check.ts";
 import { isGrantable, JoinedRanges, type KeyRange, KeyRanges } from "./key-ranges.ts";
 
-const text = fc.string({
-  unit: fc.constantFrom("\0", "a", "b", "\xff"),
-  minLength: 1,
-  maxLength: 2,
-});
+const text = fc.string({ unit: fc.constantFrom("\0", "a", "b", "\xff"), minLength: 1, maxLength: 2 });
 const range = fc.record({ key: text, end: fc.oneof(text, fc.constantFrom("", "\0")) });
 const granted = fc.array(range.filter(isGrantable), { maxLength: 6 });
 
@@ -24,18 +20,13 @@ function contains({ key, end }: KeyRange, one: string): boolean {
 
 test("a range is covered if each of its keys is in a granted range", () => {
   fc.assert(
-    fc.property(
-      granted,
-      range.filter(isGrantable),
-      fc.integer({ min: 1, max: 3 }),
-      (ranges, asked, parts) => {
-        // If any key is missing, so is the first one or one right after a granted range.
-        const behind = ranges.flatMap(({ key, end }) => (end === "" ? `${key}\0` : end));
-        const candidates = [asked.key, ...behind].filter((key) => contains(asked, key));
-        const isCovered = candidates.every((key) => ranges.some((one) => contains(one, key)));
-        assert.equal(joined(ranges, parts).covers(asked), isCovered);
-      },
-    ),
+    fc.property(granted, range.filter(isGrantable), fc.integer({ min: 1, max: 3 }), (ranges, asked, parts) => {
+      // If any key is missing, so is the first one or one right after a granted range.
+      const behind = ranges.flatMap(({ key, end }) => (end === "" ? `${key}\0` : end));
+      const candidates = [asked.key, ...behind].filter((key) => contains(asked, key));
+      const isCovered = candidates.every((key) => ranges.some((one) => contains(one, key)));
+      assert.equal(joined(ranges, parts).covers(asked), isCovered);
+    }),
     { numRuns: 5_000 },
   );
 });

@@ -10,7 +10,10 @@ interface Span {
   readonly end: string;
 }
 
-/** A range of keys as in requests and permissions: without an end, it is the key alone; `\0` means everything from the key on. */
+/**
+ * A range of keys as in requests and permissions: without an end, it is the key alone; `\0` means everything from the
+ * key on.
+ */
 export interface KeyRange {
   readonly key: string;
   readonly end: string;
@@ -99,10 +102,7 @@ export class JoinedRanges {
   }
 }
 
-export function keyRangeOf({
-  key,
-  rangeEnd,
-}: Pick<authpb.Permission, "key" | "rangeEnd">): KeyRange {
+export function keyRangeOf({ key, rangeEnd }: Pick<authpb.Permission, "key" | "rangeEnd">): KeyRange {
   return { key: key.toString("latin1"), end: rangeEnd.toString("latin1") };
 }
 

@@ -1,5 +1,6 @@
-// The permissions of a role, which may have a hundred thousand. They are kept in chunks, so that a change sorts, encodes and merges only a
-// few of them. A list never changes: a change makes another one, which shares the other chunks.
+// The permissions of a role, which may have a hundred thousand. They are kept in chunks, so that a change sorts,
+// encodes and merges only a few of them. A list never changes: a change makes another one, which shares the other
+// chunks.
 import { authpb } from "../../wire/protobuf/index.ts";
 import { type Coverage, JoinedRanges, KeyRanges, keyRangeOf } from "./key-ranges.ts";
 import { countBefore } from "./sorted.ts";
@@ -119,7 +120,10 @@ export class Permissions {
     return ranges;
   }
 
-  /** Adds a permission. It replaces one for the same range: as in upstream etcd, only the first permission with the same key is checked. */
+  /**
+   * Adds a permission. It replaces one for the same range: as in upstream etcd, only the first permission with the same
+   * key is checked.
+   */
   withOne(permission: Permission): Permissions {
     const { key, rangeEnd } = permission;
     const inFirst = this.#chunkWith((chunk) => Buffer.compare(chunk.last, key) < 0);
@@ -142,8 +146,7 @@ export class Permissions {
   without({ key, rangeEnd }: Pick<Permission, "key" | "rangeEnd">): Permissions | undefined {
     const begin = this.#chunkWith((chunk) => Buffer.compare(chunk.last, key) < 0);
     const end = this.#chunkWith((chunk) => Buffer.compare(chunk.first, key) <= 0);
-    const isOther = (one: Permission): boolean =>
-      !one.key.equals(key) || !one.rangeEnd.equals(rangeEnd);
+    const isOther = (one: Permission): boolean => !one.key.equals(key) || !one.rangeEnd.equals(rangeEnd);
     let isAny = false;
     const left = this.#chunks.slice(begin, end).flatMap((chunk) => {
       const others = chunk.permissions.filter(isOther);
@@ -159,14 +162,15 @@ export class Permissions {
     return countBefore(this.#chunks.length, (at) => isBefore(this.#chunks[at]!));
   }
 
-  /** With other permissions in a chunk. If they are too many, it is cut; at the end of all, those added in order fill their chunks. */
+  /**
+   * With other permissions in a chunk. If they are too many, it is cut; at the end of all, those added in order fill
+   * their chunks.
+   */
   #with(at: number, permissions: readonly Permission[]): Permissions {
     const isLast = at >= this.#chunks.length - 1;
     const half = isLast ? chunkPermissionsMax : chunkPermissionsMax / 2;
     const parts =
-      permissions.length <= chunkPermissionsMax
-        ? [permissions]
-        : [permissions.slice(0, half), permissions.slice(half)];
+      permissions.length <= chunkPermissionsMax ? [permissions] : [permissions.slice(0, half), permissions.slice(half)];
     return this.#replace(
       at,
       1,
@@ -185,7 +189,10 @@ function isBelow(permission: Permission, key: Buffer): boolean {
   return Buffer.compare(permission.key, key) < 0;
 }
 
-/** What the roles of a user allow together. Small ones are merged, so that a check takes the same time however many there are. */
+/**
+ * What the roles of a user allow together. Small ones are merged, so that a check takes the same time however many
+ * there are.
+ */
 export function joinedRanges(roles: readonly Permissions[], to: Access): JoinedRanges {
   const small = roles.filter(({ areFew }) => areFew).flatMap((role) => role.toArray());
   const merged = new KeyRanges(small.filter((one) => allows(one, to)).map(keyRangeOf));

@@ -47,16 +47,7 @@ test("a user's tokens end together, and none is kept for users with another kind
 
 test("a token consists of letters and an index", () => {
   assert.deepEqual(parseSimpleToken("abc.17"), { letters: "abc", index: 17 });
-  for (const text of [
-    "",
-    "abc",
-    "abc.",
-    ".17",
-    "abc.x",
-    "abc.1.2",
-    "abc.-1",
-    `abc.${"9".repeat(17)}`,
-  ]) {
+  for (const text of ["", "abc", "abc.", ".17", "abc.x", "abc.1.2", "abc.-1", `abc.${"9".repeat(17)}`]) {
     assert.equal(parseSimpleToken(text), undefined);
   }
 });

@@ -1,5 +1,5 @@
-// Tokens of `--auth-token simple`: 16 random letters, a dot, and the index of the log entry that created them. Every member learns them
-// from the log and keeps them in memory.
+// Tokens of `--auth-token simple`: 16 random letters, a dot, and the index of the log entry that created them. Every
+// member learns them from the log and keeps them in memory.
 import type { Clock, MonotonicMs } from "../../platform/base/index.ts";
 
 /** Maximum number of valid tokens; the least recently used make room. Clients have one for each connection. */
@@ -77,9 +77,7 @@ export class SimpleTokens {
 }
 
 /** @returns undefined if the text is not such a token */
-export function parseSimpleToken(
-  token: string,
-): { readonly letters: string; readonly index: number } | undefined {
+export function parseSimpleToken(token: string): { readonly letters: string; readonly index: number } | undefined {
   const dot = token.indexOf(".");
   const digits = token.slice(dot + 1);
   if (dot < 1 || !/^\d{1,16}$/.test(digits)) return undefined;

@@ -1,16 +1,16 @@
 import type { DiskFile } from "../../platform/base/index.ts";
 
 /**
- * Ordered, persistent buckets with delayed writes: changes join an open batch in memory and reach the disk together, with the
- * consistent index of the last log entry they contain, so that a crash loses only a suffix, which the log replays.
- * The backend owns keys and values from the moment they are passed in: the caller must not change them.
+ * Ordered, persistent buckets with delayed writes: changes join an open batch in memory and reach the disk together,
+ * with the consistent index of the last log entry they contain, so that a crash loses only a suffix, which the log
+ * replays. The backend owns keys and values from the moment they are passed in: the caller must not change them.
  */
 export interface Backend {
   put(bucket: Bucket, key: Buffer, value: Buffer | LateValue): void;
   delete(bucket: Bucket, key: Buffer): void;
   /**
-   * Recorded with the next batch (in `meta` if that is synced or a snapshot's). Everything put before belongs to entries
-   * <= index, and the index must not decrease.
+   * Recorded with the next batch (in `meta` if that is synced or a snapshot's). Everything put before belongs to
+   * entries <= index, and the index must not decrease.
    */
   setConsistentIndex(position: ConsistentIndex): void;
   /** The log position of the store on disk, or after the open batch: 0/0 for a new store. */
@@ -19,48 +19,56 @@ export interface Backend {
   /** Reads include the open batch. The synchronous form is for start-up and for single small values. */
   get(bucket: Bucket, key: Buffer): Promise<Buffer | undefined>;
   /**
-   * All pairs of `from <= key < to` in key order, in chunks, as they were at the time of the call (open batch included). Those
-   * with their own memory belong to the caller, who may free it.
+   * All pairs of `from <= key < to` in key order, in chunks, as they were at the time of the call (open batch
+   * included). Those with their own memory belong to the caller, who may free it.
    */
   entries(bucket: Bucket, range?: BucketRange): AsyncIterable<readonly BucketEntry[]>;
 
-  /** Bytes waiting in the open batch and in batches being written; past `pendingBytesMax` the apply loop waits in `commit`. */
+  /**
+   * Bytes waiting in the open batch and in batches being written; past `pendingBytesMax` the apply loop waits in
+   * `commit`.
+   */
   readonly pendingBytes: number;
   /**
-   * `hook` runs synchronously at the start of every commit, whoever requests it: a writer that collects small changes flushes them there,
-   * so that a batch always contains everything up to its consistent index. Returns an unsubscribe function.
+   * `hook` runs synchronously at the start of every commit, whoever requests it: a writer that collects small changes
+   * flushes them there, so that a batch always contains everything up to its consistent index. Returns an unsubscribe
+   * function.
    */
   onBeforeCommit(hook: () => void): () => void;
   /**
-   * Writes everything passed in so far. With `sync` it resolves only once that is durable. On a full disk it waits until there
-   * is room; further changes stay in memory meanwhile.
+   * Writes everything passed in so far. With `sync` it resolves only once that is durable. On a full disk it waits
+   * until there is room; further changes stay in memory meanwhile.
    */
   commit(options?: { readonly sync: boolean }): Promise<void>;
   /**
-   * Stops all writes to the disk until the returned function is called: commits, snapshots and checkpoints wait. For callers that
-   * need more than one turn to pass in changes that belong together; they must always release the hold. Only one hold can be active.
+   * Stops all writes to the disk until the returned function is called: commits, snapshots and checkpoints wait. For
+   * callers that need more than one turn to pass in changes that belong together; they must always release the hold.
+   * Only one hold can be active.
    */
   hold(): () => void;
-  /** Called when a commit hits a full disk, and with undefined when it has succeeded. Returns an unsubscribe function. */
+  /**
+   * Called when a commit hits a full disk, and with undefined when it has succeeded. Returns an unsubscribe function.
+   */
   onDiskFull(listener: (error: Error | undefined) => void): () => void;
   /**
-   * All pairs at one moment, including everything passed in before the call. `atMoment` runs synchronously at that moment, so
-   * that state kept only in memory can be recorded consistently with `consistentIndex`.
+   * All pairs at one moment, including everything passed in before the call. `atMoment` runs synchronously at that
+   * moment, so that state kept only in memory can be recorded consistently with `consistentIndex`.
    */
   snapshot(atMoment?: () => void): Promise<BackendSnapshot>;
   /**
-   * The database's own files, including everything passed in before the call; `atMoment` as for `snapshot`. Very rarely a file
-   * is removed meanwhile, and the files cannot be used for a successor. Rejects if directories cannot share files.
+   * The database's own files, including everything passed in before the call; `atMoment` as for `snapshot`. Very rarely
+   * a file is removed meanwhile, and the files cannot be used for a successor. Rejects if directories cannot share
+   * files.
    */
   checkpoint(atMoment?: () => void): Promise<BackendCheckpoint>;
   /**
-   * The current table files, which are immutable and make up most of the database. A later checkpoint shares most of them. Rejects as
-   * `checkpoint` does.
+   * The current table files, which are immutable and make up most of the database. A later checkpoint shares most of
+   * them. Rejects as `checkpoint` does.
    */
   tables(): Promise<SharedFiles>;
   /**
-   * Creates a backend that is to replace this one, beside it: empty, or with the files of a checkpoint, which `fill` writes.
-   * There is only one at a time: an earlier one is removed.
+   * Creates a backend that is to replace this one, beside it: empty, or with the files of a checkpoint, which `fill`
+   * writes. There is only one at a time: an earlier one is removed.
    * @throws {BackendError} "corrupt" if the files are not a database
    */
   successor(fill?: (files: FilesSink) => Promise<void>): Promise<BackendSuccessor>;
@@ -69,8 +77,8 @@ export interface Backend {
   /** Bytes of the files on disk. */
   diskBytes(): Promise<number>;
   /**
-   * Returns the space of deleted and committed pairs to the file system, by rewriting the remaining pairs in the range. Does not
-   * report failure; does nothing if the backend is no longer open.
+   * Returns the space of deleted and committed pairs to the file system, by rewriting the remaining pairs in the range.
+   * Does not report failure; does nothing if the backend is no longer open.
    */
   reclaim(bucket: Bucket, range: BucketRange): Promise<void>;
   /** Like `reclaim`, for the whole database. */
@@ -79,13 +87,18 @@ export interface Backend {
   close(): Promise<void>;
 }
 
-/** Builds a large value lazily when it is read or written, once for all changes so far. Must return the value as of the call. */
+/**
+ * Builds a large value lazily when it is read or written, once for all changes so far. Must return the value as of the
+ * call.
+ */
 export type LateValue = () => Buffer;
 
 /** The content of a backend at one moment. Close it soon: until then the disk keeps data overwritten since. */
 export interface BackendSnapshot {
   readonly consistentIndex: ConsistentIndex;
-  /** All pairs of the bucket in key order, the same at every call. Owned by the caller like those of `Backend.entries`. */
+  /**
+   * All pairs of the bucket in key order, the same at every call. Owned by the caller like those of `Backend.entries`.
+   */
   entries(bucket: Bucket): AsyncIterable<readonly BucketEntry[]>;
   close(): Promise<void>;
 }
@@ -117,7 +130,10 @@ export interface FilesSink {
   write(bytes: Buffer): Promise<void>;
   /** Ends the current file. */
   end(): Promise<void>;
-  /** Removes all other received files, which may be sent again. @throws {BackendError} "corrupt" if one was not received */
+  /**
+   * Removes all other received files, which may be sent again.
+   * @throws {BackendError} "corrupt" if one was not received
+   */
   keepOnly(names: readonly string[]): Promise<void>;
 }
 
@@ -128,8 +144,9 @@ export interface BackendSuccessor {
   /** When it resolves, everything passed in so far is durable, and `completeSuccessor` finds it after a crash. */
   complete(): Promise<void>;
   /**
-   * Replaces the predecessor, durably and atomically. From then on the predecessor refuses everything with a BackendError
-   * "superseded", except commits, which do nothing; it is removed in the background. Only the successor must be closed.
+   * Replaces the predecessor, durably and atomically. From then on the predecessor refuses everything with a
+   * BackendError "superseded", except commits, which do nothing; it is removed in the background. Only the successor
+   * must be closed.
    */
   takeOver(): Promise<void>;
   /** Closes it; if it is complete, the next start finds it. */
@@ -167,7 +184,10 @@ export const buckets = [
   "meta",
 ] as const;
 
-/** Upstream etcd's buckets plus one for the v2 store, which upstream keeps elsewhere. In name order, as their positions are persisted. */
+/**
+ * Upstream etcd's buckets plus one for the v2 store, which upstream keeps elsewhere. In name order, as their positions
+ * are persisted.
+ */
 export const storedBuckets = [...buckets, "v2store"] as const;
 
 export type Bucket = (typeof storedBuckets)[number];

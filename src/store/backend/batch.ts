@@ -2,9 +2,10 @@ import { assert, hashOfBytes, ShardedMap } from "../../platform/base/index.ts";
 import { type Bucket, type BucketRange, type LateValue, storedBuckets } from "./backend.ts";
 import type { StoredBounds } from "./level-port.ts";
 
-// The stored key of a pair is one byte and its key. The byte is the position of its bucket in name order, from 1, in generation
-// 0, and 16 more in generation 1. Earlier versions stored a successor's pairs beside those in use, and recorded the generation in
-// use under the single byte 0: absent or 0, or 1. Databases created since are of generation 0.
+// The stored key of a pair is one byte and its key. The byte is the position of its bucket in name order, from 1, in
+// generation 0, and 16 more in generation 1. Earlier versions stored a successor's pairs beside those in use, and
+// recorded the generation in use under the single byte 0: absent or 0, or 1. Databases created since are of generation
+// 0.
 
 export type Generation = 0 | 1;
 
@@ -120,8 +121,7 @@ export function overlay(batches: readonly Batch[], bounds: StoredBounds): Pendin
   for (const batch of batches) {
     for (const change of batch.changes()) {
       const inside =
-        Buffer.compare(change.storedKey, bounds.gte) >= 0 &&
-        Buffer.compare(change.storedKey, bounds.lt) < 0;
+        Buffer.compare(change.storedKey, bounds.gte) >= 0 && Buffer.compare(change.storedKey, bounds.lt) < 0;
       if (inside) newest.set(change);
     }
   }

@@ -4,15 +4,15 @@ import { isLog, isTable } from "./database-files.ts";
 import { filesAtOnceMax } from "./limits.ts";
 
 /**
- * Copies a database that nobody writes to, though it may merge tables. Tables never change and are linked; the other files are
- * small and are copied.
+ * Copies a database that nobody writes to, though it may merge tables. Tables never change and are linked; the other
+ * files are small and are copied.
  *
- * The log is copied before the manifest, since changes move from it into a table before the manifest says so. Tables are linked
- * first, so that merging cannot remove them, and again after the manifest, which may name new ones. One of those may already be
- * removed: then the copy lacks a table, and LevelDB refuses to open it.
+ * The log is copied before the manifest, since changes move from it into a table before the manifest says so. Tables
+ * are linked first, so that merging cannot remove them, and again after the manifest, which may name new ones. One of
+ * those may already be removed: then the copy lacks a table, and LevelDB refuses to open it.
  *
- * Do not open the copy in place: LevelDB would rewrite changes not yet in the manifest under the same file name, and so change a
- * file that the original shares. Read it, and open it elsewhere.
+ * Do not open the copy in place: LevelDB would rewrite changes not yet in the manifest under the same file name, and so
+ * change a file that the original shares. Read it, and open it elsewhere.
  */
 export async function copyDatabase(from: string, to: string): Promise<void> {
   const copy = (name: string) => copyFile(join(from, name), join(to, name)).catch(ignoreMissing);
@@ -40,9 +40,7 @@ async function linkSome(names: readonly string[], { from, to, linked }: Linking)
   const tables = names.filter((name) => isTable(name) && !linked.has(name));
   for (let at = 0; at < tables.length; at += filesAtOnceMax) {
     const some = tables.slice(at, at + filesAtOnceMax);
-    await Promise.all(
-      some.map((name) => link(join(from, name), join(to, name)).catch(ignoreMissing)),
-    );
+    await Promise.all(some.map((name) => link(join(from, name), join(to, name)).catch(ignoreMissing)));
     for (const name of some) linked.add(name);
   }
 }

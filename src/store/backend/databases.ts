@@ -6,8 +6,8 @@
 //   <number>/            databases: in use, complete, or being created; numbers increase
 //   sent-<number>/       files being sent to another member
 //
-// IN-USE and PREPARED contain a number and a line feed; they are written under another name, synced and renamed. Databases that
-// neither of them names were left by a crash.
+// IN-USE and PREPARED contain a number and a line feed; they are written under another name, synced and renamed.
+// Databases that neither of them names were left by a crash.
 import { dirname } from "node:path";
 import { type Disk, type DiskFile, type Logger, writeFile } from "../../platform/base/index.ts";
 import { BackendError, type FilesSink, type SharedFile } from "./backend.ts";
@@ -60,7 +60,8 @@ export class Databases {
       await disk.makeDirectory(this.#dir);
       await disk.syncDirectory(dirname(this.#dir));
     }
-    // A killed process may have renamed a pointer without a sync, and the database that the old one names is removed below.
+    // A killed process may have renamed a pointer without a sync, and the database that the old one names is removed
+    // below.
     await disk.syncDirectory(this.#dir);
     const path = (await this.#readPointer(inUseName)) ?? this.#dir;
     await this.#mend(path);
@@ -121,8 +122,8 @@ export class Databases {
   }
 
   /**
-   * Makes everything written to an open database durable. LevelDB syncs its current log, but not the earlier ones, which it turns
-   * into tables in the background; if one is gone meanwhile, it is in a table, which is durable.
+   * Makes everything written to an open database durable. LevelDB syncs its current log, but not the earlier ones,
+   * which it turns into tables in the background; if one is gone meanwhile, it is in a table, which is durable.
    */
   async makeDurable(path: string): Promise<void> {
     const disk = this.#disk;
@@ -193,13 +194,10 @@ export class Databases {
   async #mend(path: string): Promise<void> {
     const { droppedBytes } = await mendDatabase(this.#disk, path);
     if (droppedBytes === 0) return;
-    this.#logger?.warn(
-      "a power cut left gaps in the store; later changes are replayed from the log",
-      {
-        path,
-        "dropped-bytes": droppedBytes,
-      },
-    );
+    this.#logger?.warn("a power cut left gaps in the store; later changes are replayed from the log", {
+      path,
+      "dropped-bytes": droppedBytes,
+    });
   }
 
   async #readPointer(name: string): Promise<string | undefined> {

@@ -124,10 +124,7 @@ test("a full or failing disk while files are received leaves a backend unchanged
     disk.configure(
       fault === "ENOSPC"
         ? { capacityBytes: disk.usedBytes + 300_000 }
-        : {
-            onOperation: ({ kind, path }) =>
-              kind === "sync" && /ldb/.test(path) ? fault : undefined,
-          },
+        : { onOperation: ({ kind, path }) => (kind === "sync" && /ldb/.test(path) ? fault : undefined) },
     );
     const failed = backend.successor(async (files) => {
       for (const name of ["000001.ldb", "000002.ldb", "000003.ldb", "000004.ldb"]) {
@@ -154,9 +151,7 @@ test("if a pointer cannot be made durable the backend fails, and the next start 
   successor.backend.put("lease", bytes("b"), bytes("2"));
   await successor.complete();
   let renames = 0;
-  disk.configure({
-    onOperation: ({ kind }) => (kind === "rename" && ++renames === 2 ? "EIO" : undefined),
-  });
+  disk.configure({ onOperation: ({ kind }) => (kind === "rename" && ++renames === 2 ? "EIO" : undefined) });
   await assert.rejects(successor.takeOver(), { code: "write" });
   assert.throws(() => backend.put("lease", bytes("c"), bytes("3")), { code: "write" });
   disk.configure({});

@@ -13,15 +13,7 @@ import {
   type LateValue,
   type SharedFiles,
 } from "./backend.ts";
-import {
-  Batch,
-  type Generation,
-  LateChange,
-  overlay,
-  type PendingChange,
-  storedKey,
-  storedRange,
-} from "./batch.ts";
+import { Batch, type Generation, LateChange, overlay, type PendingChange, storedKey, storedRange } from "./batch.ts";
 import { BatchWriter, type FullListeners } from "./batch-writer.ts";
 import type { Databases, OpenDatabase } from "./databases.ts";
 import type { LevelIterator, LevelPort, StoredBounds } from "./level-port.ts";
@@ -55,8 +47,8 @@ interface WriteOptions {
 }
 
 /**
- * The pairs of a LevelDB. Two batches: the open one takes changes; a commit closes it and writes it while the next one fills.
- * Only one is written at a time, so a crash loses only the latest batches.
+ * The pairs of a LevelDB. Two batches: the open one takes changes; a commit closes it and writes it while the next one
+ * fills. Only one is written at a time, so a crash loses only the latest batches.
  */
 export class LevelBackend implements Backend {
   readonly #level: LevelPort;
@@ -95,11 +87,7 @@ export class LevelBackend implements Backend {
     this.#position = new PositionWriter(position);
     this.#consistentIndex = position.consistentIndex;
     this.#fullListeners = fullListeners;
-    this.#writer = new BatchWriter(level, {
-      clock,
-      fullListeners,
-      makeDurable: () => databases.makeDurable(path),
-    });
+    this.#writer = new BatchWriter(level, { clock, fullListeners, makeDurable: () => databases.makeDurable(path) });
   }
 
   get consistentIndex(): ConsistentIndex {
@@ -144,9 +132,7 @@ export class LevelBackend implements Backend {
 
   /** After a replacement the database is closed while readers may still use it. */
   #readError(message: string, cause: unknown): BackendError {
-    return this.#state.kind === "superseded"
-      ? supersededError()
-      : new BackendError("read", message, { cause });
+    return this.#state.kind === "superseded" ? supersededError() : new BackendError("read", message, { cause });
   }
 
   entries(bucket: Bucket, range: BucketRange = {}): AsyncIterable<readonly BucketEntry[]> {
@@ -213,8 +199,7 @@ export class LevelBackend implements Backend {
       const level = this.#level.snapshot();
       return {
         consistentIndex,
-        entries: (bucket) =>
-          this.#walk(bucket, level.iterate(storedRange({ generation, bucket }, {})), []),
+        entries: (bucket) => this.#walk(bucket, level.iterate(storedRange({ generation, bucket }, {})), []),
         close: () => level.close(),
       };
     });
@@ -265,9 +250,7 @@ export class LevelBackend implements Backend {
   async successor(fill?: (files: FilesSink) => Promise<void>): Promise<BackendSuccessor> {
     this.#assertUsable();
     const databases = this.#databases;
-    return this.#succeededBy(
-      await (fill === undefined ? databases.create() : databases.receive(fill)),
-    );
+    return this.#succeededBy(await (fill === undefined ? databases.create() : databases.receive(fill)));
   }
 
   async completeSuccessor(): Promise<BackendSuccessor | undefined> {
@@ -348,8 +331,9 @@ export class LevelBackend implements Backend {
   }
 
   /**
-   * LevelDB begins a new log for a compaction, even after an empty one. After a power cut an empty log cannot be told from one that
-   * has lost its content, so that later logs would be discarded: hence each log gets a batch before the next one begins.
+   * LevelDB begins a new log for a compaction, even after an empty one. After a power cut an empty log cannot be told
+   * from one that has lost its content, so that later logs would be discarded: hence each log gets a batch before the
+   * next one begins.
    */
   #compact(bounds: StoredBounds): Promise<void> {
     const compacted = this.#compacting.then(async () => {

@@ -14,10 +14,7 @@ const tuning = { writeBufferSize: 1 << 20 };
 async function openDatabase(t: TestContext): Promise<LevelDatabase> {
   const path = await mkdtemp(join(tmpdir(), "level-database-"));
   t.after(() => rm(path, { recursive: true, force: true }));
-  const level = new Level<Buffer, Buffer>(path, {
-    keyEncoding: "buffer",
-    valueEncoding: "buffer",
-  });
+  const level = new Level<Buffer, Buffer>(path, { keyEncoding: "buffer", valueEncoding: "buffer" });
   assert.ok(isDatabase(level));
   await level.open(tuning);
   const database = new LevelDatabase(level, { path, tuning, clock: new ManualClock() });
@@ -42,9 +39,7 @@ test("a reopened database is complete, and reads and iterations around that time
   const read = database.get(bytes("b"));
   assert.equal((await early.nextv(10)).length, 2, "a running iteration is waited for");
   const alsoRecovered = database.recover(1_000);
-  const written = database.batch([{ type: "put", key: bytes("z"), value: bytes("v") }], {
-    sync: true,
-  });
+  const written = database.batch([{ type: "put", key: bytes("z"), value: bytes("v") }], { sync: true });
   await early.close();
   assert.deepEqual(await Promise.all([recovered, alsoRecovered]), [true, true]);
   await written;

@@ -4,13 +4,7 @@ import type { Level } from "level";
 import type { Clock } from "../../platform/base/index.ts";
 import { copyDatabase, linkTables } from "./copy-database.ts";
 import { isDiskFull } from "./disk-full.ts";
-import type {
-  LevelIterator,
-  LevelOperation,
-  LevelPort,
-  LevelSnapshot,
-  StoredBounds,
-} from "./level-port.ts";
+import type { LevelIterator, LevelOperation, LevelPort, LevelSnapshot, StoredBounds } from "./level-port.ts";
 import { batchSliceBytesMax, operationCostBytes } from "./limits.ts";
 
 /** Maximum memory for the pairs that an iteration reads ahead. */
@@ -20,9 +14,7 @@ const walkOptions = { fillCache: false, highWaterMarkBytes: walkBytesMax };
 const openingBytes = 1 << 20;
 
 /** `level` on Node.js is `classic-level`, but it only declares what browsers support too. */
-type Database = Level<Buffer, Buffer> & {
-  compactRange(from: Buffer, to: Buffer): Promise<void>;
-};
+type Database = Level<Buffer, Buffer> & { compactRange(from: Buffer, to: Buffer): Promise<void> };
 
 export function isDatabase(level: Level<Buffer, Buffer>): level is Database {
   return "compactRange" in level;
@@ -62,10 +54,7 @@ export class LevelDatabase implements LevelPort {
     return this.#database.get(key, { fillCache: false });
   }
 
-  async batch(
-    operations: Iterable<LevelOperation>,
-    options: { readonly sync: boolean },
-  ): Promise<void> {
+  async batch(operations: Iterable<LevelOperation>, options: { readonly sync: boolean }): Promise<void> {
     // Another writer may be reopening the database.
     if (this.#reopening !== undefined) await this.#reopening.promise;
     const { clock } = this.#options;
@@ -109,22 +98,21 @@ export class LevelDatabase implements LevelPort {
     const waiting = this.#reopening?.promise;
     if (waiting === undefined) return this.#walk(open());
     const late = waiting.then(() => this.#walk(open()));
-    return {
-      nextv: async (count) => (await late).nextv(count),
-      close: async () => (await late).close(),
-    };
+    return { nextv: async (count) => (await late).nextv(count), close: async () => (await late).close() };
   }
 
   snapshot(): LevelSnapshot {
     const snapshot = this.#database.snapshot();
     return {
-      iterate: (bounds) =>
-        this.#cutWalk(this.#database.iterator({ ...bounds, ...walkOptions, snapshot })),
+      iterate: (bounds) => this.#cutWalk(this.#database.iterator({ ...bounds, ...walkOptions, snapshot })),
       close: () => snapshot.close(),
     };
   }
 
-  /** A remote client may read a snapshot very slowly: so reopening waits only for the current read, and ends the iteration. */
+  /**
+   * A remote client may read a snapshot very slowly: so reopening waits only for the current read, and ends the
+   * iteration.
+   */
   #cutWalk(iterator: LevelIterator): LevelIterator {
     const walk = this.#walk(iterator);
     return {
@@ -138,10 +126,7 @@ export class LevelDatabase implements LevelPort {
 
   #walk(iterator: LevelIterator): LevelIterator {
     this.#walks++;
-    return {
-      nextv: (count) => iterator.nextv(count),
-      close: () => iterator.close().finally(() => this.#walkEnded()),
-    };
+    return { nextv: (count) => iterator.nextv(count), close: () => iterator.close().finally(() => this.#walkEnded()) };
   }
 
   async clear(bounds: StoredBounds): Promise<void> {
@@ -159,8 +144,9 @@ export class LevelDatabase implements LevelPort {
   }
 
   /**
-   * LevelDB does not continue after a failed write: its log may end in half a record, and errors of background work persist. When
-   * reopened, it reads its log up to the last whole record. That needs room for the tables it writes from it.
+   * LevelDB does not continue after a failed write: its log may end in half a record, and errors of background work
+   * persist. When reopened, it reads its log up to the last whole record. That needs room for the tables it writes from
+   * it.
    */
   recover(bytes: number): Promise<boolean> {
     this.#recovering ??= this.#recover(bytes).finally(() => {

@@ -21,14 +21,16 @@ export interface LevelIterator {
   close(): Promise<void>;
 }
 
-/** The operations that the backend needs of a LevelDB; `level`, `memory-level` and the crash-testing one provide them. */
+/**
+ * The operations that the backend needs of a LevelDB; `level`, `memory-level` and the crash-testing one provide them.
+ */
 export interface LevelPort {
   /** Changes when `recover` reopens the database: only then may the name of a table be reused. */
   readonly opening: object;
   get(key: Buffer): Promise<Buffer | undefined>;
   /**
-   * Atomic. With `sync` the log that contains it is durable when it resolves. Earlier batches may be in earlier logs, which are
-   * not synced. The operations may be read again, and until it resolves.
+   * Atomic. With `sync` the log that contains it is durable when it resolves. Earlier batches may be in earlier logs,
+   * which are not synced. The operations may be read again, and until it resolves.
    */
   batch(operations: Iterable<LevelOperation>, options: { readonly sync: boolean }): Promise<void>;
   /** The last pair within the bounds. */
@@ -40,16 +42,17 @@ export interface LevelPort {
   /** Deletes everything within the bounds; not atomic. */
   clear(bounds: StoredBounds): Promise<void>;
   /**
-   * After a batch met a full disk: true once the database accepts batches again and there is room for this many bytes, false
-   * otherwise. Keeps everything that earlier batches wrote. Reads work meanwhile, or wait.
+   * After a batch met a full disk: true once the database accepts batches again and there is room for this many bytes,
+   * false otherwise. Keeps everything that earlier batches wrote. Reads work meanwhile, or wait.
    */
   recover(bytes: number): Promise<boolean>;
   /** Rewrites the pairs within the bounds without deleted and overwritten ones. */
   compact(bounds: StoredBounds): Promise<void>;
   diskBytes(): Promise<number>;
   /**
-   * Puts the database's current files into an empty directory of the same file system. They may be read, but not opened there.
-   * Nothing may be written meanwhile. Background work may remove a file; then no copy of the files can be opened either.
+   * Puts the database's current files into an empty directory of the same file system. They may be read, but not opened
+   * there. Nothing may be written meanwhile. Background work may remove a file; then no copy of the files can be opened
+   * either.
    */
   copyTo(path: string): Promise<void>;
   /** Links the current tables into an empty directory of the same file system, while the database stays in use. */

@@ -12,24 +12,27 @@ interface LevelOptions {
   /** For everything that LevelDB does not do itself: files from other members, and which database is in use. */
   readonly disk: Disk;
   /**
-   * Size of the memory table and of its log file: a batch that starts below it goes in whole. Two may be in memory at a time, and
-   * every start replays one. As each becomes a table unchanged, this decides how large tables are, see `tableFileBytes`.
-   * LevelDB's thread takes 0.67, 0.52 and 0.44 s for 300 MB with 1, 2 and 4 MiB, and 123, 188 and 306 MB are mapped after a start
-   * on 400 MB.
+   * Size of the memory table and of its log file: a batch that starts below it goes in whole. Two may be in memory at a
+   * time, and every start replays one. As each becomes a table unchanged, this decides how large tables are, see
+   * `tableFileBytes`. LevelDB's thread takes 0.67, 0.52 and 0.44 s for 300 MB with 1, 2 and 4 MiB, and 123, 188 and 306
+   * MB are mapped after a start on 400 MB.
    * @default 2 MiB
    */
   readonly writeBufferBytes?: number;
-  /** Bytes of table blocks kept by LevelDB. The store caches pages itself, so this serves the small buckets. @default 2 MiB */
+  /**
+   * Bytes of table blocks kept by LevelDB. The store caches pages itself, so this serves the small buckets.
+   * @default 2 MiB
+   */
   readonly blockCacheBytes?: number;
   /**
-   * Snappy in the table files. Measured with 256-byte values, compressible or not: no measurable difference in processor time, for
-   * load and for restart, and a third to a seventh of the disk space.
+   * Snappy in the table files. Measured with 256-byte values, compressible or not: no measurable difference in
+   * processor time, for load and for restart, and a third to a seventh of the disk space.
    * @default true
    */
   readonly compression?: boolean;
   /**
-   * For waiting until a full disk has room again, and for writing large batches in slices. Without it a full disk ends the backend
-   * like any other failed write.
+   * For waiting until a full disk has room again, and for writing large batches in slices. Without it a full disk ends
+   * the backend like any other failed write.
    */
   readonly clock?: Clock;
   /** Called with a description of repairs. */
@@ -37,9 +40,9 @@ interface LevelOptions {
 }
 
 /**
- * LevelDB maps open tables into memory, where pages once read count as the process's own. 64 open ones (its minimum) of two to
- * three megabytes, the size of memory tables, limit that to 200 MB; the price is four hundred files per GiB. Merged tables have
- * this size.
+ * LevelDB maps open tables into memory, where pages once read count as the process's own. 64 open ones (its minimum) of
+ * two to three megabytes, the size of memory tables, limit that to 200 MB; the price is four hundred files per GiB.
+ * Merged tables have this size.
  */
 const tableFileBytes = 1 << 20;
 const openTablesMax = 64;

@@ -29,8 +29,7 @@ function namesOf(disk: ReturnType<typeof createMemoryDisk>): string[] {
 
 async function pagesOf(backend: Backend): Promise<string[]> {
   const keys: string[] = [];
-  for await (const chunk of backend.entries("key"))
-    for (const { key } of chunk) keys.push(key.toString("hex"));
+  for await (const chunk of backend.entries("key")) for (const { key } of chunk) keys.push(key.toString("hex"));
   return keys;
 }
 
@@ -140,8 +139,7 @@ test("after any batches and any crash, a store records exactly its last batch", 
     let index = 0;
     let newest = 1;
     let pages = new Set<number>();
-    const namesOfPages = (): string[] =>
-      [...pages].sort((a, b) => a - b).map((n) => pageKey(n).toString("hex"));
+    const namesOfPages = (): string[] => [...pages].sort((a, b) => a - b).map((n) => pageKey(n).toString("hex"));
     for (let step = 0; step < 60; step++) {
       for (let changes = random.below(4); changes > 0; changes--) {
         const kind = random.below(10);

@@ -4,8 +4,8 @@ import type { Generation, PendingChange } from "./batch.ts";
 import { markKey, positionChanges, type StoredPosition } from "./stored-position.ts";
 
 /**
- * Decides where each batch records its log position: in a mark after its newest page if that is the last page of all, so that
- * the mark can be found as the last pair of the bucket; otherwise in `meta`.
+ * Decides where each batch records its log position: in a mark after its newest page if that is the last page of all,
+ * so that the mark can be found as the last pair of the bucket; otherwise in `meta`.
  */
 export class PositionWriter {
   readonly #generation: Generation;

@@ -3,8 +3,8 @@ import type { Disk } from "../../platform/base/index.ts";
 const suffix = ".damaged";
 
 /**
- * Moves a closed store out of the way, durably, and returns its new path. If a store was already moved aside, that one has more data and is
- * kept, and this one is removed.
+ * Moves a closed store out of the way, durably, and returns its new path. If a store was already moved aside, that one
+ * has more data and is kept, and this one is removed.
  */
 export async function putAside(disk: Disk, path: string): Promise<string> {
   const aside = path + suffix;

@@ -53,8 +53,7 @@ test("a failed sync is reported with one of the next files or at the end, and al
   for (const count of [2, filesSyncedTogether + 1, 2 * filesSyncedTogether + 1]) {
     const { disk, files, write } = await begin();
     disk.configure({
-      onOperation: ({ kind, path }) =>
-        kind === "sync" && path.endsWith(nameOf(2)) ? "EIO" : undefined,
+      onOperation: ({ kind, path }) => (kind === "sync" && path.endsWith(nameOf(2)) ? "EIO" : undefined),
     });
     const receiving = async (): Promise<void> => {
       for (let n = 1; n <= count; n++) await write(n);

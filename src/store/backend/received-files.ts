@@ -34,10 +34,7 @@ export class ReceivedFiles implements FilesSink {
 
   async begin(name: string): Promise<void> {
     if (!isContent(name)) {
-      throw new BackendError(
-        "corrupt",
-        `Cannot take a file ${JSON.stringify(name)}: it is none of a database's`,
-      );
+      throw new BackendError("corrupt", `Cannot take a file ${JSON.stringify(name)}: it is none of a database's`);
     }
     if (this.#names.has(name)) {
       throw new BackendError("corrupt", `Cannot take the file ${name}: it has come already`);
@@ -71,10 +68,7 @@ export class ReceivedFiles implements FilesSink {
     const kept = new Set(names);
     for (const name of kept) {
       if (this.#names.has(name)) continue;
-      throw new BackendError(
-        "corrupt",
-        `Cannot keep the file ${JSON.stringify(name)}: it has not come`,
-      );
+      throw new BackendError("corrupt", `Cannot keep the file ${JSON.stringify(name)}: it has not come`);
     }
     await this.#allSynced();
     for (const name of this.#names) {

@@ -1,21 +1,14 @@
-// Metadata of a database: which of its pairs are in use, and their position in the log. Every batch records the position in one of
-// two places, and the later of both counts:
+// Metadata of a database: which of its pairs are in use, and their position in the log. Every batch records the
+// position in one of two places, and the later of both counts:
 //
 //   meta/consistent_index, meta/term           u64 each, big-endian
 //   key/<the newest page's key> mark           both, one after the other: the last pair of the bucket
 //
-// A batch that writes to `meta` spans the key range from its pages to there, and so does the table that LevelDB makes of it: all
-// tables overlap, and each is merged with others at least once. With marks a batch comes after all earlier ones, and so do its
-// tables, which are written only once. A mark is deleted with its page.
+// A batch that writes to `meta` spans the key range from its pages to there, and so does the table that LevelDB makes
+// of it: all tables overlap, and each is merged with others at least once. With marks a batch comes after all earlier
+// ones, and so do its tables, which are written only once. A mark is deleted with its page.
 import { BackendError, type ConsistentIndex } from "./backend.ts";
-import {
-  type Generation,
-  generationKey,
-  isOfBucket,
-  type PendingChange,
-  storedKey,
-  storedRange,
-} from "./batch.ts";
+import { type Generation, generationKey, isOfBucket, type PendingChange, storedKey, storedRange } from "./batch.ts";
 import type { LevelPort } from "./level-port.ts";
 
 const indexKey = Buffer.from("consistent_index");
@@ -39,8 +32,7 @@ export async function readPosition(level: LevelPort): Promise<StoredPosition> {
   const [last, value] = (await level.last(storedRange({ generation, bucket: "key" }, {}))) ?? [];
   if (last !== undefined && isMark(last)) {
     const marked = readMark(value!);
-    if (marked.index > inMeta.index)
-      return { generation, consistentIndex: marked, mark: last, last };
+    if (marked.index > inMeta.index) return { generation, consistentIndex: marked, mark: last, last };
   }
   return { generation, consistentIndex: inMeta, mark: undefined, last };
 }
@@ -93,19 +85,13 @@ async function readMeta(level: LevelPort, generation: Generation): Promise<Consi
 
 function readMark(bytes: Buffer): ConsistentIndex {
   const name = "the mark behind the newest page";
-  return {
-    index: readUint64(bytes.subarray(0, 8), name),
-    term: readUint64(bytes.subarray(8), name),
-  };
+  return { index: readUint64(bytes.subarray(0, 8), name), term: readUint64(bytes.subarray(8), name) };
 }
 
 function readUint64(bytes: Buffer, name: string): number {
   const value = bytes.length === 8 ? Number(bytes.readBigUInt64BE()) : Number.NaN;
   if (Number.isSafeInteger(value)) return value;
-  throw new BackendError(
-    "corrupt",
-    `Cannot use ${name}: ${bytes.toString("hex")} is no 8-byte safe integer`,
-  );
+  throw new BackendError("corrupt", `Cannot use ${name}: ${bytes.toString("hex")} is no 8-byte safe integer`);
 }
 
 function uint64(value: number): Buffer {

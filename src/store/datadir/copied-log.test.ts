@@ -5,8 +5,7 @@ import { etcdserverpb, membershippb } from "../../wire/protobuf/index.ts";
 import { attributesRequest, versionRequest } from "../membership/index.ts";
 import { fitEntry } from "./copied-log.ts";
 
-const { DowngradeInfoSetRequest, ClusterMemberAttrSetRequest, ClusterVersionSetRequest } =
-  membershippb;
+const { DowngradeInfoSetRequest, ClusterMemberAttrSetRequest, ClusterVersionSetRequest } = membershippb;
 const { InternalRaftRequest, PutRequest, Request, RequestHeader } = etcdserverpb;
 const header = RequestHeader.create({ id: 9n });
 
@@ -22,8 +21,7 @@ function v3(fields: Partial<etcdserverpb.InternalRaftRequest>): Entry {
   return entryOf(InternalRaftRequest.encode(InternalRaftRequest.create({ header, ...fields })));
 }
 
-const versionSet = (ver: string) =>
-  v3({ clusterVersionSet: ClusterVersionSetRequest.create({ ver }) });
+const versionSet = (ver: string) => v3({ clusterVersionSet: ClusterVersionSetRequest.create({ ver }) });
 
 test("a cluster version is lowered to that of the program, in either form", () => {
   assert.deepEqual(fitEntry(versionSet("3.6.0"), "3.5.17"), versionSet("3.5.0"));
@@ -42,9 +40,7 @@ test("an unknown entry is converted to the form that the program knows, or becom
     }),
   });
   assert.deepEqual(fitEntry(published, "3.4.0"), v2(attributesRequest(0xabn, attributes)));
-  const downgrade = v3({
-    downgradeInfoSet: DowngradeInfoSetRequest.create({ enabled: true, ver: "3.5.0" }),
-  });
+  const downgrade = v3({ downgradeInfoSet: DowngradeInfoSetRequest.create({ enabled: true, ver: "3.5.0" }) });
   assert.deepEqual(fitEntry(downgrade, "3.4.0"), entryOf(Buffer.alloc(0)));
 });
 

@@ -1,10 +1,4 @@
-import {
-  type ConfState,
-  type Entry,
-  emptyConfState,
-  type HardState,
-  type Snapshot,
-} from "../../raft/index.ts";
+import { type ConfState, type Entry, emptyConfState, type HardState, type Snapshot } from "../../raft/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { isKnownToAll } from "../apply/index.ts";
 import {
@@ -20,13 +14,7 @@ import {
   versionRequest,
 } from "../membership/index.ts";
 import { type LogRequest, requestIn } from "../snapshot/index.ts";
-import {
-  newestSnapshot,
-  openWal,
-  SnapshotFiles,
-  WalCorruptionError,
-  WalMissingError,
-} from "../wal/index.ts";
+import { newestSnapshot, openWal, SnapshotFiles, WalCorruptionError, WalMissingError } from "../wal/index.ts";
 import type { MemberTools } from "./data-dir.ts";
 import { copyFiles, exists } from "./new-directory.ts";
 
@@ -57,15 +45,11 @@ const segmentNames = /^[0-9a-f]{16}-[0-9a-f]{16}\.wal$/;
 const snapshotNames = /^[0-9a-f]{16}-[0-9a-f]{16}\.snap$/;
 
 /**
- * Copies the log and the snapshots of a member, of the appliance or upstream: both have the same format. Opens the copy like a member,
- * which removes what a crash has left at its end.
+ * Copies the log and the snapshots of a member, of the appliance or upstream: both have the same format. Opens the copy
+ * like a member, which removes what a crash has left at its end.
  * @throws {Error} saying what can be done without the log, if it is damaged or missing; or the system's error
  */
-export async function copyLog(
-  from: MemberLog,
-  to: LogDirs,
-  tools: MemberTools,
-): Promise<CopiedLog> {
+export async function copyLog(from: MemberLog, to: LogDirs, tools: MemberTools): Promise<CopiedLog> {
   tools.logger.info("copying the log");
   try {
     if (from.store !== undefined && !(await exists(from.wal))) {
@@ -84,11 +68,7 @@ export async function copyLog(
   }
 }
 
-async function copyAndOpen(
-  from: LogDirs,
-  to: LogDirs,
-  { disk, clock, logger }: MemberTools,
-): Promise<CopiedLog> {
+async function copyAndOpen(from: LogDirs, to: LogDirs, { disk, clock, logger }: MemberTools): Promise<CopiedLog> {
   await copyFiles(from.wal, to.wal, segmentNames);
   await copyFiles(from.snap, to.snap, snapshotNames);
   const files = new SnapshotFiles(disk, { dir: to.snap, clock, logger });
@@ -105,8 +85,7 @@ async function copyAndOpen(
     hardState,
     snapshot,
     lastIndex: start.index + entries.length,
-    termAt: (index) =>
-      index === start.index ? start.term : entries[index - start.index - 1]?.term,
+    termAt: (index) => (index === start.index ? start.term : entries[index - start.index - 1]?.term),
     entriesBehind: (index) => entries.slice(Math.max(0, index - start.index)),
   };
 }
@@ -123,8 +102,8 @@ interface LogToFit {
 }
 
 /**
- * Adapts the entries of a copied log that are not in the store yet, so that the program can apply them: rewritten entries replace those
- * with the same indexes.
+ * Adapts the entries of a copied log that are not in the store yet, so that the program can apply them: rewritten
+ * entries replace those with the same indexes.
  */
 export async function fitLog(
   { wal: dir, log, place, program, isUpstream = false }: LogToFit,
@@ -145,9 +124,9 @@ export async function fitLog(
   }
 }
 
-// A cluster's version is the lowest of its members' and never decreases. Moving a whole member to an older program is the exception:
-// the store gets the new version, and so does a snapshot at which the log begins from now on, since the entries before it still have
-// the old one.
+// A cluster's version is the lowest of its members' and never decreases. Moving a whole member to an older program is
+// the exception: the store gets the new version, and so does a snapshot at which the log begins from now on, since the
+// entries before it still have the old one.
 
 /** After all configuration changes up to the store's position in the log. */
 export function confStateOf(membership: MembershipStore): ConfState {
@@ -160,11 +139,7 @@ export function confStateOf(membership: MembershipStore): ConfState {
 }
 
 /** @param program `3.5.17` or `3.4.0` @returns whether the cluster's version was higher */
-export function lowerVersion(
-  membership: MembershipStore,
-  program: string,
-  { logger }: MemberTools,
-): boolean {
+export function lowerVersion(membership: MembershipStore, program: string, { logger }: MemberTools): boolean {
   const { clusterVersion } = membership;
   if (clusterVersion === undefined || !isNewer(clusterVersion, program)) return false;
   const version = clusterVersionOf(parseVersion(program)!);
@@ -204,17 +179,17 @@ export async function beginBehindStore(
   }
 }
 
-// Log entries that are not in the store yet are applied by the next program, which may be older than the one that wrote them. Pure
-// functions.
+// Log entries that are not in the store yet are applied by the next program, which may be older than the one that wrote
+// them. Pure functions.
 
 const { InternalRaftRequest, Request } = etcdserverpb;
 
 const nothing = Buffer.alloc(0);
 
 /**
- * Converts an entry so that a program of version `program` (`3.5.17`) can apply it: with no higher cluster version than that, and of a
- * kind that the program knows. An entry without meaning for an older program becomes empty. Returns the entry itself if possible, so
- * that members moved one after the other have the same log.
+ * Converts an entry so that a program of version `program` (`3.5.17`) can apply it: with no higher cluster version than
+ * that, and of a kind that the program knows. An entry without meaning for an older program becomes empty. Returns the
+ * entry itself if possible, so that members moved one after the other have the same log.
  * @param isUpstream - the program is upstream etcd
  */
 export function fitEntry(
@@ -226,17 +201,13 @@ export function fitEntry(
   if (requested === undefined) return entry;
   let data: Buffer | undefined;
   if (requested.kind === "v3") data = fitV3(requested.request, program);
-  else if (decodeV2Request(requested.request) !== undefined)
-    data = fitV2(requested.request, program);
+  else if (decodeV2Request(requested.request) !== undefined) data = fitV2(requested.request, program);
   else if (isUpstream) data = fitKeys(requested, program);
   return data === undefined ? entry : { ...entry, data };
 }
 
 /** Upstream members from 3.6 on have no v2 store, and stop at requests to it. Earlier ones know only one form. */
-function fitKeys(
-  { request, isBesideRange }: Extract<LogRequest, { kind: "v2" }>,
-  program: string,
-): Buffer | undefined {
+function fitKeys({ request, isBesideRange }: Extract<LogRequest, { kind: "v2" }>, program: string): Buffer | undefined {
   if (!isNewer("3.6.0", program)) return nothing;
   return isBesideRange ? Request.encode(request) : undefined;
 }
@@ -251,9 +222,7 @@ export function isUsersV2Request(entry: Entry): boolean {
 export function clusterChangeIn(entry: Entry): ClusterChange | undefined {
   const requested = requestIn(entry);
   if (requested === undefined) return undefined;
-  return requested.kind === "v2"
-    ? decodeV2Request(requested.request)
-    : decodeClusterRequest(requested.request);
+  return requested.kind === "v2" ? decodeV2Request(requested.request) : decodeClusterRequest(requested.request);
 }
 
 /** undefined: unchanged. */

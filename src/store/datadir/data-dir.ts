@@ -54,7 +54,8 @@ export class DataInUseError extends Error {
 }
 
 /**
- * The account that root uses existing data as. Data that are partly root's need root's permissions, so their links are checked instead.
+ * The account that root uses existing data as. Data that are partly root's need root's permissions, so their links are
+ * checked instead.
  * @throws {UntrustedLinkError}
  */
 export async function findDataOwner(dataDir: string): Promise<Account | undefined> {
@@ -68,7 +69,10 @@ export async function findDataOwner(dataDir: string): Promise<Account | undefine
   return undefined;
 }
 
-/** For commands that need root's permissions in these directories. Empty paths are skipped. @throws {UntrustedLinkError} */
+/**
+ * For commands that need root's permissions in these directories. Empty paths are skipped.
+ * @throws {UntrustedLinkError}
+ */
 export async function rejectLinksIn(...paths: readonly string[]): Promise<void> {
   for (const path of paths) if (path !== "") await rejectUntrustedLinks(path);
 }
@@ -89,35 +93,25 @@ export async function takeDataDir(dataDir: string, tools: MemberTools): Promise<
 }
 
 /** Like `takeDataDir`, but waits as long as necessary; `note` is called once if it has to wait. */
-export async function waitForDataDir(
-  dataDir: string,
-  tools: MemberTools,
-  note: () => void,
-): Promise<DataDirLock> {
+export async function waitForDataDir(dataDir: string, tools: MemberTools, note: () => void): Promise<DataDirLock> {
   const locked = lockQuietly(dataDir, tools);
   const first = setTimeout(note, lockNoteMs);
   return keepAliveDuring(locked).finally(() => clearTimeout(first));
 }
 
-function lockQuietly(
-  dataDir: string,
-  { clock, logger }: MemberTools,
-  signal?: AbortSignal,
-): Promise<DataDirLock> {
+function lockQuietly(dataDir: string, { clock, logger }: MemberTools, signal?: AbortSignal): Promise<DataDirLock> {
   const log = { ...logger, warn: () => undefined };
   return lockDataDir(dataDir, { clock, log, ...(signal === undefined ? {} : { signal }) });
 }
 
 /**
- * Whether a process holds the lock that bbolt and etcd's log take on their files (flock). Only Linux reports it; on other systems, and
- * between machines that share a disk, it is unknown.
+ * Whether a process holds the lock that bbolt and etcd's log take on their files (flock). Only Linux reports it; on
+ * other systems, and between machines that share a disk, it is unknown.
  */
 export async function isFileLocked(path: string): Promise<boolean> {
   const locks = await readFile("/proc/locks", "latin1").catch(() => "");
   const { ino } = await stat(path, { bigint: true });
-  return locks
-    .split("\n")
-    .some((line) => line.includes(" FLOCK ") && line.includes(" WRITE ") && hasInode(line, ino));
+  return locks.split("\n").some((line) => line.includes(" FLOCK ") && line.includes(" WRITE ") && hasInode(line, ino));
 }
 
 /** `1: FLOCK  ADVISORY  WRITE 708 08:01:1234 0 EOF` */
@@ -132,9 +126,7 @@ export async function stoppedMembers(dataDir: string): Promise<readonly ClusterM
   const { officialStore, store } = memberPaths(dataDir);
   if (!(await exists(store))) {
     const isOfficial = await exists(officialStore);
-    throw new Error(
-      isOfficial ? `${dataDir} has a member of upstream etcd` : `${dataDir} has no member`,
-    );
+    throw new Error(isOfficial ? `${dataDir} has a member of upstream etcd` : `${dataDir} has no member`);
   }
   return actAs(await findDataOwner(dataDir), () => readMembers(dataDir));
 }

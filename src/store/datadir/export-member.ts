@@ -3,13 +3,7 @@ import { join } from "node:path";
 import { etcdVersion } from "../../platform/base/index.ts";
 import { memberPaths } from "../../platform/host/index.ts";
 import { type Backend, openLevelBackend } from "../backend/index.ts";
-import {
-  encodeV2Cluster,
-  encodeV2State,
-  isNewer,
-  loadMembership,
-  type MembershipStore,
-} from "../membership/index.ts";
+import { encodeV2Cluster, encodeV2State, isNewer, loadMembership, type MembershipStore } from "../membership/index.ts";
 import { planStoreImage, wholeV2State } from "../snapshot/index.ts";
 import { hasV2Keys } from "../v2store/index.ts";
 import { beginBehindStore, confStateOf, copyLog, fitLog, lowerVersion } from "./copied-log.ts";
@@ -24,8 +18,8 @@ interface MemberExport extends MemberImport {
 }
 
 /**
- * Creates a data directory for upstream etcd with everything from a member of the appliance; see `importMember`. The member's own
- * directory is only read: a copy of its store is opened.
+ * Creates a data directory for upstream etcd with everything from a member of the appliance; see `importMember`. The
+ * member's own directory is only read: a copy of its store is opened.
  * @throws {Error} in one line, after removing the new directory
  */
 export async function exportMember(
@@ -56,8 +50,7 @@ export async function exportMember(
         const place = backend.consistentIndex;
         const program = targetVersion ?? membership.clusterVersion ?? etcdVersion;
         await fitLog({ wal: target.wal, log, place, program, isUpstream: true }, tools);
-        const isLowered =
-          targetVersion !== undefined && lowerVersion(membership, targetVersion, tools);
+        const isLowered = targetVersion !== undefined && lowerVersion(membership, targetVersion, tools);
         const v2State = await v2StateFor(program, { backend, membership }, tools);
         if (isLowered || v2State !== undefined) {
           await beginBehindStore({ ...target, log, membership, place, v2State }, tools);
@@ -76,7 +69,9 @@ export async function exportMember(
   }
 }
 
-/** The v2 state for the snapshot at the start of the exported log; undefined if the target version needs no replacement. */
+/**
+ * The v2 state for the snapshot at the start of the exported log; undefined if the target version needs no replacement.
+ */
 async function v2StateFor(
   program: string,
   { backend, membership }: { readonly backend: Backend; readonly membership: MembershipStore },

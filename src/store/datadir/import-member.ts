@@ -16,14 +16,7 @@ import type { Backend } from "../backend/index.ts";
 import { decodeConfChange, loadMembership, type MembershipStore } from "../membership/index.ts";
 import { adoptMembers, indexKey, readMeta, rebuildV2 } from "../snapshot/index.ts";
 import { loadV2Store, unixNs } from "../v2store/index.ts";
-import {
-  beginBehindStore,
-  type CopiedLog,
-  clusterChangeIn,
-  copyLog,
-  fitLog,
-  lowerVersion,
-} from "./copied-log.ts";
+import { beginBehindStore, type CopiedLog, clusterChangeIn, copyLog, fitLog, lowerVersion } from "./copied-log.ts";
 import { isFileLocked, type MemberTools } from "./data-dir.ts";
 import { exists, makeDirectory } from "./new-directory.ts";
 import { fillStore, firstTerm } from "./restore-member.ts";
@@ -58,8 +51,8 @@ export interface MovedMember extends SameStore {
 }
 
 /**
- * Creates a data directory of the appliance with everything from an upstream member of 3.4 to 3.7: log, snapshots and store. The
- * stores are compared before the directory gets its name.
+ * Creates a data directory of the appliance with everything from an upstream member of 3.4 to 3.7: log, snapshots and
+ * store. The stores are compared before the directory gets its name.
  * @throws {Error} in one line, after removing the new directory
  */
 export async function importMember(
@@ -113,7 +106,9 @@ export async function importMember(
   );
 }
 
-/** Upstream's `snapshot restore` creates a log beside the store by default, while an old one may still be in `walDir`. */
+/**
+ * Upstream's `snapshot restore` creates a log beside the store by default, while an old one may still be in `walDir`.
+ */
 async function refuseSecondLog(from: string, walDir: string): Promise<void> {
   const { wal: beside } = memberPaths(from);
   if (walDir === "" || resolve(walDir) === resolve(beside)) return;
@@ -195,8 +190,8 @@ interface StorePlace {
 }
 
 /**
- * The store that an upstream member would start from: its own, or the one that came with a leader's snapshot, if the log begins with
- * that and a crash came before it was used. The caller must close it.
+ * The store that an upstream member would start from: its own, or the one that came with a leader's snapshot, if the
+ * log begins with that and a crash came before it was used. The caller must close it.
  * @throws {Error} if neither is complete up to the beginning of the log
  */
 async function openOfficialStore(
@@ -237,9 +232,7 @@ function termOf(log: CopiedLog, index: number, stored: number | undefined): numb
   );
 }
 
-async function readPlace(
-  bolt: BoltFile,
-): Promise<{ readonly index: number; readonly term: number | undefined }> {
+async function readPlace(bolt: BoltFile): Promise<{ readonly index: number; readonly term: number | undefined }> {
   const meta = await readMeta(bolt);
   const numberOf = (key: string): number | undefined => {
     const value = meta.get(key);
@@ -251,9 +244,9 @@ async function readPlace(
   return { index: numberOf(indexKey) ?? 0, term: numberOf("term") };
 }
 
-// The store of a 3.4 member contains the members as of its last sync, but its position in the log is that of the last write to the key
-// space: later configuration changes would be applied twice, which is refused. So the members are taken from the snapshot, with the
-// changes in the log up to the store's position.
+// The store of a 3.4 member contains the members as of its last sync, but its position in the log is that of the last
+// write to the key space: later configuration changes would be applied twice, which is refused. So the members are
+// taken from the snapshot, with the changes in the log up to the store's position.
 
 /**
  * Sets the membership, including the backend's buckets, to its state at an index of the log.
@@ -299,8 +292,8 @@ function apply(entry: Entry, membership: MembershipStore): void {
   }
 }
 
-// Recognizes a data directory created by upstream's `snapshot restore` in which no member has run yet: the log contains the members, then
-// a snapshot of the first term, and nothing else. The first election would start the second term.
+// Recognizes a data directory created by upstream's `snapshot restore` in which no member has run yet: the log contains
+// the members, then a snapshot of the first term, and nothing else. The first election would start the second term.
 
 const firstTermSnapshot = /^0{15}1-[0-9a-f]{16}\.snap$/;
 
@@ -317,11 +310,7 @@ async function namesIn(path: string, suffix: string): Promise<string[]> {
 
 /** Checks the contents of the log. */
 function isJustRestored({ snapshot, hardState, lastIndex }: CopiedLog): boolean {
-  return (
-    snapshot?.metadata.term === firstTerm &&
-    hardState.term === firstTerm &&
-    lastIndex === snapshot.metadata.index
-  );
+  return snapshot?.metadata.term === firstTerm && hardState.term === firstTerm && lastIndex === snapshot.metadata.index;
 }
 
 /** Facts about an upstream member from its store alone. */
@@ -356,7 +345,8 @@ interface TakeOver {
 }
 
 /**
- * Takes over an upstream member's data: an appliance member replaces it, and the original is kept beside it under another name.
+ * Takes over an upstream member's data: an appliance member replaces it, and the original is kept beside it under
+ * another name.
  * @throws {LivedInError} if only data of a fresh restore are accepted, and these are not
  * @throws {Error} in one line, with the directories unchanged
  */
@@ -401,9 +391,7 @@ async function factsOf(path: string): Promise<OfficialFacts> {
 
 async function readFacts({ bolt }: StoreFile): Promise<OfficialFacts> {
   const names = await bolt.bucketNames();
-  const version = names.includes("cluster")
-    ? await bolt.get("cluster", Buffer.from("clusterVersion"))
-    : undefined;
+  const version = names.includes("cluster") ? await bolt.get("cluster", Buffer.from("clusterVersion")) : undefined;
   const members: string[] = [];
   if (names.includes("members")) {
     for await (const pairs of bolt.pairs("members")) {
@@ -411,11 +399,7 @@ async function readFacts({ bolt }: StoreFile): Promise<OfficialFacts> {
     }
   }
   const last = await bolt.last("key");
-  return {
-    version: version?.toString(),
-    revision: last === undefined ? 0n : last.key.readBigUInt64BE(),
-    members,
-  };
+  return { version: version?.toString(), revision: last === undefined ? 0n : last.key.readBigUInt64BE(), members };
 }
 
 function nameOf(json: Buffer): string | undefined {

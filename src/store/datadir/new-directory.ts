@@ -1,18 +1,6 @@
-// Creates a directory atomically: under another name, synced, and then renamed. For an existing empty directory the same applies to its
-// content.
-import {
-  constants,
-  copyFile,
-  link,
-  lstat,
-  mkdir,
-  open,
-  readdir,
-  rename,
-  rm,
-  rmdir,
-  stat,
-} from "node:fs/promises";
+// Creates a directory atomically: under another name, synced, and then renamed. For an existing empty directory the
+// same applies to its content.
+import { constants, copyFile, link, lstat, mkdir, open, readdir, rename, rm, rmdir, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { hostDisk, makeNamesDurable } from "../../platform/host/index.ts";
 
@@ -21,23 +9,19 @@ const unfinishedName = ".partial";
 const lastName = "member";
 
 /**
- * Where a directory is created until it is complete: beside its name; or inside it if it exists and is empty, since it may be a mount
- * point, or be in a directory where this user may not write.
+ * Where a directory is created until it is complete: beside its name; or inside it if it exists and is empty, since it
+ * may be a mount point, or be in a directory where this user may not write.
  */
 export async function unfinishedPath(path: string): Promise<string> {
-  return (await exists(path))
-    ? join(path, unfinishedName)
-    : path.replace(/\/+$/, "") + unfinishedName;
+  return (await exists(path)) ? join(path, unfinishedName) : path.replace(/\/+$/, "") + unfinishedName;
 }
 
 /**
- * Creates the directory, accessible only to its owner, and durable with its parents when it resolves. `fill` must have closed all its
- * files when it resolves. If it fails, everything is removed; the remains of a killed process are removed by the next one.
+ * Creates the directory, accessible only to its owner, and durable with its parents when it resolves. `fill` must have
+ * closed all its files when it resolves. If it fails, everything is removed; the remains of a killed process are
+ * removed by the next one.
  */
-export async function makeDirectory<T>(
-  path: string,
-  fill: (building: string) => Promise<T>,
-): Promise<T> {
+export async function makeDirectory<T>(path: string, fill: (building: string) => Promise<T>): Promise<T> {
   const building = await unfinishedPath(path);
   const isThere = basename(building) === unfinishedName;
   await rm(building, { recursive: true, force: true });
@@ -117,8 +101,7 @@ export async function copyDatabases(from: string, to: string): Promise<void> {
   for (const entry of await readdir(from, { withFileTypes: true })) {
     const [source, target] = [join(from, entry.name), join(to, entry.name)];
     if (entry.isDirectory()) await copyDatabases(source, target);
-    else if (unchanging.test(entry.name))
-      await link(source, target).catch(() => copy(source, target));
+    else if (unchanging.test(entry.name)) await link(source, target).catch(() => copy(source, target));
     else await copy(source, target);
   }
 }

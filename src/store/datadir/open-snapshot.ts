@@ -20,7 +20,8 @@ import {
 } from "./store-file.ts";
 
 /**
- * @param path - A file; or the store of a stopped appliance member, `<data-dir>/member/store`, which is converted to a file.
+ * @param path - A file; or the store of a stopped appliance member, `<data-dir>/member/store`, which is converted to a
+ * file.
  * @throws {Error} saying what is there instead, {BoltError} or the system's error
  */
 export async function openSnapshot(path: string): Promise<StoreFile> {
@@ -53,11 +54,7 @@ export interface TestRestore {
  * @param scratch must not exist; its parent needs room for another copy of the store
  * @throws {Error} naming what is damaged or different, or the system's error
  */
-export async function testRestore(
-  path: string,
-  scratch: string,
-  tools: MemberTools,
-): Promise<TestRestore> {
+export async function testRestore(path: string, scratch: string, tools: MemberTools): Promise<TestRestore> {
   const file = await openStoreFile(path);
   try {
     await checkHash(file, false);
@@ -72,11 +69,7 @@ export async function testRestore(
 }
 
 /** The restore has compared data in memory; this reads it from the disk. */
-async function readBack(
-  { bolt }: StoreFile,
-  dataDir: string,
-  tools: MemberTools,
-): Promise<SameStore> {
+async function readBack({ bolt }: StoreFile, dataDir: string, tools: MemberTools): Promise<SameStore> {
   const { store: path } = memberPaths(dataDir);
   const backend = await openLevelBackend({ path, disk: tools.disk });
   try {
@@ -86,8 +79,8 @@ async function readBack(
   }
 }
 
-// The store of a member whose log is lost or damaged, which is enough for a new member. It is read like a snapshot, through a copy and a
-// bbolt file, which are removed when it is closed.
+// The store of a member whose log is lost or damaged, which is enough for a new member. It is read like a snapshot,
+// through a copy and a bbolt file, which are removed when it is closed.
 
 /** A file in every database. */
 const databaseMark = "CURRENT";
@@ -148,8 +141,7 @@ async function roomyPlace(store: string): Promise<string> {
 async function writeCopy(store: string, file: string, copy: string): Promise<void> {
   const tools = memberTools({ stderr: { isTerminal: false, write: () => undefined } });
   const member = dirname(store);
-  const lock =
-    basename(member) === "member" ? await takeDataDir(dirname(member), tools) : undefined;
+  const lock = basename(member) === "member" ? await takeDataDir(dirname(member), tools) : undefined;
   try {
     await copyDatabases(store, copy);
   } finally {

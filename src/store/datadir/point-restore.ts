@@ -3,14 +3,7 @@ import { createHash } from "node:crypto";
 import { removeAsOwner } from "../../platform/host/index.ts";
 import { leasepb, mvccpb } from "../../wire/protobuf/index.ts";
 import type { Backend } from "../backend/index.ts";
-import {
-  bumpRevision,
-  decodeKeyValue,
-  openEnd,
-  openStore,
-  type Payload,
-  type Store,
-} from "../mvcc/index.ts";
+import { bumpRevision, decodeKeyValue, openEnd, openStore, type Payload, type Store } from "../mvcc/index.ts";
 import type { MemberTools } from "./data-dir.ts";
 import { type FirstMembers, firstMembers, restoreAsOwner } from "./restore-member.ts";
 import { checkHash, openStoreFile, statusOf } from "./store-file.ts";
@@ -35,21 +28,22 @@ export interface Point {
   withOpenFiles<T>(work: () => Promise<T>): Promise<T>;
   /** What was written after the snapshot: every revision up to the point. */
   changes(): AsyncIterable<RecordedRevision>;
-  /** The TTL in seconds of a lease granted after the snapshot; undefined if unknown. Called after the changes were read. */
+  /**
+   * The TTL in seconds of a lease granted after the snapshot; undefined if unknown. Called after the changes were read.
+   */
   leaseTerm(id: bigint): bigint | undefined;
 }
 
 interface PointRestore {
   readonly point: Point;
   /** As in the member's settings. */
-  readonly member: {
-    readonly name: string;
-    readonly initialCluster: string;
-    readonly advertisePeerUrls: string;
-  };
+  readonly member: { readonly name: string; readonly initialCluster: string; readonly advertisePeerUrls: string };
   /** The rest of the cluster token is derived from the data, so members with different data never form one cluster. */
   readonly tokenPrefix: string;
-  /** The revision after the restore, above the one restored; everything before it counts as compacted. Undefined: not raised. */
+  /**
+   * The revision after the restore, above the one restored; everything before it counts as compacted. Undefined: not
+   * raised.
+   */
   raised(revision: number): number | undefined;
   /** Must not exist, or be empty. */
   readonly dataDir: string;
@@ -103,11 +97,7 @@ interface Target {
   readonly walDir: string;
 }
 
-async function restoreTo(
-  { point, first, dataDir, walDir }: Target,
-  tools: MemberTools,
-  use: Use,
-): Promise<void> {
+async function restoreTo({ point, first, dataDir, walDir }: Target, tools: MemberTools, use: Use): Promise<void> {
   const file = await openStoreFile(point.snapshot);
   try {
     await checkHash(file, false);
@@ -141,13 +131,10 @@ async function replay(point: Point, { backend, store }: Replay): Promise<void> {
   const leases = new Set<bigint>();
   for await (const recorded of point.changes()) {
     if (recorded.revision !== store.currentRevision + 1) {
-      throw new Error(
-        `revision ${store.currentRevision + 1} is missing: revision ${recorded.revision} follows`,
-      );
+      throw new Error(`revision ${store.currentRevision + 1} is missing: revision ${recorded.revision} follows`);
     }
     apply(recorded, store);
-    for (const { kv } of recorded.events)
-      if (kv !== undefined && kv.lease !== 0n) leases.add(kv.lease);
+    for (const { kv } of recorded.events) if (kv !== undefined && kv.lease !== 0n) leases.add(kv.lease);
     if (backend.pendingBytes > pendingBytesMax) await backend.commit();
   }
   for (const id of leases) await grantUnlessThere(id, point, backend);
@@ -172,9 +159,7 @@ function apply({ revision, events }: RecordedRevision, store: Store): void {
 }
 
 function otherCluster(revision: number): Error {
-  return new Error(
-    `the recorded revision ${revision} does not continue this backup: they are of different clusters`,
-  );
+  return new Error(`the recorded revision ${revision} does not continue this backup: they are of different clusters`);
 }
 
 async function grantUnlessThere(id: bigint, point: Point, backend: Backend): Promise<void> {
@@ -186,11 +171,7 @@ async function grantUnlessThere(id: bigint, point: Point, backend: Backend): Pro
 }
 
 /** Truncated SHA-256 of the state that all members must share: live keys, users and the revision. */
-async function contentSum(
-  backend: Backend,
-  store: Store,
-  raisedTo: number | undefined,
-): Promise<string> {
+async function contentSum(backend: Backend, store: Store, raisedTo: number | undefined): Promise<string> {
   const sum = createHash("sha256").update(`${store.currentRevision} ${raisedTo}\n`);
   for await (const { bytes, start, end } of livingKeys(store, "\0", openEnd)) {
     sum.update(bytes.subarray(start, end));
@@ -232,11 +213,7 @@ export async function readPoint(
 ): Promise<readonly mvccpb.KeyValue[]> {
   const found: mvccpb.KeyValue[] = [];
   const first = membersOf(
-    {
-      name: "default",
-      initialCluster: "default=http://localhost:2380",
-      advertisePeerUrls: "http://localhost:2380",
-    },
+    { name: "default", initialCluster: "default=http://localhost:2380", advertisePeerUrls: "http://localhost:2380" },
     "any",
   );
   try {
@@ -245,11 +222,7 @@ export async function readPoint(
         for await (const payload of livingKeys(store, key, end)) {
           const { key: name, value, ...numbers } = decodeKeyValue(payload);
           found.push(
-            mvccpb.KeyValue.create({
-              ...numbers,
-              key: Buffer.from(name, "latin1"),
-              value: Buffer.from(value),
-            }),
+            mvccpb.KeyValue.create({ ...numbers, key: Buffer.from(name, "latin1"), value: Buffer.from(value) }),
           );
         }
         return first;

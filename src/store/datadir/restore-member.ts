@@ -32,8 +32,8 @@ interface MemberRestore {
   /** The new latest revision, with everything up to it compacted; undefined: as in the file. */
   readonly bumpedRevision: number | undefined;
   /**
-   * Changes the store after it was compared with the file. @returns the members of the new cluster, as many as in `first`: their IDs may
-   * depend on the content
+   * Changes the store after it was compared with the file. @returns the members of the new cluster, as many as in
+   * `first`: their IDs may depend on the content
    */
   readonly change?: (backend: Backend) => Promise<FirstMembers>;
 }
@@ -42,8 +42,8 @@ interface MemberRestore {
 export const leftOutOfRestore = ["cluster", "members", "members_removed"] as const;
 
 /**
- * Creates the data directory of a new cluster's member from a store. It is created atomically; a kill may leave only a log beside
- * it.
+ * Creates the data directory of a new cluster's member from a store. It is created atomically; a kill may leave only a
+ * log beside it.
  * @throws {BoltError | RevisionPairError | SnapshotRefusedError} if the file is damaged, or the system's error
  */
 export async function restoreMember(restore: MemberRestore, tools: MemberTools): Promise<void> {
@@ -77,9 +77,7 @@ async function removeWal(walDir: string): Promise<void> {
 export function restoreAsOwner(restore: MemberRestore, tools: MemberTools): Promise<void> {
   const { dataDir, walDir } = restore;
   const isWalApart = walDir !== "" && placeInside(dataDir, walDir) === undefined;
-  return fillAsOwner([dataDir, ...(isWalApart ? [walDir] : [])], () =>
-    restoreMember(restore, tools),
-  );
+  return fillAsOwner([dataDir, ...(isWalApart ? [walDir] : [])], () => restoreMember(restore, tools));
 }
 
 /** The path from one directory to another inside it; undefined if it is not inside. */
@@ -109,8 +107,8 @@ async function restoreStore(
   return restored!;
 }
 
-// The log of a restored member: its first entries are the configuration changes that add the members, as in every log, followed by a
-// snapshot that says that the store contains all that (etcd: saveWALAndSnap).
+// The log of a restored member: its first entries are the configuration changes that add the members, as in every log,
+// followed by a snapshot that says that the store contains all that (etcd: saveWALAndSnap).
 
 /** The first term of a cluster. */
 export const firstTerm = 1;
@@ -152,10 +150,7 @@ async function beginLog(
       type: EntryType.confChange,
       data: raftpb.ConfChange.encode(encodeConfChange({ kind: "add", member }, 0n)),
     }));
-    await wal.append({
-      entries,
-      hardState: { term: firstTerm, vote: ids[0]!, commit: place.index },
-    });
+    await wal.append({ entries, hardState: { term: firstTerm, vote: ids[0]!, commit: place.index } });
     const files = new SnapshotFiles(disk, { dir: dirs.snap, clock, logger });
     const data = encodeV2State(membership);
     await files.save({ data, metadata: { ...place, confState } });
@@ -199,9 +194,7 @@ export function firstMembers(text: FirstMembersText): FirstMembers {
   const members = parseFirstMembers(text.initialCluster, text.token);
   const own = members.find((member) => member.name === name);
   if (own === undefined) {
-    throw new Error(
-      `couldn't find local name ${JSON.stringify(name)} in the initial cluster configuration`,
-    );
+    throw new Error(`couldn't find local name ${JSON.stringify(name)} in the initial cluster configuration`);
   }
   if (own.peerUrls.join() !== advertised.join()) {
     throw new Error(
@@ -213,10 +206,7 @@ export function firstMembers(text: FirstMembersText): FirstMembers {
 
 /** In order of their IDs. @throws {Error} */
 export function parseFirstMembers(initialCluster: string, token: string): readonly ClusterMember[] {
-  const listed = parseInitialCluster(initialCluster).map(({ name, peerUrls }) => ({
-    name,
-    peerUrls: hrefs(peerUrls),
-  }));
+  const listed = parseInitialCluster(initialCluster).map(({ name, peerUrls }) => ({ name, peerUrls: hrefs(peerUrls) }));
   refuseSharedUrls(listed.flatMap(({ peerUrls }) => peerUrls));
   return initialMembers(listed, { token, sha1 });
 }

@@ -1,5 +1,5 @@
-// A store as one file: bbolt's pages, followed by their SHA-256 if the file is a snapshot. A file copied from a data directory has no
-// checksum. Pages are larger than a sector, so the file length shows whether there is one.
+// A store as one file: bbolt's pages, followed by their SHA-256 if the file is a snapshot. A file copied from a data
+// directory has no checksum. Pages are larger than a sector, so the file length shows whether there is one.
 import { createHash } from "node:crypto";
 import type { FileHandle } from "node:fs/promises";
 import { type Clock, crc32c, type Logger } from "../../platform/base/index.ts";
@@ -62,8 +62,7 @@ async function readExactly(handle: FileHandle, offset: number, length: number): 
   const bytes = Buffer.allocUnsafeSlow(length);
   for (let at = 0; at < length; ) {
     const { bytesRead } = await handle.read(bytes, at, length - at, offset + at);
-    if (bytesRead === 0)
-      throw new Error(`Cannot read a file at byte ${offset + at}: it ends there`);
+    if (bytesRead === 0) throw new Error(`Cannot read a file at byte ${offset + at}: it ends there`);
     at += bytesRead;
   }
   return bytes;
@@ -77,9 +76,7 @@ async function checkSum(handle: FileHandle, path: string, pagesBytes: number): P
   const found = hash.digest();
   const expected = await readExactly(handle, pagesBytes, sumBytes);
   if (found.equals(expected)) return;
-  throw new Error(
-    `expected sha256 ${expected.toString("hex")}, got ${found.toString("hex")}: ${path} is damaged`,
-  );
+  throw new Error(`expected sha256 ${expected.toString("hex")}, got ${found.toString("hex")}: ${path} is damaged`);
 }
 
 // Identifies files mistaken for a snapshot: most often they contain one.
@@ -132,14 +129,14 @@ export const lockWaitMs = 2_000;
 /** After this time a tool reports that it is waiting for a data directory, in milliseconds (etcdutl: defrag). */
 export const lockNoteMs = 1_000;
 
-/** HashKV of the store in a file, up to a revision (0: the newest). @throws {BoltError | RevisionPairError | CompactedError | FutureRevisionError} */
+/**
+ * HashKV of the store in a file, up to a revision (0: the newest).
+ * @throws {BoltError | RevisionPairError | CompactedError | FutureRevisionError}
+ */
 export async function hashOfFile(bolt: BoltFile, revision: number) {
   const meta = await readMeta(bolt);
   return hashRevisionPairs(
-    {
-      pairs: () => bolt.pairs("key"),
-      meta: (key) => meta.get(key.toString("latin1")),
-    },
+    { pairs: () => bolt.pairs("key"), meta: (key) => meta.get(key.toString("latin1")) },
     revision,
   );
 }
@@ -211,9 +208,7 @@ export async function checkSameStore(
     const textOf = ({ hash, hashRevision, compactRevision }: typeof ofStore): string =>
       `hash ${hash} at revision ${hashRevision}, compacted at ${compactRevision}`;
     if (textOf(ofFile) !== textOf(ofStore)) {
-      throw new Error(
-        `The stores differ: the file has ${textOf(ofFile)}, the store ${textOf(ofStore)}`,
-      );
+      throw new Error(`The stores differ: the file has ${textOf(ofFile)}, the store ${textOf(ofStore)}`);
     }
     const { hash, hashRevision: revision, compactRevision } = ofStore;
     return { hash, revision, compactRevision };

@@ -1,5 +1,5 @@
-// Whether restored data are still as they were restored. The WAL decides: it has the writes that are not in the store yet, and changes of users
-// and leases, which do not raise the revision.
+// Whether restored data are still as they were restored. The WAL decides: it has the writes that are not in the store
+// yet, and changes of users and leases, which do not raise the revision.
 import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -4,9 +4,7 @@ import { fc } from "../../platform/base/testing/fast-check.ts";
 import { DeadlineHeap, type HeapNode } from "./deadline-heap.ts";
 
 test("a heap returns the earliest item first after any additions and removals", () => {
-  const steps = fc.array(fc.record({ add: fc.boolean(), atMs: fc.nat(50), pick: fc.nat(1000) }), {
-    maxLength: 200,
-  });
+  const steps = fc.array(fc.record({ add: fc.boolean(), atMs: fc.nat(50), pick: fc.nat(1000) }), { maxLength: 200 });
   fc.assert(
     fc.property(steps, (script) => {
       const heap = new DeadlineHeap<number>();

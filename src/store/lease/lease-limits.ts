@@ -6,10 +6,15 @@ export const leaseTtlSecondsMax = 9_000_000_000;
 /** Maximum number of leases that `expired` returns at once (etcd: leaseRevokeRate / 2 each 500 ms). */
 export const expiredPerPassMax = 500;
 
-/** A lease returned by `expired` and not revoked within this time is returned again (etcd: defaultExpiredleaseRetryInterval). */
+/**
+ * A lease returned by `expired` and not revoked within this time is returned again (etcd:
+ * defaultExpiredleaseRetryInterval).
+ */
 export const expiredRetryMs = 3_000;
 
-/** Maximum number of leases that may expire within any second after a change of leader (etcd: 3/4 of leaseRevokeRate). */
+/**
+ * Maximum number of leases that may expire within any second after a change of leader (etcd: 3/4 of leaseRevokeRate).
+ */
 export const expiriesPerSecondMax = 750;
 
 /** Number of leases that a new leader assigns deadlines to per step: about 2 ms of work. */

@@ -24,8 +24,8 @@ export interface LeaseTime {
   readonly owner: object;
   deadlineMs: MonotonicMs;
   /**
-   * When to examine it again: at its deadline, or earlier, since a renewal changes only the deadline. So renewing costs nothing,
-   * and a lease that turns out to be alive when its turn comes is put back.
+   * When to examine it again: at its deadline, or earlier, since a renewal changes only the deadline. So renewing costs
+   * nothing, and a lease that turns out to be alive when its turn comes is put back.
    */
   expiry: HeapNode<Lease>;
   checkpoint: HeapNode<Lease> | undefined;

@@ -72,9 +72,7 @@ test("the lessor behaves like a simple list of leases", () => {
           lessor.detach(now.key);
         }
         if (now.do === "expire") {
-          const due = [...model].filter(
-            ([, lease]) => lease.deadlineMs <= nowMs && lease.namedMs + 3_000 <= nowMs,
-          );
+          const due = [...model].filter(([, lease]) => lease.deadlineMs <= nowMs && lease.namedMs + 3_000 <= nowMs);
           for (const [, lease] of due) lease.namedMs = nowMs;
           assert.deepEqual(lessor.expired().sort(), due.map(([id]) => id).sort());
         }

@@ -260,8 +260,5 @@ test("a lease is stored under its ID in eight bytes, as etcd stores it", async (
   lessor.grant(0x0102_0304_0506_0708n, 600n);
   const stored = await backend.get("lease", Buffer.from("0102030405060708", "hex"));
   assert.ok(stored !== undefined);
-  assert.deepEqual(
-    stored,
-    leasepb.Lease.encode(leasepb.Lease.create({ id: 0x0102_0304_0506_0708n, ttl: 600n })),
-  );
+  assert.deepEqual(stored, leasepb.Lease.encode(leasepb.Lease.create({ id: 0x0102_0304_0506_0708n, ttl: 600n })));
 });

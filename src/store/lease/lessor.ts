@@ -1,11 +1,4 @@
-import {
-  assert,
-  type Clock,
-  etcdError,
-  hashOfId,
-  hashOfKey,
-  ShardedMap,
-} from "../../platform/base/index.ts";
+import { assert, type Clock, etcdError, hashOfId, hashOfKey, ShardedMap } from "../../platform/base/index.ts";
 import { leasepb } from "../../wire/protobuf/index.ts";
 import type { Backend } from "../backend/index.ts";
 import type { Lease } from "./lease.ts";
@@ -25,7 +18,9 @@ export interface LessorOptions {
   readonly clock: Pick<Clock, "monotonicMs">;
   /** Shorter grants are raised to this (etcd: 3/2 election timeouts in whole seconds, rounded up). */
   readonly minTtlSeconds: number;
-  /** Whether the primary regularly records remaining times in the log (etcd's --experimental-enable-lease-checkpoint). */
+  /**
+   * Whether the primary regularly records remaining times in the log (etcd's --experimental-enable-lease-checkpoint).
+   */
   readonly checkpointing: boolean;
   /** @default 5 minutes */
   readonly checkpointIntervalMs?: number;
@@ -42,7 +37,9 @@ export type Renewal =
   | { readonly kind: "not-primary" };
 
 export type TimeToLive =
-  /** `ttl` is in whole seconds, truncated: 0 or less once expired. `keys` are the current keys, latin1, in byte order. */
+  /**
+   * `ttl` is in whole seconds, truncated: 0 or less once expired. `keys` are the current keys, latin1, in byte order.
+   */
   | {
       readonly kind: "found";
       readonly ttl: bigint;
@@ -58,12 +55,10 @@ export interface LeaseLeft {
 }
 
 /**
- * The leader is the primary and keeps the deadlines; the other members only have the leases. Deadlines are not replicated: a
- * new primary computes them anew.
+ * The leader is the primary and keeps the deadlines; the other members only have the leases. Deadlines are not
+ * replicated: a new primary computes them anew.
  */
-type Role =
-  | { readonly kind: "secondary" }
-  | { readonly kind: "primary"; readonly times: PrimaryTimes };
+type Role = { readonly kind: "secondary" } | { readonly kind: "primary"; readonly times: PrimaryTimes };
 
 /** Leases and the keys attached to them. Stored in bucket `lease`: 8 bytes of ID, big-endian, to a leasepb.Lease. */
 export class Lessor {
@@ -81,7 +76,10 @@ export class Lessor {
     return this.#role.kind === "primary";
   }
 
-  /** Depends on this member's election timeout. So the proposer raises a TTL to it, and the stored TTL is that of the log entry. */
+  /**
+   * Depends on this member's election timeout. So the proposer raises a TTL to it, and the stored TTL is that of the
+   * log entry.
+   */
   get minTtlSeconds(): number {
     return this.#options.minTtlSeconds;
   }
@@ -95,8 +93,8 @@ export class Lessor {
   }
 
   /**
-   * All leases, in any order. `leftMs` is the time left on the primary, and 0 elsewhere. Leases may be granted and revoked during
-   * iteration.
+   * All leases, in any order. `leftMs` is the time left on the primary, and 0 elsewhere. Leases may be granted and
+   * revoked during iteration.
    */
   *all(): Generator<LeaseLeft, void> {
     for (const lease of this.#leases.values()) {
@@ -153,8 +151,8 @@ export class Lessor {
   }
 
   /**
-   * Removes a lease. Returns the attached keys in byte order: the caller must read all of them, and deletes them in one revision. Each key
-   * is detached when it is read, since detaching a million at once would take too long.
+   * Removes a lease. Returns the attached keys in byte order: the caller must read all of them, and deletes them in one
+   * revision. Each key is detached when it is read, since detaching a million at once would take too long.
    * @throws {EtcdError} LeaseNotFound
    */
   revoke(id: bigint): Iterable<string> {
@@ -179,7 +177,10 @@ export class Lessor {
     return this.#leaseOfKey.get(key)?.id ?? 0n;
   }
 
-  /** Attaches a key to a lease, and detaches it from any other. ID 0 only detaches, and so does an unknown lease (false). */
+  /**
+   * Attaches a key to a lease, and detaches it from any other. ID 0 only detaches, and so does an unknown lease
+   * (false).
+   */
   attach(id: bigint, key: string): boolean {
     const before = this.#leaseWith(key);
     if (before !== undefined && before.id === id) return true;
@@ -196,7 +197,9 @@ export class Lessor {
     if (this.#leaseWith(key)?.keys.delete(key)) this.#leaseOfKey.delete(key);
   }
 
-  /** V8 interns strings looked up in a map, which takes longer than the rest of a put: skipped while no key has a lease. */
+  /**
+   * V8 interns strings looked up in a map, which takes longer than the rest of a put: skipped while no key has a lease.
+   */
   #leaseWith(key: string): Lease | undefined {
     return this.#leaseOfKey.size === 0 ? undefined : this.#leaseOfKey.get(key);
   }
@@ -212,7 +215,10 @@ export class Lessor {
     return { kind: "renewed", ttl: BigInt(lease.ttlSeconds), forgetCheckpoint };
   }
 
-  /** Calls back once, when the lease is revoked or this member is no longer the primary. Returns an unsubscribe function. */
+  /**
+   * Calls back once, when the lease is revoked or this member is no longer the primary. Returns an unsubscribe
+   * function.
+   */
   onSettled(id: bigint, listener: () => void): () => void {
     const listeners = this.#settledListeners.get(id) ?? new Set();
     this.#settledListeners.set(id, listeners);
@@ -249,8 +255,8 @@ export class Lessor {
   }
 
   /**
-   * This member has become the leader. Every lease gets its time (what was left at the last checkpoint) plus `extendMs`,
-   * usually the election timeout. With very many leases, `continuePromotion` has to follow.
+   * This member has become the leader. Every lease gets its time (what was left at the last checkpoint) plus
+   * `extendMs`, usually the election timeout. With very many leases, `continuePromotion` has to follow.
    */
   promote(extendMs: number): void {
     assert(this.#role.kind === "secondary", "a primary is not promoted");

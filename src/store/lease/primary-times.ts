@@ -32,8 +32,8 @@ export class PrimaryTimes {
   }
 
   /**
-   * Gives every lease its time plus `extendMs`, so that clients have a chance to find the new leader. Handles the first `startStepLeases`
-   * of them; `continueStart` handles the rest.
+   * Gives every lease its time plus `extendMs`, so that clients have a chance to find the new leader. Handles the first
+   * `startStepLeases` of them; `continueStart` handles the rest.
    */
   addAll(leases: Iterable<Lease>, extendMs: number): void {
     this.#startedMs = this.#clock.monotonicMs() + extendMs;
@@ -41,7 +41,10 @@ export class PrimaryTimes {
     this.continueStart();
   }
 
-  /** Assigns the next batch of deadlines; a million at once would take a second. Until this returns false, some leases cannot expire. */
+  /**
+   * Assigns the next batch of deadlines; a million at once would take a second. Until this returns false, some leases
+   * cannot expire.
+   */
   continueStart(): boolean {
     if (this.#starting?.next().done) this.#starting = undefined;
     return this.#starting !== undefined;
@@ -98,8 +101,7 @@ export class PrimaryTimes {
 
   /** Zero or less once it has expired. */
   remainingMs(lease: Lease): number {
-    const deadlineMs =
-      this.#timeOf(lease)?.deadlineMs ?? this.#startedMs + secondsLeft(lease) * 1_000;
+    const deadlineMs = this.#timeOf(lease)?.deadlineMs ?? this.#startedMs + secondsLeft(lease) * 1_000;
     return deadlineMs - this.#clock.monotonicMs();
   }
 
@@ -153,7 +155,9 @@ export class PrimaryTimes {
   }
 }
 
-/** Moves ascending deadlines later where needed, so that at most `perSecondMax` of them lie within less than a second. */
+/**
+ * Moves ascending deadlines later where needed, so that at most `perSecondMax` of them lie within less than a second.
+ */
 export class SpreadDeadlines {
   readonly #perSecondMax: number;
   /** Ring buffer of the last `perSecondMax` deadlines. */

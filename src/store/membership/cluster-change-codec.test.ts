@@ -1,21 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdserverpb, membershippb } from "../../wire/protobuf/index.ts";
-import {
-  attributesRequest,
-  decodeClusterRequest,
-  decodeV2Request,
-  versionRequest,
-} from "./cluster-change-codec.ts";
+import { attributesRequest, decodeClusterRequest, decodeV2Request, versionRequest } from "./cluster-change-codec.ts";
 import { MembershipFormatError } from "./member-json.ts";
 
 const { InternalRaftRequest, Request } = etcdserverpb;
-const {
-  Attributes,
-  ClusterMemberAttrSetRequest,
-  ClusterVersionSetRequest,
-  DowngradeInfoSetRequest,
-} = membershippb;
+const { Attributes, ClusterMemberAttrSetRequest, ClusterVersionSetRequest, DowngradeInfoSetRequest } = membershippb;
 const id = 0x8e9e05c52164694dn;
 const attributes = { name: "default", clientUrls: ["http://localhost:2379"] };
 

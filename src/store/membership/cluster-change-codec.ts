@@ -1,5 +1,5 @@
-// Cluster changes as log entries. Members of 3.4 and 3.5 write them as v2 requests, later ones as fields of InternalRaftRequest.
-// The fields are known since 3.5; the v2 form is read until 3.6, and ignored by 3.7:
+// Cluster changes as log entries. Members of 3.4 and 3.5 write them as v2 requests, later ones as fields of
+// InternalRaftRequest. The fields are known since 3.5; the v2 form is read until 3.6, and ignored by 3.7:
 //
 //   clusterMemberAttrSet   PUT /0/members/<hex id>/attributes   {"name":"default","clientURLs":["http://localhost:2379"]}
 //   clusterVersionSet      PUT /0/version                       3.5.0
@@ -29,9 +29,7 @@ export type StatedChange = Exclude<ClusterChange, { readonly kind: "downgrade" }
 
 /** A change in the v2 form, which 3.4 can read. */
 export function encodeV2Change(change: StatedChange): etcdserverpb.Request {
-  return change.kind === "version"
-    ? versionRequest(change.version)
-    : attributesRequest(change.id, change.attributes);
+  return change.kind === "version" ? versionRequest(change.version) : attributesRequest(change.id, change.attributes);
 }
 
 /** A change in the v3 form, introduced by 3.5. */
@@ -43,9 +41,7 @@ export function encodeClusterChange(
   }
   const { id: memberId, attributes } = change;
   const memberAttributes = membershippb.Attributes.create(attributes);
-  return {
-    clusterMemberAttrSet: ClusterMemberAttrSetRequest.create({ memberId, memberAttributes }),
-  };
+  return { clusterMemberAttrSet: ClusterMemberAttrSetRequest.create({ memberId, memberAttributes }) };
 }
 
 /**
@@ -62,9 +58,7 @@ export function decodeV2Request(request: etcdserverpb.Request): ClusterChange | 
 }
 
 /** The cluster change in a v3 request; undefined if it is about something else. */
-export function decodeClusterRequest(
-  request: etcdserverpb.InternalRaftRequest,
-): ClusterChange | undefined {
+export function decodeClusterRequest(request: etcdserverpb.InternalRaftRequest): ClusterChange | undefined {
   const { clusterMemberAttrSet, clusterVersionSet, downgradeInfoSet } = request;
   if (clusterMemberAttrSet !== undefined) {
     const { memberId: id, memberAttributes } = clusterMemberAttrSet;

@@ -38,8 +38,7 @@ test("while a downgrade is under way the version goes down to its target and sta
 });
 
 test("a downgrade is complete when all members run its target version or are appliances", () => {
-  const official = (...servers: readonly string[]) =>
-    servers.map((server) => ({ server, isFlexible: false }));
+  const official = (...servers: readonly string[]) => servers.map((server) => ({ server, isFlexible: false }));
   const ours = { server: "3.7.4", isFlexible: true };
   assert.ok(isDowngraded(to34, official("3.4.23", "3.4.9")));
   assert.ok(isDowngraded(to34, [...official("3.4.23"), ours]));
@@ -61,10 +60,7 @@ test("a member older than its cluster is refused, unless the cluster is on its w
   assert.equal(refusal("3.5.17", undefined), undefined);
   assert.equal(refusal("3.5.17", "3.5.0"), undefined);
   assert.equal(refusal("3.5.17", "3.4.0"), undefined);
-  assert.match(
-    refusal("3.4.23", "3.5.0") ?? "",
-    /server version is lower than determined cluster version/,
-  );
+  assert.match(refusal("3.4.23", "3.5.0") ?? "", /server version is lower than determined cluster version/);
   assert.equal(refusal("3.4.23", "3.5.0", to34), undefined);
   assert.match(refusal("3.3.0", "3.5.0", to34) ?? "", /lower/);
   assert.match(refusal("3.5.17", "x") ?? "", /cannot compare/);

@@ -7,7 +7,9 @@ const clusterVersionMin = "3.0.0";
 /** The oldest storage version that an appliance member reports. */
 const storageVersionMin = "3.5.0";
 
-/** The storage version that members from 3.6 on report: the one for the cluster's version; undefined before it has one. */
+/**
+ * The storage version that members from 3.6 on report: the one for the cluster's version; undefined before it has one.
+ */
 export function storageVersionOf(clusterVersion: string | undefined): string | undefined {
   if (clusterVersion === undefined) return undefined;
   return isNewer(clusterVersion, storageVersionMin) ? clusterVersion : storageVersionMin;
@@ -22,8 +24,8 @@ interface VersionsView {
 }
 
 /**
- * The version to set for the cluster; undefined if it is already right. It is the lowest that any member runs, and never
- * decreases; but during a downgrade it goes down to the target version and stays there.
+ * The version to set for the cluster; undefined if it is already right. It is the lowest that any member runs, and
+ * never decreases; but during a downgrade it goes down to the target version and stays there.
  */
 export function nextClusterVersion(view: VersionsView): string | undefined {
   const { clusterVersion, downgrade } = view;
@@ -59,8 +61,8 @@ export interface MemberVersion {
 }
 
 /**
- * Some members run the target version of the downgrade, and all others are appliances, which need not be replaced: it is
- * complete, as the former keep the cluster's version down. (etcd: versionsMatchTarget)
+ * Some members run the target version of the downgrade, and all others are appliances, which need not be replaced: it
+ * is complete, as the former keep the cluster's version down. (etcd: versionsMatchTarget)
  * @param members undefined for one that could not be asked
  */
 export function isDowngraded(

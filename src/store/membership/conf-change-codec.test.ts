@@ -11,11 +11,7 @@ const peerUrls = ["http://a:1"];
 const member = { id, name: "", peerUrls, clientUrls: [], isLearner: false };
 
 const cases: readonly [ConfigurationChange, raftpb.ConfChangeType, string | undefined][] = [
-  [
-    { kind: "add", member },
-    ConfChangeType.ConfChangeAddNode,
-    '{"id":18446744073709551614,"peerURLs":["http://a:1"]}',
-  ],
+  [{ kind: "add", member }, ConfChangeType.ConfChangeAddNode, '{"id":18446744073709551614,"peerURLs":["http://a:1"]}'],
   [
     { kind: "add", member: { ...member, name: "default" } },
     ConfChangeType.ConfChangeAddNode,
@@ -58,11 +54,7 @@ test("etcd's isPromote false is an addition", () => {
 
 test("a context that is missing, malformed or of another member is refused", () => {
   for (const context of [undefined, Buffer.from("{"), Buffer.from('{"id":6}')]) {
-    const change = ConfChange.create({
-      type: ConfChangeType.ConfChangeAddNode,
-      nodeId: 5n,
-      context,
-    });
+    const change = ConfChange.create({ type: ConfChangeType.ConfChangeAddNode, nodeId: 5n, context });
     assert.throws(() => decodeConfChange(change), MembershipFormatError);
   }
 });

@@ -1,25 +1,15 @@
-// A configuration change as raftpb.ConfChange. Its context is the member as JSON (see member-json.ts); absent for a removal;
-// for a promotion `{"id":<id>,"peerURLs":null,"isPromote":true}`, with the type of an added voter. An added learner also has
-// `"maxLearners":<n>`, which upstream members ignore.
+// A configuration change as raftpb.ConfChange. Its context is the member as JSON (see member-json.ts); absent for a
+// removal; for a promotion `{"id":<id>,"peerURLs":null,"isPromote":true}`, with the type of an added voter. An added
+// learner also has `"maxLearners":<n>`, which upstream members ignore.
 import { raftpb } from "../../wire/protobuf/index.ts";
 import type { ClusterMember } from "./member.ts";
-import {
-  encodeMember,
-  flagOf,
-  MembershipFormatError,
-  memberFields,
-  memberOf,
-  parseObject,
-} from "./member-json.ts";
+import { encodeMember, flagOf, MembershipFormatError, memberFields, memberOf, parseObject } from "./member-json.ts";
 import type { ConfigurationChange } from "./membership-change.ts";
 
 const { ConfChange, ConfChangeType } = raftpb;
 
 /** `requestId` is how the proposer finds its answer; 0 for entries that nobody waits for. */
-export function encodeConfChange(
-  change: ConfigurationChange,
-  requestId: bigint,
-): raftpb.ConfChange {
+export function encodeConfChange(change: ConfigurationChange, requestId: bigint): raftpb.ConfChange {
   const { nodeId, type, context } = partsOf(change);
   return ConfChange.create({ id: requestId, nodeId, type, context });
 }
@@ -45,11 +35,7 @@ function partsOf(change: ConfigurationChange): Parts {
         context: Buffer.from(`{${memberFields(bare(change.id))},"isPromote":true}`),
       };
     case "remove":
-      return {
-        type: ConfChangeType.ConfChangeRemoveNode,
-        nodeId: change.id,
-        context: undefined,
-      };
+      return { type: ConfChangeType.ConfChangeRemoveNode, nodeId: change.id, context: undefined };
     case "update": {
       const { id, peerUrls, isLearner } = change;
       return {
@@ -71,9 +57,7 @@ export function decodeConfChange({ type, nodeId, context }: Parts): Configuratio
   const object = parseObject(context?.toString() ?? "");
   const member = memberOf(object);
   if (member.id !== nodeId) {
-    throw new MembershipFormatError(
-      `Cannot change member ${nodeId}: the context is of member ${member.id}`,
-    );
+    throw new MembershipFormatError(`Cannot change member ${nodeId}: the context is of member ${member.id}`);
   }
   switch (type) {
     case ConfChangeType.ConfChangeUpdateNode: {

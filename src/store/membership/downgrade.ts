@@ -8,7 +8,10 @@ export interface DowngradeView {
   readonly downgrade: Downgrade;
 }
 
-/** Once the target is reached, the next downgrade may start: appliance members work with either version and need not be replaced. */
+/**
+ * Once the target is reached, the next downgrade may start: appliance members work with either version and need not be
+ * replaced.
+ */
 export function hasReachedTarget({ clusterVersion, downgrade }: DowngradeView): boolean {
   return downgrade.enabled && clusterVersion === downgrade.targetVersion;
 }
@@ -17,10 +20,7 @@ export function hasReachedTarget({ clusterVersion, downgrade }: DowngradeView): 
  * Whether all members can be in a cluster of this version. Upstream members may be at most one minor version above it.
  * @param members undefined for one that could not be asked
  */
-export function canAllFollow(
-  members: readonly (MemberVersion | undefined)[],
-  clusterVersion: string,
-): boolean {
+export function canAllFollow(members: readonly (MemberVersion | undefined)[], clusterVersion: string): boolean {
   const wanted = parseVersion(clusterVersion);
   if (wanted === undefined) return false;
   const newest = { ...wanted, minor: wanted.minor + 1 };
@@ -32,8 +32,8 @@ export function canAllFollow(
 }
 
 /**
- * The cluster version that a downgrade to `target` (`3.4`, `3.4.0` or `3.4.23`) leads to: one minor below the current one, down to
- * the oldest that the appliance supports.
+ * The cluster version that a downgrade to `target` (`3.4`, `3.4.0` or `3.4.23`) leads to: one minor below the current
+ * one, down to the oldest that the appliance supports.
  * @throws {EtcdError} WrongDowngradeVersionFormat, ClusterVersionUnavailable, InvalidDowngradeTargetVersion,
  *   DowngradeInProcess; in this order.
  */

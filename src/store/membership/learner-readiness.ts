@@ -2,9 +2,6 @@
 const readyShare = 0.9;
 
 /** `match`: last index known to be stored by the learner, and by the leader itself. */
-export function isLearnerReady(match: {
-  readonly learner: number;
-  readonly leader: number;
-}): boolean {
+export function isLearnerReady(match: { readonly learner: number; readonly leader: number }): boolean {
   return match.learner >= match.leader * readyShare;
 }

@@ -7,10 +7,10 @@ import { computeClusterId, computeMemberId } from "./member-id.ts";
 const sha1 = (bytes: Buffer): Buffer => createHash("sha1").update(bytes).digest();
 
 test("etcd's default member and cluster have their well-known IDs", () => {
-  const [member, ...others] = initialMembers(
-    [{ name: "default", peerUrls: ["http://localhost:2380"] }],
-    { token: "etcd-cluster", sha1 },
-  );
+  const [member, ...others] = initialMembers([{ name: "default", peerUrls: ["http://localhost:2380"] }], {
+    token: "etcd-cluster",
+    sha1,
+  });
   assert.deepEqual(others, []);
   assert.equal(member!.id, 0x8e9e05c52164694dn);
   assert.equal(computeClusterId([member!.id], sha1), 0xcdf818194e3a8c32n);

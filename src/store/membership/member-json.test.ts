@@ -1,13 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClusterMember } from "./member.ts";
-import {
-  decodeMember,
-  decodeMembers,
-  encodeMember,
-  encodeMembers,
-  MembershipFormatError,
-} from "./member-json.ts";
+import { decodeMember, decodeMembers, encodeMember, encodeMembers, MembershipFormatError } from "./member-json.ts";
 
 // The texts are answers of etcd 3.4.23 at /members.
 const first = '{"id":4863430785728769341,"peerURLs":["http://127.0.0.1:9999"]}';
@@ -22,13 +16,7 @@ const members: readonly ClusterMember[] = [
     clientUrls: ["http://localhost:2379"],
     isLearner: false,
   },
-  {
-    id: 4863430785728769341n,
-    name: "",
-    peerUrls: ["http://127.0.0.1:9999"],
-    clientUrls: [],
-    isLearner: false,
-  },
+  { id: 4863430785728769341n, name: "", peerUrls: ["http://127.0.0.1:9999"], clientUrls: [], isLearner: false },
 ];
 
 test("members are listed at /members as etcd lists them, in order of their IDs", () => {

@@ -2,7 +2,8 @@
 //
 //   {"id":10276657743932975437,"peerURLs":["http://localhost:2380"],"isLearner":true,"name":"default","clientURLs":[..]}
 //
-// id is a number of up to 64 bits; isLearner, name and clientURLs are left out when false or empty. peerURLs may be null.
+// id is a number of up to 64 bits; isLearner, name and clientURLs are left out when false or empty. peerURLs may be
+// null.
 import { goJsonString, goJsonStrings } from "../../platform/base/index.ts";
 import { parseExactJson } from "./exact-json.ts";
 import { byId, type ClusterMember } from "./member.ts";
@@ -23,10 +24,7 @@ export function memberFields(member: ClusterMember): string {
   return [`"id":${member.id}`, ...raftFields(member), ...attributeFields(member)].join(",");
 }
 
-function raftFields({
-  peerUrls,
-  isLearner,
-}: Pick<ClusterMember, "peerUrls" | "isLearner">): string[] {
+function raftFields({ peerUrls, isLearner }: Pick<ClusterMember, "peerUrls" | "isLearner">): string[] {
   const fields = [`"peerURLs":${peerUrls.length === 0 ? "null" : goJsonStrings(peerUrls)}`];
   if (isLearner) fields.push('"isLearner":true');
   return fields;
@@ -44,9 +42,7 @@ export function encodeMember(member: ClusterMember): string {
 }
 
 /** The attributes that raft needs. */
-export function encodeRaftAttributes(
-  member: Pick<ClusterMember, "peerUrls" | "isLearner">,
-): string {
+export function encodeRaftAttributes(member: Pick<ClusterMember, "peerUrls" | "isLearner">): string {
   return `{${raftFields(member).join(",")}}`;
 }
 

@@ -6,7 +6,10 @@ export type ConfigurationChange =
   | {
       readonly kind: "add";
       readonly member: ClusterMember;
-      /** The proposer's `--max-learners`, so that all appliances decide alike. Absent in the entries of upstream members. */
+      /**
+       * The proposer's `--max-learners`, so that all appliances decide alike. Absent in the entries of upstream
+       * members.
+       */
       readonly learnersMax?: number;
     }
   /** The learner becomes a voter. */
@@ -17,8 +20,8 @@ export type ConfigurationChange =
       readonly id: bigint;
       readonly peerUrls: readonly string[];
       /**
-       * Whether it is a learner already. Without this, upstream members treat a learner as a voter from then on; as all members must
-       * agree, so does the appliance.
+       * Whether it is a learner already. Without this, upstream members treat a learner as a voter from then on; as all
+       * members must agree, so does the appliance.
        */
       readonly isLearner: boolean;
     };

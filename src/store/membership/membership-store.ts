@@ -27,8 +27,8 @@ interface MembershipOptions {
 }
 
 /**
- * Called for each v2 store write that a change causes on upstream members, which also keep the membership there. These writes advance the
- * same index as other v2 writes.
+ * Called for each v2 store write that a change causes on upstream members, which also keep the membership there. These
+ * writes advance the same index as other v2 writes.
  */
 export type WriteListener = (action: "create" | "set" | "update" | "delete", path: string) => void;
 
@@ -197,8 +197,5 @@ function encodeDowngrade({ enabled, targetVersion }: Downgrade): string {
 
 function decodeDowngrade(text: string): Downgrade {
   const object = parseObject(text);
-  return {
-    enabled: flagOf(object.enabled),
-    targetVersion: textOf(object["target-version"]),
-  };
+  return { enabled: flagOf(object.enabled), targetVersion: textOf(object["target-version"]) };
 }

@@ -1,7 +1,9 @@
 import type { Downgrade } from "./membership-change.ts";
 import { compareMinors, parseVersion } from "./version.ts";
 
-/** Why a member of version `own` (`3.5.17`) cannot join the cluster; undefined if it can (etcd: mustDetectDowngrade). */
+/**
+ * Why a member of version `own` (`3.5.17`) cannot join the cluster; undefined if it can (etcd: mustDetectDowngrade).
+ */
 export function refusalOfVersion(
   own: string,
   cluster: { readonly clusterVersion: string | undefined; readonly downgrade: Downgrade },

@@ -4,10 +4,12 @@ import { EtcdError } from "../../platform/base/index.ts";
 import { parsePeerUrls } from "./peer-urls.ts";
 
 test("peer URLs are trimmed and sorted", () => {
-  assert.deepEqual(
-    parsePeerUrls([" https://[::1]:2380", "http://a:1 ", "http://10.0.0.1:2380", "unix://m0:1"]),
-    ["http://10.0.0.1:2380", "http://a:1", "https://[::1]:2380", "unix://m0:1"],
-  );
+  assert.deepEqual(parsePeerUrls([" https://[::1]:2380", "http://a:1 ", "http://10.0.0.1:2380", "unix://m0:1"]), [
+    "http://10.0.0.1:2380",
+    "http://a:1",
+    "https://[::1]:2380",
+    "unix://m0:1",
+  ]);
 });
 
 test("URLs without host and port, with a path or of another scheme are refused", () => {

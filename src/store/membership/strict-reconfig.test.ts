@@ -2,12 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { EtcdError } from "../../platform/base/index.ts";
 import type { ClusterMember } from "./member.ts";
-import {
-  checkAddition,
-  checkPromotion,
-  checkRemoval,
-  type ReachableMembers,
-} from "./strict-reconfig.ts";
+import { checkAddition, checkPromotion, checkRemoval, type ReachableMembers } from "./strict-reconfig.ts";
 
 /** One letter per member, from ID 1 on: `s` started voter, `u` unstarted voter, `l` started learner. */
 function cluster(letters: string): ClusterMember[] {
@@ -23,11 +18,7 @@ function cluster(letters: string): ClusterMember[] {
 /** The view of member 1: the listed members have been connected for long, those after only since now. */
 function reachOf(connected: readonly number[], fresh: readonly number[] = []): ReachableMembers {
   const ids = connected.map(BigInt);
-  return {
-    ownId: 1n,
-    connected: new Set(ids),
-    active: new Set([...ids, ...fresh.map(BigInt)]),
-  };
+  return { ownId: 1n, connected: new Set(ids), active: new Set([...ids, ...fresh.map(BigInt)]) };
 }
 
 function verdict(run: () => void): string {

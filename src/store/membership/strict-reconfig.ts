@@ -1,5 +1,5 @@
-// --strict-reconfig-check: before a change is proposed, whether the cluster would still work after it. Depends on the current
-// view of the member asked, unlike validate-change.ts.
+// --strict-reconfig-check: before a change is proposed, whether the cluster would still work after it. Depends on the
+// current view of the member asked, unlike validate-change.ts.
 import { etcdError } from "../../platform/base/index.ts";
 import { type ClusterMember, isStarted } from "./member.ts";
 
@@ -63,10 +63,7 @@ function votersOf(members: readonly ClusterMember[]): readonly ClusterMember[] {
   return members.filter(({ isLearner }) => !isLearner);
 }
 
-function connectedVoters(
-  voters: readonly ClusterMember[],
-  { ownId, connected }: ReachableMembers,
-): number {
+function connectedVoters(voters: readonly ClusterMember[], { ownId, connected }: ReachableMembers): number {
   return voters.filter(({ id }) => id === ownId || connected.has(id)).length;
 }
 

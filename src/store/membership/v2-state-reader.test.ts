@@ -6,10 +6,7 @@ import { encodeV2State } from "./v2-state.ts";
 import { decodeV2State } from "./v2-state-reader.ts";
 
 /** Made by etcd 3.4.23: one voter, one learner that has not started, one member removed, v2 keys /a/b and /a/c. */
-const official = readFileSync(
-  new URL("testdata/official-3.4.23-v2-state.json", import.meta.url),
-  "utf8",
-);
+const official = readFileSync(new URL("testdata/official-3.4.23-v2-state.json", import.meta.url), "utf8");
 
 const voter = {
   id: 0xbdae9bbc11dd390dn,
@@ -48,27 +45,18 @@ test("the cluster is read from a snapshot of etcd 3.4.23", () => {
 });
 
 test("a written state has the same form as etcd's", () => {
-  const view = {
-    members: () => [learner, voter],
-    removedIds: () => [0x91654c3a356984acn],
-    clusterVersion: "3.4.0",
-  };
+  const view = { members: () => [learner, voter], removedIds: () => [0x91654c3a356984acn], clusterVersion: "3.4.0" };
   const ours = JSON.parse(encodeV2State(view).toString());
   const theirs = JSON.parse(official);
   assert.deepEqual(shape(ours.Root.Children[0]), shape(theirs.Root.Children[0]));
   assert.deepEqual(Object.keys(ours), Object.keys(theirs));
-  assert.deepEqual(
-    Object.keys(ours.WatcherHub.EventHistory.Queue),
-    Object.keys(theirs.WatcherHub.EventHistory.Queue),
-  );
+  assert.deepEqual(Object.keys(ours.WatcherHub.EventHistory.Queue), Object.keys(theirs.WatcherHub.EventHistory.Queue));
 });
 
 /** A tree without its indexes, which count earlier writes. */
 function shape(tree: unknown): unknown {
   return JSON.parse(
-    JSON.stringify(tree, (name, value) =>
-      name === "CreatedIndex" || name === "ModifiedIndex" ? typeof value : value,
-    ),
+    JSON.stringify(tree, (name, value) => (name === "CreatedIndex" || name === "ModifiedIndex" ? typeof value : value)),
   );
 }
 
@@ -142,11 +130,7 @@ for (const [name, bytes, message] of refused) {
 
 test("leftovers of the v2 API are found, except empty directories of users and roles", () => {
   const file = (path: string) => ({ Path: path, Value: "x", Children: null });
-  const directory = (path: string, children = {}) => ({
-    Path: path,
-    Value: "",
-    Children: children,
-  });
+  const directory = (path: string, children = {}) => ({ Path: path, Value: "", Children: children });
   const found = (nodes: object): boolean => {
     const Root = directory("/", { 0: directory("/0"), ...nodes });
     return decodeV2State(Buffer.from(JSON.stringify({ Root }))).hasCustomContent;

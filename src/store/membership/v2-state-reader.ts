@@ -11,7 +11,10 @@ export interface V2State {
   readonly removedIds: readonly bigint[];
   /** `3.5.0`; undefined until the cluster has set one. */
   readonly clusterVersion: string | undefined;
-  /** Whether it contains more than the cluster's own data: keys, directories or users (etcd 3.5: membership.IsMetaStoreOnly). */
+  /**
+   * Whether it contains more than the cluster's own data: keys, directories or users (etcd 3.5:
+   * membership.IsMetaStoreOnly).
+   */
   readonly hasCustomContent: boolean;
 }
 
@@ -39,14 +42,10 @@ export function decodeV2State(bytes: Buffer): V2State {
   if (version !== undefined && !isVersion(version)) {
     throw new MembershipFormatError(`Cannot read a v2 tree: /0/version is ${quote(version)}`);
   }
-  const members = [...childrenOf(parts.get("members"))].map(([name, node]) =>
-    memberAt(idOf(name, node), node),
-  );
+  const members = [...childrenOf(parts.get("members"))].map(([name, node]) => memberAt(idOf(name, node), node));
   return {
     members: members.sort(byId),
-    removedIds: [...childrenOf(parts.get("removed_members"))].map(([name, node]) =>
-      idOf(name, node),
-    ),
+    removedIds: [...childrenOf(parts.get("removed_members"))].map(([name, node]) => idOf(name, node)),
     clusterVersion: version,
     hasCustomContent: [...top].some(([name, node]) => isCustom(name, node)),
   };
@@ -63,9 +62,7 @@ function memberAt(id: bigint, node: Node): ClusterMember {
   const parts = childrenOf(node);
   const raftAttributes = parts.get("raftAttributes")?.value;
   if (raftAttributes === undefined) {
-    throw new MembershipFormatError(
-      `Cannot read a v2 tree: member ${idText(id)} has no raftAttributes`,
-    );
+    throw new MembershipFormatError(`Cannot read a v2 tree: member ${idText(id)} has no raftAttributes`);
   }
   const attributes = parts.get("attributes")?.value ?? "{}";
   return memberOf({ ...parseObject(attributes), ...parseObject(raftAttributes), id });

@@ -58,9 +58,7 @@ function clusterTree(view: ClusterView): Tree {
 
 function memberTree(member: ClusterMember): Tree {
   const raftAttributes = encodeRaftAttributes(member);
-  return isStarted(member)
-    ? { attributes: encodeAttributes(member), raftAttributes }
-    : { raftAttributes };
+  return isStarted(member) ? { attributes: encodeAttributes(member), raftAttributes } : { raftAttributes };
 }
 
 function encodeNode(path: string, tree: Tree): string {

@@ -15,8 +15,6 @@ test("a committed removal of the last voter is rejected, as two concurrent remov
     member: (wanted: bigint) => members.find(({ id }) => id === wanted),
     isRemoved: () => false,
   };
-  assert.throws(() => validateChange(view, { kind: "remove", id: 1n }), {
-    kind: "MemberNotEnoughStarted",
-  });
+  assert.throws(() => validateChange(view, { kind: "remove", id: 1n }), { kind: "MemberNotEnoughStarted" });
   assert.doesNotThrow(() => validateChange(view, { kind: "remove", id: 2n }));
 });

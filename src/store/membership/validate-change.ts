@@ -13,8 +13,8 @@ export interface MembershipView {
 }
 
 /**
- * Whether a committed change can be applied: all members decide the same. A refused change is still passed to raft, as a change
- * of node 0.
+ * Whether a committed change can be applied: all members decide the same. A refused change is still passed to raft, as
+ * a change of node 0.
  * @throws {EtcdError} MemberNotFound (also for removed IDs, which never come back), MemberExist, PeerURLExist,
  *   MemberNotLearner, TooManyLearners, MemberNotEnoughStarted.
  */
@@ -36,7 +36,10 @@ export function validateChange(
   if (change.kind === "update") refuseUsedUrls(view, { id, peerUrls: change.peerUrls });
 }
 
-/** Raft has no configuration without voters; upstream members panic on such an entry. @throws {EtcdError} MemberNotEnoughStarted */
+/**
+ * Raft has no configuration without voters; upstream members panic on such an entry.
+ * @throws {EtcdError} MemberNotEnoughStarted
+ */
 export function checkNotLastVoter(members: readonly ClusterMember[], id: bigint): void {
   const voters = members.filter(({ isLearner }) => !isLearner);
   if (voters.length === 1 && voters[0]!.id === id) throw etcdError("MemberNotEnoughStarted");
@@ -50,10 +53,7 @@ function validateAddition(view: MembershipView, member: ClusterMember, learnersM
   if (learners >= learnersMax) throw etcdError("TooManyLearners");
 }
 
-function refuseUsedUrls(
-  view: MembershipView,
-  wanted: Pick<ClusterMember, "id" | "peerUrls">,
-): void {
+function refuseUsedUrls(view: MembershipView, wanted: Pick<ClusterMember, "id" | "peerUrls">): void {
   const others = view.members().filter(({ id }) => id !== wanted.id);
   const used = new Set(others.flatMap(({ peerUrls }) => peerUrls));
   if (wanted.peerUrls.some((url) => used.has(url))) throw etcdError("PeerURLExist");

@@ -35,7 +35,9 @@ export function isNewer(text: string, than: string): boolean {
   return version !== undefined && other !== undefined && compareMinors(version, other) > 0;
 }
 
-/** False until all of a new cluster's first members have started: it has no version then, or 3.0, and they may run any. */
+/**
+ * False until all of a new cluster's first members have started: it has no version then, or 3.0, and they may run any.
+ */
 export function isDecided(clusterVersion: string | undefined): boolean {
   return isNewer(clusterVersion ?? "", "3.0.0");
 }

@@ -1,14 +1,7 @@
 import { CompactedError } from "./errors.ts";
 import type { History } from "./history.ts";
 import { createRevisionOf, payloadKey } from "./key-value.ts";
-import {
-  findRecord,
-  recordEnd,
-  recordIsTombstone,
-  recordMain,
-  recordPayloadStart,
-  recordSub,
-} from "./page.ts";
+import { findRecord, recordEnd, recordIsTombstone, recordMain, recordPayloadStart, recordSub } from "./page.ts";
 import type { MissingPages, View } from "./range.ts";
 import type { Change, ChangesFound, ChangesLimits } from "./store-contract.ts";
 
@@ -35,11 +28,7 @@ function changeAt(bytes: Buffer, offset: number): Change {
 }
 
 /** @throws {CompactedError} */
-export function readChanges(
-  view: View,
-  from: number,
-  limits: ChangesLimits,
-): ChangesFound | MissingPages {
+export function readChanges(view: View, from: number, limits: ChangesLimits): ChangesFound | MissingPages {
   if (from < view.compactRevision) throw new CompactedError(from, view.compactRevision);
   const { pages } = view.history;
   const changes: Change[] = [];
@@ -51,8 +40,7 @@ export function readChanges(
     const { bytes } = page;
     if (bytes === undefined) return stopAtMissing(view.history, place, changes);
     page.wasUsed = true;
-    let offset =
-      page.firstMain < from ? findRecord(bytes, page.byteLength, { main: from, sub: 0 }) : 0;
+    let offset = page.firstMain < from ? findRecord(bytes, page.byteLength, { main: from, sub: 0 }) : 0;
     for (; offset < page.byteLength; offset = recordEnd(bytes, offset)) {
       const main = recordMain(bytes, offset);
       if (main !== last) {
@@ -73,11 +61,7 @@ export function readChanges(
 }
 
 /** The complete revisions before the missing page, if any; a revision that may continue on that page is left out. */
-function stopAtMissing(
-  history: History,
-  place: number,
-  changes: readonly Change[],
-): ChangesFound | MissingPages {
+function stopAtMissing(history: History, place: number, changes: readonly Change[]): ChangesFound | MissingPages {
   const cut = changes.at(-1)?.main;
   if (cut !== undefined && changes[0]!.main !== cut) {
     return { kind: "found", changes: changes.filter(({ main }) => main !== cut), next: cut };

@@ -43,13 +43,11 @@ interface Removed {
 
 /**
  * Removes what is superseded at the revision: for each key the newest record at or below it stays, unless that is a
- * tombstone below it. (A tombstone exactly at the revision stays, as in etcd since 3.5.16: a watch from there must see it.)
- * A crash in between leaves dead records in some pages, which a later run finds again. Returns undefined when closed.
+ * tombstone below it. (A tombstone exactly at the revision stays, as in etcd since 3.5.16: a watch from there must see
+ * it.) A crash in between leaves dead records in some pages, which a later run finds again. Returns undefined when
+ * closed.
  */
-export async function removeSuperseded(
-  target: CompactionTarget,
-  revision: number,
-): Promise<Removed | undefined> {
+export async function removeSuperseded(target: CompactionTarget, revision: number): Promise<Removed | undefined> {
   const { history } = target;
   if (history.isInTail(revision)) history.seal();
   const dead = await dropFromIndex(target, revision);
@@ -156,9 +154,9 @@ function markOlder(older: readonly number[], length: number, dead: RevisionMarks
 }
 
 /**
- * Makes `revision`, which is above all others, the newest and the compact revision of a closed store: the next `openStore`
- * starts there, as if everything up to it had been compacted and only the removal were left to do. Writes what upstream etcd
- * writes, so that both have the same hash; see `isBlank`.
+ * Makes `revision`, which is above all others, the newest and the compact revision of a closed store: the next
+ * `openStore` starts there, as if everything up to it had been compacted and only the removal were left to do. Writes
+ * what upstream etcd writes, so that both have the same hash; see `isBlank`.
  */
 export function bumpRevision(backend: Pick<Backend, "put">, revision: number): void {
   const place = { main: revision, sub: 0 };
@@ -193,8 +191,8 @@ interface Survivor {
 }
 
 /**
- * Writes the surviving records of these neighbours to as few new pages as possible, and points the index to them. The sources
- * keep their bytes, so that their readers can go on.
+ * Writes the surviving records of these neighbours to as few new pages as possible, and points the index to them. The
+ * sources keep their bytes, so that their readers can go on.
  */
 function repack(sources: readonly Source[], target: RepackTarget): Repacked {
   const survivors: Survivor[] = [];
@@ -233,9 +231,7 @@ function survey({ page, dead }: Source, survivors: Survivor[]): number {
     const end = recordEnd(bytes, offset);
     const doomed = dead[next];
     const isDead =
-      doomed !== undefined &&
-      doomed.main === recordMain(bytes, offset) &&
-      doomed.sub === recordSub(bytes, offset);
+      doomed !== undefined && doomed.main === recordMain(bytes, offset) && doomed.sub === recordSub(bytes, offset);
     if (isDead) next++;
     else survivors.push({ page, offset, end });
     offset = end;
@@ -243,17 +239,10 @@ function survey({ page, dead }: Source, survivors: Survivor[]): number {
   return records;
 }
 
-function fill(
-  survivors: readonly Survivor[],
-  byteLength: number,
-  { index, history }: RepackTarget,
-): Page {
+function fill(survivors: readonly Survivor[], byteLength: number, { index, history }: RepackTarget): Page {
   const bytes = Buffer.allocUnsafeSlow(byteLength);
   const head = survivors[0]!;
-  const first = {
-    main: recordMain(head.page.bytes!, head.offset),
-    sub: recordSub(head.page.bytes!, head.offset),
-  };
+  const first = { main: recordMain(head.page.bytes!, head.offset), sub: recordSub(head.page.bytes!, head.offset) };
   const page = new Page(first, bytes, { byteLength, isStored: true });
   history.enlist(page);
   let at = 0;
@@ -261,8 +250,7 @@ function fill(
     source.bytes!.copy(bytes, at, offset, end);
     const payload = { bytes, start: recordPayloadStart(at), end: at + end - offset };
     const id = index.findPayload(payload);
-    const isNewest =
-      id !== undefined && index.table.isAt(id, recordMain(bytes, at), recordSub(bytes, at));
+    const isNewest = id !== undefined && index.table.isAt(id, recordMain(bytes, at), recordSub(bytes, at));
     if (isNewest) index.table.move(id, page, at);
     at += end - offset;
   }
@@ -275,8 +263,8 @@ export interface CompactionJob {
   /** The compact revision before it. */
   readonly previous: number;
   /**
-   * The compaction before it was finished when this one was requested. So this one sees every record since, and its hash can
-   * be compared with other members'.
+   * The compaction before it was finished when this one was requested. So this one sees every record since, and its
+   * hash can be compared with other members'.
    */
   readonly isWhole: boolean;
 }
@@ -335,9 +323,9 @@ interface ReclaimTarget {
 }
 
 /**
- * Returns the space of removed records to the file system. LevelDB by itself would never merge the table that holds a removed
- * page with the table that holds its deletion. Runs once as much was removed as is left: so each byte is rewritten at most once more,
- * and the disk holds about twice the live data.
+ * Returns the space of removed records to the file system. LevelDB by itself would never merge the table that holds a
+ * removed page with the table that holds its deletion. Runs once as much was removed as is left: so each byte is
+ * rewritten at most once more, and the disk holds about twice the live data.
  */
 export class SpaceReclaim {
   readonly #target: ReclaimTarget;

@@ -41,10 +41,7 @@ export class StoreCursor implements Cursor {
     return gathered;
   }
 
-  async #step(
-    key: string,
-    bounds: Pick<StepBounds, "recordsMax" | "bytesMax">,
-  ): Promise<readonly Payload[]> {
+  async #step(key: string, bounds: Pick<StepBounds, "recordsMax" | "bytesMax">): Promise<readonly Payload[]> {
     const { view, cache } = this.#parts;
     // A single key's range is not continued: its end would move with it.
     const end = this.#query.end === "" ? `${this.#query.key}\0` : this.#query.end;

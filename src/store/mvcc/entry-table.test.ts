@@ -14,10 +14,7 @@ test("a row returns what was written, including numbers beyond 32 bits", () => {
   const main = 2 ** 52 + 1;
   const written = { page: pageNumbered(7), offset: 65_000, main, sub: 9 };
   const id = table.add(written, { created: main - 1, version: 2 ** 40 });
-  assert.deepEqual(
-    [table.mod(id), table.sub(id), table.created(id), table.version(id)],
-    [main, 9, main - 1, 2 ** 40],
-  );
+  assert.deepEqual([table.mod(id), table.sub(id), table.created(id), table.version(id)], [main, 9, main - 1, 2 ** 40]);
   assert.deepEqual([table.pageNumber(id), table.offset(id)], [7, 65_000]);
   assert.equal(table.older(id), undefined);
   table.move(id, pageNumbered(8), 17);

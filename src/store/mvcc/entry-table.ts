@@ -4,8 +4,8 @@ import type { BlockReader, BlockWriter } from "./memory-blocks.ts";
 import { OlderLists, packOlder } from "./older-lists.ts";
 import type { Page } from "./page.ts";
 
-// The metadata of all keys with a history, in rows of numbers outside the JavaScript heap: a third of the size of objects, and
-// nothing for the garbage collector to scan. A row is 40 bytes:
+// The metadata of all keys with a history, in rows of numbers outside the JavaScript heap: a third of the size of
+// objects, and nothing for the garbage collector to scan. A row is 40 bytes:
 //
 //   0   f64  mod        main revision of the newest record
 //   8   f64  created    create revision of a living key; 0 when deleted

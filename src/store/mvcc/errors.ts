@@ -26,7 +26,9 @@ export class FutureRevisionError extends Error {
   }
 }
 
-/** A pair in the backend is not one that this store writes: the disk, or another program that wrote to it, is at fault. */
+/**
+ * A pair in the backend is not one that this store writes: the disk, or another program that wrote to it, is at fault.
+ */
 export class CorruptPageError extends Error {
   override readonly name = "CorruptPageError";
   readonly code = "corrupt-page";

@@ -1,4 +1,5 @@
-// The hash over a store's pairs equals the store's own hash, whatever was compacted, and whether or not that is finished.
+// The hash over a store's pairs equals the store's own hash, whatever was compacted, and whether or not that is
+// finished.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../../platform/base/testing/seeded-random.ts";
@@ -21,10 +22,7 @@ async function pairsIn(backend: Backend): Promise<HashedPairs> {
   for await (const chunk of backend.entries("meta")) {
     for (const { key, value } of chunk) meta.set(key.toString(), value);
   }
-  return {
-    pairs: () => revisionPairs(backend.entries("key")),
-    meta: (key) => meta.get(key.toString()),
-  };
+  return { pairs: () => revisionPairs(backend.entries("key")), meta: (key) => meta.get(key.toString()) };
 }
 
 test("the hash over pairs equals the store's at every revision that is not compacted", async () => {

@@ -7,14 +7,7 @@ import { entryOf, isStale, type KeyIndex } from "./key-index.ts";
 import { readPutHead, readTombstone } from "./key-value.ts";
 import { finishedCompactKey, scheduledCompactKey } from "./load.ts";
 import { olderAt, olderIsTombstone, olderRevision } from "./older-lists.ts";
-import {
-  type Page,
-  recordEnd,
-  recordIsTombstone,
-  recordMain,
-  recordPayloadStart,
-  recordSub,
-} from "./page.ts";
+import { type Page, recordEnd, recordIsTombstone, recordMain, recordPayloadStart, recordSub } from "./page.ts";
 import type { PageCache } from "./page-cache.ts";
 import {
   emptyStoreRevision,
@@ -28,8 +21,8 @@ import {
 import type { Slicer } from "./slicer.ts";
 import type { Key, KeyValueHash } from "./store-contract.ts";
 
-// etcd's hashes are CRC-32C over its bbolt pairs as bytes. A record's pair is the revision key (main u64 BE, `_`, sub u64 BE,
-// and `t` for a tombstone) and the encoded KeyValue.
+// etcd's hashes are CRC-32C over its bbolt pairs as bytes. A record's pair is the revision key (main u64 BE, `_`, sub
+// u64 BE, and `t` for a tombstone) and the encoded KeyValue.
 
 interface HashTarget {
   readonly index: KeyIndex;
@@ -44,8 +37,8 @@ interface HashedRange {
   /** Records at or below it count only if a reader at `revision` sees them. */
   readonly compactRevision: number;
   /**
-   * Whether a tombstone exactly at `revision` counts as kept. Compaction keeps it, a plain HashKV does not; it matters only
-   * if nothing else is kept, as etcd then skips nothing.
+   * Whether a tombstone exactly at `revision` counts as kept. Compaction keeps it, a plain HashKV does not; it matters
+   * only if nothing else is kept, as etcd then skips nothing.
    */
   readonly keepsTombstone: boolean;
 }
@@ -70,11 +63,7 @@ export async function hashRecords(target: HashTarget, range: HashedRange): Promi
 function hashPage(
   crc: number,
   page: Page,
-  of: {
-    readonly range: HashedRange;
-    readonly skipped: readonly Revision[];
-    readonly scratch: Buffer;
-  },
+  of: { readonly range: HashedRange; readonly skipped: readonly Revision[]; readonly scratch: Buffer },
 ): number {
   const bytes = page.bytes!;
   const { range, skipped, scratch } = of;
@@ -109,7 +98,9 @@ function hashRecord(
   return crc32c(crc, scratch, 0, etcdRevisionBytes + (record.isTombstone ? 1 : 0));
 }
 
-/** Records at or below the compact revision that a reader at `range.revision` cannot see; undefined if it sees no key. */
+/**
+ * Records at or below the compact revision that a reader at `range.revision` cannot see; undefined if it sees no key.
+ */
 async function superseded(
   { index, history, slicer }: HashTarget,
   range: HashedRange,
@@ -162,8 +153,7 @@ const memberOwnKeys: ReadonlySet<string> = new Set(["consistent_index", "term"])
 export async function hashBuckets(target: HashTarget, backend: Backend): Promise<number> {
   let crc = 0;
   for (const bucket of buckets) {
-    crc =
-      bucket === "key" ? await hashKeyBucket(target, crc) : await hashBucket(backend, bucket, crc);
+    crc = bucket === "key" ? await hashKeyBucket(target, crc) : await hashBucket(backend, bucket, crc);
   }
   return crc;
 }
@@ -217,10 +207,7 @@ interface PairRecord extends Revision {
  * @throws {RevisionPairError} if a pair is not one that a store writes
  * @throws {CompactedError | FutureRevisionError} if the revision is compacted, or does not exist yet
  */
-export async function hashRevisionPairs(
-  source: HashedPairs,
-  revision: number,
-): Promise<KeyValueHash> {
+export async function hashRevisionPairs(source: HashedPairs, revision: number): Promise<KeyValueHash> {
   const compactRevision = compactRevisionOf(source);
   const currentRevision = Math.max(await lastRevision(source), compactRevision, emptyStoreRevision);
   const hashRevision = revision === 0 ? currentRevision : revision;

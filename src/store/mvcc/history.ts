@@ -1,22 +1,9 @@
 import { assert } from "../../platform/base/index.ts";
 import type { Backend } from "../backend/index.ts";
 import type { Appended } from "./entry-table.ts";
-import {
-  type KeyValueFields,
-  keyValueBytes,
-  tombstoneBytes,
-  writeKeyValue,
-  writeTombstone,
-} from "./key-value.ts";
+import { type KeyValueFields, keyValueBytes, tombstoneBytes, writeKeyValue, writeTombstone } from "./key-value.ts";
 import { Numbered } from "./numbered.ts";
-import {
-  Page,
-  pageBytesMax,
-  pageKey,
-  pageKeyOf,
-  recordHeaderBytes,
-  writeRecordHeader,
-} from "./page.ts";
+import { Page, pageBytesMax, pageKey, pageKeyOf, recordHeaderBytes, writeRecordHeader } from "./page.ts";
 import type { PageCache } from "./page-cache.ts";
 import { compareRevisions, type Revision } from "./revision.ts";
 import type { Key } from "./store-contract.ts";
@@ -61,7 +48,9 @@ export class History {
     page.number = this.#numbered.add(page);
   }
 
-  /** First revision of the growing page, which is the last of `pages`; undefined if the next record starts a new one. */
+  /**
+   * First revision of the growing page, which is the last of `pages`; undefined if the next record starts a new one.
+   */
   get tailFirst(): Revision | undefined {
     const page = this.#tail?.page;
     return page === undefined ? undefined : { main: page.firstMain, sub: page.firstSub };
@@ -111,8 +100,9 @@ export class History {
   }
 
   /**
-   * Passes the records appended since the last call to the backend; part of every commit. A commit of more than a page also
-   * completes the last page: later commits then change nothing of what this one writes, and LevelDB need not merge the two.
+   * Passes the records appended since the last call to the backend; part of every commit. A commit of more than a page
+   * also completes the last page: later commits then change nothing of what this one writes, and LevelDB need not merge
+   * the two.
    */
   store(): void {
     const tail = this.#tail;
@@ -132,8 +122,8 @@ export class History {
   }
 
   /**
-   * Completes the tail page: one pair replaces its parts, so that the number of pairs on disk depends on bytes and not on
-   * commits. The next record starts a new page.
+   * Completes the tail page: one pair replaces its parts, so that the number of pairs on disk depends on bytes and not
+   * on commits. The next record starts a new page.
    */
   seal(): void {
     const tail = this.#tail;
@@ -166,8 +156,7 @@ export class History {
     while (high - low > 1) {
       const middle = (low + high) >>> 1;
       const page = pages[middle]!;
-      const isAtOrBefore =
-        page.firstMain < main || (page.firstMain === main && page.firstSub <= sub);
+      const isAtOrBefore = page.firstMain < main || (page.firstMain === main && page.firstSub <= sub);
       if (isAtOrBefore) low = middle;
       else high = middle;
     }
@@ -251,8 +240,8 @@ export class History {
   }
 
   /**
-   * Replaces neighbouring pages by new ones, already enlisted; on disk in the same batch. The new records are a subset, in
-   * order; the index no longer refers to the replaced pages.
+   * Replaces neighbouring pages by new ones, already enlisted; on disk in the same batch. The new records are a subset,
+   * in order; the index no longer refers to the replaced pages.
    * @param place index in `pages` of the first replaced page
    */
   replace(place: number, count: number, successors: readonly Page[]): void {

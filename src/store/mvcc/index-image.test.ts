@@ -191,12 +191,7 @@ test("an image that is damaged or of another store is ignored, and all pages are
   const longer = Buffer.concat([image, Buffer.from([0])]);
   for (const wrong of [older, foreign, Buffer.alloc(0), longer, ...cut]) {
     let refusals = 0;
-    const opened = await openStore({
-      backend,
-      clock,
-      indexImage: wrong,
-      onIndexImageRefused: () => refusals++,
-    });
+    const opened = await openStore({ backend, clock, indexImage: wrong, onIndexImageRefused: () => refusals++ });
     assert.equal(refusals, 1);
     assert.deepEqual(await opened.hashKv(0), wanted);
   }

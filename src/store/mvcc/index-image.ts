@@ -18,8 +18,8 @@
 //   0                               the end of the keys
 //   the revision of the store that the image belongs to
 //
-// All are varints. The few pages after the boundary are read as usual. So the index may be walked while it grows: for every key
-// it still has all records before the boundary, unless something is compacted.
+// All are varints. The few pages after the boundary are read as usual. So the index may be walked while it grows: for
+// every key it still has all records before the boundary, unless something is compacted.
 import type { EntryId } from "./entry-table.ts";
 import { IndexImageError } from "./errors.ts";
 import type { History } from "./history.ts";
@@ -50,11 +50,10 @@ interface ImageSource {
   readonly isSound: () => boolean;
 }
 
-/** undefined: larger than `bytesMax`, or something was compacted meanwhile. No compaction may be pending at the call. */
-export async function writeIndexImage(
-  source: ImageSource,
-  bytesMax: number,
-): Promise<ImageWriter | undefined> {
+/**
+ * undefined: larger than `bytesMax`, or something was compacted meanwhile. No compaction may be pending at the call.
+ */
+export async function writeIndexImage(source: ImageSource, bytesMax: number): Promise<ImageWriter | undefined> {
   const { index, history, slicer } = source;
   const writer = new ImageWriter();
   const boundary = history.tailFirst ?? { main: source.currentRevision + 1, sub: 0 };
@@ -117,11 +116,12 @@ class KeyWriter {
     this.#addOlder(older, older.length);
   }
 
-  /** Adds a key written after the boundary. The offsets of its records before it are unknown; the newest is superseded. */
+  /**
+   * Adds a key written after the boundary. The offsets of its records before it are unknown; the newest is superseded.
+   */
   #addPassed(key: Key, older: readonly number[]): void {
     let end = older.length;
-    while (end > 0 && compareRevisions(olderRevision(older, end - 2), this.#boundary) >= 0)
-      end -= 2;
+    while (end > 0 && compareRevisions(olderRevision(older, end - 2), this.#boundary) >= 0) end -= 2;
     if (end === 0) return;
     const newest = end - 2;
     const isTombstone = olderIsTombstone(older, newest);
@@ -197,17 +197,12 @@ export async function readIndexImage(image: Buffer, target: ImageTarget): Promis
   };
 }
 
-async function readPages(
-  reader: ImageReader,
-  { history, slicer }: ImageTarget,
-  boundary: Revision,
-): Promise<void> {
+async function readPages(reader: ImageReader, { history, slicer }: ImageTarget, boundary: Revision): Promise<void> {
   let previous: Revision = { main: 0, sub: 0 };
   for (let left = reader.number(); left > 0; left--) {
     const first = { main: previous.main + reader.number(), sub: reader.number() };
     const byteLength = reader.number();
-    const isInOrder =
-      compareRevisions(first, previous) > 0 && compareRevisions(first, boundary) < 0;
+    const isInOrder = compareRevisions(first, previous) > 0 && compareRevisions(first, boundary) < 0;
     if (!isInOrder || byteLength === 0) throw new IndexImageError("its pages are out of order");
     history.adoptUnread(new Page(first, undefined, { byteLength, isStored: true }));
     previous = first;
@@ -262,7 +257,8 @@ class KeyReader {
   #readKey(shared: number, rest: Buffer): void {
     const key = this.#key;
     const before = this.#keyBytes;
-    // A key must be above the one before: the first char not shared decides. Only the first key may be empty: see `isBlank`.
+    // A key must be above the one before: the first char not shared decides. Only the first key may be empty: see
+    // `isBlank`.
     const isAbove =
       before === undefined
         ? shared === 0
@@ -308,7 +304,8 @@ class KeyReader {
   }
 }
 
-// Numbers as varints (seven bits a byte, lowest first; the eighth bit says that another byte follows), and length-prefixed bytes.
+// Numbers as varints (seven bits a byte, lowest first; the eighth bit says that another byte follows), and
+// length-prefixed bytes.
 
 const chunkBytes = 256 << 10;
 /** Maximum length of the varint of a number below 2^53. */

@@ -7,9 +7,7 @@ import { EagerClock } from "./testing/eager-clock.ts";
 
 /** Keys with common prefixes, some of them prefixes of others, with bytes below and above 0x80. */
 const key = fc
-  .array(fc.constantFrom("a", "b", "aaaa", "\0", "\0\0\0", "\x7f", "\x80", "\xff"), {
-    maxLength: 8,
-  })
+  .array(fc.constantFrom("a", "b", "aaaa", "\0", "\0\0\0", "\x7f", "\x80", "\xff"), { maxLength: 8 })
   .map((parts) => parts.join(""));
 
 /** Some need more than 32 bits. */
@@ -34,10 +32,7 @@ function add(batch: KeyBatch, text: string, number: number): void {
 
 test("a batch returns its keys in order, and equal ones in order of arrival", async () => {
   const batch = new KeyBatch();
-  const keys = fc.oneof(
-    fc.array(key, { maxLength: 60 }),
-    fc.array(key, { minLength: 500, maxLength: 900 }),
-  );
+  const keys = fc.oneof(fc.array(key, { maxLength: 60 }), fc.array(key, { minLength: 500, maxLength: 900 }));
   await fc.assert(
     fc.asyncProperty(keys, async (texts) => {
       batch.clear();
@@ -54,10 +49,7 @@ test("a batch returns its keys in order, and equal ones in order of arrival", as
 
 test("a batch grows for long keys and for many", async () => {
   const batch = new KeyBatch();
-  const texts = Array.from(
-    { length: 20_000 },
-    (_, n) => `${"x".repeat(n % 90)}${(n * 7919) % 20_011}`,
-  );
+  const texts = Array.from({ length: 20_000 }, (_, n) => `${"x".repeat(n % 90)}${(n * 7919) % 20_011}`);
   texts.push("y".repeat(1_000_000));
   for (const [number, text] of texts.entries()) add(batch, text, number);
   const taken = await inOrder(batch);

@@ -1,9 +1,9 @@
 import type { Slicer } from "./slicer.ts";
 
-// Keys are sorted by seven bytes at a time, packed into two words that compare like the bytes: padded with zeros after the key's
-// end, and with the number of bytes in the lowest byte: 0 to 7, or 8 if more follow. Keys with equal words and nothing left are
-// equal. A radix sort orders the words from the lowest byte up; then each run of equal words is sorted by the bytes that follow.
-// An item is the words and the key they belong to:
+// Keys are sorted by seven bytes at a time, packed into two words that compare like the bytes: padded with zeros after
+// the key's end, and with the number of bytes in the lowest byte: 0 to 7, or 8 if more follow. Keys with equal words
+// and nothing left are equal. A radix sort orders the words from the lowest byte up; then each run of equal words is
+// sorted by the bytes that follow. An item is the words and the key they belong to:
 //
 //   0   i32  high     four bytes, big-endian; the highest bit is inverted
 //   4   i32  low      three bytes and the number of bytes; the highest bit is inverted
@@ -18,7 +18,9 @@ const fewKeys = 40;
 /** Keys processed between two checks of the clock: a millisecond at most. */
 const lookKeys = 1 << 12;
 
-/** Large enough that merging a batch into the index costs little per key, small enough to sort within the CPU caches. */
+/**
+ * Large enough that merging a batch into the index costs little per key, small enough to sort within the CPU caches.
+ */
 const batchKeysMax = 1 << 17;
 const batchBytesMax = 16 << 20;
 const keysMin = 1 << 10;
@@ -50,8 +52,8 @@ interface ByteOfItem {
 /** Collects keys, each with a number, to iterate over them in order. */
 export class KeyBatch {
   /**
-   * The bytes of all keys, one after the other; and four words for each key: its start, its number, and its revision, the low half
-   * first. After the last key follows its end.
+   * The bytes of all keys, one after the other; and four words for each key: its start, its number, and its revision,
+   * the low half first. After the last key follows its end.
    */
   #text: Buffer = Buffer.allocUnsafeSlow(bytesMin);
   #keys = new Uint32Array(keyWords * keysMin);

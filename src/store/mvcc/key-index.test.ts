@@ -75,10 +75,7 @@ function checkShape(index: KeyIndex, reference: Reference): void {
   assert.equal(index.alive, living.length);
   const wanted = living.filter((key) => key >= "1" && key < "z");
   for (const keysMax of [Number.POSITIVE_INFINITY, wanted.length, 3]) {
-    assert.deepEqual(index.livingKeys("1", "z", keysMax), {
-      keys: wanted.slice(0, keysMax),
-      next: wanted[keysMax],
-    });
+    assert.deepEqual(index.livingKeys("1", "z", keysMax), { keys: wanted.slice(0, keysMax), next: wanted[keysMax] });
   }
   for (const leaf of leavesOf(index)) {
     assert.ok(leaf.keys.length <= leafEntriesMax);

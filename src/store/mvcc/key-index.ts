@@ -1,11 +1,5 @@
 import { assert } from "../../platform/base/index.ts";
-import {
-  type Appended,
-  type EntryId,
-  EntryTable,
-  type GatheredRecord,
-  type Made,
-} from "./entry-table.ts";
+import { type Appended, type EntryId, EntryTable, type GatheredRecord, type Made } from "./entry-table.ts";
 import type { BatchedKey, KeyBatch } from "./key-batch.ts";
 import { aliveMark, KeyTree, staleMark, type Way } from "./key-tree.ts";
 import { payloadKeyEnd, payloadKeyStart } from "./key-value.ts";
@@ -14,8 +8,9 @@ import type { NodeId } from "./node-memory.ts";
 import type { Slicer } from "./slicer.ts";
 import type { Key, KeyState, Payload, RangeEnd } from "./store-contract.ts";
 
-// A tree of all keys in byte order, each with a number for its row in the entry table, where the metadata is. That number is
-// `EntryId * 4`; its lowest bits answer the questions that scans ask of every key, so that they need not touch the rows.
+// A tree of all keys in byte order, each with a number for its row in the entry table, where the metadata is. That
+// number is `EntryId * 4`; its lowest bits answer the questions that scans ask of every key, so that they need not
+// touch the rows.
 
 /** Neighbours in the index: keys and their rows. */
 interface Run {
@@ -132,11 +127,7 @@ export class KeyIndex {
   }
 
   /** Adds a key above all others. @param older see `EntryTable.older`; owned by the index from now on */
-  append(
-    key: Key,
-    written: Appended,
-    { older, ...made }: Made & { readonly older: number[] | undefined },
-  ): EntryId {
+  append(key: Key, written: Appended, { older, ...made }: Made & { readonly older: number[] | undefined }): EntryId {
     this.#located = undefined;
     this.tree.findBehindAll(key);
     const id = this.table.add(written, made);
@@ -164,8 +155,8 @@ export class KeyIndex {
   }
 
   /**
-   * Scans a few leaves, starting at `from`, and examines the entries that compaction may shrink or remove. Returns where to continue;
-   * undefined: at the end.
+   * Scans a few leaves, starting at `from`, and examines the entries that compaction may shrink or remove. Returns
+   * where to continue; undefined: at the end.
    */
   sweep(from: Key, examine: (id: EntryId) => Remains): Key | undefined {
     const { tree } = this;
@@ -195,11 +186,7 @@ export class KeyIndex {
   state(key: Key): KeyState | undefined {
     const id = this.find(key);
     if (id === undefined || this.table.version(id) === 0) return undefined;
-    return {
-      createRevision: this.table.created(id),
-      modRevision: this.table.mod(id),
-      version: this.table.version(id),
-    };
+    return { createRevision: this.table.created(id), modRevision: this.table.mod(id), version: this.table.version(id) };
   }
 
   /**

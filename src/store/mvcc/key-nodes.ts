@@ -3,8 +3,8 @@ import { type NodeId, NodeMemory } from "./node-memory.ts";
 import { Numbered } from "./numbered.ts";
 import type { Key } from "./store-contract.ts";
 
-// Sorted keys, each with a number, in nodes of fixed size. The prefix that all keys of a node share is stored once, and the four
-// bytes after it as a number: most comparisons need nothing else. A node:
+// Sorted keys, each with a number, in nodes of fixed size. The prefix that all keys of a node share is stored once, and
+// the four bytes after it as a number: most comparisons need nothing else. A node:
 //
 //   0        used by the tree, see `KeyTree`
 //   32  i32  count       number of entries
@@ -20,8 +20,8 @@ import type { Key } from "./store-contract.ts";
 //   6   u16  text        offset in the node of the bytes after the head
 //   8   i32  payload
 //
-// A key longer than an eighth of a node is a long key. Its text is its number in `#long`: so a node always has room for three
-// keys.
+// A key longer than an eighth of a node is a long key. Its text is its number in `#long`: so a node always has room for
+// three keys.
 
 const treeWords = 8;
 const countAt = treeWords;
@@ -176,7 +176,10 @@ export class KeyNodes {
     return key.bytes[shared]! < bytes[start + shared]!;
   }
 
-  /** Above 0 if the key is above the entry's, whose head and prefix it shares. @param entry its first word in the chunk */
+  /**
+   * Above 0 if the key is above the entry's, whose head and prefix it shares.
+   * @param entry its first word in the chunk
+   */
   #compareText(id: NodeId, entry: number, key: SoughtKey): number {
     const { memory } = this;
     const chunk = id >>> memory.chunkShift;
@@ -228,11 +231,7 @@ export class KeyNodes {
   }
 
   /** @param long the key's number, if it is a long key */
-  #write(
-    id: NodeId,
-    slot: number,
-    { key, payload, long }: NewEntry & { readonly long: number | undefined },
-  ): void {
+  #write(id: NodeId, slot: number, { key, payload, long }: NewEntry & { readonly long: number | undefined }): void {
     const { memory } = this;
     const words = memory.words[id >>> memory.chunkShift]!;
     const bytes = memory.bytes[id >>> memory.chunkShift]!;
@@ -279,8 +278,8 @@ export class KeyNodes {
   }
 
   /**
-   * Appends entries of another node, which must share this node's prefix. There must be room, and the other node must drop them: a
-   * long key belongs to one node.
+   * Appends entries of another node, which must share this node's prefix. There must be room, and the other node must
+   * drop them: a long key belongs to one node.
    */
   append(id: NodeId, from: NodeId, slots: { readonly first: number; readonly end: number }): void {
     const key = this.#moved;
@@ -412,8 +411,7 @@ export class SoughtKey {
   /** Four bytes from `at` on as a number that compares like the bytes. @param at <= length */
   head(at: number): number {
     const { bytes } = this;
-    const head =
-      (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!;
+    const head = (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!;
     // Signed, since V8 boxes many of the larger unsigned numbers.
     return head ^ 0x8000_0000;
   }

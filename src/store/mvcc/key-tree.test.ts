@@ -135,9 +135,7 @@ test("keys in ascending order are found starting from the one before", () => {
     const tree = new KeyTree(nodeBytes);
     const numbers = new Map<string, number>();
     for (let batch = 0; batch < 5; batch++) {
-      const keys = Array.from({ length: random.below(400) }, () =>
-        keyOf(random.below(3000)),
-      ).sort();
+      const keys = Array.from({ length: random.below(400) }, () => keyOf(random.below(3000))).sort();
       tree.find("");
       for (const key of keys) {
         const bytes = Buffer.from(key, "latin1");

@@ -400,8 +400,7 @@ export class KeyTree {
   #tidy(): void {
     for (let level = 0; level < this.#height; level++) {
       const node = this.#path[level]!;
-      const isEmpty =
-        level === 0 ? this.count(node) === 0 : this.#nodes.memory.word(node, firstChildAt) < 0;
+      const isEmpty = level === 0 ? this.count(node) === 0 : this.#nodes.memory.word(node, firstChildAt) < 0;
       if (isEmpty) this.#drop(level);
       else if (!this.#isSparse(node) || !this.#mergeAround(level)) break;
     }
@@ -445,9 +444,7 @@ export class KeyTree {
   #mergeAround(level: number): boolean {
     const child = this.#children[level + 1]!;
     const last = this.count(this.#path[level + 1]!);
-    return (
-      (child < last && this.#merge(level, child)) || (child > 0 && this.#merge(level, child - 1))
-    );
+    return (child < last && this.#merge(level, child)) || (child > 0 && this.#merge(level, child - 1));
   }
 
   /** Merges a child of the level above with the next one. False if they are too large. */

@@ -17,9 +17,7 @@ import {
 } from "./key-value.ts";
 import type { Payload } from "./store-contract.ts";
 
-const key = fc
-  .uint8Array({ minLength: 1, maxLength: 200 })
-  .map((bytes) => Buffer.from(bytes).toString("latin1"));
+const key = fc.uint8Array({ minLength: 1, maxLength: 200 }).map((bytes) => Buffer.from(bytes).toString("latin1"));
 const revision = fc.oneof(
   fc.integer({ min: 1, max: 300 }),
   fc.maxSafeNat().map((n) => n || 1),
@@ -34,10 +32,7 @@ const pair: fc.Arbitrary<KeyValueFields> = fc
     value: fc.uint8Array({ maxLength: 300 }),
     lease: fc.oneof(fc.constant(0n), lease),
   })
-  .map((fields) => ({
-    ...fields,
-    modRevision: Math.max(fields.modRevision, fields.createRevision),
-  }));
+  .map((fields) => ({ ...fields, modRevision: Math.max(fields.modRevision, fields.createRevision) }));
 
 /** In the middle of a buffer, as in a page. */
 function encode(fields: KeyValueFields): Payload {

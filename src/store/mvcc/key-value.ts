@@ -7,14 +7,7 @@ import type { Key, Payload } from "./store-contract.ts";
 //
 // Hand-written because this is the hottest codec of the server: a put is encoded once, straight into its page.
 
-const tags = {
-  key: 0x0a,
-  create: 0x10,
-  mod: 0x18,
-  version: 0x20,
-  value: 0x2a,
-  lease: 0x30,
-} as const;
+const tags = { key: 0x0a, create: 0x10, mod: 0x18, version: 0x20, value: 0x2a, lease: 0x30 } as const;
 
 /** A pair decoded. `value` is a view of the page. */
 export interface KeyValue {
@@ -162,8 +155,8 @@ export function createRevisionOf({ bytes, start, end }: Payload): number {
 }
 
 /**
- * Upstream etcd's `snapshot restore --bump-revision` writes an empty record, without even a key, at the new revision, and
- * compacts up to it. It counts in hashes; clients cannot read it, as no request may name the empty key.
+ * Upstream etcd's `snapshot restore --bump-revision` writes an empty record, without even a key, at the new revision,
+ * and compacts up to it. It counts in hashes; clients cannot read it, as no request may name the empty key.
  */
 export function isBlank({ start, end }: Payload, main: number, compactRevision: number): boolean {
   return start === end && main <= compactRevision;
@@ -180,8 +173,8 @@ export interface RecordHead {
 }
 
 /**
- * Reads a put's head and checks the whole payload: tags in order, lengths that fit, numbers that are safe. Returns its revision;
- * NaN if the bytes are not a KeyValue as this store writes it.
+ * Reads a put's head and checks the whole payload: tags in order, lengths that fit, numbers that are safe. Returns its
+ * revision; NaN if the bytes are not a KeyValue as this store writes it.
  */
 export function readPut(payload: Payload, into: RecordHead): number {
   const { bytes, end } = payload;
@@ -247,12 +240,10 @@ function checkKey({ bytes, start, end }: Payload): number {
   return length >= 1 && keyEnd <= end ? keyEnd : -1;
 }
 
-/** Where the value field (tag included) begins and ends; both the payload's end or the lease's begin if there is none. */
-function valueField({ bytes, start, end }: Payload): {
-  from: number;
-  valueStart: number;
-  to: number;
-} {
+/**
+ * Where the value field (tag included) begins and ends; both the payload's end or the lease's begin if there is none.
+ */
+function valueField({ bytes, start, end }: Payload): { from: number; valueStart: number; to: number } {
   let at = start;
   while (at < end && bytes[at] !== tags.value && bytes[at] !== tags.lease) {
     const number = readVarint(bytes, at + 1, end);

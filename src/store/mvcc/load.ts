@@ -18,13 +18,7 @@ import {
   recordSub,
 } from "./page.ts";
 import type { PageCache } from "./page-cache.ts";
-import {
-  compareRevisions,
-  emptyStoreRevision,
-  neverCompacted,
-  type Revision,
-  readEtcdRevision,
-} from "./revision.ts";
+import { compareRevisions, emptyStoreRevision, neverCompacted, type Revision, readEtcdRevision } from "./revision.ts";
 import { restoreIndex } from "./saved-index.ts";
 import { Slicer } from "./slicer.ts";
 import type { LoadProgress, Payload } from "./store-contract.ts";
@@ -61,8 +55,7 @@ export async function load(target: LoadTarget, image?: Buffer): Promise<Loaded> 
   const slicer = new Slicer(target.clock);
   const read = image === undefined ? undefined : await readIndexImage(image, { ...target, slicer });
   const isItsOwn =
-    read === undefined ||
-    (read.compactRevision === compactRevision && finishedRevision === compactRevision);
+    read === undefined || (read.compactRevision === compactRevision && finishedRevision === compactRevision);
   if (!isItsOwn) throw new IndexImageError("the store is compacted at another revision");
   const gatherer = new RecordGatherer(target.index, { compactRevision, from: read?.boundary });
   const from = read === undefined ? {} : { from: pageKey(read.boundary) };
@@ -101,15 +94,12 @@ export async function loadSaved(target: LoadTarget, blocks: readonly Buffer[]): 
   const slicer = new Slicer(target.clock);
   const saved = await restoreIndex(blocks, { ...target, slicer });
   const isItsOwn =
-    saved.compactRevision === stored.compactRevision &&
-    stored.finishedRevision === stored.compactRevision;
+    saved.compactRevision === stored.compactRevision && stored.finishedRevision === stored.compactRevision;
   if (!isItsOwn) throw new IndexImageError("the store is compacted at another revision");
   return { ...saved, finishedRevision: stored.finishedRevision };
 }
 
-async function readCompactRevisions(
-  backend: Backend,
-): Promise<Pick<Loaded, "compactRevision" | "finishedRevision">> {
+async function readCompactRevisions(backend: Backend): Promise<Pick<Loaded, "compactRevision" | "finishedRevision">> {
   const finishedRevision = await readCompactRevision(backend, finishedCompactKey);
   const scheduled = await readCompactRevision(backend, scheduledCompactKey);
   return { finishedRevision, compactRevision: Math.max(finishedRevision, scheduled) };
@@ -121,9 +111,7 @@ function checkComplete(
   { gatherer, index: { table } }: { readonly gatherer: RecordGatherer; readonly index: KeyIndex },
 ): void {
   if (gatherer.lastMain !== currentRevision) {
-    throw new IndexImageError(
-      `it goes with revision ${currentRevision}, and the pages end at ${gatherer.lastMain}`,
-    );
+    throw new IndexImageError(`it goes with revision ${currentRevision}, and the pages end at ${gatherer.lastMain}`);
   }
   for (const id of passed) {
     const newest = { main: table.mod(id), sub: table.sub(id) };
@@ -188,10 +176,7 @@ class RecordGatherer {
   /** @param from all records before this one are already in the index. @default the index is empty */
   constructor(
     index: KeyIndex,
-    {
-      compactRevision,
-      from,
-    }: { readonly compactRevision: number; readonly from: Revision | undefined },
+    { compactRevision, from }: { readonly compactRevision: number; readonly from: Revision | undefined },
   ) {
     this.#index = index;
     this.#compactRevision = compactRevision;

@@ -1,31 +1,14 @@
 import { assert, type Clock } from "../../platform/base/index.ts";
 import type { Backend } from "../backend/index.ts";
 import { readChanges } from "./changes.ts";
-import {
-  type CompactionJob,
-  CompactionQueue,
-  removeSuperseded,
-  SpaceReclaim,
-} from "./compaction.ts";
+import { type CompactionJob, CompactionQueue, removeSuperseded, SpaceReclaim } from "./compaction.ts";
 import { Readers, StoreCursor } from "./cursor.ts";
-import {
-  CompactedError,
-  CorruptPageError,
-  FutureRevisionError,
-  IndexImageError,
-} from "./errors.ts";
+import { CompactedError, CorruptPageError, FutureRevisionError, IndexImageError } from "./errors.ts";
 import { hashBuckets, hashRecords } from "./hash.ts";
 import { History } from "./history.ts";
 import { writeIndexImage } from "./index-image.ts";
 import { KeyIndex } from "./key-index.ts";
-import {
-  finishedCompactKey,
-  type Loaded,
-  type LoadTarget,
-  load,
-  loadSaved,
-  scheduledCompactKey,
-} from "./load.ts";
+import { finishedCompactKey, type Loaded, type LoadTarget, load, loadSaved, scheduledCompactKey } from "./load.ts";
 import { Page, type PageLease, type PageRef } from "./page.ts";
 import { PageCache } from "./page-cache.ts";
 import { pairAt, readRange, readRevision } from "./range.ts";
@@ -87,10 +70,7 @@ export async function openStore(options: StoreOptions): Promise<Store> {
   return open(options, load);
 }
 
-async function open(
-  options: StoreOptions,
-  loadInto: (target: LoadTarget) => Promise<Loaded>,
-): Promise<Store> {
+async function open(options: StoreOptions, loadInto: (target: LoadTarget) => Promise<Loaded>): Promise<Store> {
   const { backend, clock } = options;
   const cache = new PageCache(backend, options.pageCacheBytesMax ?? pageCacheBytesDefault);
   const parts: StoreParts = {
@@ -242,8 +222,7 @@ class MvccStore implements Store {
     const pages = new Set<PageRef>();
     for (const query of queries) {
       const isRefused =
-        query.revision > this.#currentRevision ||
-        (query.revision > 0 && query.revision < this.compactRevision);
+        query.revision > this.#currentRevision || (query.revision > 0 && query.revision < this.compactRevision);
       if (isRefused) continue;
       const result = readRange(this, query);
       if (result.kind === "missing") for (const page of result.pages) pages.add(page);

@@ -8,8 +8,8 @@ const chunkBytes = 1 << 20;
 export type NodeId = number;
 
 /**
- * Blocks of one size, by number, outside the JavaScript heap: the garbage collector sees one buffer for hundreds of them, and a
- * new one needs no allocation.
+ * Blocks of one size, by number, outside the JavaScript heap: the garbage collector sees one buffer for hundreds of
+ * them, and a new one needs no allocation.
  */
 export class NodeMemory {
   readonly nodeWords: number;

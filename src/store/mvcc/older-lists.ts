@@ -1,14 +1,17 @@
 import type { BlockReader, BlockWriter } from "./memory-blocks.ts";
 import { Numbered } from "./numbered.ts";
 
-// Most keys with earlier revisions have just one: a delete, or a put between two compactions. Such a list is two numbers outside
-// the JavaScript heap, so that the garbage collector does not scan a list for each of a million deleted keys. Its name is odd.
+// Most keys with earlier revisions have just one: a delete, or a put between two compactions. Such a list is two
+// numbers outside the JavaScript heap, so that the garbage collector does not scan a list for each of a million deleted
+// keys. Its name is odd.
 
 /** 128 KiB a chunk. */
 const chunkShift = 13;
 const chunkLists = 1 << chunkShift;
 
-/** Lists of earlier revisions, see `older-revisions.ts`, by a numeric name above 0. Names of removed lists are reused. */
+/**
+ * Lists of earlier revisions, see `older-revisions.ts`, by a numeric name above 0. Names of removed lists are reused.
+ */
 export class OlderLists {
   readonly #single: Float64Array[] = [];
   #freeSingle: number[] = [];
@@ -91,7 +94,8 @@ function* numbersOf(lists: readonly (readonly number[] | undefined)[]): Generato
   }
 }
 
-// A key's earlier revisions are one array of numbers, oldest first, two numbers each: main, and 2 * sub (+ 1 for a tombstone).
+// A key's earlier revisions are one array of numbers, oldest first, two numbers each: main, and 2 * sub (+ 1 for a
+// tombstone).
 
 export function packOlder(sub: number, isTombstone: boolean): number {
   return sub * 2 + (isTombstone ? 1 : 0);
@@ -109,10 +113,7 @@ export function olderAt(older: readonly number[], main: number): number {
   return low * 2 - 2;
 }
 
-export function olderRevision(
-  older: readonly number[],
-  place: number,
-): { main: number; sub: number } {
+export function olderRevision(older: readonly number[], place: number): { main: number; sub: number } {
   return { main: older[place]!, sub: Math.floor(older[place + 1]! / 2) };
 }
 

@@ -7,10 +7,7 @@ import { PageCache } from "./page-cache.ts";
 
 const pageBytes = 100;
 
-async function setUp(
-  count: number,
-  bytesMax: number,
-): Promise<{ cache: PageCache; pages: Page[] }> {
+async function setUp(count: number, bytesMax: number): Promise<{ cache: PageCache; pages: Page[] }> {
   const backend = await createMemoryBackend();
   const cache = new PageCache(backend, bytesMax);
   const pages: Page[] = [];
@@ -37,10 +34,7 @@ test("the cache keeps to its budget and evicts unused pages first", async () => 
   pages[0]!.wasUsed = true;
   const lease = await cache.load(pages);
   lease.release();
-  const extra = new Page({ main: 9, sub: 0 }, Buffer.alloc(pageBytes), {
-    byteLength: pageBytes,
-    isStored: true,
-  });
+  const extra = new Page({ main: 9, sub: 0 }, Buffer.alloc(pageBytes), { byteLength: pageBytes, isStored: true });
   cache.admit(extra);
   assert.deepEqual(resident([...pages, extra]), [0, 2, 9]);
   assert.ok(!cache.hasAll([...pages, extra]));
@@ -51,10 +45,7 @@ test("pages that are pinned or not stored yet stay, even above the budget", asyn
   const { cache, pages } = await setUp(3, 0);
   assert.deepEqual(resident(pages), []);
   const lease = await cache.load([pages[1]!]);
-  const growing = new Page({ main: 9, sub: 0 }, Buffer.alloc(pageBytes), {
-    byteLength: 0,
-    isStored: false,
-  });
+  const growing = new Page({ main: 9, sub: 0 }, Buffer.alloc(pageBytes), { byteLength: 0, isStored: false });
   cache.admit(growing);
   assert.deepEqual(resident([...pages, growing]), [1, 9]);
   assert.equal(pages[1]!.bytes![0], 1);
@@ -78,10 +69,7 @@ test("a replaced page is left without bytes, a lost one is an error and leaves n
   pages[0]!.isReplaced = true;
   (await cache.load([pages[0]!])).release();
   assert.equal(pages[0]!.bytes, undefined);
-  const lost = new Page({ main: 77, sub: 0 }, Buffer.alloc(pageBytes), {
-    byteLength: pageBytes,
-    isStored: true,
-  });
+  const lost = new Page({ main: 77, sub: 0 }, Buffer.alloc(pageBytes), { byteLength: pageBytes, isStored: true });
   cache.admit(lost);
   assert.equal(lost.bytes, undefined);
   await assert.rejects(cache.load([lost]), CorruptPageError);

@@ -8,8 +8,8 @@ import { checkPage, type Page, pageKeyOf } from "./page.ts";
 const loadsMax = 8;
 
 /**
- * Decides which pages' bytes stay in memory: those not passed to the backend yet, those in use, and as many others as the
- * budget allows, chosen by the clock algorithm: pages used since the hand's last round are skipped.
+ * Decides which pages' bytes stay in memory: those not passed to the backend yet, those in use, and as many others as
+ * the budget allows, chosen by the clock algorithm: pages used since the hand's last round are skipped.
  */
 export class PageCache {
   readonly #backend: Backend;
@@ -37,7 +37,10 @@ export class PageCache {
     return this.#bytes;
   }
 
-  /** Whether all pages of the history are in memory, as usual unless the store is larger than the budget: then no reader misses any. */
+  /**
+   * Whether all pages of the history are in memory, as usual unless the store is larger than the budget: then no reader
+   * misses any.
+   */
   hasAll(pages: readonly Page[]): boolean {
     this.#hasAll ??= pages.every(({ bytes }) => bytes !== undefined);
     return this.#hasAll;
@@ -150,10 +153,10 @@ export class PageCache {
 
   #check(page: Page, key: Buffer, bytes: Buffer | undefined): void {
     if (bytes?.length !== page.byteLength) {
-      throw new CorruptPageError(
-        `expected ${page.byteLength} bytes of history, found ${bytes?.length ?? "none"}`,
-        { bucket: "key", key },
-      );
+      throw new CorruptPageError(`expected ${page.byteLength} bytes of history, found ${bytes?.length ?? "none"}`, {
+        bucket: "key",
+        key,
+      });
     }
     if (!page.isChecked) checkPage(key, bytes);
   }

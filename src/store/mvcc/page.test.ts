@@ -30,15 +30,10 @@ function makePage(records: readonly TestRecord[]): Buffer {
 }
 
 const records = fc
-  .array(
-    fc.record({
-      main: fc.maxSafeNat(),
-      sub: fc.nat(5),
-      isTombstone: fc.boolean(),
-      length: fc.nat(40),
-    }),
-    { minLength: 1, maxLength: 20 },
-  )
+  .array(fc.record({ main: fc.maxSafeNat(), sub: fc.nat(5), isTombstone: fc.boolean(), length: fc.nat(40) }), {
+    minLength: 1,
+    maxLength: 20,
+  })
   .map((all) => {
     const unique = new Map(all.map((record) => [`${record.main} ${record.sub}`, record]));
     return [...unique.values()].sort((a, b) => a.main - b.main || a.sub - b.sub);
@@ -48,10 +43,7 @@ test("a page returns its records and finds them by revision", () => {
   fc.assert(
     fc.property(records, (all) => {
       const bytes = makePage(all);
-      assert.deepEqual(checkPage(pageKey(all[0]!), bytes), {
-        main: all[0]!.main,
-        sub: all[0]!.sub,
-      });
+      assert.deepEqual(checkPage(pageKey(all[0]!), bytes), { main: all[0]!.main, sub: all[0]!.sub });
       let offset = 0;
       for (const record of all) {
         assert.equal(recordMain(bytes, offset), record.main);

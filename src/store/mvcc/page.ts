@@ -1,12 +1,5 @@
 import { CorruptPageError } from "./errors.ts";
-import {
-  compareRevisions,
-  type Revision,
-  readUint32,
-  readUint64,
-  writeUint32,
-  writeUint64,
-} from "./revision.ts";
+import { compareRevisions, type Revision, readUint32, readUint64, writeUint32, writeUint64 } from "./revision.ts";
 
 // A page is a sequence of records in revision order, stored in bucket `key` under the revision of its first record
 // (main u64, sub u32; everything big-endian). A record:
@@ -43,11 +36,7 @@ export class Page implements PageRef {
   /** Assigned by the history: the index refers to the page by it. */
   number = -1;
 
-  constructor(
-    first: Revision,
-    bytes: Buffer | undefined,
-    stored: { byteLength: number; isStored: boolean },
-  ) {
+  constructor(first: Revision, bytes: Buffer | undefined, stored: { byteLength: number; isStored: boolean }) {
     this.firstMain = first.main;
     this.firstSub = first.sub;
     this.bytes = bytes;
@@ -115,7 +104,8 @@ export function findRecord(bytes: Buffer, byteLength: number, revision: Revision
 }
 
 /**
- * Checks a page from disk: its key, and that the records fill the bytes exactly and are in order. Payloads are not checked.
+ * Checks a page from disk: its key, and that the records fill the bytes exactly and are in order. Payloads are not
+ * checked.
  * @throws {CorruptPageError}
  */
 export function checkPage(key: Buffer, bytes: Buffer): Revision {

@@ -56,8 +56,9 @@ function payloadAt(page: Page, offset: number): Payload | undefined {
 }
 
 /**
- * Payloads for a reader that collects many. Each refers to its whole page, and a page that is evicted and loaded again is a new buffer.
- * So if the cache is too small, the payloads are copied: otherwise a small key-value could retain 64 KiB.
+ * Payloads for a reader that collects many. Each refers to its whole page, and a page that is evicted and loaded again
+ * is a new buffer. So if the cache is too small, the payloads are copied: otherwise a small key-value could retain 64
+ * KiB.
  */
 export function retainable(payloads: readonly Payload[], cache: PageCache): readonly Payload[] {
   if (payloads.length === 0 || !cache.isOverflowing) return payloads;
@@ -93,11 +94,7 @@ function gather({ index, history }: View, id: EntryId, revision: number, into: G
 }
 
 /** The pair of one key at a revision that is neither compacted nor in the future. */
-export function pairAt(
-  view: View,
-  key: string,
-  revision: number,
-): Payload | undefined | MissingPages {
+export function pairAt(view: View, key: string, revision: number): Payload | undefined | MissingPages {
   const id = view.index.find(key);
   if (id === undefined || !isAliveAt(view.index.table, id, revision)) return undefined;
   const gathering = new Gathering();
@@ -166,11 +163,7 @@ export interface StepBounds {
 }
 
 /** The pairs from `query.key` on. None are returned while pages are missing. */
-export function readStep(
-  view: View,
-  query: RangeQuery,
-  bounds: StepBounds,
-): RangeStep | MissingPages {
+export function readStep(view: View, query: RangeQuery, bounds: StepBounds): RangeStep | MissingPages {
   const { index } = view;
   const gathering = new Gathering();
   const keys = index.walk(query.key, query.end, query.revision);

@@ -92,8 +92,7 @@ test("pairs that a store cannot continue from are refused with their key", () =>
   const value = Buffer.from("0a016b10021802200132", "hex").subarray(0, 9);
   const key = (main: number, sub = 0): Buffer => encodeEtcdRevision({ main, sub });
   const tombstone = (main: number): Buffer => Buffer.concat([key(main), Buffer.from("t")]);
-  const importer = () =>
-    createPairImporter({ backend: { put: () => undefined }, meta: () => undefined });
+  const importer = () => createPairImporter({ backend: { put: () => undefined }, meta: () => undefined });
   importer().add(key(2), value);
   importer().add(tombstone(2), value.subarray(0, 3));
   const refused: readonly [Buffer, Buffer, RegExp][] = [
@@ -131,9 +130,7 @@ test("overlapping or invalid pages are refused", async () => {
   await assert.rejects(read([damaged, ...others]), { code: "corrupt-page" });
 });
 
-async function* inOneChunk(
-  entries: readonly BucketEntry[],
-): AsyncGenerator<readonly BucketEntry[]> {
+async function* inOneChunk(entries: readonly BucketEntry[]): AsyncGenerator<readonly BucketEntry[]> {
   yield entries;
 }
 

@@ -59,7 +59,11 @@ async function seen(store: Store) {
   const middle = Math.max(compactRevision, Math.floor(currentRevision / 2), 1);
   const hash = await store.hashKv(0);
   return {
-    ...{ currentRevision, compactRevision, keyCount, sizeBytes, hash },
+    currentRevision,
+    compactRevision,
+    keyCount,
+    sizeBytes,
+    hash,
     now: await pairs(0),
     before: await pairs(middle),
   };
@@ -126,7 +130,9 @@ test("an index that is truncated or of another store is refused, and all pages a
   for (const wrong of [older, [], saved.slice(0, -1), [...saved, Buffer.alloc(8)]]) {
     const refusals: Error[] = [];
     const opened = await openStore({
-      ...{ backend, clock, savedIndex: wrong },
+      backend,
+      clock,
+      savedIndex: wrong,
       onIndexImageRefused: (reason) => refusals.push(reason),
     });
     assert.equal(refusals[0]?.name, "IndexImageError");

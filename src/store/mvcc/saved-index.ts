@@ -1,5 +1,5 @@
-// The key index as it is in memory, with the positions of its pages: the next start of the same store need not read them. In
-// blocks, see `BlockWriter`:
+// The key index as it is in memory, with the positions of its pages: the next start of the same store need not read
+// them. In blocks, see `BlockWriter`:
 //
 //   layout, current revision, compact revision
 //   pages, in order: main and sub of the first record, bytes, number

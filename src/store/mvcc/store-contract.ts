@@ -3,8 +3,8 @@ import type { Backend } from "../backend/index.ts";
 import type { PageLease, PageRef } from "./page.ts";
 
 /**
- * Keys are latin1 strings, one char per byte (`buffer.latin1Slice()`): they sort like the bytes, and V8 stores them with one
- * byte per char. Never empty.
+ * Keys are latin1 strings, one char per byte (`buffer.latin1Slice()`): they sort like the bytes, and V8 stores them
+ * with one byte per char. Never empty.
  */
 export type Key = string;
 
@@ -14,9 +14,10 @@ export const singleKey: RangeEnd = "";
 export const openEnd: RangeEnd = "\0";
 
 /**
- * An encoded mvccpb.KeyValue at `bytes[start..end)`, exactly as upstream etcd marshals it: fields 1 key, 2 create_revision,
- * 3 mod_revision, 4 version, 5 value, 6 lease, zero fields left out. A tombstone holds the key only. The bytes never
- * change and stay valid as long as they are held (they share a page of up to 64 KiB with their neighbours).
+ * An encoded mvccpb.KeyValue at `bytes[start..end)`, exactly as upstream etcd marshals it: fields 1 key, 2
+ * create_revision, 3 mod_revision, 4 version, 5 value, 6 lease, zero fields left out. A tombstone holds the key only.
+ * The bytes never change and stay valid as long as they are held (they share a page of up to 64 KiB with their
+ * neighbours).
  */
 export interface Payload {
   readonly bytes: Buffer;
@@ -41,9 +42,7 @@ export interface Missing {
 }
 
 export function isMissing(result: unknown): result is Missing {
-  return (
-    typeof result === "object" && result !== null && "kind" in result && result.kind === "missing"
-  );
+  return typeof result === "object" && result !== null && "kind" in result && result.kind === "missing";
 }
 
 export interface Found {
@@ -71,7 +70,10 @@ export interface Change {
 export interface ChangesLimits {
   /** Maximum number of main revisions to return. */
   readonly revisionsMax: number;
-  /** Stops after the revision that reaches this many payload bytes, with some more for each change; one revision is always returned whole. */
+  /**
+   * Stops after the revision that reaches this many payload bytes, with some more for each change; one revision is
+   * always returned whole.
+   */
   readonly bytesMax: number;
 }
 
@@ -91,8 +93,8 @@ export interface KeyState {
 }
 
 /**
- * The one write transaction. Its reads see its own writes; all other reads see the revision before, until `end`. A caller that
- * awaits something before `end` must keep the backend from committing half of it (`Backend.hold`).
+ * The one write transaction. Its reads see its own writes; all other reads see the revision before, until `end`. A
+ * caller that awaits something before `end` must keep the backend from committing half of it (`Backend.hold`).
  * A read that returns `Missing` is repeated after `Store.load`; the transaction stays open meanwhile.
  */
 export interface WriteTxn {
@@ -145,8 +147,8 @@ export interface WriteResult {
 export interface Cursor {
   readonly revision: number;
   /**
-   * Up to `recordsMax` further payloads in key order, [] at the end. Stops after the payload that reaches `bytesMax` bytes, and
-   * reads no more pages at a time than that (and one).
+   * Up to `recordsMax` further payloads in key order, [] at the end. Stops after the payload that reaches `bytesMax`
+   * bytes, and reads no more pages at a time than that (and one).
    */
   next(recordsMax: number, bytesMax?: number): Promise<readonly Payload[]>;
   /** Must be called: while a cursor is open, compaction does not remove what it may still read. */
@@ -210,7 +212,9 @@ export interface Store {
   /** Calls `attempt` until all its pages are loaded; they stay in memory meanwhile. */
   whenLoaded<T>(attempt: () => T | Missing): Promise<T>;
 
-  /** Calls the listener at the end of each txn that wrote something, in revision order. Returns an unsubscribe function. */
+  /**
+   * Calls the listener at the end of each txn that wrote something, in revision order. Returns an unsubscribe function.
+   */
   onChanges(listener: (written: WriteResult) => void): () => void;
 
   /**
@@ -234,15 +238,15 @@ export interface Store {
   readonly compactionHashes: readonly KeyValueHash[];
 
   /**
-   * The serialized index, for opening the pages of this store elsewhere without reading most of them. Made in slices while the
-   * store stays in use. undefined: it is larger than `bytesMax`, or something is being compacted.
+   * The serialized index, for opening the pages of this store elsewhere without reading most of them. Made in slices
+   * while the store stays in use. undefined: it is larger than `bytesMax`, or something is being compacted.
    */
   imageIndex(bytesMax: number): Promise<IndexImage | undefined>;
 
   /**
-   * The index as it is in memory, for the next time this store is opened. Call it after `close` and the last commit, before the
-   * backend is closed. undefined: a compaction is unfinished, or a page was found damaged, so that all pages must be read next
-   * time.
+   * The index as it is in memory, for the next time this store is opened. Call it after `close` and the last commit,
+   * before the backend is closed. undefined: a compaction is unfinished, or a page was found damaged, so that all pages
+   * must be read next time.
    */
   saveIndex(): Promise<readonly Buffer[] | undefined>;
 
@@ -262,7 +266,10 @@ export interface StoreOptions {
   readonly compactionBatchRecords?: number;
   /** etcd's --experimental-compaction-sleep-interval. @default 10 */
   readonly compactionPauseMs?: number;
-  /** From the store that the pages come from, see `Store.imageIndex`: avoids reading most pages. @default all are read */
+  /**
+   * From the store that the pages come from, see `Store.imageIndex`: avoids reading most pages.
+   * @default all are read
+   */
   readonly indexImage?: Buffer | undefined;
   /** The result of `Store.saveIndex` of this same store: most pages are then read on demand. Takes precedence. */
   readonly savedIndex?: readonly Buffer[] | undefined;

@@ -46,13 +46,7 @@ const operation: fc.Arbitrary<ModelOperation> = fc.oneof(
   },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("delete" as const), key, end }) },
 );
-const query = fc.record({
-  key,
-  end,
-  revision: fc.constant(0),
-  limit: fc.nat(4),
-  countOnly: fc.boolean(),
-});
+const query = fc.record({ key, end, revision: fc.constant(0), limit: fc.nat(4), countOnly: fc.boolean() });
 const back = fc.integer({ min: -1, max: 12 });
 const command: fc.Arbitrary<Command> = fc.oneof(
   {
@@ -64,31 +58,13 @@ const command: fc.Arbitrary<Command> = fc.oneof(
   },
   { weight: 4, arbitrary: fc.record({ kind: fc.constant("range" as const), query, back }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant("walk" as const), query, back }) },
-  {
-    weight: 2,
-    arbitrary: fc.record({ kind: fc.constant("changes" as const), back, bytesMax: fc.nat(9000) }),
-  },
+  { weight: 2, arbitrary: fc.record({ kind: fc.constant("changes" as const), back, bytesMax: fc.nat(9000) }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant("compact" as const), back }) },
-  {
-    weight: 2,
-    arbitrary: fc.record({
-      kind: fc.constant("runCompaction" as const),
-      isAwaited: fc.boolean(),
-    }),
-  },
+  { weight: 2, arbitrary: fc.record({ kind: fc.constant("runCompaction" as const), isAwaited: fc.boolean() }) },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("hash" as const), back }) },
-  {
-    weight: 3,
-    arbitrary: fc.record({ kind: fc.constant("commit" as const), sync: fc.boolean() }),
-  },
-  {
-    weight: 1,
-    arbitrary: fc.record({ kind: fc.constant("restart" as const), savesIndex: fc.boolean() }),
-  },
-  {
-    weight: 1,
-    arbitrary: fc.record({ kind: fc.constant("crash" as const), lostCommits: fc.nat(3) }),
-  },
+  { weight: 3, arbitrary: fc.record({ kind: fc.constant("commit" as const), sync: fc.boolean() }) },
+  { weight: 1, arbitrary: fc.record({ kind: fc.constant("restart" as const), savesIndex: fc.boolean() }) },
+  { weight: 1, arbitrary: fc.record({ kind: fc.constant("crash" as const), lostCommits: fc.nat(3) }) },
 );
 
 function decoded(payloads: readonly Payload[]): object[] {
@@ -257,9 +233,7 @@ class Pair {
     const start = Math.max(from, model.compactRevision + 1);
     const found: object[] = [];
     for (let next = start; next <= model.currentRevision; ) {
-      const slice = await store.whenLoaded(() =>
-        store.changesFrom(next, { revisionsMax: 2, bytesMax }),
-      );
+      const slice = await store.whenLoaded(() => store.changesFrom(next, { revisionsMax: 2, bytesMax }));
       assert.equal(slice.kind, "found");
       assert.ok(slice.next > next, "each slice goes on");
       for (const { kind, key, main, sub, isCreate } of slice.changes) {
@@ -318,9 +292,7 @@ class Pair {
       if (record.main > compact) return true;
       const isSuperseded = model.records.some(
         ({ key, main, sub }) =>
-          key === record.key &&
-          main <= compact &&
-          (main > record.main || (main === record.main && sub > record.sub)),
+          key === record.key && main <= compact && (main > record.main || (main === record.main && sub > record.sub)),
       );
       return !isSuperseded && (!record.isTombstone || record.main === compact);
     });
@@ -342,19 +314,16 @@ class Pair {
 for (const pageCacheBytesMax of [0, 200_000, 1 << 30]) {
   test(`the store matches its model through crashes, restarts and compactions with ${pageCacheBytesMax} bytes of cache`, async () => {
     await fc.assert(
-      fc.asyncProperty(
-        fc.array(command, { minLength: 5, maxLength: 80, size: "max" }),
-        async (commands) => {
-          const pair = new Pair(pageCacheBytesMax);
-          await pair.open();
-          for (const step of commands) {
-            await pair.run(step);
-            await pair.check();
-          }
-          await pair.checkSurvivors();
-          await pair.close();
-        },
-      ),
+      fc.asyncProperty(fc.array(command, { minLength: 5, maxLength: 80, size: "max" }), async (commands) => {
+        const pair = new Pair(pageCacheBytesMax);
+        await pair.open();
+        for (const step of commands) {
+          await pair.run(step);
+          await pair.check();
+        }
+        await pair.checkSurvivors();
+        await pair.close();
+      }),
       { numRuns: 150 },
     );
   });

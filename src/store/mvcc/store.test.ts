@@ -20,10 +20,7 @@ interface World {
   readonly store: Store;
 }
 
-async function open(
-  disk: MemoryStores = createMemoryDisk(),
-  options: Partial<StoreOptions> = {},
-): Promise<World> {
+async function open(disk: MemoryStores = createMemoryDisk(), options: Partial<StoreOptions> = {}): Promise<World> {
   const backend = await disk.open();
   const clock = new EagerClock();
   const store = await openStore({ backend, clock, compactionPauseMs: 0, ...options });
@@ -443,9 +440,7 @@ test("a history with a gap, foreign bytes or a bad compact revision is refused w
     openTampered((pairs) => pairs.set("\x0ascheduledCompactRev", Buffer.from("no"))),
     /bucket meta/,
   );
-  await openTampered((pairs) =>
-    pairs.set("\x0ascheduledCompactRev", encodeEtcdRevision({ main: 3, sub: 0 })),
-  );
+  await openTampered((pairs) => pairs.set("\x0ascheduledCompactRev", encodeEtcdRevision({ main: 3, sub: 0 })));
 });
 
 test("reading a page that is missing in the backend is an error", async () => {

@@ -87,7 +87,5 @@ test("if neither matches the configuration the store is kept, and a warning is l
 
 test("a snapshot without any members is refused", async () => {
   const membership = await storeWith([]);
-  assert.throws(() => adoptMembers(membership, snapshotOf([1n], noData), silentLogger), {
-    code: "snapshot-refused",
-  });
+  assert.throws(() => adoptMembers(membership, snapshotOf([1n], noData), silentLogger), { code: "snapshot-refused" });
 });

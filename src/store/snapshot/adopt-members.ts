@@ -1,25 +1,16 @@
-// Decides which members a snapshot contains. Upstream etcd up to 3.5 uses the v2 tree in the snapshot, from 3.6 on the buckets
-// of the store that comes with it, and either may be outdated. The one that matches the configuration of the consensus core is
-// right.
+// Decides which members a snapshot contains. Upstream etcd up to 3.5 uses the v2 tree in the snapshot, from 3.6 on the
+// buckets of the store that comes with it, and either may be outdated. The one that matches the configuration of the
+// consensus core is right.
 import { idText, type Logger } from "../../platform/base/index.ts";
 import type { ConfState, Snapshot } from "../../raft/index.ts";
-import {
-  decodeV2State,
-  MembershipFormatError,
-  type MembershipStore,
-  type V2State,
-} from "../membership/index.ts";
+import { decodeV2State, MembershipFormatError, type MembershipStore, type V2State } from "../membership/index.ts";
 import { SnapshotRefusedError } from "./errors.ts";
 
 /**
  * Corrects the membership found in the snapshot's store by the snapshot's v2 tree if necessary.
  * @throws {SnapshotRefusedError} if neither contains any member
  */
-export function adoptMembers(
-  membership: MembershipStore,
-  snapshot: Snapshot,
-  logger: Logger,
-): void {
+export function adoptMembers(membership: MembershipStore, snapshot: Snapshot, logger: Logger): void {
   const configured = idsOf(snapshot.metadata.confState);
   const tree = readTree(snapshot, logger);
   const isStoreRight = agrees(membership.members(), configured);

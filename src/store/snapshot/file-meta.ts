@@ -15,12 +15,7 @@ export function bigEndian(value: number): Buffer {
 }
 
 /** The file's log position and layout, which do not apply to a store filled from it. */
-export const ownMetaKeys: ReadonlySet<string> = new Set([
-  indexKey,
-  termKey,
-  "confState",
-  "storageVersion",
-]);
+export const ownMetaKeys: ReadonlySet<string> = new Set([indexKey, termKey, "confState", "storageVersion"]);
 
 /** A handful of pairs; none if there is no such bucket. Keys are ASCII. @throws {BoltError} */
 export async function readMeta(file: BoltFile): Promise<ReadonlyMap<string, Buffer>> {
@@ -36,9 +31,7 @@ export async function readMeta(file: BoltFile): Promise<ReadonlyMap<string, Buff
  * The log position of a member's store. Stores of 3.4 do not contain the term.
  * @throws {SnapshotRefusedError | BoltError}
  */
-export async function readPlace(
-  file: BoltFile,
-): Promise<{ readonly index: number; readonly term: number }> {
+export async function readPlace(file: BoltFile): Promise<{ readonly index: number; readonly term: number }> {
   const meta = await readMeta(file);
   const [index, term] = [indexKey, termKey].map((key) => {
     const bytes = meta.get(key);

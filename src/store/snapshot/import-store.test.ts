@@ -3,13 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LogFields, Logger } from "../../platform/base/index.ts";
 import { SeededRandom } from "../../platform/base/testing/seeded-random.ts";
-import {
-  bytesOf,
-  confState,
-  emptyBackend,
-  fillRandomly,
-  openLive,
-} from "../../server/core/testing/random-state.ts";
+import { bytesOf, confState, emptyBackend, fillRandomly, openLive } from "../../server/core/testing/random-state.ts";
 import { silentLogger } from "../apply/testing/key-space.ts";
 import { openBolt, planBolt } from "../backend/bolt/index.ts";
 import { EagerClock } from "../mvcc/testing/eager-clock.ts";
@@ -75,10 +69,7 @@ test("pairs of every known bucket are kept unchanged, and unknown buckets are re
   }
   assert.deepEqual(backend.consistentIndex, { index: 100, term: 4 });
   assert.deepEqual(warnings, [
-    [
-      "the snapshot's store has buckets that are unknown here and left out",
-      { buckets: ["future"] },
-    ],
+    ["the snapshot's store has buckets that are unknown here and left out", { buckets: ["future"] }],
   ]);
 });
 
@@ -98,11 +89,7 @@ test("an image with flipped bits or a truncated end is refused or read completel
   const random = new SeededRandom(3);
   const found = await openLive();
   await fillRandomly(found, random, { requests: 100 });
-  const image = await planStoreImage({
-    snapshot: await found.live.backend.snapshot(),
-    confState,
-    clock,
-  });
+  const image = await planStoreImage({ snapshot: await found.live.backend.snapshot(), confState, clock });
   const bytes = await bytesOf(image.chunks());
   let refused = 0;
   for (let n = 0; n < 150; n++) {

@@ -1,6 +1,6 @@
-// Fills an empty backend from a store in a bbolt file, which may have come with a snapshot from an appliance or an upstream member.
-// All pairs of buckets that exist here are kept, known or not, except those created anew: the index, and the configuration,
-// which belongs to the consensus core.
+// Fills an empty backend from a store in a bbolt file, which may have come with a snapshot from an appliance or an
+// upstream member. All pairs of buckets that exist here are kept, known or not, except those created anew: the index,
+// and the configuration, which belongs to the consensus core.
 
 import type { Clock, Logger } from "../../platform/base/index.ts";
 import type { SnapshotMetadata } from "../../raft/index.ts";
@@ -52,39 +52,33 @@ export async function importStore(parts: StoreImport): Promise<void> {
 async function bucketsOf({ file, logger, leftOut = [] }: StoreImport): Promise<Bucket[]> {
   const found = await file.bucketNames();
   for (const needed of neededBuckets) {
-    if (!found.includes(needed))
-      throw new SnapshotRefusedError(`its store has no bucket ${needed}`);
+    if (!found.includes(needed)) throw new SnapshotRefusedError(`its store has no bucket ${needed}`);
   }
   const known: ReadonlySet<string> = new Set(storedBuckets);
   const unknown = found.filter((name) => !known.has(name));
   if (unknown.length > 0) {
-    logger.warn("the snapshot's store has buckets that are unknown here and left out", {
-      buckets: unknown,
-    });
+    logger.warn("the snapshot's store has buckets that are unknown here and left out", { buckets: unknown });
   }
   return storedBuckets.filter((name) => found.includes(name) && !leftOut.includes(name));
 }
 
-/** Upstream members do not count entries that leave the store unchanged, so theirs may be lower; absent: nothing was stored. */
+/**
+ * Upstream members do not count entries that leave the store unchanged, so theirs may be lower; absent: nothing was
+ * stored.
+ */
 function checkIndex(stored: Buffer | undefined, snapshotIndex: number): void {
   if (stored === undefined) return;
-  if (stored.length !== 8)
-    throw new SnapshotRefusedError(`its store's ${indexKey} has not 8 bytes`);
+  if (stored.length !== 8) throw new SnapshotRefusedError(`its store's ${indexKey} has not 8 bytes`);
   const index = stored.readBigUInt64BE();
   if (index <= BigInt(snapshotIndex)) return;
-  throw new SnapshotRefusedError(
-    `its store is at index ${index}, behind which the snapshot's ${snapshotIndex} lies`,
-  );
+  throw new SnapshotRefusedError(`its store is at index ${index}, behind which the snapshot's ${snapshotIndex} lies`);
 }
 
 async function importKeys(
   { file }: StoreImport,
   { meta, writer }: { readonly meta: ReadonlyMap<string, Buffer>; readonly writer: SlicedWriter },
 ): Promise<void> {
-  const importer = createPairImporter({
-    backend: writer,
-    meta: (key) => meta.get(`${key}`),
-  });
+  const importer = createPairImporter({ backend: writer, meta: (key) => meta.get(`${key}`) });
   for await (const pairs of file.pairs("key")) {
     for (const { key, value } of pairs) importer.add(key, value);
     await writer.rest();
@@ -92,7 +86,10 @@ async function importKeys(
   importer.end();
 }
 
-/** Skips the v2 store if an upstream member has used the file since it was written: upstream etcd does not update this bucket. */
+/**
+ * Skips the v2 store if an upstream member has used the file since it was written: upstream etcd does not update this
+ * bucket.
+ */
 async function importV2(
   { file }: StoreImport,
   { meta, writer }: { readonly meta: ReadonlyMap<string, Buffer>; readonly writer: SlicedWriter },

@@ -1,4 +1,5 @@
-// Rebuilds the v2 store from a raft snapshot and the entries after it, which is how upstream members up to 3.5 persist it.
+// Rebuilds the v2 store from a raft snapshot and the entries after it, which is how upstream members up to 3.5 persist
+// it.
 import { EtcdError, type Logger } from "../../platform/base/index.ts";
 import { type Entry, EntryType, type Snapshot } from "../../raft/index.ts";
 import { raftpb } from "../../wire/protobuf/index.ts";
@@ -67,8 +68,7 @@ function apply(entry: Entry, store: V2Store, membership: MembershipStore): void 
   }
   const asked = requestIn(entry);
   if (asked === undefined) return;
-  const change =
-    asked.kind === "v2" ? decodeV2Request(asked.request) : decodeClusterRequest(asked.request);
+  const change = asked.kind === "v2" ? decodeV2Request(asked.request) : decodeClusterRequest(asked.request);
   const isHidden = asked.kind === "v2" && asked.isBesideRange === true;
   if (change !== undefined) membership.applyCluster(change, { isHidden });
   else if (asked.kind === "v2") store.applyAtOnce(asked.request, membership.clusterVersion);

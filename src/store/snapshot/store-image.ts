@@ -1,5 +1,5 @@
-// A consistent copy of the store as a bbolt file in upstream etcd's layout, for members that start from it and for backups.
-// Besides the pairs that both formats share, it contains
+// A consistent copy of the store as a bbolt file in upstream etcd's layout, for members that start from it and for
+// backups. Besides the pairs that both formats share, it contains
 //
 //   key    one pair a record, where the backend has pages of them
 //   meta   consistent_index and term as 8 bytes, big-endian; confState as JSON, for members from 3.5 on; storageVersion, 3.6.0,
@@ -13,13 +13,7 @@
 import { type Clock, freeBuffer } from "../../platform/base/index.ts";
 import type { ConfState } from "../../raft/index.ts";
 import { type BoltBucket, planBolt } from "../backend/bolt/index.ts";
-import {
-  type BackendSnapshot,
-  type Bucket,
-  type BucketEntry,
-  buckets,
-  storedBuckets,
-} from "../backend/index.ts";
+import { type BackendSnapshot, type Bucket, type BucketEntry, buckets, storedBuckets } from "../backend/index.ts";
 import { isNewer, storageVersionOf } from "../membership/index.ts";
 import { revisionPairSizes, revisionPairs } from "../mvcc/index.ts";
 import { hasV2Keys } from "../v2store/index.ts";
@@ -65,8 +59,7 @@ export async function planStoreImage(parts: StoreImageParts): Promise<StoreImage
     snapshot.close().catch(() => undefined);
   };
   try {
-    const hasV2 =
-      parts.v2Store === "always" || (parts.v2Store !== undefined && (await hasV2Keys(snapshot)));
+    const hasV2 = parts.v2Store === "always" || (parts.v2Store !== undefined && (await hasV2Keys(snapshot)));
     const names = hasV2 ? storedBuckets : buckets;
     const image = await planBolt(
       names.map((bucket) => boltBucket(bucket, parts)),
@@ -116,14 +109,9 @@ export function isFirstAuthRevision({ key, value }: BucketEntry): boolean {
 }
 
 /** The backend's pairs, including its own index and term, plus the configuration and the storage version. A handful. */
-async function* metaPairs(
-  snapshot: BackendSnapshot,
-  confState: ConfState,
-): AsyncGenerator<readonly BucketEntry[]> {
+async function* metaPairs(snapshot: BackendSnapshot, confState: ConfState): AsyncGenerator<readonly BucketEntry[]> {
   const own = [{ key: confStateKey, value: Buffer.from(confStateJson(confState)) }];
-  const version = (await gather(snapshot.entries("cluster"))).find(({ key }) =>
-    key.equals(clusterVersionKey),
-  );
+  const version = (await gather(snapshot.entries("cluster"))).find(({ key }) => key.equals(clusterVersionKey));
   const storageVersion = storageVersionOf(version?.value.toString());
   if (storageVersion !== undefined && !isNewer(firstStorageVersion, storageVersion)) {
     own.push({ key: storageVersionKey, value: Buffer.from(storageVersion) });
@@ -138,14 +126,12 @@ async function* metaPairs(
 async function* authPairs(stored: Pairs): AsyncGenerator<readonly BucketEntry[]> {
   const pairs = await gather(stored);
   const hasRevision = pairs.some(({ key }) => key.equals(authRevisionKey));
-  yield hasRevision
-    ? pairs
-    : inOrder([...pairs, { key: authRevisionKey, value: firstAuthRevision }]);
+  yield hasRevision ? pairs : inOrder([...pairs, { key: authRevisionKey, value: firstAuthRevision }]);
 }
 
 /**
- * The index comes first. An upstream member that uses the file later advances the file's index but not this one, which marks these pairs as
- * stale.
+ * The index comes first. An upstream member that uses the file later advances the file's index but not this one, which
+ * marks these pairs as stale.
  */
 async function* v2Pairs(snapshot: BackendSnapshot): AsyncGenerator<readonly BucketEntry[]> {
   yield [{ key: v2PlaceKey, value: bigEndian(snapshot.consistentIndex.index) }];
@@ -170,8 +156,6 @@ function confStateJson(confState: ConfState): string {
     ["voters_outgoing", confState.votersOutgoing],
     ["learners_next", confState.learnersNext],
   ];
-  const fields = lists
-    .filter(([, ids]) => ids.length > 0)
-    .map(([name, ids]) => `"${name}":[${ids.join(",")}]`);
+  const fields = lists.filter(([, ids]) => ids.length > 0).map(([name, ids]) => `"${name}":[${ids.join(",")}]`);
   return `{${[...fields, `"auto_leave":${confState.autoLeave}`].join(",")}}`;
 }

@@ -1,15 +1,7 @@
 // Change events for clients, watchers and the history, and their JSON encoding.
 import { type Clock, goJsonString } from "../../platform/base/index.ts";
 
-export type Action =
-  | "get"
-  | "create"
-  | "set"
-  | "update"
-  | "delete"
-  | "compareAndSwap"
-  | "compareAndDelete"
-  | "expire";
+export type Action = "get" | "create" | "set" | "update" | "delete" | "compareAndSwap" | "compareAndDelete" | "expire";
 
 /** A node at one moment, without the nodes below it. */
 export interface NodeView {
@@ -47,7 +39,10 @@ export function eventJson({ action, node, previous }: V2Event, root: string): st
 /** Characters that Go encodes differently from JavaScript. */
 const special = /[<>&\u2028\u2029\ufffd]|\\[bf]/;
 
-/** Encodes a string like Go's encoding/json. Invalid UTF-8 is decoded to the replacement character, which Go writes as `\ufffd`. */
+/**
+ * Encodes a string like Go's encoding/json. Invalid UTF-8 is decoded to the replacement character, which Go writes as
+ * `\ufffd`.
+ */
 export function textJson(text: string): string {
   const json = JSON.stringify(text);
   return special.test(json) ? goJsonString(text).replaceAll("\ufffd", "\\ufffd") : json;

@@ -9,8 +9,8 @@ interface Expiration {
 }
 
 /**
- * The nodes with a TTL, the next one to expire first: a binary heap. Nodes that expire at the same moment leave it in the same order as in
- * upstream etcd (Go's container/heap), so that members agree on the indexes of their events.
+ * The nodes with a TTL, the next one to expire first: a binary heap. Nodes that expire at the same moment leave it in
+ * the same order as in upstream etcd (Go's container/heap), so that members agree on the indexes of their events.
  */
 export class Expirations {
   readonly #heap: Expiration[] = [];

@@ -35,11 +35,7 @@ interface Open {
 }
 
 /** Yields a piece of text for each node, or "" to let others run. Hidden nodes below the first one are left out. */
-export function* listingJson(
-  path: string,
-  node: TreeNode,
-  options: ListingOptions,
-): Generator<string> {
+export function* listingJson(path: string, node: TreeNode, options: ListingOptions): Generator<string> {
   const { isRecursive, root, nowNs } = options;
   const stack: Open[] = [];
   let text = "";

@@ -77,9 +77,7 @@ function beginJson(path: string, node: TreeNode): string {
 interface StateJson {
   readonly Root: NodeJson;
   readonly WatcherHub?: {
-    readonly EventHistory?: {
-      readonly Queue?: { readonly Events?: readonly (EventJson | null)[] };
-    };
+    readonly EventHistory?: { readonly Queue?: { readonly Events?: readonly (EventJson | null)[] } };
   };
   readonly CurrentIndex?: number;
   readonly Stats?: Partial<Counts>;
@@ -110,7 +108,10 @@ interface ViewJson {
   readonly createdIndex?: number;
 }
 
-/** The records that the backend keeps of such a state, without those of the node /0. @throws {SyntaxError | TypeError} */
+/**
+ * The records that the backend keeps of such a state, without those of the node /0.
+ * @throws {SyntaxError | TypeError}
+ */
 export function* recordsIn(state: Buffer): Generator<StoredRecord> {
   const json = JSON.parse(state.toString()) as StateJson;
   const events = json.WatcherHub?.EventHistory?.Queue?.Events ?? [];

@@ -103,7 +103,10 @@ test("watchers get what belongs to them, also when another store takes over", as
   const heard: string[] = [];
   const watch = (path: string, isRecursive: boolean): void =>
     store.watch({
-      ...{ path, isRecursive, isStream: true, since: store.index + 1 },
+      path,
+      isRecursive,
+      isStream: true,
+      since: store.index + 1,
       tell: (event) => heard.push(`${path}: ${eventJson(event, "/1")}`),
       lost: () => heard.push(`${path}: lost`),
     });

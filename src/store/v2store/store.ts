@@ -41,8 +41,8 @@ interface Change extends Lifetime {
 const expiresNsMin = 946_684_800_000_000_000n;
 
 /**
- * The v2 store: a tree of keys and directories, with its own index, which counts its writes. Every member applies the same requests to it, in
- * the order of the log.
+ * The v2 store: a tree of keys and directories, with its own index, which counts its writes. Every member applies the
+ * same requests to it, in the order of the log.
  */
 export class V2Store {
   readonly #stored: StoredForm;
@@ -194,9 +194,7 @@ export class V2Store {
       case "PUT":
         return this.#put(path, request, clusterVersion);
       case "DELETE":
-        return yield* isCompared(request)
-          ? this.#compareAndDelete(path, request)
-          : this.#delete(path, request);
+        return yield* isCompared(request) ? this.#compareAndDelete(path, request) : this.#delete(path, request);
       case "SYNC":
         return yield* this.#expire(request.time);
       case "QGET":
@@ -392,8 +390,8 @@ export class V2Store {
   }
 
   /**
-   * Counts a write of the cluster's own data, which upstream members keep in the same store: members, their attributes, the version. It is
-   * in the history too, since that has an event for each index.
+   * Counts a write of the cluster's own data, which upstream members keep in the same store: members, their attributes,
+   * the version. It is in the history too, since that has an event for each index.
    */
   countClusterWrite(action: keyof typeof clusterWrites, path: string): void {
     this.#index++;
@@ -464,9 +462,7 @@ const clusterWrites = {
   delete: "deleteSuccess",
 } as const satisfies Partial<Record<Action, CountName>>;
 
-function keyNode(
-  fields: Pick<TreeNode, "createdIndex" | "modifiedIndex" | "expiresNs" | "value">,
-): TreeNode {
+function keyNode(fields: Pick<TreeNode, "createdIndex" | "modifiedIndex" | "expiresNs" | "value">): TreeNode {
   const { createdIndex, modifiedIndex, expiresNs, value } = fields;
   return { createdIndex, modifiedIndex, expiresNs, value, children: undefined, generation: 0 };
 }

@@ -5,8 +5,8 @@
 //   h<8 bytes: index>     an event of the history
 //   s                     {"index":7,"counts":{..}}
 //
-// All values are JSON. The expiration is a text with Unix nanoseconds, or empty. Upstream etcd keeps the same in its raft snapshots only, and
-// replays the log behind them.
+// All values are JSON. The expiration is a text with Unix nanoseconds, or empty. Upstream etcd keeps the same in its
+// raft snapshots only, and replays the log behind them.
 import type { Backend, BackendSnapshot } from "../backend/index.ts";
 import type { Counts } from "./counts.ts";
 import type { NodeView, V2Event } from "./event.ts";
@@ -22,12 +22,7 @@ interface StoredState {
   readonly counts: Partial<Counts>;
 }
 
-type StoredNode = readonly [
-  createdIndex: number,
-  modifiedIndex: number,
-  expiration: string,
-  value?: string,
-];
+type StoredNode = readonly [createdIndex: number, modifiedIndex: number, expiration: string, value?: string];
 
 /** Writes changes of the store to the backend. */
 export class StoredForm {
@@ -54,9 +49,7 @@ export class StoredForm {
   }
 
   putEvent(event: V2Event): void {
-    const text = JSON.stringify(event, (_, value) =>
-      typeof value === "bigint" ? value.toString() : value,
-    );
+    const text = JSON.stringify(event, (_, value) => (typeof value === "bigint" ? value.toString() : value));
     this.#backend.put(bucket, eventKey(event.node.modifiedIndex), Buffer.from(text));
   }
 
@@ -85,11 +78,7 @@ type StoredFields = Omit<TreeNode, "children" | "generation">;
 
 /** What a record of the bucket contains. */
 export type StoredRecord =
-  | {
-      readonly kind: "node";
-      readonly path: string;
-      readonly fields: StoredFields;
-    }
+  | { readonly kind: "node"; readonly path: string; readonly fields: StoredFields }
   | { readonly kind: "event"; readonly event: V2Event }
   | { readonly kind: "state"; readonly state: StoredState };
 
@@ -120,10 +109,7 @@ function recordOf(key: Buffer, json: unknown): StoredRecord {
 }
 
 type StoredView = Omit<NodeView, "expiresNs"> & { readonly expiresNs?: string };
-type StoredEvent = Omit<V2Event, "node" | "previous"> & {
-  readonly node: StoredView;
-  readonly previous?: StoredView;
-};
+type StoredEvent = Omit<V2Event, "node" | "previous"> & { readonly node: StoredView; readonly previous?: StoredView };
 
 function eventOf({ node, previous, ...rest }: StoredEvent): V2Event {
   return { ...rest, node: asView(node), previous: previous && asView(previous) };

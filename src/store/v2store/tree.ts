@@ -24,7 +24,9 @@ interface DeadEnd {
   readonly isKey: boolean;
 }
 
-/** The nodes by their paths. Reads that need many turns freeze it: later changes then go to copies of the directories. */
+/**
+ * The nodes by their paths. Reads that need many turns freeze it: later changes then go to copies of the directories.
+ */
 export class Tree {
   #generation = 0;
   #root: TreeNode = this.directory({ createdIndex: 0, modifiedIndex: 0 });
@@ -34,9 +36,7 @@ export class Tree {
     this.#generation++;
   }
 
-  directory(
-    fields: Pick<NodeFields, "createdIndex" | "modifiedIndex"> & Partial<NodeFields>,
-  ): TreeNode {
+  directory(fields: Pick<NodeFields, "createdIndex" | "modifiedIndex"> & Partial<NodeFields>): TreeNode {
     return {
       createdIndex: fields.createdIndex,
       modifiedIndex: fields.modifiedIndex,

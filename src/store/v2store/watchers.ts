@@ -52,8 +52,8 @@ export class Watchers {
   }
 
   /**
-   * Notifies the watchers of a removed node and of its descendants. `notify` sends the event a second time to a stream on the node itself,
-   * as upstream etcd does.
+   * Notifies the watchers of a removed node and of its descendants. `notify` sends the event a second time to a stream
+   * on the node itself, as upstream etcd does.
    */
   notifyGone(event: V2Event, wasThere: (path: string) => boolean): void {
     if (this.#size === 0) return;

@@ -1,4 +1,5 @@
-// Creates a log. It is built in `<dir>.tmp` and renamed, so that a log exists either with its first segment whole or not at all.
+// Creates a log. It is built in `<dir>.tmp` and renamed, so that a log exists either with its first segment whole or
+// not at all.
 import { dirname } from "node:path";
 import type { Disk, DiskFile } from "../../platform/base/index.ts";
 import { emptyHardState } from "../../raft/index.ts";
@@ -32,8 +33,8 @@ async function refuseExisting(disk: Disk, dir: string): Promise<void> {
 }
 
 /**
- * Creates the directory `dir` with an empty log in it; its parent must exist. If `dir` exists but holds no log, its content
- * is removed.
+ * Creates the directory `dir` with an empty log in it; its parent must exist. If `dir` exists but holds no log, its
+ * content is removed.
  * @throws {WalError} "exists" if there is a log already.
  */
 export async function createWal(disk: Disk, options: CreateWalOptions): Promise<Wal> {

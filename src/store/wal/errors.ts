@@ -1,4 +1,6 @@
-/** Why the log cannot be written or created. "failed" stands for every append after the one that met the error itself. */
+/**
+ * Why the log cannot be written or created. "failed" stands for every append after the one that met the error itself.
+ */
 type WalErrorKind = "no-space" | "io" | "failed" | "closed" | "exists";
 
 /** The log cannot be written; `cause` is the system's error if there is one. */

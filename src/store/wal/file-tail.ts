@@ -19,10 +19,7 @@ async function findInSlices<Found>(
   const fileBytes = await file.size();
   const slice = Buffer.allocUnsafeSlow(readSliceBytes);
   for (let offset = region.from; offset < fileBytes; offset += readSliceBytes - region.overlap) {
-    const count = await file.read(
-      slice.subarray(0, Math.min(slice.length, fileBytes - offset)),
-      offset,
-    );
+    const count = await file.read(slice.subarray(0, Math.min(slice.length, fileBytes - offset)), offset);
     const found = inspect(slice.subarray(0, count), offset);
     if (found !== undefined) return found;
     await region.clock.yield();
@@ -75,9 +72,9 @@ function looksLikeFrame(bytes: Buffer, at: number, bytesLeftInFile: number): boo
 }
 
 /**
- * Offset of the first thing from `from` on that looks like a frame, at any byte (bytes before it may be missing). The checksum
- * cannot be verified, since it covers records that are lost; a chance match of both lengths, the tags and the padding has
- * a probability of about 2^-40.
+ * Offset of the first thing from `from` on that looks like a frame, at any byte (bytes before it may be missing). The
+ * checksum cannot be verified, since it covers records that are lost; a chance match of both lengths, the tags and the
+ * padding has a probability of about 2^-40.
  */
 export async function findFrame(file: DiskFile, region: Region): Promise<number | undefined> {
   const fileBytes = await file.size();
@@ -102,13 +99,10 @@ export async function isFrameSound(file: DiskFile, offset: number): Promise<bool
 }
 
 /**
- * Whether a disk sector of the record at `from` was never written: zero from the start of the record or the sector to the
- * end of the sector. Data before `from` was written earlier.
+ * Whether a disk sector of the record at `from` was never written: zero from the start of the record or the sector to
+ * the end of the sector. Data before `from` was written earlier.
  */
-export async function hasUnwrittenSector(
-  file: DiskFile,
-  record: Region & { readonly to: number },
-): Promise<boolean> {
+export async function hasUnwrittenSector(file: DiskFile, record: Region & { readonly to: number }): Promise<boolean> {
   const fileBytes = await file.size();
   const end = Math.min(fileBytes, Math.ceil(record.to / sectorBytes) * sectorBytes);
   for (let offset = record.from; offset < end; ) {

@@ -5,9 +5,9 @@
 //   8       record    walpb.Record: 08 type  10 crc  [1a length data]
 //   8 + n   padding   zeros
 //
-// type: 1 metadata, 2 entry, 3 hard state, 4 crc, 5 snapshot mark. crc is the CRC-32C of the data of all records so far,
-// carried from segment to segment; a crc record has no data and opens each segment with the value of the one before.
-// A header of zeros ends the segment: the rest of its preallocated bytes is zeros.
+// type: 1 metadata, 2 entry, 3 hard state, 4 crc, 5 snapshot mark. crc is the CRC-32C of the data of all records so
+// far, carried from segment to segment; a crc record has no data and opens each segment with the value of the one
+// before. A header of zeros ends the segment: the rest of its preallocated bytes is zeros.
 import { Reader } from "../../wire/protobuf/index.ts";
 import { ImplausibleError } from "./messages.ts";
 
@@ -51,8 +51,8 @@ export interface RecordView {
 const where = "walpb.Record";
 
 /**
- * Reads the record in `bytes[at..end)` and the padding after it into `view`. Stricter than protobuf: accepts only what etcd
- * writes (fields in order, none twice, nothing after them), because the checksum covers only the data.
+ * Reads the record in `bytes[at..end)` and the padding after it into `view`. Stricter than protobuf: accepts only what
+ * etcd writes (fields in order, none twice, nothing after them), because the checksum covers only the data.
  * @throws {ProtobufError | ImplausibleError}
  */
 export function readRecord(view: RecordView, bytes: Buffer, at: number, end: number): void {

@@ -5,14 +5,14 @@ import { assert } from "../../platform/base/index.ts";
 export const segmentBytesDefault = 64_000_000;
 
 /**
- * The most that is ever written but not yet durable. A crash can tear only the bytes of one unfinished write, so valid records
- * further than this after a hole were acknowledged, and the hole is corruption rather than a torn write.
+ * The most that is ever written but not yet durable. A crash can tear only the bytes of one unfinished write, so valid
+ * records further than this after a hole were acknowledged, and the hole is corruption rather than a torn write.
  */
 export const writeBytesMax = 8 * 1024 * 1024;
 
 /**
- * Entry data that is encoded at once: 5 ms of work. More is written in runs of this size, each of them one write, unless a
- * single entry is larger.
+ * Entry data that is encoded at once: 5 ms of work. More is written in runs of this size, each of them one write,
+ * unless a single entry is larger.
  */
 export const runBytesDefault = 2 * 1024 * 1024;
 

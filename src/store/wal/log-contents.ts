@@ -72,11 +72,7 @@ export class LogContents {
       case recordTypes.crc:
         return undefined;
       default:
-        return {
-          code: "unknown-record-type",
-          expected: "a record type from 1 to 5",
-          found: `${record.type}`,
-        };
+        return { code: "unknown-record-type", expected: "a record type from 1 to 5", found: `${record.type}` };
     }
   }
 
@@ -98,11 +94,7 @@ export class LogContents {
     }
     const before = place === 0 ? 0 : this.entries[place - 1]!.term;
     if (entry.term < before) {
-      return {
-        code: "term-regression",
-        expected: `an entry of term ${before} or more`,
-        found: `term ${entry.term}`,
-      };
+      return { code: "term-regression", expected: `an entry of term ${before} or more`, found: `term ${entry.term}` };
     }
     this.entries.length = place;
     this.entries.push(entry);

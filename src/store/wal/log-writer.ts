@@ -77,8 +77,8 @@ export class LogWriter {
   }
 
   /**
-   * After a write failed because the disk was full: truncates what it may have left, and tests whether a megabyte can be
-   * written. Nothing durable is touched.
+   * After a write failed because the disk was full: truncates what it may have left, and tests whether a megabyte can
+   * be written. Nothing durable is touched.
    */
   async recover(): Promise<void> {
     const { offset } = this.#durable;
@@ -126,10 +126,7 @@ export class LogWriter {
   #zerosFrom(from: number): ZeroAhead {
     const { dir, logger, segmentBytes } = this.#options;
     const onFull = (error: unknown): void =>
-      logger?.warn("the disk is too full for the rest of the WAL segment", {
-        dir,
-        error: String(error),
-      });
+      logger?.warn("the disk is too full for the rest of the WAL segment", { dir, error: String(error) });
     return new ZeroAhead(this.#file, { from, to: segmentBytes, onFull });
   }
 

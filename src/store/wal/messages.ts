@@ -82,8 +82,7 @@ export function readHardState(bytes: Buffer, at: number, end: number): HardState
   const { term, vote, commit } = raftpb.HardState.decode(bytes, at, end);
   const state = { term, vote, commit };
   // All three fields are always written, so anything else is not a hard state.
-  if (hardStateBytes(state) !== end - at)
-    throw new ImplausibleError("a hard state with missing or extra fields");
+  if (hardStateBytes(state) !== end - at) throw new ImplausibleError("a hard state with missing or extra fields");
   return state;
 }
 
@@ -118,11 +117,7 @@ export function encodeSnapshot(snapshot: Snapshot): Buffer {
   return raftpb.Snapshot.encode(
     raftpb.Snapshot.create({
       data: data.length === 0 ? undefined : data,
-      metadata: raftpb.SnapshotMetadata.create({
-        index,
-        term,
-        confState: raftpb.ConfState.create(confState),
-      }),
+      metadata: raftpb.SnapshotMetadata.create({ index, term, confState: raftpb.ConfState.create(confState) }),
     }),
   );
 }
@@ -134,8 +129,5 @@ export function encodeSnapshot(snapshot: Snapshot): Buffer {
 export function readSnapshot(bytes: Buffer): Snapshot {
   const { data, metadata } = raftpb.Snapshot.decode(bytes);
   const { index, term, confState } = metadata;
-  return {
-    data: data ?? emptyBytes,
-    metadata: { index, term, confState: plainConfState(confState) },
-  };
+  return { data: data ?? emptyBytes, metadata: { index, term, confState: plainConfState(confState) } };
 }

@@ -1,4 +1,5 @@
-// The files of this module against upstream etcd: golden bytes of a 3.4.23 member, and each side reading the other's files.
+// The files of this module against upstream etcd: golden bytes of a 3.4.23 member, and each side reading the other's
+// files.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -51,10 +52,7 @@ test("the same records written here have the same bytes", async () => {
   const bytes = golden("official-3.4.23.wal");
   const found = await readBack(await diskWith(bytes));
   const encoder = new RecordEncoder(0);
-  encodeSegmentHead(encoder, {
-    metadata: found.metadata,
-    hardState: { term: 0, vote: 0n, commit: 0 },
-  });
+  encodeSegmentHead(encoder, { metadata: found.metadata, hardState: { term: 0, vote: 0n, commit: 0 } });
   encoder.data(5, Buffer.from([8, 0, 16, 0]));
   const states = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11].map((commit) => ({
     term: commit < 2 ? 1 : 2,
@@ -78,10 +76,7 @@ test("a snapshot file of etcd 3.4.23 is read, and written again with the same by
   const file = await disk.open(`/from/${name}`, "create");
   await file.write(bytes, 0);
   await file.close();
-  const snapshot = await new SnapshotFiles(disk, { dir: "/from", clock }).load({
-    term: 2,
-    index: 6,
-  });
+  const snapshot = await new SnapshotFiles(disk, { dir: "/from", clock }).load({ term: 2, index: 6 });
   assert.deepEqual(snapshot.metadata.confState.voters, [nodeId]);
   assert.equal(JSON.parse(snapshot.data.toString()).CurrentVersion, 2);
   await new SnapshotFiles(disk, { dir: "/to", clock }).save(snapshot);
@@ -89,10 +84,7 @@ test("a snapshot file of etcd 3.4.23 is read, and written again with the same by
 });
 
 async function v3(clientUrl: string, path: string, body: object): Promise<unknown> {
-  const answer = await fetch(`${clientUrl}/v3/${path}`, {
-    method: "POST",
-    body: JSON.stringify(body),
-  });
+  const answer = await fetch(`${clientUrl}/v3/${path}`, { method: "POST", body: JSON.stringify(body) });
   assert.equal(answer.status, 200, `${path} answered ${answer.status}`);
   return answer.json();
 }
@@ -100,9 +92,7 @@ async function v3(clientUrl: string, path: string, body: object): Promise<unknow
 const base64 = (text: string): string => Buffer.from(text).toString("base64");
 
 async function storedValue(clientUrl: string, key: string): Promise<string | undefined> {
-  const answer = (await v3(clientUrl, "kv/range", { key: base64(key) })) as {
-    kvs?: { value: string }[];
-  };
+  const answer = (await v3(clientUrl, "kv/range", { key: base64(key) })) as { kvs?: { value: string }[] };
   const value = answer.kvs?.[0]?.value;
   return value === undefined ? undefined : Buffer.from(value, "base64").toString();
 }
@@ -131,12 +121,7 @@ test("upstream etcd starts on a log written here and serves its v3 and v2 keys",
     etcdserverpb.Metadata.create({ nodeId: member, clusterId: 0xfedcba9876543210n }),
   );
   const segmentBytes = 4096;
-  const wal = await createWal(hostDisk(), {
-    dir: join(dataDir, "member", "wal"),
-    metadata,
-    clock,
-    segmentBytes,
-  });
+  const wal = await createWal(hostDisk(), { dir: join(dataDir, "member", "wal"), metadata, clock, segmentBytes });
   const joined = raftpb.ConfChange.encode(
     raftpb.ConfChange.create({
       id: 1n,

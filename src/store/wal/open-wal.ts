@@ -63,16 +63,7 @@ export async function openWal(disk: Disk, options: OpenWalOptions): Promise<Open
   }
 }
 
-function positionOf(
-  reading: LogReading,
-  end: { readonly offset: number; readonly crc: number },
-): LogPosition {
+function positionOf(reading: LogReading, end: { readonly offset: number; readonly crc: number }): LogPosition {
   const { hardState, lastIndex } = reading.contents;
-  return {
-    segment: reading.segments.at(-1)!,
-    offset: end.offset,
-    crc: end.crc,
-    lastIndex,
-    hardState,
-  };
+  return { segment: reading.segments.at(-1)!, offset: end.offset, crc: end.crc, lastIndex, hardState };
 }

@@ -21,9 +21,7 @@ const anyState: fc.Arbitrary<HardState> = fc.record({
 
 /** The same record by the generated codecs, framed as frame.ts describes. */
 function expected(type: number, data: Buffer, crc: number): Buffer {
-  const record = walpb.Record.encode(
-    walpb.Record.create({ type, crc, data: data.length === 0 ? undefined : data }),
-  );
+  const record = walpb.Record.encode(walpb.Record.create({ type, crc, data: data.length === 0 ? undefined : data }));
   const pad = (8 - (record.length % 8)) % 8;
   const header = Buffer.alloc(8);
   header.writeUInt32LE(record.length);

@@ -1,6 +1,6 @@
-// Appends records to one growing buffer, with a checksum that runs on from record to record. See frame.ts for the layout.
-// The checksum's encoded length is known only after the data, so the data is placed after the longest possible checksum and
-// moved down in the one case in sixteen where it is shorter.
+// Appends records to one growing buffer, with a checksum that runs on from record to record. See frame.ts for the
+// layout. The checksum's encoded length is known only after the data, so the data is placed after the longest possible
+// checksum and moved down in the one case in sixteen where it is shorter.
 import { crc32c } from "../../platform/base/index.ts";
 import type { Entry, HardState } from "../../raft/index.ts";
 import { sizeVarint, writeVarint } from "../../wire/protobuf/index.ts";
@@ -39,8 +39,7 @@ export class RecordEncoder {
   reset(crc: number): void {
     this.#length = 0;
     this.#crc = crc;
-    if (this.#buffer.length > bufferKeepBytes)
-      this.#buffer = Buffer.allocUnsafeSlow(bufferFirstBytes);
+    if (this.#buffer.length > bufferKeepBytes) this.#buffer = Buffer.allocUnsafeSlow(bufferFirstBytes);
   }
 
   entry(entry: Entry): void {

@@ -1,5 +1,5 @@
-// Large appends, such as those to a follower that is catching up, are written in runs: while one is written the next one is encoded,
-// in short turns of the event loop and in reused buffers.
+// Large appends, such as those to a follower that is catching up, are written in runs: while one is written the next
+// one is encoded, in short turns of the event loop and in reused buffers.
 import type { Entry, HardState } from "../../raft/index.ts";
 
 export interface AppendBatch {
@@ -16,8 +16,8 @@ export function isLong(entries: readonly Entry[], runBytes: number): boolean {
 }
 
 /**
- * Resolves when the whole batch is durable. A crash or a failure may leave some of its runs: each is a valid batch of its
- * own.
+ * Resolves when the whole batch is durable. A crash or a failure may leave some of its runs: each is a valid batch of
+ * its own.
  * @param hardStateNow the hard state of the log, which may change meanwhile
  */
 export async function appendInRuns(
@@ -28,10 +28,7 @@ export async function appendInRuns(
   for (let start = 0; start < entries.length; ) {
     const end = endOfRun(entries, start, into.runBytes);
     const run = entries.slice(start, end);
-    const state =
-      end < entries.length
-        ? stateUpTo(run.at(-1)!.index, hardState, into.hardStateNow())
-        : hardState;
+    const state = end < entries.length ? stateUpTo(run.at(-1)!.index, hardState, into.hardStateNow()) : hardState;
     const next = into.append({ entries: run, hardState: state });
     // If the run before failed, so has this one.
     next.catch(() => undefined);
@@ -53,11 +50,7 @@ function endOfRun(entries: readonly Entry[], start: number, runBytes: number): n
 }
 
 /** The log never records a commit index beyond its last entry. */
-function stateUpTo(
-  lastIndex: number,
-  wanted: HardState | undefined,
-  now: HardState,
-): HardState | undefined {
+function stateUpTo(lastIndex: number, wanted: HardState | undefined, now: HardState): HardState | undefined {
   if (wanted === undefined) return undefined;
   return { ...wanted, commit: Math.max(now.commit, Math.min(wanted.commit, lastIndex)) };
 }

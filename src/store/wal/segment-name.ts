@@ -1,5 +1,5 @@
-// Segment files are named `<seq>-<index>.wal`, both as 16 hex digits: the segment's sequence number, and the index of the
-// next entry when the segment was begun.
+// Segment files are named `<seq>-<index>.wal`, both as 16 hex digits: the segment's sequence number, and the index of
+// the next entry when the segment was begun.
 import { assert } from "../../platform/base/index.ts";
 
 export interface SegmentName {

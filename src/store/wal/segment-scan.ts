@@ -1,16 +1,9 @@
-// Reads one segment from its first byte and passes each record with a valid checksum to a visitor, in slices, so that a long
-// log does not block the event loop. Does not judge damage: reports where the readable part ends and why.
+// Reads one segment from its first byte and passes each record with a valid checksum to a visitor, in slices, so that a
+// long log does not block the event loop. Does not judge damage: reports where the readable part ends and why.
 import { type Clock, crc32c, type DiskFile } from "../../platform/base/index.ts";
 import { ProtobufError } from "../../wire/protobuf/index.ts";
 import type { CorruptionCode } from "./errors.ts";
-import {
-  frameHeaderBytes,
-  paddingBytes,
-  type RecordView,
-  readFrameHeader,
-  readRecord,
-  recordTypes,
-} from "./frame.ts";
+import { frameHeaderBytes, paddingBytes, type RecordView, readFrameHeader, readRecord, recordTypes } from "./frame.ts";
 import { readSliceBytes } from "./limits.ts";
 import { ImplausibleError } from "./messages.ts";
 
@@ -19,7 +12,9 @@ export interface Fault {
   readonly code: CorruptionCode;
   readonly expected: string;
   readonly found: string;
-  /** The record is whole and its checksum right, so no torn write and no flipped bit explains the fault: never repaired. */
+  /**
+   * The record is whole and its checksum right, so no torn write and no flipped bit explains the fault: never repaired.
+   */
   readonly final?: true;
 }
 
@@ -52,13 +47,7 @@ const hex = (value: number): string => value.toString(16).padStart(8, "0");
 export class SegmentScan {
   readonly #file: DiskFile;
   readonly #options: SegmentScanOptions;
-  readonly #view: RecordView = {
-    type: 0,
-    crc: 0,
-    bytes: Buffer.alloc(0),
-    dataStart: 0,
-    dataEnd: 0,
-  };
+  readonly #view: RecordView = { type: 0, crc: 0, bytes: Buffer.alloc(0), dataStart: 0, dataEnd: 0 };
   #crc: number;
   #fileBytes = 0;
   /** Offset in the file of `#slice[0]`. */
@@ -91,8 +80,8 @@ export class SegmentScan {
   }
 
   /**
-   * Reads a new slice that begins with the next frame and holds at least `frameBytes` of it. Records keep views on their
-   * slice, so slices are not reused. False if the file ends first.
+   * Reads a new slice that begins with the next frame and holds at least `frameBytes` of it. Records keep views on
+   * their slice, so slices are not reused. False if the file ends first.
    */
   async #load(frameBytes: number): Promise<boolean> {
     const offset = this.#offset;
@@ -149,8 +138,7 @@ export class SegmentScan {
       if (crc === view.crc) return undefined;
       return { code: "crc-mismatch", expected: `crc ${hex(crc)}`, found: hex(view.crc) };
     }
-    if (this.#offset !== 0)
-      return { code: "misplaced-record", expected: "no crc record here", found: "one" };
+    if (this.#offset !== 0) return { code: "misplaced-record", expected: "no crc record here", found: "one" };
     if (view.dataEnd > view.dataStart)
       return { code: "bad-record", expected: "a crc record without data", found: "data" };
     const before = this.#options.crc;
@@ -167,8 +155,7 @@ export class SegmentScan {
     const offset = this.#offset;
     const left = this.#fileBytes - offset;
     if (left === 0) return { kind: "end", offset, crc: this.#crc };
-    const recordBytes =
-      left < frameHeaderBytes ? undefined : readFrameHeader(this.#slice, this.#at);
+    const recordBytes = left < frameHeaderBytes ? undefined : readFrameHeader(this.#slice, this.#at);
     const fault: Fault = {
       code: "bad-frame",
       expected: recordBytes === undefined ? "a frame header" : `a record of ${recordBytes} bytes`,

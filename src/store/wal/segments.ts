@@ -39,8 +39,7 @@ export function segmentsFrom(segments: readonly Segment[], index: number): Segme
     throw new WalCorruptionError({ code: "segment-missing", file, offset: 0, expected, found });
   };
   const oldest = segments[0]!;
-  if (first === -1)
-    return missing(oldest.path, `a segment that begins at index ${index} or before`, "none");
+  if (first === -1) return missing(oldest.path, `a segment that begins at index ${index} or before`, "none");
   const wanted = segments.slice(first);
   checkSequence(wanted);
   return wanted;
@@ -62,9 +61,7 @@ function checkSequence(segments: readonly Segment[]): void {
 
 /** The newest segments up to the first gap in their sequence, oldest first. */
 export function newestInSequence(segments: readonly Segment[]): Segment[] {
-  const gap = segments.findLastIndex(
-    (segment, place) => place > 0 && segment.seq !== segments[place - 1]!.seq + 1,
-  );
+  const gap = segments.findLastIndex((segment, place) => place > 0 && segment.seq !== segments[place - 1]!.seq + 1);
   return segments.slice(Math.max(gap, 0));
 }
 

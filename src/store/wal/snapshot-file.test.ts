@@ -24,8 +24,7 @@ async function snapDisk(): Promise<MemoryDisk> {
   return disk;
 }
 
-const filesOn = (disk: MemoryDisk): SnapshotFiles =>
-  new SnapshotFiles(disk, { dir: "/snap", clock });
+const filesOn = (disk: MemoryDisk): SnapshotFiles => new SnapshotFiles(disk, { dir: "/snap", clock });
 
 test("a snapshot survives saving and loading", async () => {
   const metadata = fc.record({
@@ -121,9 +120,7 @@ test("a power cut at any operation leaves a whole snapshot or none", async () =>
     const disk = await snapDisk();
     await filesOn(disk).save(snapshot(10));
     const started = disk.operations;
-    disk.configure({
-      onOperation: (operation) => (operation.number === started + number ? "power-cut" : undefined),
-    });
+    disk.configure({ onOperation: (operation) => (operation.number === started + number ? "power-cut" : undefined) });
     const wanted = snapshot(20, { data: Buffer.alloc(5000, 1) });
     const saved = await filesOn(disk)
       .save(wanted)
@@ -154,10 +151,7 @@ test("all but the newest files are removed, and 0 keeps all", async () => {
   assert.deepEqual(await files.purge(0), []);
   assert.equal((await files.purge(2)).length, 3);
   const names = (await disk.readDirectory("/snap")).map(({ name }) => name);
-  assert.deepEqual(names, [
-    "0000000000000001-0000000000000004.snap",
-    "0000000000000001-0000000000000005.snap",
-  ]);
+  assert.deepEqual(names, ["0000000000000001-0000000000000004.snap", "0000000000000001-0000000000000005.snap"]);
 });
 
 test("marks past the committed index do not count", async () => {

@@ -2,17 +2,10 @@
 //
 //   snappb.Snapshot   08 crc  12 length data        crc = CRC-32C of data; data = raftpb.Snapshot
 //
-// A file is written under a temporary name, synced and renamed, so that a file with its final name is whole unless bits rot.
-// A file that fails its check is renamed `.broken`, and the next older one is used.
+// A file is written under a temporary name, synced and renamed, so that a file with its final name is whole unless bits
+// rot. A file that fails its check is renamed `.broken`, and the next older one is used.
 import { isDeepStrictEqual } from "node:util";
-import {
-  assert,
-  type Clock,
-  crc32c,
-  type Disk,
-  type Logger,
-  writeFile,
-} from "../../platform/base/index.ts";
+import { assert, type Clock, crc32c, type Disk, type Logger, writeFile } from "../../platform/base/index.ts";
 import type { ConfState, Snapshot } from "../../raft/index.ts";
 import { ProtobufError, snappb } from "../../wire/protobuf/index.ts";
 import { WalCorruptionError } from "./errors.ts";
@@ -54,8 +47,8 @@ export class SnapshotFiles {
   }
 
   /**
-   * Writes the file of a snapshot; durable when it resolves. The log's mark must be written after that. Does nothing if the
-   * same snapshot already has a file.
+   * Writes the file of a snapshot; durable when it resolves. The log's mark must be written after that. Does nothing if
+   * the same snapshot already has a file.
    */
   async save(snapshot: Snapshot): Promise<void> {
     const { dir } = this.#options;
@@ -63,9 +56,7 @@ export class SnapshotFiles {
     const path = `${dir}/${formatSnapshotName(snapshot.metadata)}`;
     if (await this.#disk.exists(path)) return;
     const message = encodeSnapshot(snapshot);
-    const bytes = snappb.Snapshot.encode(
-      snappb.Snapshot.create({ crc: await this.#checksum(message), data: message }),
-    );
+    const bytes = snappb.Snapshot.encode(snappb.Snapshot.create({ crc: await this.#checksum(message), data: message }));
     await writeFile(this.#disk, path, bytes);
   }
 
@@ -96,13 +87,9 @@ export class SnapshotFiles {
     }
   }
 
-  #checkOrigin(
-    name: string,
-    of: { readonly mark: SnapshotMark; readonly snapshot: Snapshot },
-  ): void {
+  #checkOrigin(name: string, of: { readonly mark: SnapshotMark; readonly snapshot: Snapshot }): void {
     const { confState } = of.mark;
-    if (confState === undefined || isDeepStrictEqual(confState, of.snapshot.metadata.confState))
-      return;
+    if (confState === undefined || isDeepStrictEqual(confState, of.snapshot.metadata.confState)) return;
     const votersOf = ({ voters }: ConfState): string => voters.map((id) => id.toString(16)).join();
     throw new WalCorruptionError({
       code: "snapshot-mark-mismatch",
@@ -153,13 +140,7 @@ export class SnapshotFiles {
     const path = `${this.#options.dir}/${name}`;
     const bytes = await this.#disk.readFile(path);
     const refuse = (expected: string, found: string): never => {
-      throw new WalCorruptionError({
-        code: "snapshot-file-bad",
-        file: path,
-        offset: 0,
-        expected,
-        found,
-      });
+      throw new WalCorruptionError({ code: "snapshot-file-bad", file: path, offset: 0, expected, found });
     };
     try {
       const { crc, data } = snappb.Snapshot.decode(bytes);

@@ -6,9 +6,9 @@ import { listSegments, newestInSequence, walkSegments } from "./segments.ts";
 import type { SnapshotMark } from "./snapshot-mark.ts";
 
 /**
- * The snapshot marks in the log of `dir` up to its committed index, in the order they were written. The log can be opened
- * after any of them whose file exists. Marks past that index may be of uncommitted entries. With `fromIndex`, only segments
- * that may hold marks of snapshots from there on are read.
+ * The snapshot marks in the log of `dir` up to its committed index, in the order they were written. The log can be
+ * opened after any of them whose file exists. Marks past that index may be of uncommitted entries. With `fromIndex`,
+ * only segments that may hold marks of snapshots from there on are read.
  * @throws {WalCorruptionError} If a segment before the last is damaged; a damaged tail of the last one is ignored.
  * @throws {WalMissingError} If there is no log.
  */
@@ -25,8 +25,7 @@ export async function readSnapshotMarks(
   let commit = 0;
   const visit = ({ type, bytes, dataStart, dataEnd }: RecordView): undefined => {
     if (type === recordTypes.snapshot) marks.push(readSnapshotMark(bytes, dataStart, dataEnd));
-    else if (type === recordTypes.hardState)
-      commit = readHardState(bytes, dataStart, dataEnd).commit;
+    else if (type === recordTypes.hardState) commit = readHardState(bytes, dataStart, dataEnd).commit;
   };
   await walkSegments(disk, { segments, clock: options.clock, visit });
   return marks.filter((mark) => mark.index <= commit);

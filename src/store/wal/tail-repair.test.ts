@@ -62,11 +62,7 @@ test("a log cut off anywhere opens with a prefix of what it held", async () => {
     const found = await readBack(await diskWith(whole.subarray(0, length)));
     const entryFrames = frames.filter((offset, n) => n >= 3 && n % 2 === 1 && offset < length);
     const complete = found.repaired?.offset ?? length;
-    assert.equal(
-      found.entries.length,
-      entryFrames.filter((offset) => offset < complete).length,
-      `cut at ${length}`,
-    );
+    assert.equal(found.entries.length, entryFrames.filter((offset) => offset < complete).length, `cut at ${length}`);
     assert.ok(found.hardState.commit <= found.entries.length);
   }
 });
@@ -101,8 +97,7 @@ async function assertRefused(bit: number, at: number): Promise<void> {
 }
 
 test("a log with a flipped bit before the last record is refused with the place, and not changed", async () => {
-  for (let at = frames[5]!; at < frames[7]!; at++)
-    for (let bit = 0; bit < 8; bit++) await assertRefused(bit, at);
+  for (let at = frames[5]!; at < frames[7]!; at++) for (let bit = 0; bit < 8; bit++) await assertRefused(bit, at);
   for (let at = 0; at < lastFrame; at++) await assertRefused((at * 5) % 8, at);
 });
 
@@ -112,11 +107,7 @@ test("a log with any number of bytes missing in the middle is refused", async ()
     const bytes = Buffer.concat([whole.subarray(0, at + 5), whole.subarray(at + 5 + length)]);
     const aligned = frames.includes(at + 5 + length - 5) && length === frames[8]! - at;
     if (aligned) continue;
-    await assert.rejects(
-      open(await diskWith(bytes, segmentBytes)),
-      isCorruption,
-      `${length} bytes`,
-    );
+    await assert.rejects(open(await diskWith(bytes, segmentBytes)), isCorruption, `${length} bytes`);
   }
 });
 

@@ -1,5 +1,5 @@
-// Decides about the end of the last segment. A crash leaves a torn write there: sectors that were never written, or a record
-// cut off by the end of the file. Bits also rot. The rules:
+// Decides about the end of the last segment. A crash leaves a torn write there: sectors that were never written, or a
+// record cut off by the end of the file. Bits also rot. The rules:
 //
 //   1. A whole record is followed by zeros only, or by the end of the file: nothing to do.
 //   2. The broken record is the last thing in the file: it is cut off, and the caller is told what was lost.
@@ -10,14 +10,7 @@
 // Before anything is cut off, the whole segment is copied to `<name>.broken`, as etcd does.
 import { dirname } from "node:path";
 import type { Clock, Disk, DiskFile } from "../../platform/base/index.ts";
-import {
-  findFrame,
-  findNonZero,
-  frameSignBytes,
-  hasUnwrittenSector,
-  isFrameSound,
-  lastNonZero,
-} from "./file-tail.ts";
+import { findFrame, findNonZero, frameSignBytes, hasUnwrittenSector, isFrameSound, lastNonZero } from "./file-tail.ts";
 import { readSliceBytes, writeBytesMax } from "./limits.ts";
 import type { Fault, SegmentEnd } from "./segment-scan.ts";
 import { corruption } from "./segments.ts";
@@ -49,8 +42,8 @@ interface Tail {
 type TailDamage = Omit<TailRepair, "copy">;
 
 /**
- * Where another record seems to begin after the broken one: from `recordEnd` on, if that is known, else anywhere after its
- * first byte.
+ * Where another record seems to begin after the broken one: from `recordEnd` on, if that is known, else anywhere after
+ * its first byte.
  */
 async function findFollower(
   file: DiskFile,
@@ -101,9 +94,7 @@ async function judgeOpenTail(file: DiskFile, tail: Tail): Promise<TailDamage | u
   const to = recordEnd ?? from + frameSignBytes;
   const unwritten = tail.hasHead && (await hasUnwrittenSector(file, { from, to, clock }));
   const mayBeOneWrite = unwritten && droppedBytes <= writeBytesMax;
-  const follower = mayBeOneWrite
-    ? undefined
-    : await findFollower(file, { offset: from, recordEnd, clock });
+  const follower = mayBeOneWrite ? undefined : await findFollower(file, { offset: from, recordEnd, clock });
   if (follower !== undefined) {
     const found = `${fault.found}, and another record at byte ${follower}`;
     throw corruption(path, from, { ...fault, found });

@@ -6,17 +6,7 @@ import { SeededRandom } from "../../platform/base/testing/seeded-random.ts";
 import type { Entry, HardState } from "../../raft/index.ts";
 import { WalError, WalMissingError } from "./errors.ts";
 import type { OpenedWal } from "./open-wal.ts";
-import {
-  clock,
-  create,
-  dir,
-  entries,
-  entry,
-  firstSegment,
-  hardState,
-  newDisk,
-  open,
-} from "./testing/log-fixture.ts";
+import { clock, create, dir, entries, entry, firstSegment, hardState, newDisk, open } from "./testing/log-fixture.ts";
 
 const segmentBytes = 2048;
 /** So small that most appends are written in runs. */
@@ -83,10 +73,7 @@ async function assertKept(disk: MemoryDisk, promised: Promised, place: string): 
   assert.ok(opened.entries.length + first - 1 <= promised.askedEntries, place);
   assert.ok(state.commit >= promised.state.commit || wanted.length === 0, place);
   const next = first + opened.entries.length;
-  await wal.append({
-    entries: [entry(next, { term: 2 })],
-    hardState: hardState(next, { term: 2 }),
-  });
+  await wal.append({ entries: [entry(next, { term: 2 })], hardState: hardState(next, { term: 2 }) });
   await wal.close();
   const again = await openAnywhere(disk.crashed({ unsynced: "lost" }));
   assert.equal(again.entries.at(-1)?.index, next, place);
@@ -122,15 +109,11 @@ test("a power cut at any operation loses nothing acknowledged, and the log can b
 test("after a power cut during a repair, the log can be repaired again", async () => {
   const disk = await newDisk();
   disk.configure({
-    onOperation: ({ kind, number }) =>
-      kind === "writeDurable" && number > 40 ? "power-cut" : undefined,
+    onOperation: ({ kind, number }) => (kind === "writeDurable" && number > 40 ? "power-cut" : undefined),
   });
   const promised = await scriptedRun(disk);
   for (let number = 0; number < 60; number++) {
-    const torn = disk.crashed(
-      { unsynced: "torn", random: new SeededRandom(3) },
-      failing(number, "power-cut"),
-    );
+    const torn = disk.crashed({ unsynced: "torn", random: new SeededRandom(3) }, failing(number, "power-cut"));
     await openAnywhere(torn)
       .then(
         ({ wal }) => wal.close(),
@@ -180,8 +163,7 @@ test("a full disk is reported, and once there is space the log continues from wh
   await clock.yield();
   disk.configure({ capacityBytes: disk.usedBytes + 8192 });
   const big = { ...entry(11), data: Buffer.alloc(40_000, 9) };
-  const kind = (wanted: string) => (error: unknown) =>
-    error instanceof WalError && error.kind === wanted;
+  const kind = (wanted: string) => (error: unknown) => error instanceof WalError && error.kind === wanted;
   await assert.rejects(wal.append({ entries: [big], hardState: hardState(11) }), kind("no-space"));
   await assert.rejects(wal.append({ entries: [entry(11)] }), kind("no-space"));
   assert.equal(wal.state.kind, "full");

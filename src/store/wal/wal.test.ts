@@ -18,10 +18,8 @@ import {
   readBack,
 } from "./testing/log-fixture.ts";
 
-const hasKind = (kind: string) => (error: unknown) =>
-  error instanceof WalError && error.kind === kind;
-const hasCode = (code: string) => (error: unknown) =>
-  error instanceof WalCorruptionError && error.code === code;
+const hasKind = (kind: string) => (error: unknown) => error instanceof WalError && error.kind === kind;
+const hasCode = (code: string) => (error: unknown) => error instanceof WalCorruptionError && error.code === code;
 
 test("a new log opens with its metadata and nothing else", async () => {
   const disk = await newDisk();
@@ -90,10 +88,7 @@ test("entries are read back over many segments and restarts", async () => {
       }
       await wal.close();
       const found = await readBack(disk, { segmentBytes: 4096 });
-      assert.deepEqual(
-        found.hardState,
-        steps.length === 0 ? { term: 0, vote: 0n, commit: 0 } : state,
-      );
+      assert.deepEqual(found.hardState, steps.length === 0 ? { term: 0, vote: 0n, commit: 0 } : state);
       // Entries dropped from the end are gone only once others have replaced them.
       assert.deepEqual(found.entries.slice(0, log.length), log);
       assert.equal(disk.openFiles, 0);
@@ -107,9 +102,7 @@ test("appends made during a write share the next one", async () => {
   const writes: WalWrite[] = [];
   const wal = await create(disk, { onWrite: (write) => writes.push(write) });
   const done: number[] = [];
-  const waits = entries(1, 10).map((one) =>
-    wal.append({ entries: [one] }).then(() => done.push(one.index)),
-  );
+  const waits = entries(1, 10).map((one) => wal.append({ entries: [one] }).then(() => done.push(one.index)));
   await Promise.all(waits);
   assert.deepEqual(done, [1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
   assert.deepEqual(
@@ -169,10 +162,7 @@ test("a new commit index is not synced, a vote is", async () => {
   assert.equal((await readBack(disk.crashed({ unsynced: "kept" }))).hardState.commit, 2);
   await wal.append({ entries: [], hardState: hardState(2, { vote: 5n }) });
   assert.deepEqual(writes, [true, false, true]);
-  assert.deepEqual(
-    (await readBack(disk.crashed({ unsynced: "lost" }))).hardState,
-    hardState(2, { vote: 5n }),
-  );
+  assert.deepEqual((await readBack(disk.crashed({ unsynced: "lost" }))).hardState, hardState(2, { vote: 5n }));
   await wal.append({ entries: [], hardState: hardState(3, { vote: 5n }) });
   await wal.close();
   assert.equal((await readBack(disk.crashed({ unsynced: "lost" }))).hardState.commit, 3);
@@ -181,13 +171,9 @@ test("a new commit index is not synced, a vote is", async () => {
 test("a long series of commits is made durable now and then", async () => {
   const disk = await newDisk();
   const writes: boolean[] = [];
-  const wal = await create(disk, {
-    segmentBytes: 10_000_000,
-    onWrite: ({ durable }) => writes.push(durable),
-  });
+  const wal = await create(disk, { segmentBytes: 10_000_000, onWrite: ({ durable }) => writes.push(durable) });
   await wal.append({ entries: entries(1, 5000), hardState: hardState(0) });
-  for (let commit = 1; commit <= 5000; commit++)
-    await wal.append({ entries: [], hardState: hardState(commit) });
+  for (let commit = 1; commit <= 5000; commit++) await wal.append({ entries: [], hardState: hardState(commit) });
   assert.equal(writes.filter((durable) => durable).length, 1 + Math.floor((5000 * 40) / 65_536));
   await wal.close();
 });
@@ -195,8 +181,7 @@ test("a long series of commits is made durable now and then", async () => {
 test("a full segment is followed by one named after the next entry", async () => {
   const disk = await newDisk();
   const wal = await create(disk, { segmentBytes: 1024 });
-  for (let index = 1; index <= 40; index++)
-    await wal.append({ entries: [entry(index)], hardState: hardState(index) });
+  for (let index = 1; index <= 40; index++) await wal.append({ entries: [entry(index)], hardState: hardState(index) });
   await wal.close();
   const names = (await disk.readDirectory(dir)).map(({ name }) => name);
   assert.deepEqual(names.slice(0, 2), [
@@ -225,26 +210,14 @@ test("a log opens after a snapshot, and only after one that it has a mark of", a
   const disk = await newDisk();
   const wal = await create(disk, { segmentBytes: 1024 });
   await wal.append({ entries: entries(1, 30), hardState: hardState(20) });
-  const confState = {
-    voters: [1n],
-    learners: [],
-    votersOutgoing: [],
-    learnersNext: [],
-    autoLeave: false,
-  };
+  const confState = { voters: [1n], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
   await wal.saveSnapshot({ index: 20, term: 1, confState });
   await wal.append({ entries: entries(31, 60), hardState: hardState(60) });
   await wal.close();
   const found = await readBack(disk, { start: { index: 20, term: 1 } });
   assert.deepEqual(found.entries, entries(21, 60));
-  await assert.rejects(
-    open(disk, { start: { index: 20, term: 2 } }),
-    hasCode("snapshot-mark-mismatch"),
-  );
-  await assert.rejects(
-    open(disk, { start: { index: 21, term: 1 } }),
-    hasCode("snapshot-mark-missing"),
-  );
+  await assert.rejects(open(disk, { start: { index: 20, term: 2 } }), hasCode("snapshot-mark-mismatch"));
+  await assert.rejects(open(disk, { start: { index: 21, term: 1 } }), hasCode("snapshot-mark-missing"));
 });
 
 test("a snapshot from the leader replaces entries that it does not include", async () => {
@@ -262,8 +235,7 @@ test("a snapshot from the leader replaces entries that it does not include", asy
 test("old segments are removed up to a snapshot, oldest first, and some are kept", async () => {
   const disk = await newDisk();
   const wal = await create(disk, { segmentBytes: 1024 });
-  for (let index = 1; index <= 100; index++)
-    await wal.append({ entries: [entry(index)], hardState: hardState(index) });
+  for (let index = 1; index <= 100; index++) await wal.append({ entries: [entry(index)], hardState: hardState(index) });
   await wal.saveSnapshot({ index: 60, term: 1 });
   const all = wal.segments.map(({ path }) => path);
   assert.deepEqual(await wal.purge({ index: 60, keepMin: 0 }), []);
@@ -272,10 +244,7 @@ test("old segments are removed up to a snapshot, oldest first, and some are kept
   assert.ok(removed.length >= 1);
   await wal.close();
   const left = disk.crashed({ unsynced: "lost" });
-  assert.deepEqual(
-    (await readBack(left, { start: { index: 60, term: 1 } })).entries,
-    entries(61, 100),
-  );
+  assert.deepEqual((await readBack(left, { start: { index: 60, term: 1 } })).entries, entries(61, 100));
   await assert.rejects(open(left), hasCode("segment-missing"));
 });
 
@@ -294,10 +263,7 @@ test("a segment of another log is refused", async () => {
   for (let index = 1; index <= 40; index++) await wal.append({ entries: [entry(index)] });
   await wal.close();
   const other = await newDisk();
-  const foreign = await create(other, {
-    segmentBytes: 1024,
-    metadata: Buffer.from("another"),
-  });
+  const foreign = await create(other, { segmentBytes: 1024, metadata: Buffer.from("another") });
   for (let index = 1; index <= 40; index++) await foreign.append({ entries: [entry(index)] });
   await foreign.close();
   const second = wal.segments[1]!.path;

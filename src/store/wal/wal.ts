@@ -1,24 +1,13 @@
-// The log, open for appending. Records are encoded as they arrive; while one write runs, everything that arrives goes into
-// the next one (group commit). One durable write is one system call.
+// The log, open for appending. Records are encoded as they arrive; while one write runs, everything that arrives goes
+// into the next one (group commit). One durable write is one system call.
 //
 // What is written without a sync (a new commit index) stays in memory until a durable write repeats it: a durable write
 // covers only its own bytes, and a hole before them would make them unreachable after a crash.
-import {
-  assert,
-  type Clock,
-  type Disk,
-  type DiskFile,
-  type Logger,
-} from "../../platform/base/index.ts";
+import { assert, type Clock, type Disk, type DiskFile, type Logger } from "../../platform/base/index.ts";
 import type { HardState } from "../../raft/index.ts";
 import { isDiskFull, WalError } from "./errors.ts";
 import { recordTypes } from "./frame.ts";
-import {
-  pendingBytesMax,
-  runBytesDefault,
-  segmentBytesDefault,
-  unsyncedBytesMax,
-} from "./limits.ts";
+import { pendingBytesMax, runBytesDefault, segmentBytesDefault, unsyncedBytesMax } from "./limits.ts";
 import { LogWriter, type WalWrite } from "./log-writer.ts";
 import { encodeSnapshotMark } from "./messages.ts";
 import { RecordEncoder } from "./record-encoder.ts";
@@ -82,14 +71,7 @@ export class Wal {
     this.#segmentBytes = segmentBytes;
     this.#runBytes = runBytes;
     this.#segments = [...parts.segments];
-    this.#writer = new LogWriter(file, position, {
-      disk,
-      dir,
-      segmentBytes,
-      clock,
-      logger,
-      onWrite,
-    });
+    this.#writer = new LogWriter(file, position, { disk, dir, segmentBytes, clock, logger, onWrite });
     this.#filling = new WriteBatch(new RecordEncoder(0), position);
   }
 
@@ -113,10 +95,10 @@ export class Wal {
   }
 
   /**
-   * Appends entries, then the hard state. Resolves once they are durable or, if only the commit index changed, once the system
-   * has them. Appends resolve in order. The first entry may have any index already in the log: it and those after it replace
-   * what was there. Entries of more than `runBytes` are written in runs, one after the other: until it resolves they must not
-   * change, and nothing else may be appended.
+   * Appends entries, then the hard state. Resolves once they are durable or, if only the commit index changed, once the
+   * system has them. Appends resolve in order. The first entry may have any index already in the log: it and those
+   * after it replace what was there. Entries of more than `runBytes` are written in runs, one after the other: until it
+   * resolves they must not change, and nothing else may be appended.
    * @throws {WalError}
    */
   append(batch: AppendBatch): Promise<void> {
@@ -180,8 +162,8 @@ export class Wal {
   }
 
   /**
-   * Removes the oldest segments that hold nothing after `index`, the index of the oldest snapshot still needed. Keeps the
-   * newest `keepMin` segments whatever they hold (etcd's max-wals; 0 keeps all). Returns the paths removed.
+   * Removes the oldest segments that hold nothing after `index`, the index of the oldest snapshot still needed. Keeps
+   * the newest `keepMin` segments whatever they hold (etcd's max-wals; 0 keeps all). Returns the paths removed.
    */
   async purge(options: { readonly index: number; readonly keepMin: number }): Promise<string[]> {
     const removed: string[] = [];
@@ -199,9 +181,9 @@ export class Wal {
   }
 
   /**
-   * Makes a log in state "full" writable again, once there is space for at least a megabyte. What was durable stays; refused
-   * entries are not in the log, so the caller must append them again: afterwards `lastIndex` and `hardState` say where the
-   * log ends.
+   * Makes a log in state "full" writable again, once there is space for at least a megabyte. What was durable stays;
+   * refused entries are not in the log, so the caller must append them again: afterwards `lastIndex` and `hardState`
+   * say where the log ends.
    * @throws {WalError} "no-space" if the disk is still full; "failed" if the log cannot be used any more.
    */
   recover(): Promise<void> {
@@ -248,9 +230,7 @@ export class Wal {
         return noSpace(this.#state.cause);
       case "failed": {
         const { cause } = this.#state;
-        return new WalError("failed", "Cannot append to the log: an earlier write failed", {
-          cause,
-        });
+        return new WalError("failed", "Cannot append to the log: an earlier write failed", { cause });
       }
     }
   }
@@ -279,10 +259,7 @@ export class Wal {
     return encoder;
   }
 
-  #submit(
-    end: { readonly lastIndex: number; readonly hardState: HardState },
-    mustBeDurable: boolean,
-  ): Promise<void> {
+  #submit(end: { readonly lastIndex: number; readonly hardState: HardState }, mustBeDurable: boolean): Promise<void> {
     const batch = this.#filling;
     batch.extended(end);
     if (mustBeDurable || batch.encoder.length > unsyncedBytesMax) batch.mustBeDurable = true;
@@ -331,9 +308,7 @@ export class Wal {
   #fail(error: unknown): WalError {
     const full = isDiskFull(error);
     this.#state = full ? { kind: "full", cause: error } : { kind: "failed", cause: error };
-    const failure = full
-      ? noSpace(error)
-      : new WalError("io", "Cannot write the log", { cause: error });
+    const failure = full ? noSpace(error) : new WalError("io", "Cannot write the log", { cause: error });
     for (const batch of [...this.#closed, this.#filling])
       for (const waiter of batch.waiters.splice(0)) waiter.reject(failure);
     return failure;

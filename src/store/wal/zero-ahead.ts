@@ -1,6 +1,6 @@
-// Writes zeros ahead of the log's end, in the background. A durable write into blocks that were written before changes no
-// metadata of the file, so the file system need not commit its journal: 110 µs instead of 180 µs where this was measured.
-// It also shows that a disk is filling up megabytes before the log gets there.
+// Writes zeros ahead of the log's end, in the background. A durable write into blocks that were written before changes
+// no metadata of the file, so the file system need not commit its journal: 110 µs instead of 180 µs where this was
+// measured. It also shows that a disk is filling up megabytes before the log gets there.
 import type { DiskFile } from "../../platform/base/index.ts";
 import { isDiskFull } from "./errors.ts";
 import { zeroAheadBytes, zeroStepBytes } from "./limits.ts";

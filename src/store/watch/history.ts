@@ -21,8 +21,8 @@ interface HistorySlice {
 const changesLimits = { revisionsMax: catchUpRevisionsMax, bytesMax: catchUpBytesMax };
 
 /**
- * The history as lagging watchers read it. Many of them tend to need the same part of it, one after the other, so the last
- * slice and the last selection from it are cached, with the events already encoded.
+ * The history as lagging watchers read it. Many of them tend to need the same part of it, one after the other, so the
+ * last slice and the last selection from it are cached, with the events already encoded.
  */
 export class WatchHistory {
   readonly #store: Store;

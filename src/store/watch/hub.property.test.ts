@@ -5,9 +5,9 @@ import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { eventText, type WatchClient } from "./testing/client.ts";
 import { createWatchWorld, type WatchWorld } from "./testing/world.ts";
 
-// For any order of writes, compactions, watches and cancellations, and for clients of any speed: each watcher gets exactly the
-// events of its range from its start revision on, in order, whole revisions at a time, or is canceled because of a
-// compaction; and a progress response is true when it is sent.
+// For any order of writes, compactions, watches and cancellations, and for clients of any speed: each watcher gets
+// exactly the events of its range from its start revision on, in order, whole revisions at a time, or is canceled
+// because of a compaction; and a progress response is true when it is sent.
 
 const { FilterType } = etcdserverpb;
 
@@ -98,11 +98,9 @@ class Model {
     for (const [name, value] of Object.entries(wanted)) {
       const previous = this.#values.get(name);
       if (value === undefined && previous === undefined) continue;
-      const unique =
-        value && `${value}${this.#writes++}`.padEnd(value === "large" ? 20_000 : 0, ".");
+      const unique = value && `${value}${this.#writes++}`.padEnd(value === "large" ? 20_000 : 0, ".");
       writes[name] = unique;
-      const text =
-        unique === undefined ? `delete ${name}@${main}` : `put ${name}=${unique}@${main}`;
+      const text = unique === undefined ? `delete ${name}@${main}` : `put ${name}=${unique}@${main}`;
       const was = previous === undefined ? "" : ` (was ${previous})`;
       const isPut = unique !== undefined;
       this.#changes.push({ main, key: name, isPut, text, textWithPrevious: `${text}${was}` });
@@ -117,8 +115,7 @@ class Model {
     const client = this.clients[step.stream]!;
     const next = this.world.store.currentRevision + 1;
     const start = step.back === undefined ? 0 : Math.max(0, next - step.back);
-    const filters =
-      filter === "none" ? [] : [filter === "no puts" ? FilterType.NOPUT : FilterType.NODELETE];
+    const filters = filter === "none" ? [] : [filter === "no puts" ? FilterType.NOPUT : FilterType.NODELETE];
     this.receive();
     client.create({ key, rangeEnd: step.end, startRevision: BigInt(start), prevKv, filters });
     const created = client.take()[0]!;
@@ -166,9 +163,7 @@ class Model {
   }
 
   #receiveEvents(client: WatchClient, response: etcdserverpb.WatchResponse): void {
-    const watcher = this.#watchers.find(
-      (w) => w.client === client && w.id === response.watchId && w.state === "alive",
-    );
+    const watcher = this.#watchers.find((w) => w.client === client && w.id === response.watchId && w.state === "alive");
     assert.ok(watcher !== undefined, "responses are for watchers that are alive");
     if (response.canceled) {
       assert.ok(response.compactRevision > watcher.from, "a watcher at the compaction is served");
@@ -190,9 +185,7 @@ class Model {
       if (end === "") return name === key;
       return name >= key && (end === "\0" || name < end);
     };
-    return this.#changes.filter(
-      (c) => c.main >= from && holds(c.key) && !(c.isPut ? noPuts : noDeletes),
-    );
+    return this.#changes.filter((c) => c.main >= from && holds(c.key) && !(c.isPut ? noPuts : noDeletes));
   }
 
   check(): void {

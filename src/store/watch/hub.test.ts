@@ -14,11 +14,7 @@ test("a watcher gets the changes of its key from its creation on", async () => {
   world.put("a", "1");
   world.put("b", "1");
   world.delete("a");
-  assert.deepEqual(client.takeLines(), [
-    "id 0 rev 2 created",
-    "id 0 rev 3: put a=1@3",
-    "id 0 rev 5: delete a@5",
-  ]);
+  assert.deepEqual(client.takeLines(), ["id 0 rev 2 created", "id 0 rev 3: put a=1@3", "id 0 rev 5: delete a@5"]);
 });
 
 test("a revision with too many changes to list reaches the watchers of its range, and no others", async () => {
@@ -97,10 +93,7 @@ test("a watcher with a start revision first gets the history, then new events", 
   assert.deepEqual(client.takeLines(), ["id 0 rev 4 created"]);
   await world.settle();
   world.put("a", "4");
-  assert.deepEqual(client.takeLines(), [
-    "id 0 rev 5: put a=1@3, put a=2@4, put a=3@5",
-    "id 0 rev 6: put a=4@6",
-  ]);
+  assert.deepEqual(client.takeLines(), ["id 0 rev 5: put a=1@3, put a=2@4, put a=3@5", "id 0 rev 6: put a=4@6"]);
 });
 
 test("a watcher that starts in the future waits for its revision", async () => {
@@ -165,15 +158,7 @@ test("ids are assigned from 0 upward, skipping those in use, and a used one is r
   client.create({ key: "a" });
   assert.deepEqual(
     client.take().map((response) => `${response.watchId} ${response.cancelReason}`),
-    [
-      "1 ",
-      "0 ",
-      "2 ",
-      "-1 mvcc: duplicate watch ID provided on the WatchStream",
-      "9223372036854775807 ",
-      "0 ",
-      "3 ",
-    ],
+    ["1 ", "0 ", "2 ", "-1 mvcc: duplicate watch ID provided on the WatchStream", "9223372036854775807 ", "0 ", "3 "],
   );
 });
 
@@ -223,10 +208,7 @@ test("prev_kv is the previous pair, unless the key was just created or that pair
   world.store.compact(3);
   client.create({ key: "a", prevKv: true, startRevision: 3n });
   await world.settle();
-  assert.deepEqual(client.takeLines(), [
-    "id 1 rev 4 created",
-    "id 1 rev 4: put a=2@3, delete a@4 (was 2)",
-  ]);
+  assert.deepEqual(client.takeLines(), ["id 1 rev 4 created", "id 1 rev 4: put a=2@3, delete a@4 (was 2)"]);
 });
 
 test("a deletion event has only the key and mod_revision", async () => {
@@ -358,12 +340,7 @@ test("closing a stream ends only its own watchers", async () => {
   await world.settle();
   world.put("a", "2");
   assert.equal(other.take().length, 3);
-  assert.deepEqual(world.hub.metrics, {
-    streams: 1,
-    watchers: 1,
-    slowWatchers: 0,
-    eventsSent: 3,
-  });
+  assert.deepEqual(world.hub.metrics, { streams: 1, watchers: 1, slowWatchers: 0, eventsSent: 3 });
 });
 
 test("a stream that fails during a send ends only its own watchers", async () => {

@@ -3,12 +3,7 @@ import type { Change, ChangedSpan, Missing, Store, WriteResult } from "../mvcc/i
 import { WatchEvent } from "./event.ts";
 import { WatchHistory } from "./history.ts";
 import { fragmentOverheadBytes, toldAtOnceMax, watchersPerStep } from "./limits.ts";
-import {
-  eventsResponse,
-  fragmentedResponses,
-  ResponseHeaders,
-  type WatchIdentity,
-} from "./response.ts";
+import { eventsResponse, fragmentedResponses, ResponseHeaders, type WatchIdentity } from "./response.ts";
 import { WatchRoster } from "./roster.ts";
 import { type WatchHost, type WatchSink, WatchStream } from "./stream.ts";
 import type { Watcher, WatchGroup, WatchOptions, WatchRange } from "./watcher.ts";
@@ -20,8 +15,8 @@ interface WatchHubOptions {
   /** --max-request-bytes: watchers that allow it get larger responses in fragments (from 512 KiB above it). */
   readonly requestBytesMax: number;
   /**
-   * `catchUp` has work: some watcher is behind and can continue. Not called again before that has returned "idle". It should
-   * only schedule the work. Also called when a first stream is opened, which needs `tick` from then on.
+   * `catchUp` has work: some watcher is behind and can continue. Not called again before that has returned "idle". It
+   * should only schedule the work. Also called when a first stream is opened, which needs `tick` from then on.
    */
   readonly onLag: () => void;
   /** @default toldAtOnceMax */
@@ -51,9 +46,9 @@ interface WatchMetrics {
 }
 
 /**
- * Delivers changes to watchers. A watcher is either synced and gets changes as they are made, or reads the history in steps
- * until it has caught up. A client that does not keep up costs no memory: its watchers are no longer synced, and continue
- * where they were when it accepts events again.
+ * Delivers changes to watchers. A watcher is either synced and gets changes as they are made, or reads the history in
+ * steps until it has caught up. A client that does not keep up costs no memory: its watchers are no longer synced, and
+ * continue where they were when it accepts events again.
  */
 export class WatchHub {
   readonly #roster: WatchRoster;
@@ -120,8 +115,8 @@ export class WatchHub {
   }
 
   /**
-   * Delivers the changes of one transaction. Call it for each transaction, in order, before anything else happens to the hub:
-   * as a listener of `Store.onChanges`.
+   * Delivers the changes of one transaction. Call it for each transaction, in order, before anything else happens to
+   * the hub: as a listener of `Store.onChanges`.
    */
   notify({ revision, changes, span }: WriteResult): void {
     assert(revision > this.#revision, "revisions are delivered in order");

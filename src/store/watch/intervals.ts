@@ -21,8 +21,9 @@ interface Node<I> {
 type Tree<I> = Node<I> | undefined;
 
 /**
- * A set of intervals, as a treap: a search tree by start, in which every node has a random priority, higher than those below it. That keeps
- * it balanced. A change takes O(log n), and finding the intervals that contain a key also the number of hits.
+ * A set of intervals, as a treap: a search tree by start, in which every node has a random priority, higher than those
+ * below it. That keeps it balanced. A change takes O(log n), and finding the intervals that contain a key also the
+ * number of hits.
  */
 export class IntervalSet<I extends Interval> {
   #root: Tree<I>;

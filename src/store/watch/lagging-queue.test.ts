@@ -7,11 +7,7 @@ import { WatchGroup, WatchRange } from "./watcher.ts";
 
 async function watchers(count: number): Promise<Watcher[]> {
   const { stream } = (await createWatchWorld()).client();
-  const group = new WatchGroup(new WatchRange("a", ""), {
-    prevKv: false,
-    puts: true,
-    deletes: true,
-  });
+  const group = new WatchGroup(new WatchRange("a", ""), { prevKv: false, puts: true, deletes: true });
   return Array.from({ length: count }, (_, n) => ({
     id: BigInt(n),
     idField: Buffer.alloc(0),

@@ -30,10 +30,7 @@ export function watchedRange({ key, rangeEnd }: etcdserverpb.WatchCreateRequest)
   readonly key: Key;
   readonly end: RangeEnd;
 } {
-  return {
-    key: key.length === 0 ? "\0" : key.toString("latin1"),
-    end: rangeEnd.toString("latin1"),
-  };
+  return { key: key.length === 0 ? "\0" : key.toString("latin1"), end: rangeEnd.toString("latin1") };
 }
 
 export function parseWatch(request: etcdserverpb.WatchCreateRequest): WatchSpec | RefusedWatch {

@@ -4,12 +4,7 @@ import { fc } from "../../platform/base/testing/fast-check.ts";
 import { etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
 import type { Change, Payload } from "../mvcc/index.ts";
 import { WatchEvent } from "./event.ts";
-import {
-  encodeWatchIdField,
-  eventsResponse,
-  fragmentedResponses,
-  ResponseHeaders,
-} from "./response.ts";
+import { encodeWatchIdField, eventsResponse, fragmentedResponses, ResponseHeaders } from "./response.ts";
 
 const { ResponseHeader, WatchResponse } = etcdserverpb;
 const { Event, EventType, KeyValue } = mvccpb;
@@ -54,9 +49,7 @@ test("a response in pieces has the same bytes as from the codec", () => {
         for (const { kind, key, value, main, create, version, lease, previous } of cases) {
           const isDelete = kind === "delete";
           const kv = KeyValue.create(
-            isDelete
-              ? { key }
-              : { key, value, createRevision: create, modRevision: main, version, lease },
+            isDelete ? { key } : { key, value, createRevision: create, modRevision: main, version, lease },
           );
           const change: Change = {
             kind,
@@ -66,8 +59,7 @@ test("a response in pieces has the same bytes as from the codec", () => {
             isCreate: !isDelete && create === main,
             payload: payloadOf(kv),
           };
-          const prevKvMessage =
-            previous === undefined ? undefined : KeyValue.create({ key, value: previous });
+          const prevKvMessage = previous === undefined ? undefined : KeyValue.create({ key, value: previous });
           const at = (): Payload | undefined => prevKvMessage && payloadOf(prevKvMessage);
           const event = new WatchEvent(change);
           const field = prevKv ? event.fieldWithPrevious({ at }) : event.field();
@@ -101,9 +93,7 @@ test("fragments contain all events in order, stay below the limit, and all but t
     fc.property(sizes, fc.integer({ min: 20, max: 200 }), (fieldSizes, bytesMax) => {
       const events = fieldSizes.map((size, index) => {
         const key = Buffer.alloc(Math.max(0, size - 4), index);
-        return WatchResponse.encode(
-          WatchResponse.create({ events: [Event.create({ kv: KeyValue.create({ key }) })] }),
-        );
+        return WatchResponse.encode(WatchResponse.create({ events: [Event.create({ kv: KeyValue.create({ key }) })] }));
       });
       const headerField = WatchResponse.encode(
         WatchResponse.create({ header: ResponseHeader.create({ revision: 7 }) }),

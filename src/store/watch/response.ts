@@ -4,12 +4,7 @@
 //   10 id                           WatchResponse.watch_id, the watcher's; 0 is left out
 //   38 01                           WatchResponse.fragment, if more of the same revision follows
 //   5a len  Event                   for each event, see event.ts
-import {
-  emptyBytes,
-  etcdserverpb,
-  sizeVarint64,
-  writeVarint64Before,
-} from "../../wire/protobuf/index.ts";
+import { emptyBytes, etcdserverpb, sizeVarint64, writeVarint64Before } from "../../wire/protobuf/index.ts";
 
 const { ResponseHeader, WatchResponse } = etcdserverpb;
 
@@ -89,10 +84,7 @@ export function eventsResponse(response: EventsResponse): WatchPieces {
  * The same events in several responses, each below `bytesMax` or with a single event; all but the last are marked as
  * fragments. Just one response if it is small enough.
  */
-export function fragmentedResponses(
-  response: Omit<EventsResponse, "isFragment">,
-  bytesMax: number,
-): WatchPieces[] {
+export function fragmentedResponses(response: Omit<EventsResponse, "isFragment">, bytesMax: number): WatchPieces[] {
   const { headerField, idField, events } = response;
   const headBytes = headerField.length + idField.length;
   const wholeBytes = events.reduce((sum, event) => sum + event.length, headBytes);

@@ -2,19 +2,14 @@ import { etcdErrors } from "../../platform/base/index.ts";
 import type { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { watchersPerStep, watchersPerStreamMax } from "./limits.ts";
 import { parseWatch, type WatchSpec } from "./request.ts";
-import {
-  encodeWatchIdField,
-  noWatchId,
-  type ResponseHeaders,
-  type WatchPieces,
-} from "./response.ts";
+import { encodeWatchIdField, noWatchId, type ResponseHeaders, type WatchPieces } from "./response.ts";
 import type { WatchRoster } from "./roster.ts";
 import type { Watcher, WatcherStream } from "./watcher.ts";
 
 /**
- * Receives the responses of one stream, in order. `send` always accepts the response, returns false if the client is slower
- * than the responses, and never throws. After a false the hub sends no events until `WatchStream.drained`. It still answers
- * requests, so the caller must not read further requests either until the stream has drained.
+ * Receives the responses of one stream, in order. `send` always accepts the response, returns false if the client is
+ * slower than the responses, and never throws. After a false the hub sends no events until `WatchStream.drained`. It
+ * still answers requests, so the caller must not read further requests either until the stream has drained.
  */
 export interface WatchSink {
   send(response: WatchPieces): boolean;
@@ -157,7 +152,9 @@ export class WatchStream implements WatcherStream {
     return isSynced && watcher.startRevision <= this.#host.currentRevision();
   }
 
-  /** Sends progress notifications to idle watchers when due. The interval starts at the first call with such a watcher. */
+  /**
+   * Sends progress notifications to idle watchers when due. The interval starts at the first call with such a watcher.
+   */
   tick(nowMs: number): void {
     this.answerProgress();
     if (this.#notified === 0) {

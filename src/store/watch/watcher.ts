@@ -61,9 +61,7 @@ export class WatchRange implements Interval {
 
   group(options: WatchOptions): WatchGroup {
     const { prevKv, puts, deletes } = options;
-    const found = this.groups.find(
-      ({ options: o }) => o.prevKv === prevKv && o.puts === puts && o.deletes === deletes,
-    );
+    const found = this.groups.find(({ options: o }) => o.prevKv === prevKv && o.puts === puts && o.deletes === deletes);
     if (found !== undefined) return found;
     const group = new WatchGroup(this, options);
     this.groups.push(group);

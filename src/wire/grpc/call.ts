@@ -1,12 +1,6 @@
 import type { Clock, MonotonicMs, Timer } from "../../platform/base/index.ts";
 import { EtcdError } from "../../platform/base/index.ts";
-import type {
-  HeaderPair,
-  Http2Stream,
-  OnInternalError,
-  OutgoingHeaders,
-  Peer,
-} from "../http2/index.ts";
+import type { HeaderPair, Http2Stream, OnInternalError, OutgoingHeaders, Peer } from "../http2/index.ts";
 import { gzipHeader } from "./gzip.ts";
 import type { Metadata } from "./metadata.ts";
 import type { ResponseBudget } from "./response-budget.ts";
@@ -59,8 +53,8 @@ export interface CallHead {
 }
 
 /**
- * "client": it reset the stream, or the connection is lost. "deadline": the client's deadline has passed, and it was told so.
- * "server": `abort` was called.
+ * "client": it reset the stream, or the connection is lost. "deadline": the client's deadline has passed, and it was
+ * told so. "server": `abort` was called.
  */
 export type CancelReason = "client" | "deadline" | "server";
 
@@ -257,7 +251,10 @@ export abstract class Call implements ServerCall {
     );
   }
 
-  /** Ends the call with a handler's error. Never throws: an unexpected error is reported, and the client gets "internal error". */
+  /**
+   * Ends the call with a handler's error. Never throws: an unexpected error is reported, and the client gets "internal
+   * error".
+   */
   protected failWith(error: unknown): void {
     this.failStatus(this.#statusOf(error));
   }

@@ -3,8 +3,8 @@ import { goWords, ProtobufError } from "../protobuf/index.ts";
 import { StatusCode, StatusError } from "./status.ts";
 
 /**
- * The status of a call whose message cannot be decoded, in grpc-go's words; `what` is the beginning of the text. A failed assertion is a
- * bug in the decoder, and is returned as it is.
+ * The status of a call whose message cannot be decoded, in grpc-go's words; `what` is the beginning of the text. A
+ * failed assertion is a bug in the decoder, and is returned as it is.
  */
 export function decodeFailure(what: string, error: unknown): StatusError | InvariantError {
   if (error instanceof InvariantError) return error;

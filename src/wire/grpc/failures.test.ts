@@ -37,7 +37,9 @@ function framed(message: Buffer): Buffer {
 function setUp(tested: ServerMethod, options: Partial<GrpcServerOptions> = {}) {
   const errors: unknown[] = [];
   const server = createGrpcServer({
-    ...{ clock: new ManualClock(), logger, ...options },
+    clock: new ManualClock(),
+    logger,
+    ...options,
     onInternalError: (error) => void errors.push(error),
   }).addService([tested, echo]);
   const connect = ({ isReading = true } = {}) => {
@@ -51,16 +53,9 @@ function setUp(tested: ServerMethod, options: Partial<GrpcServerOptions> = {}) {
         [":scheme", "http"],
         [":path", path],
       ];
-      client.write(
-        client.headersFrame(id, Flag.endHeaders, [
-          ...head,
-          ["content-type", "application/grpc"],
-          ...more,
-        ]),
-      );
+      client.write(client.headersFrame(id, Flag.endHeaders, [...head, ["content-type", "application/grpc"], ...more]));
     };
-    const finish = (id: number) =>
-      client.write(frame(FrameType.data, Flag.endStream, id, framed(Buffer.from("x"))));
+    const finish = (id: number) => client.write(frame(FrameType.data, Flag.endStream, id, framed(Buffer.from("x"))));
     const statuses = new Map<Frame, string>();
     /** Header blocks must be decoded once each, in order. */
     const statusIn = (headers: Frame): string => {
@@ -81,12 +76,9 @@ function setUp(tested: ServerMethod, options: Partial<GrpcServerOptions> = {}) {
       const last = await client.frameWhere(
         ({ streamId, type, flags }) =>
           streamId === id &&
-          (type === FrameType.rstStream ||
-            (type === FrameType.headers && (flags & Flag.endStream) !== 0)),
+          (type === FrameType.rstStream || (type === FrameType.headers && (flags & Flag.endStream) !== 0)),
       );
-      return last.type === FrameType.rstStream
-        ? `reset ${last.payload.readUInt32BE()}`
-        : statusIn(last);
+      return last.type === FrameType.rstStream ? `reset ${last.payload.readUInt32BE()}` : statusIn(last);
     };
     const call = (id: number, path: string) => {
       open(id, path);
@@ -105,17 +97,11 @@ const unwritable = { ...method, response: { ...method.response, writeBefore: fai
 
 const bugs: Readonly<Record<string, readonly [ServerMethod, RegExp]>> = {
   "the start of a call": [{ path: method.path, begin: fail }, reset],
-  "a decoder": [
-    unary({ ...method, request: { ...method.request, decode: fail } }, (x) => x),
-    internal,
-  ],
+  "a decoder": [unary({ ...method, request: { ...method.request, decode: fail } }, (x) => x), internal],
   "a handler": [unary(method, fail), internal],
   "an asynchronous handler": [unary(method, async () => fail()), internal],
   "the encoder of a late response": [unary(unwritable, async (x) => x), internal],
-  "the source of a large response": [
-    unary(method, () => new LargeMessage({ length: 9, pull: fail })),
-    reset,
-  ],
+  "the source of a large response": [unary(method, () => new LargeMessage({ length: 9, pull: fail })), reset],
   "a streaming handler": [serverStreaming(method, async () => fail()), internal],
   "a listener for the end of a call": [
     unary(method, async (request, call) => {
@@ -200,14 +186,11 @@ test("a local call's large response is rejected before it is built, until earlie
     close: () => void closed++,
   };
   const calls = new LocalCalls([unary(method, () => new LargeMessage(source)), echo], {
-    ...{ clock: new ManualClock(), logger, unreadResponseBytesMax: 2 * length },
+    clock: new ManualClock(),
+    logger,
+    unreadResponseBytesMax: 2 * length,
   });
-  const peer = {
-    remoteAddress: "a",
-    localAddress: "b",
-    isEncrypted: false,
-    certificate: () => undefined,
-  };
+  const peer = { remoteAddress: "a", localAddress: "b", isEncrypted: false, certificate: () => undefined };
   const begin = (path: string) => {
     const call = calls.begin(path, { metadata: new Metadata([]), timeoutMs: undefined, peer })!;
     void call.send(Buffer.from("x"), { isLast: true });

@@ -7,7 +7,10 @@ import { StatusCode, StatusError } from "./status.ts";
 /** Header that allows a response to have compressed messages. */
 export const gzipHeader: HeaderPair = ["grpc-encoding", "gzip"];
 
-/** Larger responses are sent uncompressed, as the protocol allows for each message: compressing them would block the event loop. */
+/**
+ * Larger responses are sent uncompressed, as the protocol allows for each message: compressing them would block the
+ * event loop.
+ */
 export const gzipBytesMax = 256 * 1024;
 
 const compressedFlag = 1;
@@ -17,8 +20,7 @@ export function unpacked(bytes: Buffer, maxBytes: number): Buffer {
   try {
     return gunzipSync(bytes, { maxOutputLength: maxBytes });
   } catch (cause) {
-    const isTooLarge =
-      cause instanceof Error && "code" in cause && cause.code === "ERR_BUFFER_TOO_LARGE";
+    const isTooLarge = cause instanceof Error && "code" in cause && cause.code === "ERR_BUFFER_TOO_LARGE";
     throw isTooLarge
       ? new StatusError(
           StatusCode.resourceExhausted,

@@ -24,8 +24,16 @@ test("h2load's ten thousand calls all succeed", { skip }, async () => {
   const body = join(folder, "body.bin");
   writeFileSync(body, Buffer.from([0, 0, 0, 0, 2, 0x68, 0x69]));
   const child = spawn("h2load", [
-    ...["-n", "10000", "-c", "10", "-m", "10", "-d", body],
-    ...["-H", "content-type: application/grpc"],
+    "-n",
+    "10000",
+    "-c",
+    "10",
+    "-m",
+    "10",
+    "-d",
+    body,
+    "-H",
+    "content-type: application/grpc",
     `http://127.0.0.1:${address.port}/t.T/Echo`,
   ]);
   let output = "";

@@ -83,11 +83,9 @@ let listener: Server;
 let client: grpc.Client;
 
 before(async () => {
-  server = createGrpcServer({
-    clock: new RealClock(),
-    logger: silent,
-    maxReceiveBytes: 8 * megabyte,
-  }).addService(methods);
+  server = createGrpcServer({ clock: new RealClock(), logger: silent, maxReceiveBytes: 8 * megabyte }).addService(
+    methods,
+  );
   listener = createServer((socket) => server.accept(socket));
   await new Promise<void>((resolve) => listener.listen(0, "127.0.0.1", resolve));
   const address = listener.address();
@@ -182,10 +180,7 @@ test("a large message is generated while the client reads it", async () => {
 test("a request over the limit is refused in grpc-go's words", async () => {
   const outcome = await call("Echo", Buffer.alloc(8 * megabyte + 1));
   assert.equal(outcome.error?.code, grpc.status.RESOURCE_EXHAUSTED);
-  assert.equal(
-    outcome.error?.details,
-    "grpc: received message larger than max (8388609 vs. 8388608)",
-  );
+  assert.equal(outcome.error?.details, "grpc: received message larger than max (8388609 vs. 8388608)");
 });
 
 test("a handler's status reaches the client with its text and trailers", async () => {
@@ -241,11 +236,8 @@ test("a server stream sends all its messages", async () => {
 
 test("a client stream gets one response", async () => {
   const sum = await new Promise<string>((resolve, reject) => {
-    const stream = client.makeClientStreamRequest<Buffer, Buffer>(
-      "/t.T/Sum",
-      identity,
-      identity,
-      (error, value) => (error ? reject(error) : resolve(String(value))),
+    const stream = client.makeClientStreamRequest<Buffer, Buffer>("/t.T/Sum", identity, identity, (error, value) =>
+      error ? reject(error) : resolve(String(value)),
     );
     for (let n = 0; n < 100; n++) stream.write(Buffer.alloc(50_000));
     stream.end();

@@ -84,10 +84,7 @@ test("errors of the method and limits of the server are those of gRPC", async ()
   const { begin } = setUp();
   const failing = begin("/t.T/Fail");
   await failing.send(Buffer.alloc(0), { isLast: true });
-  await assert.rejects(failing.next(), {
-    code: StatusCode.notFound,
-    message: "etcdserver: requested lease not found",
-  });
+  await assert.rejects(failing.next(), { code: StatusCode.notFound, message: "etcdserver: requested lease not found" });
   const large = begin("/t.T/Echo");
   await large.send(Buffer.alloc(1_001), { isLast: true });
   await assert.rejects(large.next(), {

@@ -1,5 +1,5 @@
-// A gRPC call from within the process, without a connection. Gateways use it for requests in other protocols. Methods see no difference,
-// so size limits, deadlines, metrics and errors are the same.
+// A gRPC call from within the process, without a connection. Gateways use it for requests in other protocols. Methods
+// see no difference, so size limits, deadlines, metrics and errors are the same.
 import { assert } from "../../platform/base/index.ts";
 import {
   Http2Stream,
@@ -37,7 +37,10 @@ interface QueuedResponse {
 
 type End = { readonly error: StatusError | undefined };
 
-/** The caller must call `cancel` when it is done with the call, however it ended: until then its responses count as unread. */
+/**
+ * The caller must call `cancel` when it is done with the call, however it ended: until then its responses count as
+ * unread.
+ */
 export class LocalCall implements StreamHost {
   readonly peer: Peer;
   /** There is no connection. Responses are counted in `#reserve`. */
@@ -47,7 +50,10 @@ export class LocalCall implements StreamHost {
   readonly #method: ReturnType<ServerMethod["begin"]>;
   #responses: QueuedResponse[] = [];
   #responseBytes = 0;
-  /** The response that the caller got last. It is in use until the caller requests the next one; the final one until `cancel`. */
+  /**
+   * The response that the caller got last. It is in use until the caller requests the next one; the final one until
+   * `cancel`.
+   */
   #current: QueuedResponse | undefined;
   #unreadBytes = 0;
   #source: PullSource | undefined;
@@ -57,11 +63,7 @@ export class LocalCall implements StreamHost {
   /** Resolves when the method has read requests, or the call ends. */
   #room: PromiseWithResolvers<void> | undefined;
 
-  constructor(
-    method: ServerMethod,
-    { metadata, timeoutMs, peer }: LocalHead,
-    context: LocalContext,
-  ) {
+  constructor(method: ServerMethod, { metadata, timeoutMs, peer }: LocalHead, context: LocalContext) {
     this.peer = peer;
     this.#context = context;
     this.#stream = new Http2Stream(1, this, { sendBytes: 0, receiveBytes: 0 });
@@ -108,10 +110,7 @@ export class LocalCall implements StreamHost {
     }
     this.#current = response;
     this.#countQueued(-response.bytes.length);
-    if (
-      this.#stream.isDrainWanted &&
-      this.#responseBytes <= this.#context.queues.callBytesMax / 2
-    ) {
+    if (this.#stream.isDrainWanted && this.#responseBytes <= this.#context.queues.callBytesMax / 2) {
       this.#stream.isDrainWanted = false;
       this.#method.onDrain();
     }
@@ -184,12 +183,7 @@ export class LocalCall implements StreamHost {
     else last.onWritten.push(written);
   }
 
-  sendWhole<T>(
-    stream: Http2Stream,
-    _head: OutgoingHeaders,
-    body: InPlaceBody<T>,
-    trailers: OutgoingHeaders,
-  ): void {
+  sendWhole<T>(stream: Http2Stream, _head: OutgoingHeaders, body: InPlaceBody<T>, trailers: OutgoingHeaders): void {
     this.sendInPlace(stream, body);
     this.finish(stream, trailers);
   }

@@ -84,10 +84,7 @@ test("compressed, unknown and too large messages are refused by their prefix, in
     StatusCode.internal,
     "grpc: compressed flag set with identity or empty encoding",
   ]);
-  assert.deepEqual(push("0700000000"), [
-    StatusCode.internal,
-    "grpc: received unexpected payload format 7",
-  ]);
+  assert.deepEqual(push("0700000000"), [StatusCode.internal, "grpc: received unexpected payload format 7"]);
   assert.deepEqual(push("0000000065"), [
     StatusCode.resourceExhausted,
     "grpc: received message larger than max (101 vs. 100)",
@@ -111,10 +108,7 @@ test("compressed messages are unpacked, up to the allowed size", () => {
   const bomb = packedOf("x".repeat(101));
   assert.deepEqual(
     statusOf(() => assembler.push(bomb, 0, bomb.length)),
-    [
-      StatusCode.resourceExhausted,
-      "grpc: message after decompression larger than max (101 vs. 100)",
-    ],
+    [StatusCode.resourceExhausted, "grpc: message after decompression larger than max (101 vs. 100)"],
   );
   const broken = packedOf("three").fill(0, 7);
   const [code] = statusOf(() => assembler.push(broken, 0, broken.length));

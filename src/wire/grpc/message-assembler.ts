@@ -50,7 +50,10 @@ export class MessageAssembler {
     return this.#partial !== undefined;
   }
 
-  /** @throws {StatusError} If a message is too large or must not be compressed, or the connection has too many unfinished ones. */
+  /**
+   * @throws {StatusError} If a message is too large or must not be compressed, or the connection has too many
+   * unfinished ones.
+   */
   push(bytes: Buffer, start: number, end: number): void {
     let at = start;
     if (this.#partial !== undefined) {
@@ -71,16 +74,10 @@ export class MessageAssembler {
   #check(bytes: Buffer, at: number): void {
     const flag = bytes[at]!;
     if (flag === 1 && !this.#isGzipped) {
-      throw new StatusError(
-        StatusCode.internal,
-        "grpc: compressed flag set with identity or empty encoding",
-      );
+      throw new StatusError(StatusCode.internal, "grpc: compressed flag set with identity or empty encoding");
     }
     if (flag > 1) {
-      throw new StatusError(
-        StatusCode.internal,
-        `grpc: received unexpected payload format ${flag}`,
-      );
+      throw new StatusError(StatusCode.internal, `grpc: received unexpected payload format ${flag}`);
     }
     const length = prefixLength(bytes, at);
     if (length > this.#maxBytes) {

@@ -93,9 +93,7 @@ interface Request {
 function send(client: RawClient, request: Request): number {
   nextStream += 2;
   const streamId = nextStream;
-  client.write(
-    client.headersFrame(streamId, Flag.endHeaders, request.fields ?? head(request.path)),
-  );
+  client.write(client.headersFrame(streamId, Flag.endHeaders, request.fields ?? head(request.path)));
   const endStream = request.isEnded === false ? 0 : Flag.endStream;
   client.write(frame(FrameType.data, endStream, streamId, request.body ?? message("hi")));
   return streamId;
@@ -104,8 +102,7 @@ function send(client: RawClient, request: Request): number {
 /** The response's last header block; earlier ones are decoded too, as HPACK requires. */
 async function trailersOf(client: RawClient, streamId: number): Promise<string[]> {
   await client.frameWhere(
-    (seen) =>
-      seen.streamId === streamId && seen.type === FrameType.headers && (seen.flags & 1) === 1,
+    (seen) => seen.streamId === streamId && seen.type === FrameType.headers && (seen.flags & 1) === 1,
   );
   let fields: string[] = [];
   for (const seen of client.received.splice(0)) {
@@ -149,12 +146,7 @@ test("a client that compresses its requests gets compressed responses", async ()
   };
   const ask = async (path: string): Promise<string> => {
     const fields = head(path, [["grpc-encoding", "gzip"]]);
-    const streamId = send(client, {
-      path,
-      fields,
-      body: packed("hi"),
-      isEnded: path === "/t.T/Echo",
-    });
+    const streamId = send(client, { path, fields, body: packed("hi"), isEnded: path === "/t.T/Echo" });
     if (path === "/t.T/Chat") chats[0]!.send(Buffer.from("hi"));
     const { payload } = await client.frameOf(FrameType.data, streamId);
     assert.equal(payload[0], 1);
@@ -167,9 +159,7 @@ test("a client that compresses its requests gets compressed responses", async ()
 test("refusals are in grpc-go's words, in a single header block", async () => {
   const { client } = setUp();
   const snappy = head("/t.T/Echo", [["grpc-encoding", "snappy"]]);
-  const get = head("/t.T/Echo").map(
-    ([name, value]): HeaderPair => [name, name === ":method" ? "GET" : value],
-  );
+  const get = head("/t.T/Echo").map(([name, value]): HeaderPair => [name, name === ":method" ? "GET" : value]);
   const cases: readonly [Request, ...string[]][] = [
     [{ path: "/x.Y/Z" }, "grpc-status: 12", "grpc-message: unknown service x.Y"],
     [{ path: "/t.T/Z" }, "grpc-status: 12", "grpc-message: unknown method Z for service t.T"],
@@ -233,9 +223,7 @@ test("a unary call fails unless its body is exactly one message", async () => {
 test("a unary call without a body at all is EOF", async () => {
   const { client } = setUp();
   nextStream += 2;
-  client.write(
-    client.headersFrame(nextStream, Flag.endHeaders | Flag.endStream, head("/t.T/Echo")),
-  );
+  client.write(client.headersFrame(nextStream, Flag.endHeaders | Flag.endStream, head("/t.T/Echo")));
   const fields = await trailersOf(client, nextStream);
   assert.ok(fields.includes("grpc-message: EOF"));
   client.hangUp();
@@ -269,10 +257,7 @@ test("an etcd error keeps its code and text", async () => {
 
 test("a deadline ends a pending call on the server's clock", async () => {
   const { client, clock, held } = setUp();
-  const streamId = send(client, {
-    path: "",
-    fields: head("/t.T/Hold", [["grpc-timeout", "250m"]]),
-  });
+  const streamId = send(client, { path: "", fields: head("/t.T/Hold", [["grpc-timeout", "250m"]]) });
   await client.settled();
   const reasons: CancelReason[] = [];
   held[0]?.call.onCancel((reason) => reasons.push(reason));
@@ -432,10 +417,7 @@ test("a call that pauses at each message gets one at a time, even from a single 
 
 test("a malformed message ends a stream in grpc-go's words", async () => {
   const { client } = setUp();
-  const status = await statusOf(client, {
-    path: "/t.T/Chat",
-    body: Buffer.from([0, 0, 0, 0, 1, 0xff]),
-  });
+  const status = await statusOf(client, { path: "/t.T/Chat", body: Buffer.from([0, 0, 0, 0, 1, 0xff]) });
   assert.deepEqual(status, [
     "grpc-status: 13",
     "grpc-message: grpc: failed to unmarshal the received message not a message",
@@ -451,9 +433,7 @@ test("an encoded message in pieces is one message, small or large", async () => 
   chats[0]?.sendEncoded([Buffer.from("c"), Buffer.alloc(9000, "d")]);
   chats[0]?.end();
   await client.frameWhere((seen) => seen.type === FrameType.headers && (seen.flags & 1) === 1);
-  const sent = client.received.filter(
-    (seen) => seen.type === FrameType.data && seen.streamId === streamId,
-  );
+  const sent = client.received.filter((seen) => seen.type === FrameType.data && seen.streamId === streamId);
   const bytes = Buffer.concat(sent.map(({ payload }) => payload));
   assert.deepEqual(bytes, Buffer.concat([message("ab"), message(`c${"d".repeat(9000)}`)]));
   client.hangUp();
@@ -465,10 +445,7 @@ test("requests that are not gRPC go to the plain handler, or get 415", async () 
     name === "content-type" ? "application/json" : value,
   ]);
   const without = setUp();
-  const refused = await trailersOf(
-    without.client,
-    send(without.client, { path: "", fields: plain }),
-  );
+  const refused = await trailersOf(without.client, send(without.client, { path: "", fields: plain }));
   assert.deepEqual(refused, [":status: 415"]);
   without.client.hangUp();
 

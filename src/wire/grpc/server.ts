@@ -54,10 +54,7 @@ export interface GrpcServerOptions extends CallOptions {
 
 interface ConnectionHooks {
   readonly onConnectionOpen?: (connection: Http2Connection) => void;
-  readonly onConnectionClosed?: (
-    connection: Http2Connection,
-    error: ConnectionError | undefined,
-  ) => void;
+  readonly onConnectionClosed?: (connection: Http2Connection, error: ConnectionError | undefined) => void;
 }
 
 const receiveBytesDefault = 4 * 1024 * 1024;

@@ -16,15 +16,17 @@ import type { ServerMethod } from "./server-method.ts";
 import { StatusCode, StatusError } from "./status.ts";
 
 /**
- * The sending side of a streaming call. Sending after the call has ended does nothing. Sending never throws, because one sender often serves
- * many clients: a message that cannot be sent aborts the call.
+ * The sending side of a streaming call. Sending after the call has ended does nothing. Sending never throws, because
+ * one sender often serves many clients: a message that cannot be sent aborts the call.
  */
 export interface ResponseStream<Response> extends ServerCall {
   /** Sends the response's head now, for clients that wait for it; otherwise it is sent with the first message. */
   sendHead(): void;
   /** False: the client is slower than the handler; wait for `onDrain` before sending much more. */
   send(message: Response): boolean;
-  /** Like `send`, for an encoded message. Its pieces now belong to the call and must not change before they are written. */
+  /**
+   * Like `send`, for an encoded message. Its pieces now belong to the call and must not change before they are written.
+   */
   sendEncoded(pieces: readonly Buffer[]): boolean;
   /** `written` runs when everything sent so far has left the process; never if the call ends before. */
   onceWritten(written: () => void): void;
@@ -53,8 +55,8 @@ type ServerStreamHandler<Request, Response> = (
 ) => void | Promise<void>;
 
 /**
- * A method with a stream of requests; also for those with a single response, which the handler sends before `end`. An error thrown
- * by the handler or a listener fails the call.
+ * A method with a stream of requests; also for those with a single response, which the handler sends before `end`. An
+ * error thrown by the handler or a listener fails the call.
  */
 export function streaming<Request, Response>(
   shape: MethodShape<Request, Response>,
@@ -253,11 +255,7 @@ class StreamCall<Request, Response> extends Call implements BidiCall<Request, Re
       this.#response.writeBefore(message, bytes, size);
       return this.stream.sendPieces(packed(bytes));
     }
-    return this.stream.sendInPlace({
-      length: prefixBytes + size,
-      writer: this.#writer,
-      value: message,
-    });
+    return this.stream.sendInPlace({ length: prefixBytes + size, writer: this.#writer, value: message });
   }
 
   #sendEncoded(pieces: readonly Buffer[]): boolean {
@@ -332,7 +330,8 @@ class StreamCall<Request, Response> extends Call implements BidiCall<Request, Re
 
   /** Passes a message to the handler. False: the call is over. */
   deliver(bytes: Buffer, start: number, end: number): boolean {
-    // The window limits only compressed sizes. Count messages that wait, and the first one, which a handler may keep until the call ends.
+    // The window limits only compressed sizes. Count messages that wait, and the first one, which a handler may keep
+    // until the call ends.
     const isKept = this.head.isGzipped && (this.#isPaused || this.receivedMessages === 0);
     if (isKept && !this.stream.hold(end - start)) throw tooManyUnfinished();
     if (this.#isPaused) {

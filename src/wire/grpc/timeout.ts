@@ -1,15 +1,8 @@
-const unitMs: Readonly<Record<string, number>> = {
-  H: 3_600_000,
-  M: 60_000,
-  S: 1000,
-  m: 1,
-  u: 1e-3,
-  n: 1e-6,
-};
+const unitMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 };
 
 /**
- * Parses `grpc-timeout`: at most eight digits and a unit. Returns milliseconds, possibly with a fraction; undefined if it is
- * malformed.
+ * Parses `grpc-timeout`: at most eight digits and a unit. Returns milliseconds, possibly with a fraction; undefined if
+ * it is malformed.
  */
 export function parseTimeoutMs(text: string): number | undefined {
   const match = /^([0-9]{1,8})([HMSmun])$/.exec(text);

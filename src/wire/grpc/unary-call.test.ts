@@ -8,7 +8,10 @@ import { rawMethod } from "./testing/raw-methods.ts";
 
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
 
-/** Sends one message in frames of these lengths. @returns the buffers passed to the codec, as they are after the response */
+/**
+ * Sends one message in frames of these lengths.
+ * @returns the buffers passed to the codec, as they are after the response
+ */
 async function buffersOf(frames: readonly number[], hasLeft: boolean): Promise<Buffer[]> {
   const seen: Buffer[] = [];
   const { request, ...shape } = rawMethod("/t.T/Echo");

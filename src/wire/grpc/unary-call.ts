@@ -12,8 +12,8 @@ import type { ServerMethod } from "./server-method.ts";
 import { StatusCode, StatusError } from "./status.ts";
 
 /**
- * Answers one request. A response returned synchronously is sent with the rest of the chunk being read, without a promise. To fail
- * the call, throw `StatusError` or reject with it.
+ * Answers one request. A response returned synchronously is sent with the rest of the chunk being read, without a
+ * promise. To fail the call, throw `StatusError` or reject with it.
  */
 export type UnaryHandler<Request, Response> = (
   request: Request,
@@ -39,7 +39,9 @@ export function unary<Request, Response>(
   };
 }
 
-/** A connection with no more unread bytes than this is served even when other clients have used up the `ResponseBudget`. */
+/**
+ * A connection with no more unread bytes than this is served even when other clients have used up the `ResponseBudget`.
+ */
 const freeQueuedBytes = 1024 * 1024;
 
 interface UnaryMethod<Request, Response> {
@@ -90,7 +92,10 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver {
     else this.#awaitEnd();
   }
 
-  /** A client may delay the end of the body for ever, and a compressed message takes far more memory than it took to send. */
+  /**
+   * A client may delay the end of the body for ever, and a compressed message takes far more memory than it took to
+   * send.
+   */
   #awaitEnd(): void {
     this.armDeadline();
     if (this.#bytes === undefined || this.#heldBytes > 0) return;
@@ -140,9 +145,7 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver {
     if (this.#bytes === undefined) {
       // grpc-go passes on its reader's error: io.EOF, or io.ErrUnexpectedEOF inside a message.
       const isCut = this.#assembler?.isMidMessage === true;
-      const [code, text] = isCut
-        ? [StatusCode.internal, "unexpected EOF"]
-        : [StatusCode.unknown, "EOF"];
+      const [code, text] = isCut ? [StatusCode.internal, "unexpected EOF"] : [StatusCode.unknown, "EOF"];
       this.failStatus(new StatusError(code, text));
       return;
     }

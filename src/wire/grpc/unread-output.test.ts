@@ -100,22 +100,13 @@ test("beyond the second limit, streams with large messages are reset, but only o
 
 test("beyond their common limit, local calls queue one response each", async () => {
   const producers: Producer[] = [];
-  const calls = new LocalCalls(
-    [streaming(shape, (call) => void producers.push(new Producer(call)))],
-    {
-      clock: new ManualClock(),
-      logger,
-      backpressureBytes: 4.5 * message.length,
-    },
-  );
-  const peer = {
-    remoteAddress: "a",
-    localAddress: "b",
-    isEncrypted: false,
-    certificate: () => undefined,
-  };
-  const begin = () =>
-    calls.begin(shape.path, { metadata: new Metadata([]), timeoutMs: undefined, peer })!;
+  const calls = new LocalCalls([streaming(shape, (call) => void producers.push(new Producer(call)))], {
+    clock: new ManualClock(),
+    logger,
+    backpressureBytes: 4.5 * message.length,
+  });
+  const peer = { remoteAddress: "a", localAddress: "b", isEncrypted: false, certificate: () => undefined };
+  const begin = () => calls.begin(shape.path, { metadata: new Metadata([]), timeoutMs: undefined, peer })!;
   const [stalled, reader] = [begin(), begin()];
   assert.deepEqual(
     producers.map((producer) => producer.fill()),

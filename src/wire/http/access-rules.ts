@@ -1,4 +1,5 @@
-// --cors and --host-whitelist: what browsers may do with the plain HTTP endpoints, and by which names those may be reached.
+// --cors and --host-whitelist: what browsers may do with the plain HTTP endpoints, and by which names those may be
+// reached.
 import type { HttpAnswer, HttpHandler, HttpRequest } from "./http-handler.ts";
 
 export interface AccessRules {
@@ -12,8 +13,7 @@ export function withAccessRules(rules: AccessRules, handler: HttpHandler): HttpH
   return async (request) => {
     const cors = corsHeaders(rules, request.headers.get("origin"));
     const isQuestion = request.method === "OPTIONS";
-    const answer =
-      hostRefusal(rules, request) ?? (isQuestion ? allowedAnswer : await handler(request));
+    const answer = hostRefusal(rules, request) ?? (isQuestion ? allowedAnswer : await handler(request));
     return { ...answer, headers: { ...answer.headers, ...cors } };
   };
 }

@@ -37,7 +37,9 @@ export type HttpHandler = (request: HttpRequest) => HttpAnswer | Promise<HttpAns
 /** The plain HTTP side of a port. */
 export interface HttpEndpoints {
   readonly answer: HttpHandler;
-  /** Whether the path accepts websockets. Their messages form the body, and each line of the response becomes a message. */
+  /**
+   * Whether the path accepts websockets. Their messages form the body, and each line of the response becomes a message.
+   */
   takesWebsocket(request: HttpRequest): boolean;
 }
 
@@ -53,20 +55,13 @@ export function isCutOff(body: Readable): boolean {
 export function textAnswer(status: number, body: string): HttpAnswer {
   return {
     status,
-    headers: {
-      "Content-Type": "text/plain; charset=utf-8",
-      "X-Content-Type-Options": "nosniff",
-    },
+    headers: { "Content-Type": "text/plain; charset=utf-8", "X-Content-Type-Options": "nosniff" },
     body,
   };
 }
 
 export function jsonAnswer(status: number, value: unknown): HttpAnswer {
-  return {
-    status,
-    headers: { "Content-Type": "application/json" },
-    body: JSON.stringify(value),
-  };
+  return { status, headers: { "Content-Type": "application/json" }, body: JSON.stringify(value) };
 }
 
 export const notFound: HttpAnswer = textAnswer(404, "404 page not found\n");

@@ -1,13 +1,15 @@
 /** A client that reads nothing of a response for this long is disconnected, like a gRPC client. */
 export const sendStallMs = 300_000;
 
-/** Maximum size of a request's JSON, relative to the largest encoded message. Base64 and field names make JSON longer. */
+/**
+ * Maximum size of a request's JSON, relative to the largest encoded message. Base64 and field names make JSON longer.
+ */
 export const jsonBytesPerMessageByte = 8;
 /** JSON of requests above `pieceBytes` that is being received or waits to be decoded, over all connections. */
 export const bufferedJsonBytesMax = 1024 ** 3;
 /**
- * Requests that are decoded at a time, by the size of their JSON. A decoded request may take forty times that size. Smaller requests are
- * decoded within a tick, and need no limit.
+ * Requests that are decoded at a time, by the size of their JSON. A decoded request may take forty times that size.
+ * Smaller requests are decoded within a tick, and need no limit.
  */
 export const decodingLanes = [
   { aboveBytes: 256 * 1024, requestsMax: 2 },
@@ -19,7 +21,10 @@ export const decodingWaitingMax = 10_000;
 export const pieceBytes = 64 * 1024;
 /** Time spent on JSON per turn of the event loop. */
 export const turnMs = 2;
-/** HTTP/1.1 requests that wait behind the one that is being served on their connection. Beyond it the connection is closed. */
+/**
+ * HTTP/1.1 requests that wait behind the one that is being served on their connection. Beyond it the connection is
+ * closed.
+ */
 export const pipelinedRequestsMax = 1_000;
 /** Maximum size of a websocket message. Beyond it the websocket is closed. */
 export const websocketMessageBytesMax = 64 * 1024 ** 2;

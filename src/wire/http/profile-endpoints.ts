@@ -1,12 +1,6 @@
 // Profiles below /debug/pprof/, at the paths of Go's net/http/pprof.
 import type { Profiler } from "../pprof/index.ts";
-import {
-  type HttpAnswer,
-  type HttpHandler,
-  type HttpRequest,
-  notFound,
-  textAnswer,
-} from "./http-handler.ts";
+import { type HttpAnswer, type HttpHandler, type HttpRequest, notFound, textAnswer } from "./http-handler.ts";
 
 const secondsDefault = 30;
 const secondsMax = 600;
@@ -25,11 +19,7 @@ export function profileEndpoints(profiler: Pick<Profiler, "cpu" | "heap">): Http
   return async (request) => {
     switch (request.path) {
       case "/debug/pprof/":
-        return {
-          status: 200,
-          headers: { "Content-Type": "text/html; charset=utf-8" },
-          body: index,
-        };
+        return { status: 200, headers: { "Content-Type": "text/html; charset=utf-8" }, body: index };
       case "/debug/pprof/cmdline":
         return textAnswer(200, process.argv.join("\0"));
       case "/debug/pprof/profile":
@@ -42,10 +32,7 @@ export function profileEndpoints(profiler: Pick<Profiler, "cpu" | "heap">): Http
   };
 }
 
-async function cpuProfile(
-  profiler: Pick<Profiler, "cpu">,
-  { query, onGone }: HttpRequest,
-): Promise<HttpAnswer> {
+async function cpuProfile(profiler: Pick<Profiler, "cpu">, { query, onGone }: HttpRequest): Promise<HttpAnswer> {
   const given = query.get("seconds");
   const seconds = given === null ? secondsDefault : Number(given);
   if (!(seconds > 0 && seconds <= secondsMax)) {

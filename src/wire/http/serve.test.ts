@@ -10,11 +10,7 @@ const nobody = (): void => undefined;
 const logger: Logger = { debug: nobody, info: nobody, warn: nobody, error: nobody };
 
 /** A connection to an HTTP server that gets its sockets from another one. */
-async function connected(
-  t: TestContext,
-  handler: HttpHandler,
-  options: Parameters<typeof http1Server>[2] = {},
-) {
+async function connected(t: TestContext, handler: HttpHandler, options: Parameters<typeof http1Server>[2] = {}) {
   const errors: unknown[] = [];
   const http = http1Server({ answer: handler, takesWebsocket: () => false }, logger, {
     onInternalError: (error) => void errors.push(error),
@@ -105,10 +101,7 @@ const unsendable: Readonly<Record<string, HttpAnswer>> = {
 for (const [name, response] of Object.entries(unsendable)) {
   test(`a response with ${name} is reported and released, and does not look complete`, async (t) => {
     let releases = 0;
-    const { client, errors } = await connected(t, () => ({
-      ...response,
-      release: () => void releases++,
-    }));
+    const { client, errors } = await connected(t, () => ({ ...response, release: () => void releases++ }));
     client.write(lastRequest);
     assert.doesNotMatch(await textUntilClosed(client), /\r\n0\r\n|Content-Length/);
     assert.deepEqual([errors.length, releases], [1, 1]);

@@ -63,13 +63,9 @@ interface Http1Options extends ServeOptions {
 export function http1Server(
   endpoints: HttpEndpoints,
   logger: Logger,
-  {
-    onInternalError = logInternalErrors(logger),
-    headTimeout = defaultHeadTimeout,
-  }: Http1Options = {},
+  { onInternalError = logInternalErrors(logger), headTimeout = defaultHeadTimeout }: Http1Options = {},
 ): Server {
-  const respond = (request: HttpRequest) =>
-    answerOf(endpoints.answer, { request, onInternalError });
+  const respond = (request: HttpRequest) => answerOf(endpoints.answer, { request, onInternalError });
   const websockets = new Websockets(respond, onInternalError);
   const options: ServerOptions = {
     headersTimeout: headTimeout.timeoutMs,
@@ -114,8 +110,8 @@ export function http1Server(
       socket.destroy();
     }
   });
-  // Node checks timeouts only once a server listens, which this one never does. Without the event, `closeAllConnections` would not work
-  // either.
+  // Node checks timeouts only once a server listens, which this one never does. Without the event,
+  // `closeAllConnections` would not work either.
   server.emit("listening");
   return server;
 }
@@ -123,10 +119,7 @@ export function http1Server(
 const neverGone = (): void => undefined;
 
 /** `HttpRequest.onGone` for HTTP/1.1. */
-export function onClientGone(
-  { socket }: IncomingMessage,
-  outgoing: ServerResponse,
-): HttpRequest["onGone"] {
+export function onClientGone({ socket }: IncomingMessage, outgoing: ServerResponse): HttpRequest["onGone"] {
   return (listener) => {
     if (socket.destroyed) listener();
     else {
@@ -162,8 +155,7 @@ export function http2Handler(
       outlet.lose();
     });
     return {
-      onData: (bytes, start, end, isLastData) =>
-        body.accept(bytes.subarray(start, end), { isLast: isLastData }),
+      onData: (bytes, start, end, isLastData) => body.accept(bytes.subarray(start, end), { isLast: isLastData }),
       onTrailers: () => body.accept(undefined, { isLast: true }),
       onReset() {
         outlet.lose();
@@ -203,10 +195,7 @@ function fromHttp1(incoming: IncomingMessage, onGone: HttpRequest["onGone"]): Ht
   };
 }
 
-async function sendHttp1(
-  outgoing: ServerResponse,
-  { status, headers, body }: HttpAnswer,
-): Promise<void> {
+async function sendHttp1(outgoing: ServerResponse, { status, headers, body }: HttpAnswer): Promise<void> {
   if (isWhole(body)) {
     outgoing.writeHead(status, { ...headers, "Content-Length": Buffer.byteLength(body) });
     outgoing.end(body);
@@ -237,15 +226,7 @@ function drained(outgoing: ServerResponse): Promise<void> {
 
 function fromHttp2(
   head: RequestHead,
-  {
-    stream,
-    body,
-    outlet,
-  }: {
-    readonly stream: Http2Stream;
-    readonly body: Http2Body;
-    readonly outlet: Http2Outlet;
-  },
+  { stream, body, outlet }: { readonly stream: Http2Stream; readonly body: Http2Body; readonly outlet: Http2Outlet },
 ): HttpRequest {
   return {
     method: head.method,
@@ -264,9 +245,7 @@ async function sendHttp2(
   { status, headers, body }: HttpAnswer,
   { isHead }: { readonly isHead: boolean },
 ): Promise<void> {
-  const fields = Object.entries(headers).map(
-    ([name, value]) => [name.toLowerCase(), value] as const,
-  );
+  const fields = Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value] as const);
   if (isWhole(body)) {
     const bytes = typeof body === "string" ? Buffer.from(body) : body;
     outlet.begin(status, [...fields, ["content-length", String(bytes.length)]]);

@@ -1,5 +1,6 @@
-// Websockets, compatible with upstream etcd's websocket proxy: the client's messages form the request's body, and each line of the response
-// is a message. Browsers cannot set headers, so the token comes as the protocol "Bearer, TOKEN" or as the cookie `token`.
+// Websockets, compatible with upstream etcd's websocket proxy: the client's messages form the request's body, and each
+// line of the response is a message. Browsers cannot set headers, so the token comes as the protocol "Bearer, TOKEN" or
+// as the cookie `token`.
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { PassThrough } from "node:stream";
@@ -28,10 +29,7 @@ export class Websockets {
   });
 
   /** @param answer - handles the request that a websocket represents */
-  constructor(
-    answer: (request: HttpRequest) => Promise<HttpAnswer>,
-    onInternalError: OnInternalError,
-  ) {
+  constructor(answer: (request: HttpRequest) => Promise<HttpAnswer>, onInternalError: OnInternalError) {
     this.#answer = answer;
     this.#onInternalError = onInternalError;
   }
@@ -73,8 +71,7 @@ function bodyOf(websocket: WebSocket): PassThrough {
 
 function forwardedHeaders(headers: HttpRequest["headers"]): HttpRequest["headers"] {
   const forwarded = new Map<string, string>();
-  const [, protocolToken] =
-    /Bearer,\s*(.*?)\s*$/.exec(headers.get("sec-websocket-protocol") ?? "") ?? [];
+  const [, protocolToken] = /Bearer,\s*(.*?)\s*$/.exec(headers.get("sec-websocket-protocol") ?? "") ?? [];
   const [, cookieToken] = /(?:^|;\s*)token=([^;]*)/.exec(headers.get("cookie") ?? "") ?? [];
   const token = cookieToken ?? protocolToken;
   if (token !== undefined) forwarded.set("authorization", `Bearer ${token}`);

@@ -1,4 +1,5 @@
-// The client side against the server of this module, over a pair of streams in memory; and against servers that break the rules.
+// The client side against the server of this module, over a pair of streams in memory; and against servers that break
+// the rules.
 import assert from "node:assert/strict";
 import { type Duplex, duplexPair } from "node:stream";
 import { test } from "node:test";
@@ -24,10 +25,7 @@ const post = [
   [":authority", "test"],
 ] as const;
 
-function connect(
-  socket: Duplex,
-  options: { clock: Clock; limits: Http2Limits } = { clock, limits: http2Limits },
-) {
+function connect(socket: Duplex, options: { clock: Clock; limits: Http2Limits } = { clock, limits: http2Limits }) {
   const ready = Promise.withResolvers<void>();
   const closed = Promise.withResolvers<void>();
   const reasons: string[] = [];
@@ -154,10 +152,7 @@ test("requests after the last one that a leaving server names were refused", asy
 
 const violations: Record<string, Buffer> = {
   "no SETTINGS": frame(FrameType.ping, 0, 0, Buffer.alloc(8)),
-  "a stream that was never opened": Buffer.concat([
-    settings,
-    frame(FrameType.data, 0, 99, Buffer.alloc(1)),
-  ]),
+  "a stream that was never opened": Buffer.concat([settings, frame(FrameType.data, 0, 99, Buffer.alloc(1))]),
   "a push": Buffer.concat([settings, frame(FrameType.pushPromise, 0, 1, Buffer.alloc(4))]),
   "CONTINUATION without HEADERS": Buffer.concat([
     settings,

@@ -1,5 +1,5 @@
-// The client side of a connection whose streams carry bodies of any length in both directions, for a proxy that shares it among many
-// clients. `client/light` has a smaller one, for unary calls.
+// The client side of a connection whose streams carry bodies of any length in both directions, for a proxy that shares
+// it among many clients. `client/light` has a smaller one, for unary calls.
 import { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { assert, BriefMap, type Clock } from "../../platform/base/index.ts";
@@ -64,7 +64,10 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
   readonly #streams = new BriefMap<number, Exchange>();
   readonly #blocks: HeaderBlocks;
   readonly #resets: ResetPacer;
-  /** The server has refused a stream and accepted no later one, for example because responses that a client does not read fill its queue. */
+  /**
+   * The server has refused a stream and accepted no later one, for example because responses that a client does not
+   * read fill its queue.
+   */
   #refusedId: number | undefined;
   #state: State = "greeting";
   #nextStreamId = 1;
@@ -87,9 +90,7 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
     this.#decoder = new HpackDecoder(limits);
     this.#heads = new HeadCache(this.#decoder, readResponseHead);
     this.#window = new ReceiveWindow(limits.connectionWindowBytes, this.#sender);
-    this.#blocks = new HeaderBlocks(limits, (id, isLast, block) =>
-      this.#onBlock(id, isLast, block),
-    );
+    this.#blocks = new HeaderBlocks(limits, (id, isLast, block) => this.#onBlock(id, isLast, block));
     this.#resets = new ResetPacer(options.clock, limits);
     socket.on("data", this.#onChunk);
     socket.on("drain", this.#onDrain);
@@ -129,7 +130,10 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
     return this.#socket instanceof Socket ? this.#socket.bytesWritten - writableLength : 0;
   }
 
-  /** Sends a request's head. The caller checks `hasRoom` first, or `isOpen` for its own requests, which it sends one at a time. */
+  /**
+   * Sends a request's head. The caller checks `hasRoom` first, or `isOpen` for its own requests, which it sends one at
+   * a time.
+   */
   request(headers: OutgoingHeaders, response: ResponseReceiver, isLast: boolean): Http2Stream {
     assert(this.isOpen, "a request needs an open connection");
     const stream = new Exchange(this.#nextStreamId, this, {
@@ -248,14 +252,7 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
 
   // FrameSink
 
-  onFrame(
-    type: number,
-    flags: number,
-    streamId: number,
-    bytes: Buffer,
-    start: number,
-    end: number,
-  ): boolean {
+  onFrame(type: number, flags: number, streamId: number, bytes: Buffer, start: number, end: number): boolean {
     checkOrder(type, flags, streamId, {
       isGreeting: this.#state === "greeting",
       openBlockId: this.#blocks.openStreamId,

@@ -2,8 +2,8 @@ import type { ResponseHead } from "./response-head.ts";
 import { Http2Stream, type StreamHost, type StreamReceiver } from "./stream.ts";
 
 /**
- * Receives a response. `onReset` with REFUSED_STREAM: the server has not processed the request, so that any request may be repeated.
- * `onTrailers` is not called, as trailers come to `onHead`.
+ * Receives a response. `onReset` with REFUSED_STREAM: the server has not processed the request, so that any request may
+ * be repeated. `onTrailers` is not called, as trailers come to `onHead`.
  */
 export interface ResponseReceiver extends StreamReceiver {
   /** The response's head, or its trailers. `isLast`: nothing follows. */

@@ -90,10 +90,7 @@ test("bytes may arrive one at a time", async () => {
   const write = client.write;
   client.write = (...pieces) => void bytes.push(...pieces);
   client.begin();
-  client.write(
-    client.headersFrame(1, endHeaders),
-    frame(FrameType.data, Flag.endStream, 1, Buffer.from("slow")),
-  );
+  client.write(client.headersFrame(1, endHeaders), frame(FrameType.data, Flag.endStream, 1, Buffer.from("slow")));
   client.write = write;
   for (const byte of Buffer.concat(bytes)) client.write(Buffer.from([byte]));
   assert.equal((await client.frameOf(FrameType.data, 1)).payload.toString(), "slow");
@@ -104,11 +101,7 @@ test("padding, priority and CONTINUATION are handled", async () => {
   const { client, handler } = serveRaw({}, new RecordingHandler(echo));
   client.begin();
   const block = client.headersFrame(1, 0).subarray(9);
-  const head = Buffer.concat([
-    Buffer.from([3, 0, 0, 0, 0, 9]),
-    block.subarray(0, 5),
-    Buffer.alloc(3),
-  ]);
+  const head = Buffer.concat([Buffer.from([3, 0, 0, 0, 0, 9]), block.subarray(0, 5), Buffer.alloc(3)]);
   client.write(
     frame(FrameType.headers, Flag.padded | Flag.priority, 1, head),
     frame(FrameType.continuation, 0, 1, block.subarray(5, 9)),
@@ -168,9 +161,7 @@ test("responses stay within the windows of stream and connection, and streams ta
   assert.deepEqual(sizes(1), [16_384, 16_384, 16_384, 848]);
   assert.deepEqual(sizes(3), [65_535 - 50_000]);
   client.write(frame(FrameType.windowUpdate, 0, 0, uint32Bytes(100_000)));
-  const trailers = await client.frameWhere(
-    (seen) => seen.streamId === 3 && (seen.flags & Flag.endStream) !== 0,
-  );
+  const trailers = await client.frameWhere((seen) => seen.streamId === 3 && (seen.flags & Flag.endStream) !== 0);
   assert.equal(trailers.type, FrameType.headers);
   assert.equal(
     sizes(3).reduce((sum, size) => sum + size),
@@ -182,10 +173,7 @@ test("responses stay within the windows of stream and connection, and streams ta
 test("a change of SETTINGS_INITIAL_WINDOW_SIZE moves the windows of open streams", async () => {
   const { client } = serveRaw({}, new RecordingHandler(echo));
   client.beginShut();
-  client.write(
-    client.headersFrame(1, endHeaders),
-    frame(FrameType.data, Flag.endStream, 1, Buffer.from("waiting")),
-  );
+  client.write(client.headersFrame(1, endHeaders), frame(FrameType.data, Flag.endStream, 1, Buffer.from("waiting")));
   await client.settled();
   assert.equal(
     client.received.some(({ type }) => type === FrameType.data),
@@ -395,9 +383,7 @@ test("a response's long header block goes out in CONTINUATION frames", async () 
     [":status", "200"],
     ["long", "x".repeat(40_000)],
   ]);
-  await client.frameWhere(
-    ({ type, flags }) => type === FrameType.continuation && flags === endHeaders,
-  );
+  await client.frameWhere(({ type, flags }) => type === FrameType.continuation && flags === endHeaders);
   const frames = client.received.filter(({ streamId }) => streamId === 1);
   assert.deepEqual(
     frames.map(({ type, flags }) => [type, flags]),

@@ -3,15 +3,7 @@ import type { Clock } from "../../platform/base/index.ts";
 import { ConnectionError, ErrorCode } from "./error-code.ts";
 import type { FirstHeads } from "./first-heads.ts";
 import { FloodGuard } from "./flood-guard.ts";
-import {
-  Flag,
-  FrameType,
-  initialWindowBytes,
-  maxStreamId,
-  putUint32,
-  SettingId,
-  uint31,
-} from "./frame.ts";
+import { Flag, FrameType, initialWindowBytes, maxStreamId, putUint32, SettingId, uint31 } from "./frame.ts";
 import { errorCodeAt } from "./frame-fields.ts";
 import { FrameReader, type FrameSink } from "./frame-reader.ts";
 import type { OnInternalError } from "./internal-error.ts";
@@ -50,8 +42,9 @@ export interface ConnectionOptions {
 }
 
 /**
- * "open": accepts new streams. "leaving": the client was told to open no more; "draining": the final GOAWAY is sent and open
- * streams finish. "closing": the last bytes are passed to the socket, input is ignored. "closed": the socket is closed.
+ * "open": accepts new streams. "leaving": the client was told to open no more; "draining": the final GOAWAY is sent and
+ * open streams finish. "closing": the last bytes are passed to the socket, input is ignored. "closed": the socket is
+ * closed.
  */
 type ConnectionState = "open" | "leaving" | "draining" | "closing" | "closed";
 
@@ -176,14 +169,7 @@ export class Http2Connection implements FrameSink, SenderHost {
 
   // FrameSink
 
-  onFrame(
-    type: number,
-    flags: number,
-    streamId: number,
-    bytes: Buffer,
-    start: number,
-    end: number,
-  ): boolean {
+  onFrame(type: number, flags: number, streamId: number, bytes: Buffer, start: number, end: number): boolean {
     if (this.#requests.isMidBlock) this.#requests.checkContinuity(type, streamId);
     else if (!this.#hasSettings) this.#checkFirst(type, flags);
     switch (type) {
@@ -324,7 +310,10 @@ export class Http2Connection implements FrameSink, SenderHost {
     else if (this.#framesLeft < this.#limits.turnFrames / 2) this.#countAnew();
   }
 
-  /** Resets the frame budget in the next turn. Not called after only a few frames, as that would cost more than reading them. */
+  /**
+   * Resets the frame budget in the next turn. Not called after only a few frames, as that would cost more than reading
+   * them.
+   */
   #countAnew(): void {
     if (this.#isCountDue) return;
     this.#isCountDue = true;

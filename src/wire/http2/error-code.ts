@@ -39,9 +39,7 @@ export class StreamError extends Error {
   }
 }
 
-const names = new Map<number, string>(
-  Object.entries(ErrorCode).map(([name, code]) => [code, name]),
-);
+const names = new Map<number, string>(Object.entries(ErrorCode).map(([name, code]) => [code, name]));
 
 /** The code's name, for logs. */
 export function errorName(code: ErrorCode): string {

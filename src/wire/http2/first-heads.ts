@@ -10,8 +10,8 @@ interface FirstHead<Head> {
 const headsMax = 64;
 
 /**
- * Heads of first requests, shared by all connections of a server: thousands of clients of one kind begin with the same bytes, and each head
- * takes a kilobyte including the data that upper layers derive from it.
+ * Heads of first requests, shared by all connections of a server: thousands of clients of one kind begin with the same
+ * bytes, and each head takes a kilobyte including the data that upper layers derive from it.
  */
 export class FirstHeads<Head> {
   readonly #heads = new Map<string, FirstHead<Head>>();

@@ -2,7 +2,8 @@ import { ConnectionError, ErrorCode } from "./error-code.ts";
 import type { Http2Limits } from "./limits.ts";
 
 /**
- * Limits how often a client may send frames that cost the server something but do nothing useful. All methods but `leak` count one.
+ * Limits how often a client may send frames that cost the server something but do nothing useful. All methods but
+ * `leak` count one.
  * @throws {ConnectionError} ENHANCE_YOUR_CALM when the limit is exceeded
  */
 export class FloodGuard {

@@ -3,17 +3,10 @@ import { frameHeaderBytes, uint24, uint31 } from "./frame.ts";
 
 export interface FrameSink {
   /**
-   * One whole frame: its payload is `bytes[start..end)`. The bytes never change, so the sink may keep views of them (which keep the
-   * whole chunk in memory). Returns false to read no further.
+   * One whole frame: its payload is `bytes[start..end)`. The bytes never change, so the sink may keep views of them
+   * (which keep the whole chunk in memory). Returns false to read no further.
    */
-  onFrame(
-    type: number,
-    flags: number,
-    streamId: number,
-    bytes: Buffer,
-    start: number,
-    end: number,
-  ): boolean;
+  onFrame(type: number, flags: number, streamId: number, bytes: Buffer, start: number, end: number): boolean;
 }
 
 /** Splits socket chunks into frames. Frames within a chunk are not copied; one that spans chunks is, once. */
@@ -58,8 +51,7 @@ export class FrameReader {
       const end = start + length;
       if (end > chunk.length) break;
       const streamId = uint31(chunk, at + 5);
-      if (!this.#sink.onFrame(chunk[at + 3]!, chunk[at + 4]!, streamId, chunk, start, end))
-        return end;
+      if (!this.#sink.onFrame(chunk[at + 3]!, chunk[at + 4]!, streamId, chunk, start, end)) return end;
       at = end;
     }
     if (at < chunk.length) this.#keep(chunk, at);
@@ -68,10 +60,7 @@ export class FrameReader {
 
   #checkLength(length: number): void {
     if (length <= this.#frameBytes) return;
-    throw new ConnectionError(
-      ErrorCode.frameSizeError,
-      `frame of ${length} bytes is larger than ${this.#frameBytes}`,
-    );
+    throw new ConnectionError(ErrorCode.frameSizeError, `frame of ${length} bytes is larger than ${this.#frameBytes}`);
   }
 
   /** Adds `chunk[at..]` to the frame being assembled; returns where the next frame begins, or -1 if more is needed. */

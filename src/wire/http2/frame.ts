@@ -26,13 +26,7 @@ export const FrameType = {
   continuation: 9,
 } as const;
 
-export const Flag = {
-  ack: 0x1,
-  endStream: 0x1,
-  endHeaders: 0x4,
-  padded: 0x8,
-  priority: 0x20,
-} as const;
+export const Flag = { ack: 0x1, endStream: 0x1, endHeaders: 0x4, padded: 0x8, priority: 0x20 } as const;
 
 export const SettingId = {
   headerTableSize: 1,
@@ -46,8 +40,8 @@ export const SettingId = {
 export const clientPreface: Buffer = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "latin1");
 
 /**
- * Writes a frame's nine-byte header at `at` and returns where its payload begins. Takes positional arguments, because it runs several
- * times per request.
+ * Writes a frame's nine-byte header at `at` and returns where its payload begins. Takes positional arguments, because
+ * it runs several times per request.
  */
 export function putFrameHead(
   into: Buffer,

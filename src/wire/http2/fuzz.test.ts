@@ -1,5 +1,5 @@
-// For any input the server throws no error out of the engine and does not hang, and if it ends the connection it says why: its last
-// frame is a GOAWAY with an error code.
+// For any input the server throws no error out of the engine and does not hang, and if it ends the connection it says
+// why: its last frame is a GOAWAY with an error code.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../../platform/base/testing/fast-check.ts";
@@ -92,12 +92,7 @@ test("a valid conversation with bytes changed, lost or duplicated, in chunks of 
           const head = bytes.subarray(0, at);
           const tail = bytes.subarray(Math.min(bytes.length, kind === "double" ? at : at + length));
           if (kind === "set" && at < bytes.length) bytes[at] = byte;
-          else
-            bytes = Buffer.concat([
-              head,
-              bytes.subarray(at, at + (kind === "double" ? length : 0)),
-              tail,
-            ]);
+          else bytes = Buffer.concat([head, bytes.subarray(at, at + (kind === "double" ? length : 0)), tail]);
         }
         const pieces: Buffer[] = [];
         for (const cut of cuts) {

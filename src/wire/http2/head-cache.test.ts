@@ -16,8 +16,7 @@ const dynamic = Buffer.from("838684be", "hex");
 function setUp(firstHeads?: FirstHeads<RequestHead>) {
   const decoder = new HpackDecoder(http2Limits);
   const cache = new HeadCache(decoder, readRequestHead, firstHeads);
-  const head = (block: Buffer) =>
-    cache.find(block, 0, block.length) ?? cache.read(block, 0, block.length);
+  const head = (block: Buffer) => cache.find(block, 0, block.length) ?? cache.read(block, 0, block.length);
   return { cache, head };
 }
 

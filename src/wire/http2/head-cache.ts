@@ -30,8 +30,8 @@ function isResizing(firstByte: number): boolean {
 }
 
 /**
- * Returns the cached head if a header block repeats byte for byte and the dynamic table has not changed since, as in nearly every
- * gRPC request or response after the first few.
+ * Returns the cached head if a header block repeats byte for byte and the dynamic table has not changed since, as in
+ * nearly every gRPC request or response after the first few.
  */
 export class HeadCache<Head> {
   readonly #decoder: HpackDecoder;
@@ -41,11 +41,7 @@ export class HeadCache<Head> {
   #places: (CachedHead<Head> | undefined)[] | undefined;
 
   /** `headOf` checks and interprets a list; it may throw a StreamError. */
-  constructor(
-    decoder: HpackDecoder,
-    headOf: (list: HeaderList) => Head,
-    firstHeads?: FirstHeads<Head>,
-  ) {
+  constructor(decoder: HpackDecoder, headOf: (list: HeaderList) => Head, firstHeads?: FirstHeads<Head>) {
     this.#decoder = decoder;
     this.#headOf = headOf;
     this.#firstHeads = firstHeads;
@@ -58,9 +54,7 @@ export class HeadCache<Head> {
     if (cached === undefined || cached.tableGeneration !== this.#decoder.tableGeneration) {
       return undefined;
     }
-    return cached.block.length === end - start && isSame(cached.block, bytes, start)
-      ? cached.head
-      : undefined;
+    return cached.block.length === end - start && isSame(cached.block, bytes, start) ? cached.head : undefined;
   }
 
   /**

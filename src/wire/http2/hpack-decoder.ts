@@ -8,12 +8,7 @@
 //
 // A string is a bit "Huffman coded", a 7-bit-prefixed length, and that many bytes.
 import { ConnectionError, ErrorCode } from "./error-code.ts";
-import {
-  fieldBytes,
-  firstDynamicIndex,
-  type HeaderField,
-  staticTable,
-} from "./hpack-static-table.ts";
+import { fieldBytes, firstDynamicIndex, type HeaderField, staticTable } from "./hpack-static-table.ts";
 import { decodeHuffman, huffmanGrowth } from "./huffman.ts";
 
 /** A decoded header block. Shared and immutable: equal blocks may be given the same list. */
@@ -182,10 +177,7 @@ export class HpackDecoder {
   }
 
   #fieldAt(index: number): HeaderField {
-    const field =
-      index < firstDynamicIndex
-        ? staticTable[index - 1]
-        : this.#table.at(index - firstDynamicIndex);
+    const field = index < firstDynamicIndex ? staticTable[index - 1] : this.#table.at(index - firstDynamicIndex);
     if (field === undefined) throw compressionError("header index is out of range");
     return field;
   }

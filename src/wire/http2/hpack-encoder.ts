@@ -1,17 +1,12 @@
-import {
-  fieldBytes,
-  firstDynamicIndex,
-  staticFieldIndex,
-  staticNameIndex,
-} from "./hpack-static-table.ts";
+import { fieldBytes, firstDynamicIndex, staticFieldIndex, staticNameIndex } from "./hpack-static-table.ts";
 
 export type HeaderPair = readonly [name: string, value: string];
 
 let nextSlot = 0;
 
 /**
- * A header list that is sent repeatedly. Its fields are added to the peer's dynamic table, so from the second time on it costs about
- * a byte per field. Create it once at module level, never per request: each takes a cache slot for good.
+ * A header list that is sent repeatedly. Its fields are added to the peer's dynamic table, so from the second time on
+ * it costs about a byte per field. Create it once at module level, never per request: each takes a cache slot for good.
  */
 export class ConstantHeaders {
   readonly fields: readonly HeaderPair[];
@@ -30,8 +25,9 @@ let scratch: Buffer = Buffer.allocUnsafeSlow(4096);
 export type OutgoingHeaders = ConstantHeaders | readonly HeaderPair[];
 
 /**
- * Writes header blocks. Only fields of `ConstantHeaders` are added to the dynamic table, and nothing is ever evicted: there are few
- * of them, and when the table is full the others are sent as literals. Blocks must be sent in the order they are encoded.
+ * Writes header blocks. Only fields of `ConstantHeaders` are added to the dynamic table, and nothing is ever evicted:
+ * there are few of them, and when the table is full the others are sent as literals. Blocks must be sent in the order
+ * they are encoded.
  */
 export class HpackEncoder {
   readonly #ownTableBytes: number;

@@ -13,9 +13,7 @@ import { RecordingHandler } from "./testing/recording-handler.ts";
 
 function lines(decoder: HpackDecoder, hex: string): string[] {
   const block = Buffer.from(hex.replaceAll(" ", ""), "hex");
-  return decoder
-    .decode(block, 0, block.length)
-    .fields.map(({ name, value }) => `${name}: ${value}`);
+  return decoder.decode(block, 0, block.length).fields.map(({ name, value }) => `${name}: ${value}`);
 }
 
 function compressionError(hex: string, decoder = new HpackDecoder(http2Limits)): void {
@@ -31,28 +29,14 @@ test("RFC 7541 C.2: single representations", () => {
   assert.deepEqual(lines(decoder, custom), ["custom-key: custom-header"]);
   assert.deepEqual(lines(decoder, "be"), ["custom-key: custom-header"]);
   assert.deepEqual(lines(decoder, "040c 2f73 616d 706c 652f 7061 7468"), [":path: /sample/path"]);
-  assert.deepEqual(lines(decoder, "1008 7061 7373 776f 7264 0673 6563 7265 74"), [
-    "password: secret",
-  ]);
+  assert.deepEqual(lines(decoder, "1008 7061 7373 776f 7264 0673 6563 7265 74"), ["password: secret"]);
   assert.deepEqual(lines(decoder, "82"), [":method: GET"]);
 });
 
 const requests = [
   [":method: GET", ":scheme: http", ":path: /", ":authority: www.example.com"],
-  [
-    ":method: GET",
-    ":scheme: http",
-    ":path: /",
-    ":authority: www.example.com",
-    "cache-control: no-cache",
-  ],
-  [
-    ":method: GET",
-    ":scheme: https",
-    ":path: /index.html",
-    ":authority: www.example.com",
-    "custom-key: custom-value",
-  ],
+  [":method: GET", ":scheme: http", ":path: /", ":authority: www.example.com", "cache-control: no-cache"],
+  [":method: GET", ":scheme: https", ":path: /index.html", ":authority: www.example.com", "custom-key: custom-value"],
 ];
 
 test("RFC 7541 C.3: requests in plain literals share a dynamic table", () => {
@@ -87,10 +71,7 @@ test("RFC 7541 C.5: a table of 256 bytes evicts its oldest fields", () => {
     lines(
       decoder,
       `4803 3330 3258 0770 7269 7661 7465 611d 4d6f 6e2c 2032 3120 4f63 7420 3230 3133 2032 303a
-       3133 3a32 3120 474d 546e 1768 7474 7073 3a2f 2f77 7777 2e65 7861 6d70 6c65 2e63 6f6d`.replaceAll(
-        "\n",
-        "",
-      ),
+       3133 3a32 3120 474d 546e 1768 7474 7073 3a2f 2f77 7777 2e65 7861 6d70 6c65 2e63 6f6d`.replaceAll("\n", ""),
     ),
     [
       ":status: 302",
@@ -111,10 +92,7 @@ test("RFC 7541 C.5: a table of 256 bytes evicts its oldest fields", () => {
 test("the static table is the RFC's at both ends and in the middle", () => {
   assert.equal(staticTable.length, 61);
   assert.equal(staticTable[0]?.name, ":authority");
-  assert.deepEqual(
-    [staticTable[15]?.name, staticTable[15]?.value],
-    ["accept-encoding", "gzip, deflate"],
-  );
+  assert.deepEqual([staticTable[15]?.name, staticTable[15]?.value], ["accept-encoding", "gzip, deflate"]);
   assert.equal(staticTable[30]?.name, "content-type");
   assert.equal(staticTable[60]?.name, "www-authenticate");
 });
@@ -133,11 +111,7 @@ test("invalid blocks are a compression error", () => {
 
 test("a list over the limit is truncated, and the dynamic table stays in sync", () => {
   const decoder = new HpackDecoder({ ...http2Limits, headerListBytes: 100 });
-  const list = decoder.decode(
-    Buffer.from("824003616263037878788240036465660379797982", "hex"),
-    0,
-    21,
-  );
+  const list = decoder.decode(Buffer.from("824003616263037878788240036465660379797982", "hex"), 0, 21);
   assert.equal(list.isTooLarge, true);
   assert.ok(list.fields.length < 5);
   assert.deepEqual(lines(decoder, "bebf"), ["def: yyy", "abc: xxx"]);
@@ -178,9 +152,7 @@ test("invalid names and values are found", () => {
   }
 });
 
-const latin1 = fc.string({
-  unit: fc.integer({ min: 0, max: 255 }).map((n) => String.fromCharCode(n)),
-});
+const latin1 = fc.string({ unit: fc.integer({ min: 0, max: 255 }).map((n) => String.fromCharCode(n)) });
 const pairs = fc.array(fc.tuple(latin1, latin1), { maxLength: 20 });
 
 test("the decoder reads what the encoder writes, for any changes of the table", () => {
@@ -193,9 +165,7 @@ test("the decoder reads what the encoder writes, for any changes of the table", 
   const blocks = fc.array(
     fc.oneof(
       pairs.map((list) => ({ list, isConstant: false, tableBytes: undefined })),
-      fc
-        .subarray([...constants])
-        .map((list) => ({ list, isConstant: true, tableBytes: undefined })),
+      fc.subarray([...constants]).map((list) => ({ list, isConstant: true, tableBytes: undefined })),
       fc.nat(5000).map((tableBytes) => ({ list: [], isConstant: false, tableBytes })),
     ),
     { maxLength: 20 },

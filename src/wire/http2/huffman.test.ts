@@ -13,10 +13,7 @@ test("RFC 7541's examples decode", () => {
   assert.equal(decode("f1e3c2e5f23a6ba0ab90f4ff"), "www.example.com");
   assert.equal(decode("a8eb10649cbf"), "no-cache");
   assert.equal(decode("25a849e95bb8e8b4bf"), "custom-value");
-  assert.equal(
-    decode("d07abe941054d444a8200595040b8166e082a62d1bff"),
-    "Mon, 21 Oct 2013 20:13:21 GMT",
-  );
+  assert.equal(decode("d07abe941054d444a8200595040b8166e082a62d1bff"), "Mon, 21 Oct 2013 20:13:21 GMT");
 });
 
 test("padding must be ones, at most seven of them", () => {

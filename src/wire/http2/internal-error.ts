@@ -1,8 +1,8 @@
 import type { Logger } from "../../platform/base/index.ts";
 
 /**
- * Receives an unexpected exception that has failed one request or connection. Request handlers never change replicated state, so even a
- * failed assertion in one is no reason to stop the process.
+ * Receives an unexpected exception that has failed one request or connection. Request handlers never change replicated
+ * state, so even a failed assertion in one is no reason to stop the process.
  * @param path - the request's path, if it is known
  */
 export type OnInternalError = (error: unknown, path?: string) => void;

@@ -128,10 +128,7 @@ test("streams reset after their response do not count as a flood", async () => {
 });
 
 test("a flood of pings is answered with ENHANCE_YOUR_CALM even if keepalive would allow it", async () => {
-  const { client } = serveRaw({
-    limits: { controlBurst: 10 },
-    keepalive: { minTimeMs: 0, permitWithoutStream: true },
-  });
+  const { client } = serveRaw({ limits: { controlBurst: 10 }, keepalive: { minTimeMs: 0, permitWithoutStream: true } });
   client.begin();
   client.write(repeat(12, frame(FrameType.ping, 0, 0, Buffer.alloc(8))));
   assert.equal((await client.goAway()).text, "too many SETTINGS or PING frames");
@@ -141,10 +138,7 @@ test("pings after sent data do not count as a flood: gRPC clients measure bandwi
   const { client } = serveRaw({ limits: { controlBurst: 10 } }, new RecordingHandler(echo));
   client.begin();
   for (let n = 0; n < 100; n++) {
-    client.write(
-      client.headersFrame(2 * n + 1, endAll),
-      frame(FrameType.ping, 0, 0, Buffer.alloc(8)),
-    );
+    client.write(client.headersFrame(2 * n + 1, endAll), frame(FrameType.ping, 0, 0, Buffer.alloc(8)));
   }
   assert.equal(await isAlive(client), true);
   client.hangUp();
@@ -154,14 +148,9 @@ test("endless CONTINUATION frames are answered with ENHANCE_YOUR_CALM", async ()
   const { client } = serveRaw();
   client.begin();
   client.write(client.headersFrame(1, 0));
-  client.write(
-    repeat(http2Limits.continuationFrames + 1, frame(FrameType.continuation, 0, 1, none)),
-  );
+  client.write(repeat(http2Limits.continuationFrames + 1, frame(FrameType.continuation, 0, 1, none)));
   const goAway = await client.goAway();
-  assert.deepEqual(
-    [goAway.code, goAway.text],
-    [ErrorCode.enhanceYourCalm, "too many CONTINUATION frames"],
-  );
+  assert.deepEqual([goAway.code, goAway.text], [ErrorCode.enhanceYourCalm, "too many CONTINUATION frames"]);
 });
 
 test("an endless header block is answered with ENHANCE_YOUR_CALM", async () => {
@@ -179,9 +168,7 @@ test("an HPACK bomb costs no more than its block", async () => {
     Buffer.from([0x40, 1, 0x61, 0x7f, 0x81, 0x1e]), // a literal "a" of 127 + 0xf01 bytes enters the table
     Buffer.alloc(127 + 0xf01, 0x78),
   ]);
-  client.write(
-    frame(FrameType.headers, endAll, 1, Buffer.concat([seed, Buffer.alloc(10_000, 0xbe)])),
-  );
+  client.write(frame(FrameType.headers, endAll, 1, Buffer.concat([seed, Buffer.alloc(10_000, 0xbe)])));
   const head = await client.frameOf(FrameType.headers, 1);
   assert.deepEqual(client.fieldsOf(head), [":status: 431"]);
   assert.equal(handler.requests.length, 0);
@@ -227,10 +214,7 @@ test("streams are refused while too many response bytes wait", async () => {
   client.beginShut();
   for (const streamId of [1, 3, 5]) client.write(client.headersFrame(streamId, endAll));
   assert.equal(await client.resetCode(5), ErrorCode.refusedStream);
-  client.write(
-    frame(FrameType.windowUpdate, 0, 1, uint32Bytes(600)),
-    client.headersFrame(7, endAll),
-  );
+  client.write(frame(FrameType.windowUpdate, 0, 1, uint32Bytes(600)), client.headersFrame(7, endAll));
   await client.frameOf(FrameType.headers, 7);
   client.hangUp();
 });
@@ -362,9 +346,7 @@ test("a client that does not answer the ping after GOAWAY still gets the final G
   await setup.client.settled();
   const stopped = setup.server.gracefulStop();
   await pass(setup, 2);
-  await setup.client.frameWhere(
-    ({ type, payload }) => type === FrameType.goAway && uint32(payload, 0) === 1,
-  );
+  await setup.client.frameWhere(({ type, payload }) => type === FrameType.goAway && uint32(payload, 0) === 1);
   echo(setup.handler.requests[0]!);
   await stopped;
 });

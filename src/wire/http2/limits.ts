@@ -4,8 +4,9 @@ const kib = 1024;
 const mib = 1024 * kib;
 
 /**
- * All limits of the engine. They bound what a peer can make this process hold or do; past one, the stream or the connection ends with
- * the named error. "Burst" and "per second" are a leaky bucket: a burst is allowed at once, then the sustained rate.
+ * All limits of the engine. They bound what a peer can make this process hold or do; past one, the stream or the
+ * connection ends with the named error. "Burst" and "per second" are a leaky bucket: a burst is allowed at once, then
+ * the sustained rate.
  */
 export interface Http2Limits {
   /** How often time-based limits are checked; also the resolution of every `...Seconds` below. */
@@ -20,7 +21,9 @@ export interface Http2Limits {
   readonly lingerSeconds: number;
   /** Largest frame payload accepted; RFC 9113's default, which is also all that gRPC clients send. FRAME_SIZE_ERROR. */
   readonly frameBytes: number;
-  /** Sum of name + value + 32 per field (RFC 9113 6.5.2): room for tokens; grpc-go's limit is 16 MiB. Answered with 431. */
+  /**
+   * Sum of name + value + 32 per field (RFC 9113 6.5.2): room for tokens; grpc-go's limit is 16 MiB. Answered with 431.
+   */
   readonly headerListBytes: number;
   /** Compressed header block over all its frames; larger than `headerListBytes` so that 431 can be sent. */
   readonly headerBlockBytes: number;
@@ -42,9 +45,15 @@ export interface Http2Limits {
   readonly queuedBytes: number;
   /** Response bytes queued on one stream beyond which its producer is told to wait for `onDrain`. */
   readonly streamQueuedBytes: number;
-  /** Response bytes queued on all connections beyond which a producer is told to wait as soon as its stream has anything queued. */
+  /**
+   * Response bytes queued on all connections beyond which a producer is told to wait as soon as its stream has anything
+   * queued.
+   */
   readonly serverBackpressureBytes: number;
-  /** Response bytes queued on all connections beyond which a stream that queues more is reset; see `QueuedOutput`. INTERNAL_ERROR. */
+  /**
+   * Response bytes queued on all connections beyond which a stream that queues more is reset; see `QueuedOutput`.
+   * INTERNAL_ERROR.
+   */
   readonly serverQueuedBytes: number;
   /** Bytes passed to the socket and not yet accepted by the kernel, beyond which reading and pulling stop. */
   readonly socketBytes: number;
@@ -55,14 +64,14 @@ export interface Http2Limits {
   /** Connections that are read or closed in one go before other work gets its turn. */
   readonly turnConnections: number;
   /**
-   * Streams reset by the peer before their request was complete, or by the server because of the peer's fault (CVE-2023-44487,
-   * CVE-2025-8671). ENHANCE_YOUR_CALM.
+   * Streams reset by the peer before their request was complete, or by the server because of the peer's fault
+   * (CVE-2023-44487, CVE-2025-8671). ENHANCE_YOUR_CALM.
    */
   readonly resetBurst: number;
   readonly resetsPerSecond: number;
   /**
-   * Complete requests that the peer cancels before the response: as many as may be open, since their deadlines may be the same. Streams
-   * reset after a response do not count. ENHANCE_YOUR_CALM.
+   * Complete requests that the peer cancels before the response: as many as may be open, since their deadlines may be
+   * the same. Streams reset after a response do not count. ENHANCE_YOUR_CALM.
    */
   readonly cancelBurst: number;
   readonly cancelsPerSecond: number;
@@ -117,9 +126,6 @@ export function withLimits(overrides: Partial<Http2Limits>): Http2Limits {
   assert(limits.headerListBytes <= limits.headerBlockBytes, "431 needs a block within its limit");
   assert(limits.streamWindowBytes <= limits.connectionWindowBytes, "a stream fits a connection");
   assert(limits.frameBytes >= 16 * kib, "RFC 9113 6.5.2: frames of 16 KiB are always legal");
-  assert(
-    limits.streamQueuedBytes <= limits.queuedBytes,
-    "one stream's queue fits the connection's",
-  );
+  assert(limits.streamQueuedBytes <= limits.queuedBytes, "one stream's queue fits the connection's");
   return limits;
 }

@@ -1,7 +1,9 @@
 import type { Duplex } from "node:stream";
 
 const slabBytes = 64 * 1024;
-/** Buffers from this size on are passed to the socket without a copy; smaller ones are copied next to their neighbours. */
+/**
+ * Buffers from this size on are passed to the socket without a copy; smaller ones are copied next to their neighbours.
+ */
 const appendBytesMin = 8 * 1024;
 /** Up to this size, scattered pieces are joined in one write: cheaper than a vector of them. */
 const joinBytesMax = 16 * 1024;
@@ -9,8 +11,8 @@ const joinBytesMax = 16 * 1024;
 const nothing: Buffer = Buffer.alloc(0);
 
 /**
- * Output memory shared by all connections of a server, so that idle ones use none. Its bytes are written only once, so buffers still
- * held by a socket never change. A full slab is left to the holders of its pieces.
+ * Output memory shared by all connections of a server, so that idle ones use none. Its bytes are written only once, so
+ * buffers still held by a socket never change. A full slab is left to the holders of its pieces.
  */
 export class Slab {
   bytes: Buffer = Buffer.allocUnsafeSlow(slabBytes);

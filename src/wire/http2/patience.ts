@@ -43,17 +43,11 @@ export class Patience {
   }
 
   /**
-   * Call this once per sweep. `unfinished`: the frame or header block received in part. On a slow link there is nearly always one, but a
-   * different one each time.
+   * Call this once per sweep. `unfinished`: the frame or header block received in part. On a slow link there is nearly
+   * always one, but a different one each time.
    * @throws {ConnectionError} if it does not end, or the peer's SETTINGS do not arrive
    */
-  checkInput({
-    hasSettings,
-    unfinished,
-  }: {
-    readonly hasSettings: boolean;
-    readonly unfinished: unknown;
-  }): Silence {
+  checkInput({ hasSettings, unfinished }: { readonly hasSettings: boolean; readonly unfinished: unknown }): Silence {
     if (!hasSettings && this.#isOver(this.#stateSweeps, this.#limits.prefaceSeconds)) {
       throw new ConnectionError(ErrorCode.settingsTimeout, "timed out waiting for SETTINGS");
     }
@@ -79,16 +73,11 @@ export class Patience {
 
   /**
    * Call this once per sweep. `sentFrames`: since the connection began.
-   * @throws {ConnectionError} if the socket has accepted nothing for too long. The machine may have slept: clients reconnect after
+   * @throws {ConnectionError} if the socket has accepted nothing for too long. The machine may have slept: clients
+   * reconnect after
    *   NO_ERROR.
    */
-  checkOutput({
-    isCongested,
-    sentFrames,
-  }: {
-    readonly isCongested: boolean;
-    readonly sentFrames: number;
-  }): void {
+  checkOutput({ isCongested, sentFrames }: { readonly isCongested: boolean; readonly sentFrames: number }): void {
     const isStuck = isCongested && sentFrames === this.#sentFrames;
     this.#sentFrames = sentFrames;
     this.#stalledSweeps = isStuck ? this.#stalledSweeps + 1 : 0;

@@ -1,6 +1,9 @@
 import type { MonotonicMs } from "../../platform/base/index.ts";
 
-/** How often a client may ping, and how the server finds dead clients; grpc-go's enforcement policy and server parameters. */
+/**
+ * How often a client may ping, and how the server finds dead clients; grpc-go's enforcement policy and server
+ * parameters.
+ */
 export interface KeepaliveOptions {
   /** The shortest interval between a client's pings; etcd's --grpc-keepalive-min-time. */
   readonly minTimeMs: number;
@@ -8,7 +11,10 @@ export interface KeepaliveOptions {
   readonly permitWithoutStream: boolean;
   /** A connection silent for this long is pinged; 0: never. etcd's --grpc-keepalive-interval. */
   readonly intervalMs: number;
-  /** If nothing arrives within this time after such a ping, the connection is closed; 0: never. etcd's --grpc-keepalive-timeout. */
+  /**
+   * If nothing arrives within this time after such a ping, the connection is closed; 0: never. etcd's
+   * --grpc-keepalive-timeout.
+   */
   readonly timeoutMs: number;
 }
 

@@ -13,8 +13,8 @@ interface PrefaceOptions {
 }
 
 /**
- * Distinguishes HTTP/2 from HTTP/1.1 by the first bytes (RFC 9113 section 3.4): no request of another protocol begins like the
- * preface. Holds at most the preface's 24 bytes and one chunk.
+ * Distinguishes HTTP/2 from HTTP/1.1 by the first bytes (RFC 9113 section 3.4): no request of another protocol begins
+ * like the preface. Holds at most the preface's 24 bytes and one chunk.
  */
 export class PrefaceReader {
   readonly #socket: Duplex;

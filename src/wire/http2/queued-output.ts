@@ -4,7 +4,10 @@ import type { OnInternalError } from "./internal-error.ts";
 import type { Http2Limits } from "./limits.ts";
 import type { Http2Stream } from "./stream.ts";
 
-/** A stream with no more output queued than this is never reset, so that small responses and lease renewals always get through. */
+/**
+ * A stream with no more output queued than this is never reset, so that small responses and lease renewals always get
+ * through.
+ */
 const freeStreamBytes = 4 * 1024;
 
 interface QueuedOutputDeps {
@@ -13,13 +16,16 @@ interface QueuedOutputDeps {
 }
 
 /**
- * Limits the output that waits on all streams of a server. Backpressure comes first. It leaves one message of any size on each stream, so
- * beyond a second limit streams are reset.
+ * Limits the output that waits on all streams of a server. Backpressure comes first. It leaves one message of any size
+ * on each stream, so beyond a second limit streams are reset.
  */
 export class QueuedOutput {
   readonly #limits: Http2Limits;
   readonly #deps: QueuedOutputDeps;
-  /** Streams to reset unless their excess is gone by then. Never during a send, whose caller may be serving many streams. */
+  /**
+   * Streams to reset unless their excess is gone by then. Never during a send, whose caller may be serving many
+   * streams.
+   */
   readonly #excessive = new Set<Http2Stream>();
   #bytes = 0;
 

@@ -5,9 +5,7 @@ import { ReceiveWindow } from "./receive-window.ts";
 
 test("consumed bytes are returned to the window once they are a quarter of it", () => {
   const given: [number, number][] = [];
-  const window = new ReceiveWindow(1_000, {
-    windowUpdate: (streamId, bytes) => given.push([streamId, bytes]),
-  });
+  const window = new ReceiveWindow(1_000, { windowUpdate: (streamId, bytes) => given.push([streamId, bytes]) });
   window.take(400);
   window.consume(249);
   assert.deepEqual(given, []);

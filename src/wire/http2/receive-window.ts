@@ -5,7 +5,9 @@ interface WindowSender {
   windowUpdate(streamId: number, bytes: number): void;
 }
 
-/** How much a client may still send on all streams together (RFC 9113 section 5.2). Returned in quarters of the whole. */
+/**
+ * How much a client may still send on all streams together (RFC 9113 section 5.2). Returned in quarters of the whole.
+ */
 export class ReceiveWindow {
   readonly #wholeBytes: number;
   readonly #sender: WindowSender;

@@ -2,7 +2,10 @@ import { ErrorCode, StreamError } from "./error-code.ts";
 import type { HeaderList } from "./hpack-decoder.ts";
 import type { HeaderField } from "./hpack-static-table.ts";
 
-/** A request's header list, checked against RFC 9113 section 8. Immutable and shared by requests with equal header blocks. */
+/**
+ * A request's header list, checked against RFC 9113 section 8. Immutable and shared by requests with equal header
+ * blocks.
+ */
 export class RequestHead {
   readonly method: string;
   readonly scheme: string;
@@ -16,8 +19,8 @@ export class RequestHead {
   /** RFC 9113 section 6.5.2 size. */
   readonly bytes: number;
   /**
-   * For the layer above: its interpretation of this head, cached so that equal header blocks are interpreted only once. It must depend
-   * only on the head.
+   * For the layer above: its interpretation of this head, cached so that equal header blocks are interpreted only once.
+   * It must depend only on the head.
    */
   reading: unknown = undefined;
 
@@ -50,13 +53,7 @@ interface RequestParts {
   fields: HeaderField[];
 }
 
-const connectionFields = new Set([
-  "connection",
-  "proxy-connection",
-  "keep-alive",
-  "transfer-encoding",
-  "upgrade",
-]);
+const connectionFields = new Set(["connection", "proxy-connection", "keep-alive", "transfer-encoding", "upgrade"]);
 
 function malformed(message: string): StreamError {
   return new StreamError(ErrorCode.protocolError, `malformed request: ${message}`);

@@ -15,19 +15,13 @@ import type { Peer } from "./peer.ts";
 import { ReceiveWindow } from "./receive-window.ts";
 import { checkTrailers, type RequestHead, readRequestHead } from "./request-head.ts";
 import type { Sender } from "./sender.ts";
-import {
-  Http2Stream,
-  type InPlaceBody,
-  type PullSource,
-  type StreamHost,
-  type StreamReceiver,
-} from "./stream.ts";
+import { Http2Stream, type InPlaceBody, type PullSource, type StreamHost, type StreamReceiver } from "./stream.ts";
 
 /** Handles requests. */
 export interface RequestHandler {
   /**
-   * A request's header block is complete. The returned receiver gets the rest; if `isLast` there is no body, and only a reset can
-   * follow. May respond at once.
+   * A request's header block is complete. The returned receiver gets the rest; if `isLast` there is no body, and only a
+   * reset can follow. May respond at once.
    */
   onRequest(stream: Http2Stream, head: RequestHead, isLast: boolean): StreamReceiver;
 }
@@ -55,7 +49,10 @@ function protocolError(message: string): ConnectionError {
   return new ConnectionError(ErrorCode.protocolError, message);
 }
 
-/** The streams of a connection: what the client sends on them, and who receives it. An exception in a receiver resets only its stream. */
+/**
+ * The streams of a connection: what the client sends on them, and who receives it. An exception in a receiver resets
+ * only its stream.
+ */
 export class Requests implements StreamHost {
   readonly peer: Peer;
   readonly #sender: Sender;
@@ -206,8 +203,9 @@ export class Requests implements StreamHost {
   }
 
   /**
-   * The client has accepted no bytes of this stream for long, although there are some to send. After INTERNAL_ERROR clients resume
-   * their watches, after ENHANCE_YOUR_CALM they do not; REFUSED_STREAM would repeat a put that was executed.
+   * The client has accepted no bytes of this stream for long, although there are some to send. After INTERNAL_ERROR
+   * clients resume their watches, after ENHANCE_YOUR_CALM they do not; REFUSED_STREAM would repeat a put that was
+   * executed.
    */
   failStalled(stream: Http2Stream): void {
     this.#fail(stream, ErrorCode.internalError);
@@ -249,12 +247,7 @@ export class Requests implements StreamHost {
     if (!stream.isClosed) this.#sender.onceWritten(stream, written);
   }
 
-  sendWhole<T>(
-    stream: Http2Stream,
-    head: OutgoingHeaders,
-    body: InPlaceBody<T>,
-    trailers: OutgoingHeaders,
-  ): void {
+  sendWhole<T>(stream: Http2Stream, head: OutgoingHeaders, body: InPlaceBody<T>, trailers: OutgoingHeaders): void {
     if (stream.isClosed || stream.output !== "none") return;
     this.#sender.headers(stream, head, false);
     this.#sender.inPlace(stream, body);

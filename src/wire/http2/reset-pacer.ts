@@ -4,8 +4,9 @@ import type { Http2Limits } from "./limits.ts";
 const intervalMs = 1_000;
 
 /**
- * Delays resets of unfinished requests to half of what a `FloodGuard` allows. A server closes a connection with too many, and on a shared
- * connection one client's resets would then fail the requests of all. The queue is no longer than the streams that the server has open.
+ * Delays resets of unfinished requests to half of what a `FloodGuard` allows. A server closes a connection with too
+ * many, and on a shared connection one client's resets would then fail the requests of all. The queue is no longer than
+ * the streams that the server has open.
  */
 export class ResetPacer {
   readonly #clock: Pick<Clock, "after">;

@@ -39,8 +39,9 @@ interface SenderOptions {
 }
 
 /**
- * The sending half of a connection. A message is written directly to the outbox if nothing is queued before it and the windows of
- * stream and connection allow it; otherwise it is queued on its stream, and `pump` serves the streams in turn, one frame each.
+ * The sending half of a connection. A message is written directly to the outbox if nothing is queued before it and the
+ * windows of stream and connection allow it; otherwise it is queued on its stream, and `pump` serves the streams in
+ * turn, one frame each.
  */
 export class Sender {
   readonly #host: SenderHost;
@@ -59,7 +60,8 @@ export class Sender {
   #queuedBytes = 0;
   #isCongested = false;
   #sentFrames = 0;
-  // The last DATA frame since the last flush: its stream, its position, and the buffer, which is undefined if there is none.
+  // The last DATA frame since the last flush: its stream, its position, and the buffer, which is undefined if there is
+  // none.
   #dataStreamId = 0;
   #dataAt = 0;
   #dataBytes: Buffer | undefined;
@@ -326,9 +328,7 @@ export class Sender {
     const room = Math.min(this.#peerFrameBytes, this.#windowBytes, stream.sendWindowBytes);
     const front = stream.queue[0]!;
     assert(!("written" in front), "a notice goes out with what is before it");
-    const isSent = Buffer.isBuffer(front)
-      ? this.#sendQueued(stream, room)
-      : this.#sendPulled(stream, front, room);
+    const isSent = Buffer.isBuffer(front) ? this.#sendQueued(stream, room) : this.#sendPulled(stream, front, room);
     if (!isSent || stream.isClosed) return false;
     this.#passNotices(stream);
     stream.stalledSweeps = 0;
@@ -374,11 +374,7 @@ export class Sender {
     }
   }
 
-  #sendPulled(
-    stream: Http2Stream,
-    queued: { source: PullSource; leftBytes: number },
-    room: number,
-  ): boolean {
+  #sendPulled(stream: Http2Stream, queued: { source: PullSource; leftBytes: number }, room: number): boolean {
     const maxBytes = Math.min(room, queued.leftBytes);
     let bytes: Buffer | undefined;
     try {

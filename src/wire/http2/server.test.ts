@@ -39,11 +39,7 @@ after(async () => {
   await server.stop();
 });
 
-async function byHttp1(
-  method: string,
-  body: Buffer | undefined,
-  agent?: http.Agent,
-): Promise<string> {
+async function byHttp1(method: string, body: Buffer | undefined, agent?: http.Agent): Promise<string> {
   const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
     http
       .request({ port, method, path: "/path", ...(agent && { agent }) }, resolve)

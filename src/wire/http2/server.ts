@@ -28,10 +28,7 @@ export interface Http2ServerOptions {
   readonly limits?: Partial<Http2Limits>;
   readonly onConnection?: (connection: Http2Connection) => void;
   /** `error`: which rule or limit the client broke, if it did. */
-  readonly onConnectionClosed?: (
-    connection: Http2Connection,
-    error: ConnectionError | undefined,
-  ) => void;
+  readonly onConnectionClosed?: (connection: Http2Connection, error: ConnectionError | undefined) => void;
 }
 
 /** Serves HTTP/2 on sockets that others accept: plain, TLS, or any other byte stream. */

@@ -1,8 +1,8 @@
 import type { Clock } from "../../platform/base/index.ts";
 
 /**
- * Limits how many connections are served per turn of the event loop, in arrival order. Otherwise thousands of clients that send or
- * disconnect at once would all be served in one turn.
+ * Limits how many connections are served per turn of the event loop, in arrival order. Otherwise thousands of clients
+ * that send or disconnect at once would all be served in one turn.
  */
 export class SharedTurns {
   readonly #clock: Pick<Clock, "soon">;
@@ -20,7 +20,8 @@ export class SharedTurns {
   /** Whether one more may be served now; otherwise it has to `wait`. */
   admits(): boolean {
     if (this.#waiting.length > 0 || this.#served >= this.#servedMax) return false;
-    // Under light load the count carries over turns: resetting it in every turn would cost more than serving the connections.
+    // Under light load the count carries over turns: resetting it in every turn would cost more than serving the
+    // connections.
     if (++this.#served > this.#servedMax / 2) this.#beginNext();
     return true;
   }

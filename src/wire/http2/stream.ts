@@ -6,13 +6,15 @@ import type { Peer } from "./peer.ts";
 /** Receives what the peer sends on a stream. Calls come in order, while a chunk is being read. */
 export interface StreamReceiver {
   /**
-   * `bytes[start..end)` of the request body. Views of `bytes` may be kept. Call `stream.consume` when done with them, or the window
-   * stays closed.
+   * `bytes[start..end)` of the request body. Views of `bytes` may be kept. Call `stream.consume` when done with them,
+   * or the window stays closed.
    */
   onData(bytes: Buffer, start: number, end: number, isLast: boolean): void;
   /** The body ended with trailers instead of a last DATA. */
   onTrailers(trailers: HeaderList): void;
-  /** The stream ended before its response was complete: reset by the peer, or the connection is lost. Nothing follows. */
+  /**
+   * The stream ended before its response was complete: reset by the peer, or the connection is lost. Nothing follows.
+   */
   onReset(code: ErrorCode): void;
   /** After a send returned false: the queue is short again. */
   onDrain(): void;
@@ -35,8 +37,8 @@ export interface PullSource {
   /** Total length of all pulls. */
   readonly length: number;
   /**
-   * The next 1 to `maxBytes` bytes, which must never change again; undefined: none yet, `stream.wake()` will follow. An error resets
-   * the stream with INTERNAL_ERROR, as the announced length cannot be kept.
+   * The next 1 to `maxBytes` bytes, which must never change again; undefined: none yet, `stream.wake()` will follow. An
+   * error resets the stream with INTERNAL_ERROR, as the announced length cannot be kept.
    */
   pull(maxBytes: number): Buffer | undefined;
   /** Called once when nothing more will be pulled: everything was read, or the stream ended early. */
@@ -63,12 +65,7 @@ export interface StreamHost {
   sendInPlace<T>(stream: Http2Stream, body: InPlaceBody<T>): void;
   sendSource(stream: Http2Stream, source: PullSource): void;
   onceWritten(stream: Http2Stream, written: () => void): void;
-  sendWhole<T>(
-    stream: Http2Stream,
-    head: OutgoingHeaders,
-    body: InPlaceBody<T>,
-    trailers: OutgoingHeaders,
-  ): void;
+  sendWhole<T>(stream: Http2Stream, head: OutgoingHeaders, body: InPlaceBody<T>, trailers: OutgoingHeaders): void;
   finish(stream: Http2Stream, trailers: OutgoingHeaders | undefined): void;
   reset(stream: Http2Stream, code: ErrorCode): void;
   consume(stream: Http2Stream, bytes: number): void;
@@ -77,8 +74,8 @@ export interface StreamHost {
 }
 
 /**
- * One request and its response. A response is `sendHeaders`, any number of bodies, `finish`; or `sendWhole`. Sending on a stream that
- * has ended does nothing, so handlers need not check for it.
+ * One request and its response. A response is `sendHeaders`, any number of bodies, `finish`; or `sendWhole`. Sending on
+ * a stream that has ended does nothing, so handlers need not check for it.
  */
 export class Http2Stream {
   readonly id: number;
@@ -125,7 +122,10 @@ export class Http2Stream {
     return this.#host.queuedBytes;
   }
 
-  /** `listener` runs once, when the stream holds no more output because it was sent or dropped; at once if the stream is closed. */
+  /**
+   * `listener` runs once, when the stream holds no more output because it was sent or dropped; at once if the stream is
+   * closed.
+   */
   onClosed(listener: () => void): void {
     if (this.isClosed) listener();
     else if (this.#closeListeners === undefined) this.#closeListeners = [listener];
@@ -166,8 +166,8 @@ export class Http2Stream {
   }
 
   /**
-   * `written` runs when the kernel has everything sent so far, so that its memory may be reused. It never runs if the stream or its
-   * connection ends before.
+   * `written` runs when the kernel has everything sent so far, so that its memory may be reused. It never runs if the
+   * stream or its connection ends before.
    */
   onceWritten(written: () => void): void {
     this.#host.onceWritten(this, written);
@@ -193,8 +193,8 @@ export class Http2Stream {
   }
 
   /**
-   * Accounts for `bytes` (negative: fewer) of an unfinished request body that the owner keeps after `consume`. False: the connection
-   * already holds too much; nothing is added. Everything held is released when the stream closes.
+   * Accounts for `bytes` (negative: fewer) of an unfinished request body that the owner keeps after `consume`. False:
+   * the connection already holds too much; nothing is added. Everything held is released when the stream closes.
    */
   hold(bytes: number): boolean {
     return this.#host.hold(this, bytes);

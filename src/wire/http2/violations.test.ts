@@ -12,8 +12,7 @@ import { serveRaw } from "./testing/serve-raw.ts";
 const endHeaders = Flag.endHeaders;
 const endAll = Flag.endHeaders | Flag.endStream;
 const none = Buffer.alloc(0);
-const settings = (id: number, value: number): Buffer =>
-  frame(FrameType.settings, 0, 0, encodeSettings([[id, value]]));
+const settings = (id: number, value: number): Buffer => frame(FrameType.settings, 0, 0, encodeSettings([[id, value]]));
 
 type Bytes = Buffer | ((client: RawClient) => Buffer);
 type Violation = readonly [what: string, code: ErrorCode, ...bytes: readonly Bytes[]];
@@ -22,42 +21,16 @@ const open: Bytes = (client) => client.headersFrame(1, endHeaders);
 const whole: Bytes = (client) => client.headersFrame(1, endAll);
 
 const connectionViolations: readonly Violation[] = [
-  [
-    "frame over 16 KiB",
-    ErrorCode.frameSizeError,
-    frame(FrameType.data, 0, 1, Buffer.alloc(16_385)),
-  ],
+  ["frame over 16 KiB", ErrorCode.frameSizeError, frame(FrameType.data, 0, 1, Buffer.alloc(16_385))],
   ["DATA on stream 0", ErrorCode.protocolError, frame(FrameType.data, 0, 0, none)],
   ["DATA on an idle stream", ErrorCode.protocolError, frame(FrameType.data, 0, 1, none)],
-  [
-    "DATA all padding",
-    ErrorCode.protocolError,
-    open,
-    frame(FrameType.data, 8, 1, Buffer.from([5, 0])),
-  ],
-  [
-    "DATA without its padding length",
-    ErrorCode.protocolError,
-    open,
-    frame(FrameType.data, 8, 1, none),
-  ],
+  ["DATA all padding", ErrorCode.protocolError, open, frame(FrameType.data, 8, 1, Buffer.from([5, 0]))],
+  ["DATA without its padding length", ErrorCode.protocolError, open, frame(FrameType.data, 8, 1, none)],
   ["HEADERS on stream 0", ErrorCode.protocolError, frame(FrameType.headers, endAll, 0, none)],
   ["HEADERS on an even stream", ErrorCode.protocolError, (c) => c.headersFrame(2, endAll)],
-  [
-    "HEADERS shorter than priority",
-    ErrorCode.protocolError,
-    frame(FrameType.headers, 0x24, 1, none),
-  ],
-  [
-    "HEADERS all padding",
-    ErrorCode.protocolError,
-    frame(FrameType.headers, 0xc, 1, Buffer.from([9])),
-  ],
-  [
-    "HPACK nonsense",
-    ErrorCode.compressionError,
-    frame(FrameType.headers, endAll, 1, Buffer.from([0x80])),
-  ],
+  ["HEADERS shorter than priority", ErrorCode.protocolError, frame(FrameType.headers, 0x24, 1, none)],
+  ["HEADERS all padding", ErrorCode.protocolError, frame(FrameType.headers, 0xc, 1, Buffer.from([9]))],
+  ["HPACK nonsense", ErrorCode.compressionError, frame(FrameType.headers, endAll, 1, Buffer.from([0x80]))],
   ["CONTINUATION alone", ErrorCode.protocolError, frame(FrameType.continuation, 4, 1, none)],
   [
     "a frame inside a header block",
@@ -71,66 +44,25 @@ const connectionViolations: readonly Violation[] = [
     (c) => c.headersFrame(1, 0),
     frame(FrameType.continuation, 4, 3, none),
   ],
-  [
-    "PRIORITY on stream 0",
-    ErrorCode.protocolError,
-    frame(FrameType.priority, 0, 0, Buffer.alloc(5)),
-  ],
-  [
-    "PRIORITY of 4 bytes",
-    ErrorCode.frameSizeError,
-    frame(FrameType.priority, 0, 1, Buffer.alloc(4)),
-  ],
-  [
-    "RST_STREAM on stream 0",
-    ErrorCode.protocolError,
-    frame(FrameType.rstStream, 0, 0, uint32Bytes(0)),
-  ],
+  ["PRIORITY on stream 0", ErrorCode.protocolError, frame(FrameType.priority, 0, 0, Buffer.alloc(5))],
+  ["PRIORITY of 4 bytes", ErrorCode.frameSizeError, frame(FrameType.priority, 0, 1, Buffer.alloc(4))],
+  ["RST_STREAM on stream 0", ErrorCode.protocolError, frame(FrameType.rstStream, 0, 0, uint32Bytes(0))],
   ["RST_STREAM on idle", ErrorCode.protocolError, frame(FrameType.rstStream, 0, 1, uint32Bytes(0))],
-  [
-    "RST_STREAM of 3 bytes",
-    ErrorCode.frameSizeError,
-    open,
-    frame(FrameType.rstStream, 0, 1, Buffer.alloc(3)),
-  ],
+  ["RST_STREAM of 3 bytes", ErrorCode.frameSizeError, open, frame(FrameType.rstStream, 0, 1, Buffer.alloc(3))],
   ["SETTINGS on a stream", ErrorCode.protocolError, frame(FrameType.settings, 0, 1, none)],
-  [
-    "SETTINGS of 5 bytes",
-    ErrorCode.frameSizeError,
-    frame(FrameType.settings, 0, 0, Buffer.alloc(5)),
-  ],
-  [
-    "SETTINGS ACK with a payload",
-    ErrorCode.frameSizeError,
-    frame(FrameType.settings, 1, 0, Buffer.alloc(6)),
-  ],
+  ["SETTINGS of 5 bytes", ErrorCode.frameSizeError, frame(FrameType.settings, 0, 0, Buffer.alloc(5))],
+  ["SETTINGS ACK with a payload", ErrorCode.frameSizeError, frame(FrameType.settings, 1, 0, Buffer.alloc(6))],
   ["ENABLE_PUSH of 2", ErrorCode.protocolError, settings(SettingId.enablePush, 2)],
   ["MAX_FRAME_SIZE too small", ErrorCode.protocolError, settings(SettingId.maxFrameSize, 16_383)],
   ["MAX_FRAME_SIZE too large", ErrorCode.protocolError, settings(SettingId.maxFrameSize, 1 << 24)],
-  [
-    "INITIAL_WINDOW_SIZE of 2^31",
-    ErrorCode.flowControlError,
-    settings(SettingId.initialWindowSize, 2 ** 31),
-  ],
+  ["INITIAL_WINDOW_SIZE of 2^31", ErrorCode.flowControlError, settings(SettingId.initialWindowSize, 2 ** 31)],
   ["PUSH_PROMISE", ErrorCode.protocolError, frame(FrameType.pushPromise, 4, 1, Buffer.alloc(4))],
   ["PING on a stream", ErrorCode.protocolError, frame(FrameType.ping, 0, 1, Buffer.alloc(8))],
   ["PING of 7 bytes", ErrorCode.frameSizeError, frame(FrameType.ping, 0, 0, Buffer.alloc(7))],
   ["GOAWAY on a stream", ErrorCode.protocolError, frame(FrameType.goAway, 0, 1, Buffer.alloc(8))],
-  [
-    "WINDOW_UPDATE of 0",
-    ErrorCode.protocolError,
-    frame(FrameType.windowUpdate, 0, 0, uint32Bytes(0)),
-  ],
-  [
-    "WINDOW_UPDATE of 3 bytes",
-    ErrorCode.frameSizeError,
-    frame(FrameType.windowUpdate, 0, 0, Buffer.alloc(3)),
-  ],
-  [
-    "WINDOW_UPDATE on idle",
-    ErrorCode.protocolError,
-    frame(FrameType.windowUpdate, 0, 1, uint32Bytes(1)),
-  ],
+  ["WINDOW_UPDATE of 0", ErrorCode.protocolError, frame(FrameType.windowUpdate, 0, 0, uint32Bytes(0))],
+  ["WINDOW_UPDATE of 3 bytes", ErrorCode.frameSizeError, frame(FrameType.windowUpdate, 0, 0, Buffer.alloc(3))],
+  ["WINDOW_UPDATE on idle", ErrorCode.protocolError, frame(FrameType.windowUpdate, 0, 1, uint32Bytes(1))],
   [
     "connection window over 2^31-1",
     ErrorCode.flowControlError,
@@ -189,18 +121,8 @@ test("bytes beyond the windows end the connection or the stream", async () => {
 const streamViolations: readonly Violation[] = [
   ["DATA after the end", ErrorCode.streamClosed, whole, frame(FrameType.data, 0, 1, none)],
   ["HEADERS after the end", ErrorCode.streamClosed, whole, whole],
-  [
-    "trailers without END_STREAM",
-    ErrorCode.protocolError,
-    open,
-    (c) => c.headersFrame(1, endHeaders, [["a", "b"]]),
-  ],
-  [
-    "a pseudo-header in trailers",
-    ErrorCode.protocolError,
-    open,
-    (c) => c.headersFrame(1, endAll, [[":path", "/"]]),
-  ],
+  ["trailers without END_STREAM", ErrorCode.protocolError, open, (c) => c.headersFrame(1, endHeaders, [["a", "b"]])],
+  ["a pseudo-header in trailers", ErrorCode.protocolError, open, (c) => c.headersFrame(1, endAll, [[":path", "/"]])],
   [
     "WINDOW_UPDATE of 0 on a stream",
     ErrorCode.protocolError,

@@ -82,16 +82,8 @@ const mistakes: readonly (readonly [unknown, string | Buffer, string])[] = [
     '{"compare":[{"version":1,"lease":2}]}',
     '(line 1:26): error parsing "lease", oneof etcdserverpb.Compare.target_union is already set',
   ],
-  [
-    PutRequest,
-    Buffer.from('{"key":"\xff"}', "latin1"),
-    "syntax error (line 1:8): invalid UTF-8 in string",
-  ],
-  [
-    PutRequest,
-    '{"key":"\\ud800abcdefgh"}',
-    'syntax error (line 1:8): invalid escape code "abcdef" in string',
-  ],
+  [PutRequest, Buffer.from('{"key":"\xff"}', "latin1"), "syntax error (line 1:8): invalid UTF-8 in string"],
+  [PutRequest, '{"key":"\\ud800abcdefgh"}', 'syntax error (line 1:8): invalid escape code "abcdef" in string'],
   [PutRequest, '{"x":"\\ud800"}', "unexpected EOF"],
 ];
 
@@ -102,12 +94,9 @@ for (const [codec, text, wanted] of mistakes) {
 }
 
 test("transactions may be nested as deeply as over gRPC", () => {
-  const nested = (levels: number) =>
-    `${'{"success":[{"request_txn":'.repeat(levels)}{}${"}]}".repeat(levels)}`;
+  const nested = (levels: number) => `${'{"success":[{"request_txn":'.repeat(levels)}{}${"}]}".repeat(levels)}`;
   assert.doesNotThrow(() => read(TxnRequest, nested(49)));
-  assert.throws(() => read(TxnRequest, nested(5_000)), {
-    message: "proto: exceeded max recursion depth",
-  });
+  assert.throws(() => read(TxnRequest, nested(5_000)), { message: "proto: exceeded max recursion depth" });
 });
 
 test("what is zero or empty is left out, but not what somebody has chosen", () => {

@@ -1,5 +1,5 @@
-// Converts JSON to messages like protojson: fields have two names, unknown fields and enum names are ignored, and 64-bit integers may be
-// numbers or strings. Maps are not supported: no request has one.
+// Converts JSON to messages like protojson: fields have two names, unknown fields and enum names are ignored, and
+// 64-bit integers may be numbers or strings. Maps are not supported: no request has one.
 import { assert } from "../../platform/base/index.ts";
 import {
   type AnyCodec,
@@ -18,7 +18,8 @@ const readAtATime = 200;
 /**
  * Yields regularly, so that the caller can pause.
  * @param value - a complete JSON value, checked by `ValueScanner`
- * @param options.itemsMax - limit for the items of all lists together: three bytes of JSON can become an object of a hundred
+ * @param options.itemsMax - limit for the items of all lists together: three bytes of JSON can become an object of a
+ * hundred
  * @throws {JsonError} with protojson's text
  */
 export function* readMessage<T extends AnyMessage>(
@@ -99,9 +100,7 @@ class MessageReader {
     while (!this.#tokens.isNext("]")) {
       if (++this.#count % readAtATime === 0) yield;
       if (++this.#items > this.#itemsMax) {
-        throw new JsonError(
-          `etcdserver: request is too large: its lists have more than ${this.#itemsMax} items`,
-        );
+        throw new JsonError(`etcdserver: request is too large: its lists have more than ${this.#itemsMax} items`);
       }
       const value = yield* this.#single(field);
       if (value !== undefined) values.push(value);
@@ -135,9 +134,7 @@ type ScalarField = Exclude<FieldDescriptor, { readonly type: "message" }>;
 function scalarOf(field: ScalarField, token: Token): { readonly value: Value } | undefined {
   switch (field.type) {
     case "bool":
-      return token.kind === "true" || token.kind === "false"
-        ? { value: token.kind === "true" }
-        : undefined;
+      return token.kind === "true" || token.kind === "false" ? { value: token.kind === "true" } : undefined;
     case "string":
       return token.kind === "string" ? { value: stringOf(token.raw) } : undefined;
     case "bytes": {
@@ -160,9 +157,7 @@ function enumOf(
     return { value: Object.hasOwn(values, name) ? values[name] : undefined };
   }
   const number = token.kind === "number" ? readWholeNumber(token.raw) : undefined;
-  return number === undefined || BigInt.asIntN(32, number) !== number
-    ? undefined
-    : { value: Number(number) };
+  return number === undefined || BigInt.asIntN(32, number) !== number ? undefined : { value: Number(number) };
 }
 
 function integerOf(
@@ -173,9 +168,7 @@ function integerOf(
   const number = readWholeNumber(token.kind === "string" ? stringOf(token.raw) : token.raw);
   if (number === undefined) return undefined;
   const fitting =
-    field.type === "int64"
-      ? BigInt.asIntN(64, number)
-      : BigInt.asUintN(field.type === "uint64" ? 64 : 32, number);
+    field.type === "int64" ? BigInt.asIntN(64, number) : BigInt.asUintN(field.type === "uint64" ? 64 : 32, number);
   if (fitting !== number) return undefined;
   if ("held" in field && field.held === "bigint") return { value: number };
   const held = Number(number);

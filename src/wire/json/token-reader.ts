@@ -1,5 +1,5 @@
-// Splits a JSON value into tokens. `ValueScanner` has checked its syntax. Only for strings is protojson stricter than encoding/json:
-// they must be UTF-8, without unpaired surrogates.
+// Splits a JSON value into tokens. `ValueScanner` has checked its syntax. Only for strings is protojson stricter than
+// encoding/json: they must be UTF-8, without unpaired surrogates.
 import { isUtf8 } from "node:buffer";
 import { goQuote } from "../../platform/base/index.ts";
 import { JsonError } from "./json-error.ts";

@@ -1,5 +1,5 @@
-// Finds the end of JSON values in a stream of bytes, and reports syntax errors in the words of Go's encoding/json. Like Go's decoder, it
-// does not look beyond the end of a value.
+// Finds the end of JSON values in a stream of bytes, and reports syntax errors in the words of Go's encoding/json. Like
+// Go's decoder, it does not look beyond the end of a value.
 import { goQuoteText } from "../../platform/base/index.ts";
 import { JsonError } from "./json-error.ts";
 
@@ -49,8 +49,7 @@ function isHexDigit(byte: number): boolean {
 
 function unexpected(byte: number, context: string): JsonError {
   const character = String.fromCharCode(byte);
-  const shown =
-    character === "'" ? "\\'" : character === '"' ? '"' : goQuoteText(character).slice(1, -1);
+  const shown = character === "'" ? "\\'" : character === '"' ? '"' : goQuoteText(character).slice(1, -1);
   return new JsonError(`invalid character '${shown}' ${context}`);
 }
 
@@ -68,7 +67,8 @@ export class ValueScanner {
 
   /**
    * Continues with `bytes`, starting at `at`.
-   * @returns the end of the value, after which the scanner is ready for the next one; -1 if the value does not end in `bytes`
+   * @returns the end of the value, after which the scanner is ready for the next one; -1 if the value does not end in
+   * `bytes`
    * @throws {JsonError}
    */
   scan(bytes: Buffer, at: number): number {

@@ -1,5 +1,5 @@
-// Converts encoded messages to JSON like protojson with proto names: fields in the order of the .proto file, without zero and empty ones,
-// 64-bit integers as strings. Maps are not supported: no response of the gateway has one.
+// Converts encoded messages to JSON like protojson with proto names: fields in the order of the .proto file, without
+// zero and empty ones, 64-bit integers as strings. Maps are not supported: no response of the gateway has one.
 import { type AnyCodec, enumName, type FieldDescriptor, Reader } from "../protobuf/index.ts";
 
 /** Larger messages are converted in parts. This size takes less than a millisecond. */
@@ -136,10 +136,7 @@ function isNumeric({ type }: FieldDescriptor): boolean {
   return type !== "message" && type !== "bytes" && type !== "string";
 }
 
-function scalarText(
-  reader: Reader,
-  field: Exclude<FieldDescriptor, { readonly type: "message" }>,
-): string {
+function scalarText(reader: Reader, field: Exclude<FieldDescriptor, { readonly type: "message" }>): string {
   const where = field.protoName;
   switch (field.type) {
     case "bytes":

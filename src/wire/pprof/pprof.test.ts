@@ -14,7 +14,9 @@ test("a tree of calls becomes a list of stacks", () => {
     toPprof(tree, {
       valueTypes: [["cpu", "nanoseconds"]],
       period: ["cpu", "nanoseconds", 1_000],
-      ...{ program: "/bin/node", startMs: 2, durationMs: 3 },
+      program: "/bin/node",
+      startMs: 2,
+      durationMs: 3,
     }),
   );
   const text = (index: number) => profile.stringTable[index];

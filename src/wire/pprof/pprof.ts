@@ -1,4 +1,5 @@
-// Converts profiles of V8 to the format of pprof. Both are samples of call stacks: V8 has them as a tree of calls, pprof as lists.
+// Converts profiles of V8 to the format of pprof. Both are samples of call stacks: V8 has them as a tree of calls,
+// pprof as lists.
 import { pprof } from "../protobuf/index.ts";
 
 interface CallFrame {
@@ -98,7 +99,9 @@ class Tables {
     const line = Math.max(0, lineNumber + 1);
     this.functions.push(
       pprof.FunctionInfo.create({
-        ...{ id, name, systemName: name },
+        id,
+        name,
+        systemName: name,
         filename: this.text(url.replace(/^file:\/\//, "")),
         startLine: line,
       }),

@@ -78,11 +78,7 @@ export class Profiler {
 
 function cpuTree({ nodes }: V8Profiler.Profile): SampledCall {
   const byId = new Map(nodes.map((node) => [node.id, node]));
-  const treeOf = ({
-    callFrame,
-    hitCount = 0,
-    children = [],
-  }: V8Profiler.ProfileNode): SampledCall => {
+  const treeOf = ({ callFrame, hitCount = 0, children = [] }: V8Profiler.ProfileNode): SampledCall => {
     // A thread that waits uses no CPU.
     const count = callFrame.functionName === "(idle)" ? 0 : hitCount;
     return {
@@ -94,10 +90,6 @@ function cpuTree({ nodes }: V8Profiler.Profile): SampledCall {
   return treeOf(nodes[0]!);
 }
 
-function heapTree({
-  callFrame,
-  selfSize,
-  children,
-}: HeapProfiler.SamplingHeapProfileNode): SampledCall {
+function heapTree({ callFrame, selfSize, children }: HeapProfiler.SamplingHeapProfileNode): SampledCall {
   return { callFrame, values: [selfSize], children: children.map(heapTree) };
 }

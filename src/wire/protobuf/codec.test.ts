@@ -8,9 +8,7 @@ import { messageArbitrary } from "./testing/arbitrary.ts";
 import { everyMessage } from "./testing/every-message.ts";
 
 setFlagsFromString("--allow-natives-syntax");
-const sameHiddenClass: (a: object, b: object) => boolean = runInThisContext(
-  "(a, b) => %HaveSameMap(a, b)",
-);
+const sameHiddenClass: (a: object, b: object) => boolean = runInThisContext("(a, b) => %HaveSameMap(a, b)");
 
 const runsPerMessage = 40;
 
@@ -91,9 +89,7 @@ test("repeated numbers are read packed, unpacked and mixed", () => {
   const packed = Buffer.from("0a020304", "hex");
   const voters = raftpb.ConfState.decode(Buffer.concat([unpacked, packed])).voters;
   assert.deepEqual(voters, [1n, 2n, 3n, 4n]);
-  const filters = etcdserverpb.WatchCreateRequest.decode(
-    Buffer.from("28012a020001", "hex"),
-  ).filters;
+  const filters = etcdserverpb.WatchCreateRequest.decode(Buffer.from("28012a020001", "hex")).filters;
   assert.deepEqual(filters, [1, 0, 1]);
 });
 
@@ -166,9 +162,7 @@ test("hostile bytes are decoded or refused with ProtobufError", () => {
 test("every prefix of a message is decoded or refused", () => {
   const { RequestOp, PutRequest, TxnRequest } = etcdserverpb;
   const put = PutRequest.create({ key: Buffer.from("k"), value: Buffer.alloc(200), lease: -1n });
-  const bytes = TxnRequest.encode(
-    TxnRequest.create({ success: [RequestOp.create({ requestPut: put })] }),
-  );
+  const bytes = TxnRequest.encode(TxnRequest.create({ success: [RequestOp.create({ requestPut: put })] }));
   for (let end = 0; end < bytes.length; end++) {
     if (end === 0) assert.deepEqual(TxnRequest.decode(bytes, 0, 0), TxnRequest.create());
     else assert.throws(() => TxnRequest.decode(bytes, 0, end), ProtobufError);

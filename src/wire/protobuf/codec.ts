@@ -13,7 +13,9 @@ interface CodecParts<T> {
   readonly name: string;
   /** In the order of the .proto file. */
   readonly fields: readonly FieldDescriptor[];
-  /** A message with defaults for missing fields. All messages of a type have one hidden class, including decoded ones. */
+  /**
+   * A message with defaults for missing fields. All messages of a type have one hidden class, including decoded ones.
+   */
   create(fields?: Partial<T>): T;
   /** Encoded length in bytes. */
   size(message: T): number;
@@ -32,8 +34,8 @@ export interface Codec<T> extends CodecParts<T> {
   /** A new buffer, possibly from Node's shared pool. */
   encode(message: T): Buffer;
   /**
-   * Reads `bytes[start..end)`. Byte fields and `unknown` are zero-copy views of `bytes`: copy them to keep them after `bytes` is
-   * reused. If a singular field occurs twice, the last one counts.
+   * Reads `bytes[start..end)`. Byte fields and `unknown` are zero-copy views of `bytes`: copy them to keep them after
+   * `bytes` is reused. If a singular field occurs twice, the last one counts.
    * @throws {ProtobufError} If the bytes are not such a message.
    */
   decode(bytes: Buffer, start?: number, end?: number): T;

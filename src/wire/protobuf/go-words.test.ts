@@ -20,10 +20,7 @@ test("faults are reported in the words of upstream etcd", () => {
   assert.equal(wordsFor(RangeRequest, `18${"ff".repeat(10)}01`), "proto: integer overflow");
   assert.equal(wordsFor(RangeRequest, "0000"), "proto: RangeRequest: illegal tag 0 (wire type 0)");
   assert.equal(wordsFor(RangeRequest, "1001"), "proto: wrong wireType = 0 for field RangeEnd");
-  assert.equal(
-    wordsFor(RangeRequest, "0c"),
-    "proto: RangeRequest: wiretype end group for non-group",
-  );
+  assert.equal(wordsFor(RangeRequest, "0c"), "proto: RangeRequest: wiretype end group for non-group");
   assert.equal(wordsFor(RangeRequest, "ff0100"), "proto: illegal wireType 7");
   assert.equal(wordsFor(TxnRequest, "0801"), "proto: wrong wireType = 0 for field Compare");
 });

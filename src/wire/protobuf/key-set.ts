@@ -1,5 +1,5 @@
-// Finds duplicates among many keys. V8 would intern each string looked up in a Set, which takes longer than all of this: a hash
-// table with open addressing, in memory that all sets use one after the other.
+// Finds duplicates among many keys. V8 would intern each string looked up in a Set, which takes longer than all of
+// this: a hash table with open addressing, in memory that all sets use one after the other.
 
 /** Minimum number of slots per key; more slots make searches shorter. */
 const slotsPerKey = 4;
@@ -79,8 +79,7 @@ function hashOf(bytes: Buffer, start: number, end: number): number {
   let hash = end - start;
   let at = start;
   for (; at + 4 <= end; at += 4) {
-    const word =
-      bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
+    const word = bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
     hash = Math.imul(hash ^ word, 0x9e37_79b1);
     hash ^= hash >>> 15;
   }

@@ -8,8 +8,7 @@ import { ProtobufError } from "./protobuf-error.ts";
 import { Reader } from "./reader.ts";
 import { nestTxn } from "./testing/nest-txn.ts";
 
-const { InternalRaftRequest, PutRequest, Request, RequestHeader, RequestOp, TxnRequest } =
-  etcdserverpb;
+const { InternalRaftRequest, PutRequest, Request, RequestHeader, RequestOp, TxnRequest } = etcdserverpb;
 
 function decodeRequest(data: Buffer): etcdserverpb.InternalRaftRequest {
   const content = decodeEntry(data);
@@ -19,10 +18,7 @@ function decodeRequest(data: Buffer): etcdserverpb.InternalRaftRequest {
 
 const value = fc.nat(300).map((length) => Buffer.alloc(length, "v"));
 const success = fc
-  .array(fc.record({ key: fc.nat(9_999).map((n) => Buffer.from(`key-${n}`)), value }), {
-    minLength: 1,
-    maxLength: 100,
-  })
+  .array(fc.record({ key: fc.nat(9_999).map((n) => Buffer.from(`key-${n}`)), value }), { minLength: 1, maxLength: 100 })
   .map((pairs) => pairs.map((pair) => RequestOp.create({ requestPut: PutRequest.create(pair) })));
 const id = fc.bigInt({ min: 1n, max: 2n ** 64n - 1n });
 
@@ -61,38 +57,27 @@ test("other entries, including damaged ones, are encoded and decoded by the code
     ),
   );
   const txnFirst = success.map((operations) =>
-    InternalRaftRequest.encode(
-      InternalRaftRequest.create({ txn: TxnRequest.create({ success: operations }) }),
-    ),
+    InternalRaftRequest.encode(InternalRaftRequest.create({ txn: TxnRequest.create({ success: operations }) })),
   );
   fc.assert(
-    fc.property(
-      fc.oneof(entry, txnFirst),
-      fc.nat(),
-      fc.nat(255),
-      fc.nat(3),
-      (whole, at, byte, cut) => {
-        const data = whole.subarray(0, whole.length - cut);
-        data[at % data.length] = byte;
-        assert.deepEqual(
-          outcome(() => decodeRequest(data)),
-          outcome(() => new Reader(data).message(InternalRaftRequest, "committed")),
-        );
-      },
-    ),
+    fc.property(fc.oneof(entry, txnFirst), fc.nat(), fc.nat(255), fc.nat(3), (whole, at, byte, cut) => {
+      const data = whole.subarray(0, whole.length - cut);
+      data[at % data.length] = byte;
+      assert.deepEqual(
+        outcome(() => decodeRequest(data)),
+        outcome(() => new Reader(data).message(InternalRaftRequest, "committed")),
+      );
+    }),
     { numRuns: 500 },
   );
 });
 
 const key = Buffer.from("k");
-const putOf = (unknown: Buffer) =>
-  InternalRaftRequest.create({ put: PutRequest.create({ key, unknown }) });
+const putOf = (unknown: Buffer) => InternalRaftRequest.create({ put: PutRequest.create({ key, unknown }) });
 
 test("a committed transaction is decoded at any depth", () => {
   const depth = 100_000;
-  const leaf = TxnRequest.create({
-    success: [RequestOp.create({ requestPut: PutRequest.create({ key }) })],
-  });
+  const leaf = TxnRequest.create({ success: [RequestOp.create({ requestPut: PutRequest.create({ key }) })] });
   let txn = decodeRequest(nestTxn(leaf, depth).entry).txn!;
   for (let level = 0; level < depth; level++) txn = txn.success[0]!.requestTxn!;
   assert.deepEqual(txn, leaf);

@@ -1,5 +1,6 @@
-// The data of a normal log entry: an InternalRaftRequest, or a request to the v2 store. The two differ in the wire types of their
-// fields: a v2 request always has field 5 (`Dir`) as a varint, which is a message in an InternalRaftRequest.
+// The data of a normal log entry: an InternalRaftRequest, or a request to the v2 store. The two differ in the wire
+// types of their fields: a v2 request always has field 5 (`Dir`) as a varint, which is a message in an
+// InternalRaftRequest.
 import type { AnyMessage } from "./codec.ts";
 import { etcdserverpb } from "./generated/index.ts";
 import { PlainPuts, readPlainPuts } from "./plain-puts.ts";
@@ -23,8 +24,7 @@ const txnTag = 0x32;
  */
 export function decodeEntry(data: Buffer): EntryContent {
   try {
-    const request =
-      decodePlainPuts(data) ?? new Reader(data).message(InternalRaftRequest, "committed");
+    const request = decodePlainPuts(data) ?? new Reader(data).message(InternalRaftRequest, "committed");
     return { kind: "v3", request };
   } catch (error) {
     if (!(error instanceof ProtobufError)) throw error;
@@ -46,8 +46,8 @@ function decodeV2(data: Buffer): etcdserverpb.Request | undefined {
 }
 
 /**
- * Encodes a request for a proposal, and checks that the strictest member can decode it. Unknown fields from the client are
- * dropped: another member might act on them, or fail to decode them.
+ * Encodes a request for a proposal, and checks that the strictest member can decode it. Unknown fields from the client
+ * are dropped: another member might act on them, or fail to decode them.
  * @throws {ProtobufError} if some member could not decode the request
  */
 export function encodeEntry(request: InternalRaftRequest): Buffer {

@@ -1,12 +1,14 @@
-// Messages with a list of a million items. Concatenated encoded messages form one message: their repeated fields are joined. So a long
-// list can be encoded, sent and read in parts, with the event loop free in between.
+// Messages with a list of a million items. Concatenated encoded messages form one message: their repeated fields are
+// joined. So a long list can be encoded, sent and read in parts, with the event loop free in between.
 import type { Codec } from "./codec.ts";
 import { Reader, type UnknownRuns } from "./reader.ts";
 
 /** Items per part: a few tenths of a millisecond of work. */
 const partItems = 1_000;
 
-/** Encodes a list in parts. `message` builds a message that holds only the given items. `pause` yields to other work. */
+/**
+ * Encodes a list in parts. `message` builds a message that holds only the given items. `pause` yields to other work.
+ */
 export async function encodeInParts<Item, Message>(
   codec: Pick<Codec<Message>, "encode">,
   items: readonly Item[],

@@ -7,10 +7,7 @@ import type { AnyCodec } from "./codec.ts";
 import { etcdserverpb, ProtobufError, raftpb } from "./index.ts";
 import { everyMessage } from "./testing/every-message.ts";
 
-const transcript = readFileSync(
-  join(import.meta.dirname, "testdata/official-3.4.23-log.txt"),
-  "utf8",
-);
+const transcript = readFileSync(join(import.meta.dirname, "testdata/official-3.4.23-log.txt"), "utf8");
 const lines = transcript
   .split("\n")
   .filter((line) => line !== "" && !line.startsWith("#"))

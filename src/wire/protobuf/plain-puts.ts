@@ -1,12 +1,12 @@
-// A transaction that only puts pairs, as sent by clients that write many keys. Creating an object, or three, for each put would
-// cost more than everything else a server does for one, so none is created here:
+// A transaction that only puts pairs, as sent by clients that write many keys. Creating an object, or three, for each
+// put would cost more than everything else a server does for one, so none is created here:
 //
 //   TxnRequest  2 success (repeated RequestOp, tag 0x12)
 //   RequestOp   2 request_put (tag 0x12)
 //   PutRequest  1 key (tag 0x0a), 2 value (tag 0x12)
 //
-// Only bytes that the codec of TxnRequest would write identically are accepted. So they go to the log unchanged, and every reader
-// of the log reads the same.
+// Only bytes that the codec of TxnRequest would write identically are accepted. So they go to the log unchanged, and
+// every reader of the log reads the same.
 import { emptyList } from "./empty.ts";
 import { etcdserverpb } from "./generated/index.ts";
 import { KeySet } from "./key-set.ts";
@@ -73,8 +73,8 @@ export class PlainPuts implements etcdserverpb.TxnRequest {
   }
 
   /**
-   * Copies the encoded transaction to `into[at..)` and uses the copy from then on, so that the original bytes may be freed. Values or
-   * operations returned before are still views of the original.
+   * Copies the encoded transaction to `into[at..)` and uses the copy from then on, so that the original bytes may be
+   * freed. Values or operations returned before are still views of the original.
    */
   moveTo(into: Buffer, at: number): void {
     const { bytes, start, end } = this.#place;
@@ -130,8 +130,5 @@ export function readPlainPuts(
     at = operationEnd;
   }
   if (keys.count === 0) return undefined;
-  return new PlainPuts(
-    { bytes, start, end },
-    { keys: keys.keys, values, givesKeyTwice: keys.hasTwice, pairBytes },
-  );
+  return new PlainPuts({ bytes, start, end }, { keys: keys.keys, values, givesKeyTwice: keys.hasTwice, pairBytes });
 }

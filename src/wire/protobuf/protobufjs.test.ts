@@ -29,10 +29,7 @@ function toTheirs(codec: AnyCodec, message: AnyMessage): Record<string, unknown>
     const items = Array.isArray(value) ? value.map((item) => singleToTheirs(field, item)) : [];
     if (field.type === "message" && field.mapEntries) {
       theirs[field.protoName] = Object.fromEntries(
-        items.map((entry) => [
-          Reflect.get(Object(entry), "key"),
-          Reflect.get(Object(entry), "value"),
-        ]),
+        items.map((entry) => [Reflect.get(Object(entry), "key"), Reflect.get(Object(entry), "value")]),
       );
     } else {
       theirs[field.protoName] = field.repeated ? items : singleToTheirs(field, value);
@@ -82,17 +79,9 @@ for (const codec of shared) {
     fc.assert(
       fc.property(messageArbitrary(codec, { unknown: false }), (message) => {
         const read = type.decode(codec.encode(message));
-        assert.deepEqual(
-          toOurs(codec, Object(read)),
-          message,
-          "protobufjs reads the appliance's encoding",
-        );
+        assert.deepEqual(toOurs(codec, Object(read)), message, "protobufjs reads the appliance's encoding");
         const written = Buffer.from(type.encode(toTheirs(codec, message)).finish());
-        assert.deepEqual(
-          codec.decode(written),
-          message,
-          "the appliance reads the encoding of protobufjs",
-        );
+        assert.deepEqual(codec.decode(written), message, "the appliance reads the encoding of protobufjs");
       }),
       { numRuns: runsPerMessage },
     );

@@ -1,14 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  type AnyCodec,
-  etcdserverpb,
-  mvccpb,
-  ProtobufError,
-  type ProtobufFault,
-  Reader,
-  raftpb,
-} from "./index.ts";
+import { type AnyCodec, etcdserverpb, mvccpb, ProtobufError, type ProtobufFault, Reader, raftpb } from "./index.ts";
 
 function assertRefused(
   codec: AnyCodec,
@@ -32,16 +24,8 @@ const put = "etcdserverpb.PutRequest";
 test("a length past the end is refused, naming the field", () => {
   const fault = "truncated";
   assertRefused(etcdserverpb.PutRequest, "0a05616263", { fault, where: `${put}.key`, position: 2 });
-  assertRefused(etcdserverpb.PutRequest, "0affffffff7f", {
-    fault,
-    where: `${put}.key`,
-    position: 6,
-  });
-  assertRefused(etcdserverpb.PutRequest, "0a8080808080808001", {
-    fault,
-    where: `${put}.key`,
-    position: 9,
-  });
+  assertRefused(etcdserverpb.PutRequest, "0affffffff7f", { fault, where: `${put}.key`, position: 6 });
+  assertRefused(etcdserverpb.PutRequest, "0a8080808080808001", { fault, where: `${put}.key`, position: 9 });
 });
 
 test("a nested message cannot reach past the one around it", () => {
@@ -50,21 +34,13 @@ test("a nested message cannot reach past the one around it", () => {
     where: "etcdserverpb.RangeResponse.header",
     position: 5,
   });
-  assertRefused(mvccpb.Event, "12040a050102030405", {
-    fault: "truncated",
-    where: "mvccpb.KeyValue.key",
-    position: 4,
-  });
+  assertRefused(mvccpb.Event, "12040a050102030405", { fault: "truncated", where: "mvccpb.KeyValue.key", position: 4 });
 });
 
 test("a varint that ends too early or too late is refused", () => {
   const where = `${put}.lease`;
   assertRefused(etcdserverpb.PutRequest, "1880", { fault: "truncated", where, position: 2 });
-  assertRefused(etcdserverpb.PutRequest, `18${"80".repeat(9)}`, {
-    fault: "truncated",
-    where,
-    position: 10,
-  });
+  assertRefused(etcdserverpb.PutRequest, `18${"80".repeat(9)}`, { fault: "truncated", where, position: 10 });
   assertRefused(etcdserverpb.PutRequest, `18${"80".repeat(10)}00`, {
     fault: "varint over 10 bytes",
     where,
@@ -93,11 +69,7 @@ test("a known field with the wire type of another is refused", () => {
   const fault = "wire type of another field type";
   assertRefused(etcdserverpb.PutRequest, "0801", { fault, where: `${put}.key`, position: 1 });
   assertRefused(etcdserverpb.PutRequest, "1a0101", { fault, where: `${put}.lease`, position: 1 });
-  assertRefused(etcdserverpb.PutRequest, "2500000000", {
-    fault,
-    where: `${put}.prev_kv`,
-    position: 1,
-  });
+  assertRefused(etcdserverpb.PutRequest, "2500000000", { fault, where: `${put}.prev_kv`, position: 1 });
 });
 
 test("truncated unknown fields are refused", () => {
@@ -105,8 +77,7 @@ test("truncated unknown fields are refused", () => {
   for (const hex of ["7a05aabb", "79aabbccddeeff00", "7daabbcc", "78ff"]) {
     assert.throws(
       () => etcdserverpb.PutRequest.decode(Buffer.from(hex, "hex")),
-      (error) =>
-        error instanceof ProtobufError && error.fault === "truncated" && error.where === where,
+      (error) => error instanceof ProtobufError && error.fault === "truncated" && error.where === where,
       hex,
     );
   }
@@ -119,11 +90,7 @@ test("revisions and indexes beyond 2^53 are refused, naming the field", () => {
     where: "etcdserverpb.ResponseHeader.revision",
     position: 9,
   });
-  assertRefused(raftpb.Entry, "18ffffffffffffffffff01", {
-    fault,
-    where: "raftpb.Entry.Index",
-    position: 11,
-  });
+  assertRefused(raftpb.Entry, "18ffffffffffffffffff01", { fault, where: "raftpb.Entry.Index", position: 11 });
   const largest = etcdserverpb.ResponseHeader.decode(Buffer.from("18ffffffffffffff0f", "hex"));
   assert.equal(largest.revision, Number.MAX_SAFE_INTEGER);
 });

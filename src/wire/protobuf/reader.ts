@@ -22,8 +22,8 @@ interface NestedCodec<T> {
 /**
  * - strict: for requests and files. Rejects groups, tags over 32 bits, and nesting beyond `nestingDepthMax`.
  * - known: strict, and unknown fields are dropped.
- * - committed: for log entries, which must be read whatever upstream etcd let through. Nesting is unlimited. Inside the outermost
- *   message, groups, long tags and known fields of another wire type are skipped as unknown fields.
+ * - committed: for log entries, which must be read whatever upstream etcd let through. Nesting is unlimited. Inside the
+ *   outermost message, groups, long tags and known fields of another wire type are skipped as unknown fields.
  */
 type ReadMode = "strict" | "known" | "committed";
 
@@ -70,8 +70,8 @@ export class Reader {
   }
 
   /**
-   * Reads the open message, whose type may contain itself. In a committed entry it may be nested deeper than the call stack allows, so
-   * the result is filled in after the outermost message has been read.
+   * Reads the open message, whose type may contain itself. In a committed entry it may be nested deeper than the call
+   * stack allows, so the result is filled in after the outermost message has been read.
    */
   recurse<T extends object>(codec: NestedCodec<T>): T {
     if (this.#mode !== "committed") return codec.read(this);

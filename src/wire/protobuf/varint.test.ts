@@ -2,13 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../../platform/base/testing/fast-check.ts";
 import { Reader } from "./reader.ts";
-import {
-  sizeVarint,
-  sizeVarint64,
-  writeVarint,
-  writeVarint64Before,
-  writeVarintBefore,
-} from "./varint.ts";
+import { sizeVarint, sizeVarint64, writeVarint, writeVarint64Before, writeVarintBefore } from "./varint.ts";
 
 /** A slow implementation straight from the definition. */
 function reference(value: bigint): Buffer {

@@ -1,8 +1,8 @@
-// A varint is a 64-bit integer in groups of seven bits, least significant first, one group a byte; the top bit of a byte
-// says that another follows. Negative integers are their 64-bit two's complement and so take ten bytes.
+// A varint is a 64-bit integer in groups of seven bits, least significant first, one group a byte; the top bit of a
+// byte says that another follows. Negative integers are their 64-bit two's complement and so take ten bytes.
 //
-// Functions whose names end in Before write so that the last byte lands just before `end`, and return the position of the first:
-// a message is written from its end to its start, so that each length is known when it is written.
+// Functions whose names end in Before write so that the last byte lands just before `end`, and return the position of
+// the first: a message is written from its end to its start, so that each length is known when it is written.
 import { assert } from "../../platform/base/index.ts";
 import { highWord, lowWord, signed, words } from "./words.ts";
 
@@ -93,7 +93,10 @@ export function writeVarint64Before(value: bigint, into: Buffer, end: number): n
   return writeWordsBefore(words[lowWord]!, words[highWord]!, into, end);
 }
 
-/** Writes `value`, a safe integer, from `at` on and returns the end. `into` must have room for `sizeVarint(value)` bytes. */
+/**
+ * Writes `value`, a safe integer, from `at` on and returns the end. `into` must have room for `sizeVarint(value)`
+ * bytes.
+ */
 export function writeVarint(value: number, into: Buffer, at: number): number {
   const end = at + sizeVarint(value);
   assert(end <= into.length, "a varint fits its buffer");

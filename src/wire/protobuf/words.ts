@@ -1,5 +1,5 @@
-// Two 32-bit words and a 64-bit integer over the same eight bytes: the cheapest conversion between varints and bigints in V8, which
-// compiles these typed array accesses to plain moves.
+// Two 32-bit words and a 64-bit integer over the same eight bytes: the cheapest conversion between varints and bigints
+// in V8, which compiles these typed array accesses to plain moves.
 
 const bytes = new ArrayBuffer(8);
 const littleEndian = new Uint8Array(Uint32Array.of(1).buffer)[0] === 1;

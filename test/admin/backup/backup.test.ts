@@ -9,12 +9,7 @@ import { status } from "@grpc/grpc-js";
 import { openBackupDirectory } from "../../../src/admin/backup/backup-directory.ts";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
 import { TestAuthority } from "../../../src/client/core/testing/certificates.ts";
-import {
-  answering,
-  FakeServer,
-  Refusal,
-  streaming,
-} from "../../../src/client/core/testing/fake-server.ts";
+import { answering, FakeServer, Refusal, streaming } from "../../../src/client/core/testing/fake-server.ts";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { fakeWorld } from "../../../src/platform/cli/testing/fake-world.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
@@ -32,11 +27,7 @@ const { Range } = services["etcdserverpb.KV"];
 const { Snapshot } = services["etcdserverpb.Maintenance"];
 
 /** A server that returns these bytes as a snapshot. */
-function serverOf(
-  t: TestContext,
-  bytes: Buffer,
-  read = () => RangeResponse.create({}),
-): Promise<FakeServer> {
+function serverOf(t: TestContext, bytes: Buffer, read = () => RangeResponse.create({})): Promise<FakeServer> {
   return FakeServer.start(t, [
     answering(Range, read),
     streaming(Snapshot, (call) => {
@@ -52,8 +43,7 @@ function withSum(store: Buffer): Buffer {
 
 for (const kind of ["ours", "official"] as const) {
   test(`either program starts from a backup of ${kind}`, async (t) => {
-    if (requireOfficial(t, "etcd") === undefined || requireOfficial(t, "etcdctl") === undefined)
-      return;
+    if (requireOfficial(t, "etcd") === undefined || requireOfficial(t, "etcdctl") === undefined) return;
     const [dir, place] = [await temporaryDirectory(t), await BackupPlace.make(t)];
     const { client, server } = await startOn(t, kind, join(dir, "member"));
     await client.fill(new SeededRandom(11), { keys: 300, leases: [7n] });
@@ -146,14 +136,8 @@ test("a failure is reported with its reason, and leaves old backups and the last
     [nobody, /no endpoint gave a snapshot: .*connection refused/],
     [(await serverOf(t, changed)).endpoint, /expected sha256 .*damaged on its way/],
     [(await serverOf(t, store)).endpoint, /sha256 checksum not found/],
-    [
-      (await serverOf(t, withSum(hollow))).endpoint,
-      /test restore failed, so the snapshot is not kept: /,
-    ],
-    [
-      (await serverOf(t, withSum(cut))).endpoint,
-      /test restore failed, so the snapshot is not kept: .*bytes/,
-    ],
+    [(await serverOf(t, withSum(hollow))).endpoint, /test restore failed, so the snapshot is not kept: /],
+    [(await serverOf(t, withSum(cut))).endpoint, /test restore failed, so the snapshot is not kept: .*bytes/],
   ];
   for (const [endpoint, reason] of failures) {
     const { exit, stdout, stderr } = await place.run(endpoint, ["--keep=1"]);
@@ -199,10 +183,7 @@ test("a member without a quorum is backed up, with a warning", async (t) => {
   const { exit, stdout, stderr } = await place.run(alone.endpoint);
   assert.equal(exit, 0, stderr);
   assert.match(stdout, /^Backup saved at /);
-  assert.match(
-    stderr,
-    /^warning: no quorum answered \(.*no leader\): what this member has was saved/,
-  );
+  assert.match(stderr, /^warning: no quorum answered \(.*no leader\): what this member has was saved/);
 });
 
 test("in the journal, lines have their priority", async (t) => {
@@ -279,10 +260,7 @@ test("only one backup runs at a time, and remains of a killed one are removed", 
   const first = await openBackupDirectory(place.path);
   const second = await place.run(server.endpoint);
   assert.equal(second.exit, 1);
-  assert.equal(
-    second.stderr,
-    `Error: backup failed: another backup into ${place.path} is running\n`,
-  );
+  assert.equal(second.stderr, `Error: backup failed: another backup into ${place.path} is running\n`);
   await assert.rejects(place.metrics(), /ENOENT/, "it has nothing to tell of the first one");
   // As after a kill: unlocked, and not removed.
   await first.close();

@@ -25,8 +25,12 @@ test("requests are signed as in AWS's example", () => {
   // "Example: GET Object" of the S3 documentation of signature version 4.
   const headers = signedHeaders(
     {
-      ...{ method: "GET", host: "examplebucket.s3.amazonaws.com", path: "/test.txt", query: {} },
-      ...{ headers: { range: "bytes=0-9" }, body: Buffer.alloc(0) },
+      method: "GET",
+      host: "examplebucket.s3.amazonaws.com",
+      path: "/test.txt",
+      query: {},
+      headers: { range: "bytes=0-9" },
+      body: Buffer.alloc(0),
     },
     {
       credentials: {
@@ -38,10 +42,7 @@ test("requests are signed as in AWS's example", () => {
       now: new Date("2013-05-24T00:00:00Z"),
     },
   );
-  assert.match(
-    headers.authorization!,
-    /Signature=f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41$/,
-  );
+  assert.match(headers.authorization!, /Signature=f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41$/);
 });
 
 test("a backup is copied to a bucket, and comes back on a machine without backups", async (t) => {
@@ -60,8 +61,11 @@ test("a backup is copied to a bucket, and comes back on a machine without backup
   const [name] = (await place.names()) as [string];
   assert.deepEqual([...s3.objects.keys()], [`cluster 1/${name}`]);
   const settings = {
-    ...{ to: env.ETCD_BACKUP_COPY_TO, credentialsFile: env.ETCD_BACKUP_COPY_CREDENTIALS },
-    ...{ region: "us-east-1", isVirtualHost: false, authorityFile: "" },
+    to: env.ETCD_BACKUP_COPY_TO,
+    credentialsFile: env.ETCD_BACKUP_COPY_CREDENTIALS,
+    region: "us-east-1",
+    isVirtualHost: false,
+    authorityFile: "",
   };
   const store = await openCopyStore(settings, {});
   assert.deepEqual(await copyMissing(place.path, store), []);
@@ -82,8 +86,11 @@ test("a large file goes in parts, over TLS", async (t) => {
   const identity = { cert: await readFile(cert), key: await readFile(key) };
   const s3 = await S3Server.start(t, { identity, region: "eu-1" });
   const settings = {
-    ...{ to: `https://${s3.host}/bucket`, credentialsFile: await credentialsFile(t) },
-    ...{ region: "eu-1", isVirtualHost: false, authorityFile: authority.caFile },
+    to: `https://${s3.host}/bucket`,
+    credentialsFile: await credentialsFile(t),
+    region: "eu-1",
+    isVirtualHost: false,
+    authorityFile: authority.caFile,
   };
   const store = await openCopyStore(settings, {});
   const bytes = new SeededRandom(32).bytes(2 * partBytes + 5);
@@ -102,12 +109,11 @@ test("the bucket may be part of the host name", async (t) => {
   const port = s3.host.split(":")[1];
   const hosts: string[] = [];
   const target = {
-    ...{
-      url: new URL(`http://s3.test:${port}/bucket/etcd`),
-      region: "us-east-1",
-      isVirtualHost: true,
-    },
-    ...{ authorities: undefined, credentials: { accessKey, secretKey, sessionToken: undefined } },
+    url: new URL(`http://s3.test:${port}/bucket/etcd`),
+    region: "us-east-1",
+    isVirtualHost: true,
+    authorities: undefined,
+    credentials: { accessKey, secretKey, sessionToken: undefined },
   };
   const store = new S3Store(target, {
     lookup(host, _, found) {
@@ -138,17 +144,8 @@ test("a command keeps copies", async (t) => {
   assert.deepEqual(await readdir(kept), [name]);
   const bytes = await readFile(path);
   await rm(path);
-  const settings = {
-    to: program,
-    region: "",
-    isVirtualHost: false,
-    authorityFile: "",
-    credentialsFile: "",
-  };
-  assert.deepEqual(
-    await fetchFor({ kind: "latest" }, place.path, await openCopyStore(settings, {})),
-    [name],
-  );
+  const settings = { to: program, region: "", isVirtualHost: false, authorityFile: "", credentialsFile: "" };
+  assert.deepEqual(await fetchFor({ kind: "latest" }, place.path, await openCopyStore(settings, {})), [name]);
   assert.deepEqual(await readFile(path), bytes);
 });
 

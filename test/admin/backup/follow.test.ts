@@ -1,4 +1,5 @@
-// Recording changes when things go wrong: an interrupted recorder, a compaction, another backup; and with TLS, users and leases.
+// Recording changes when things go wrong: an interrupted recorder, a compaction, another backup; and with TLS, users
+// and leases.
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -58,9 +59,7 @@ test("changes continue with the next backup, and go with the old one", async (t)
   await recording.until(3);
   const path = await place.made(server.endpoint, ["--keep=1"]);
   await run("put", "a", "3");
-  while (
-    !(await place.names()).some((name) => name.includes("-r3.") && name.endsWith(".changes"))
-  ) {
+  while (!(await place.names()).some((name) => name.includes("-r3.") && name.endsWith(".changes"))) {
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
   await recording.until(4);
@@ -83,18 +82,12 @@ test("a compaction that was faster than the recorder is named, and followed by a
   await run("compaction", "5");
   const recording = startRecording(t, { directory: place.path, endpoint: server.endpoint });
   await recording.begun(5);
-  assert.match(
-    recording.stderrText,
-    /revisions 3 to 5 were compacted before they were recorded: another/,
-  );
+  assert.match(recording.stderrText, /revisions 3 to 5 were compacted before they were recorded: another/);
   await run("put", "a", "5");
   await recording.until(6);
   const { backup, revision } = await choosePoint(place.path, { kind: "latest" });
   assert.deepEqual([backup.revision, revision], [5, 6]);
-  await assert.rejects(
-    choosePoint(place.path, { kind: "revision", revision: 4 }),
-    /nothing was recorded|not recorded/,
-  );
+  await assert.rejects(choosePoint(place.path, { kind: "revision", revision: 4 }), /nothing was recorded|not recorded/);
 });
 
 test("with TLS and users", async (t) => {
@@ -102,10 +95,7 @@ test("with TLS and users", async (t) => {
   const authority = new TestAuthority(folder);
   await authority.writeCa();
   const names = { dns: ["localhost"], ip: ["127.0.0.1"] };
-  const [server, client] = [
-    await authority.issue("server", names),
-    await authority.issue("client", {}),
-  ];
+  const [server, client] = [await authority.issue("server", names), await authority.issue("client", {})];
   const { endpoint, stop } = await startTlsServer("ours", { authority, server, client, folder });
   t.after(stop);
   const tls = ["--cacert", authority.caFile, "--cert", client.cert, "--key", client.key];

@@ -12,8 +12,7 @@ import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { BackupPlace } from "./etcdctl-backup.ts";
 import { startRecording } from "./recording.ts";
 
-const { DeleteRangeRequest, HashKVRequest, LeaseGrantRequest, PutRequest, RequestOp, TxnRequest } =
-  etcdserverpb;
+const { DeleteRangeRequest, HashKVRequest, LeaseGrantRequest, PutRequest, RequestOp, TxnRequest } = etcdserverpb;
 const kv = services["etcdserverpb.KV"];
 const { HashKV } = services["etcdserverpb.Maintenance"];
 const { LeaseGrant } = services["etcdserverpb.Lease"];
@@ -64,12 +63,8 @@ class Writer {
       const range = DeleteRangeRequest.create({ key: key(), rangeEnd: Buffer.from("k/5") });
       return (await this.#client.ask(kv.DeleteRange, range)).header!.revision;
     }
-    const success = ["t/b", "t/a", "t/c"].map((name) =>
-      RequestOp.create({ requestPut: put(Buffer.from(name)) }),
-    );
-    success.push(
-      RequestOp.create({ requestDeleteRange: DeleteRangeRequest.create({ key: key() }) }),
-    );
+    const success = ["t/b", "t/a", "t/c"].map((name) => RequestOp.create({ requestPut: put(Buffer.from(name)) }));
+    success.push(RequestOp.create({ requestDeleteRange: DeleteRangeRequest.create({ key: key() }) }));
     return (await this.#client.ask(kv.Txn, TxnRequest.create({ success }))).header!.revision;
   }
 }
@@ -81,8 +76,7 @@ for (const kind of ["ours", "official"] as const) {
     const { server } = await startOn(t, kind, join(dir, "member"));
     const client = new EtcdClient(server.endpoint);
     t.after(() => client.close());
-    const grant = (id: bigint) =>
-      client.ask(LeaseGrant, LeaseGrantRequest.create({ id, ttl: 5_000n }));
+    const grant = (id: bigint) => client.ask(LeaseGrant, LeaseGrantRequest.create({ id, ttl: 5_000n }));
     await grant(7n);
     const random = new SeededRandom(21);
     const before = new Writer(client, random, 7n);
@@ -115,10 +109,7 @@ for (const kind of ["ours", "official"] as const) {
       choosePoint(place.path, { kind: "revision", revision: revision + 1 }),
       new RegExp(`changes are recorded up to revision ${revision}`),
     );
-    await assert.rejects(
-      choosePoint(place.path, { kind: "time", atMs: atMs + 60_000 }),
-      /changes are recorded until/,
-    );
+    await assert.rejects(choosePoint(place.path, { kind: "time", atMs: atMs + 60_000 }), /changes are recorded until/);
     assert.equal((await readdir(place.path)).filter((name) => name.endsWith(".changes")).length, 1);
   });
 }

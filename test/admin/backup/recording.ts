@@ -18,10 +18,7 @@ export interface Recording {
 }
 
 /** @param flags of etcdctl */
-export function startRecording(
-  t: TestContext,
-  { directory, endpoint, flags = [] }: RecordingOptions,
-): Recording {
+export function startRecording(t: TestContext, { directory, endpoint, flags = [] }: RecordingOptions): Recording {
   const world = fakeWorld({ env: { ETCDCTL_ENDPOINTS: endpoint } });
   let hasEnded = false;
   const exited = runEtcdctl(["backup", "--follow", "--directory", directory, ...flags], world);

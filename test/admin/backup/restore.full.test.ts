@@ -199,7 +199,9 @@ test("with TLS and users, which are those of the backup", async (t) => {
   const { cert, key } = await authority.issue("m1", { dns: ["localhost"], ip: [loopbackHost] });
   const { caFile } = authority;
   const settings = {
-    ...{ ETCD_CERT_FILE: cert, ETCD_KEY_FILE: key, ETCD_TRUSTED_CA_FILE: caFile },
+    ETCD_CERT_FILE: cert,
+    ETCD_KEY_FILE: key,
+    ETCD_TRUSTED_CA_FILE: caFile,
     ETCD_CLIENT_CERT_AUTH: "true",
   };
   const services = await ServiceManager.start(t, folder);

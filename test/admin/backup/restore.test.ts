@@ -23,10 +23,7 @@ test("a member comes back as it was just before a delete", async (t) => {
   await recording.stop();
   const from = ["--directory", place.path, "--revision", String(wanted)];
   const dry = await m1.restore(...from, "--dry-run");
-  assert.match(
-    dry.stdout,
-    /restores {2}revision 4 of .*: the backup, and 2 revisions recorded after it/,
-  );
+  assert.match(dry.stdout, /restores {2}revision 4 of .*: the backup, and 2 revisions recorded after it/);
   const at = new Date(atMs).toISOString();
   const byTime = await m1.restore("--directory", place.path, "--at", at, "--dry-run");
   assert.match(byTime.stdout, /restores {2}revision 4 of /, byTime.stderr);
@@ -50,9 +47,7 @@ test("three members that run the same command are one cluster", async (t) => {
   const { keys } = await m2.content();
   await place.made(m1.client);
   await m3.put("a", "2");
-  const results = await Promise.all(
-    machines.map((machine) => machine.restore("--directory", place.path, "--latest")),
-  );
+  const results = await Promise.all(machines.map((machine) => machine.restore("--directory", place.path, "--latest")));
   for (const { exit, stderr, stdout } of results) assert.equal(exit, 0, stderr + stdout);
   for (const machine of machines) {
     assert.deepEqual(await machine.content(), { keys, revision: 1_000_000_000 });

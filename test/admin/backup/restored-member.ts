@@ -72,9 +72,7 @@ export class Machine {
   restoring(...args: readonly string[]): Conversation {
     const [program, ...before] = ownCommand("etcdctl");
     const own = ["--file", this.settingsFile, "--service", this.name, "--yes"];
-    return new Conversation(program, [...before, "restore", ...own, ...args], {
-      env: this.#services.env,
-    });
+    return new Conversation(program, [...before, "restore", ...own, ...args], { env: this.#services.env });
   }
 
   restore(...args: readonly string[]): Promise<CommandResult> {

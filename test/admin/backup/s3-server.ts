@@ -1,4 +1,5 @@
-// A small S3 server: one bucket in memory, which checks the signature of every request by its own reading of the protocol.
+// A small S3 server: one bucket in memory, which checks the signature of every request by its own reading of the
+// protocol.
 import assert from "node:assert/strict";
 import { createHash, createHmac } from "node:crypto";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
@@ -37,8 +38,7 @@ export class S3Server {
       void s3.#answer(request, response);
     };
     const { identity } = options;
-    const server =
-      identity === undefined ? createServer(answer) : createSecureServer(identity, answer);
+    const server = identity === undefined ? createServer(answer) : createSecureServer(identity, answer);
     s3.#address = await freeAddress();
     const [host, port] = s3.#address.split(":") as [string, string];
     await new Promise<void>((resolve) => server.listen(Number(port), host, resolve));
@@ -58,9 +58,7 @@ export class S3Server {
     const url = new URL(request.url!, "http://any");
     this.requests.push(`${request.method} ${url.pathname}`);
     const refuse = (status: number, code: string): void => {
-      response
-        .writeHead(status)
-        .end(`<Error><Code>${code}</Code><Message>for a test</Message></Error>`);
+      response.writeHead(status).end(`<Error><Code>${code}</Code><Message>for a test</Message></Error>`);
     };
     if (this.failures > 0) {
       this.failures--;
@@ -91,9 +89,7 @@ export class S3Server {
     }
     if (request.method === "POST") {
       const parts = [...this.#uploads.get(upload!)!].sort(([a], [b]) => a - b);
-      const listed = [...body.toString().matchAll(/<ETag>"(\d+)"<\/ETag>/g)].map(([, n]) =>
-        Number(n),
-      );
+      const listed = [...body.toString().matchAll(/<ETag>"(\d+)"<\/ETag>/g)].map(([, n]) => Number(n));
       assert.deepEqual(
         listed,
         parts.map(([number]) => number),
@@ -109,16 +105,12 @@ export class S3Server {
   #list(query: URLSearchParams, response: ServerResponse): void {
     const { pageSize = 1_000 } = this.#options;
     const from = Number(query.get("continuation-token") ?? 0);
-    const keys = [...this.objects.keys()]
-      .filter((key) => key.startsWith(query.get("prefix")!))
-      .sort();
+    const keys = [...this.objects.keys()].filter((key) => key.startsWith(query.get("prefix")!)).sort();
     const page = keys.slice(from, from + pageSize).map((key) => {
       return `<Contents><Key>${key}</Key><Size>${this.objects.get(key)!.length}</Size></Contents>`;
     });
     const isTruncated = from + pageSize < keys.length;
-    const next = isTruncated
-      ? `<NextContinuationToken>${from + pageSize}</NextContinuationToken>`
-      : "";
+    const next = isTruncated ? `<NextContinuationToken>${from + pageSize}</NextContinuationToken>` : "";
     response.end(`<R><IsTruncated>${isTruncated}</IsTruncated>${next}${page.join("")}</R>`);
   }
 
@@ -136,8 +128,7 @@ export class S3Server {
     const [path, search = ""] = url.split("?");
     const lines = names.split(";").map((name) => `${name}:${headers[name]}\n`);
     const canonical = `${method}\n${path}\n${search}\n${lines.join("")}\n${names}\n${sum}`;
-    const hmac = (secret: string | Buffer, text: string): Buffer =>
-      createHmac("sha256", secret).update(text).digest();
+    const hmac = (secret: string | Buffer, text: string): Buffer => createHmac("sha256", secret).update(text).digest();
     const scope = `${day}/${region}/s3/aws4_request`;
     const text = `AWS4-HMAC-SHA256\n${headers["x-amz-date"]}\n${scope}\n${createHash("sha256").update(canonical).digest("hex")}`;
     const signing = hmac(hmac(hmac(hmac(`AWS4${secretKey}`, day!), region), "s3"), "aws4_request");

@@ -1,5 +1,5 @@
-// Services of a test, with a `systemctl` for the programs under test: it passes its arguments to this process, which starts etcd from the
-// settings file of the service.
+// Services of a test, with a `systemctl` for the programs under test: it passes its arguments to this process, which
+// starts etcd from the settings file of the service.
 // @weight core
 import { chmod, mkdir, writeFile } from "node:fs/promises";
 import { createServer, type Server } from "node:net";

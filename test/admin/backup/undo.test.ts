@@ -61,14 +61,8 @@ test("a prefix comes back whole: deleted, changed and added keys", async (t) => 
   await said("put", "app/9", "new");
   await said("put", "other", "new");
   const output = await said("undo", "--prefix", "app/", "--revision", revision, "--yes");
-  assert.match(
-    output,
-    /\+ "app\/0" "old"\n~ "app\/1" "new" -> "old"\n- "app\/9" "new"\n3 keys are/,
-  );
-  assert.equal(
-    await said("get", "", "--prefix"),
-    "app/0\nold\napp/1\nold\napp/2\nold\nother\nnew\n",
-  );
+  assert.match(output, /\+ "app\/0" "old"\n~ "app\/1" "new" -> "old"\n- "app\/9" "new"\n3 keys are/);
+  assert.equal(await said("get", "", "--prefix"), "app/0\nold\napp/1\nold\napp/2\nold\nother\nnew\n");
 });
 
 test("what the cluster has compacted comes from the backups", async (t) => {
@@ -116,10 +110,7 @@ test("nothing is written over a change that somebody makes meanwhile", async (t)
   const stdin = terminal(() => said("put", "k/120", "new"));
   const args = ["undo", "--prefix", "k/", "--revision", revision];
   assert.equal(await runEtcdctl(args, { ...world, stdin }), 1);
-  assert.match(
-    world.stderrText,
-    /"k\/120" changed meanwhile, and 100 keys are as before already: run the/,
-  );
+  assert.match(world.stderrText, /"k\/120" changed meanwhile, and 100 keys are as before already: run the/);
   assert.equal(await said("get", "k/120"), "k/120\nnew\n");
   assert.equal(await said("get", "k/121"), "");
   // The next run does the rest.

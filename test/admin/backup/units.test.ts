@@ -53,9 +53,7 @@ test("backups of a further member differ only in its name and its files", () => 
 test("the service is sandboxed like that of the member", () => {
   const closing = (unit: string): string[] =>
     linesOf(unit).filter((line) =>
-      /^(Protect|Private|Restrict|SystemCall|NoNew|Lock|RemoveIPC|Capability|Ambient|UMask|User|Group)/.test(
-        line,
-      ),
+      /^(Protect|Private|Restrict|SystemCall|NoNew|Lock|RemoveIPC|Capability|Ambient|UMask|User|Group)/.test(line),
     );
   for (const unit of ["etcd-backup.service", "etcd-backup-changes.service"])
     assert.deepEqual(closing(unit).sort(), closing("etcd.service").sort(), unit);
@@ -72,9 +70,7 @@ test("systemd accepts the units", (t) => {
   if (!existsSync("/usr/bin/systemd-analyze"))
     return skipOutsideCi(t, "systemd-analyze is missing: apt-get install systemd");
   for (const unit of ["etcd-backup.service", "etcd-backup.timer", "etcd-backup-changes.service"]) {
-    const { stderr } = spawnSync("systemd-analyze", ["verify", "--man=no", pathOf(unit)], {
-      encoding: "utf8",
-    });
+    const { stderr } = spawnSync("systemd-analyze", ["verify", "--man=no", pathOf(unit)], { encoding: "utf8" });
     // Programs are installed by the package, not by a checkout.
     const complaints = stderr
       .split("\n")
@@ -83,8 +79,10 @@ test("systemd accepts the units", (t) => {
   }
   // In tenths, as for the member.
   for (const unit of [
-    ...["etcd-backup.service", "etcd-backup@.service"],
-    ...["etcd-backup-changes.service", "etcd-backup-changes@.service"],
+    "etcd-backup.service",
+    "etcd-backup@.service",
+    "etcd-backup-changes.service",
+    "etcd-backup-changes@.service",
   ]) {
     const args = ["security", "--offline=true", "--threshold=15", "--no-pager", pathOf(unit)];
     const { status, stdout, stderr } = spawnSync("systemd-analyze", args, { encoding: "utf8" });
@@ -94,9 +92,7 @@ test("systemd accepts the units", (t) => {
 
 test("the installed settings list every one, in a comment and with its default", () => {
   const conf = readFileSync(join(root, "etc/backup.conf"), "utf8");
-  const settings = new Map(
-    [...conf.matchAll(/^#([A-Z_]+)=(.*)$/gm)].map(([, name, value]) => [name!, value!]),
-  );
+  const settings = new Map([...conf.matchAll(/^#([A-Z_]+)=(.*)$/gm)].map(([, name, value]) => [name!, value!]));
   assert.ok(conf.split("\n").every((line) => line === "" || line.startsWith("#")));
   const byService = linesOf("etcd-backup.service").flatMap(
     (line) => /^Environment=(ETCD_BACKUP_\w+)=(.*)$/.exec(line)?.slice(1) ?? [],

@@ -56,7 +56,8 @@ export class Operator {
   }
 
   /**
-   * Runs the command again and again. Each time it is killed after the first lasting change after which it never was, until it gets through.
+   * Runs the command again and again. Each time it is killed after the first lasting change after which it never was,
+   * until it gets through.
    * @returns those changes, and its last run
    */
   async throughInterruptions(args: readonly string[], reaction?: Reaction): Promise<Interrupted> {

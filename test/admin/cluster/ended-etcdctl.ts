@@ -1,5 +1,5 @@
-// `etcdctl`, which ends as by a power cut after the first lasting change that it has never ended after. Its first argument is a file with
-// those that it has.
+// `etcdctl`, which ends as by a power cut after the first lasting change that it has never ended after. Its first
+// argument is a file with those that it has.
 import { appendFileSync, readFileSync } from "node:fs";
 import { flushCompileCache } from "node:module";
 import { onLastingChange } from "../../../src/admin/lasting-changes.ts";

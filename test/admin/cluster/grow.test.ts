@@ -21,10 +21,7 @@ async function setUp(machines: Machines, operator: Operator, member: ClusterMemb
 test("a cluster with a member of upstream etcd grows under load", async (t) => {
   if (requireOfficial(t, "etcd") === undefined) return;
   const machines = await Machines.open(t);
-  const [first, second] = [
-    await machines.add("m1"),
-    await machines.add("m2", { kind: "official" }),
-  ];
+  const [first, second] = [await machines.add("m1"), await machines.add("m2", { kind: "official" })];
   const operator = new Operator(t, { ETCDCTL_ENDPOINTS: first.endpoint });
   const cluster = `m1=${machines.hosts[0]},m2=${machines.hosts[1]}`;
   const named = ["--cluster", cluster, "--name", "m1", "--token", "grow", ...machines.ports];
@@ -41,10 +38,7 @@ test("a cluster with a member of upstream etcd grows under load", async (t) => {
   const grow = ["cluster", "grow", `m3=${machines.hosts[2]}`, ...files, ...machines.ports];
   const looked = await operator.run(...grow, "--dry-run");
   assert.equal(looked.exit, 0, looked.stderr);
-  assert.match(
-    looked.stdout,
-    /^Grow the cluster of m\d, m\d by m3:\n {2}1\. write the grown cluster/,
-  );
+  assert.match(looked.stdout, /^Grow the cluster of m\d, m\d by m3:\n {2}1\. write the grown cluster/);
   const growing = operator.begin(...grow, "--yes");
   await growing.until(/etcdctl init --from m3\.join/, 60_000);
   await setUp(machines, operator, await machines.add("m3"));

@@ -1,15 +1,10 @@
-// Machines with a loopback address each and the same ports, as `etcdctl init` and `etcdctl cluster` set them up. Their members start with the
-// written settings only.
+// Machines with a loopback address each and the same ports, as `etcdctl init` and `etcdctl cluster` set them up. Their
+// members start with the written settings only.
 // @weight core
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import {
-  freeAddress,
-  loopbackHost,
-  otherLoopbackHosts,
-  spareLoopbackHost,
-} from "../../support/addresses.ts";
+import { freeAddress, loopbackHost, otherLoopbackHosts, spareLoopbackHost } from "../../support/addresses.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { ClusterMember, type MemberSpec } from "../../support/cluster/member.ts";
 import { agreedLeader, statusOf } from "../../support/cluster/observe.ts";
@@ -111,10 +106,14 @@ export class Machines {
   writeSettings({ clientUrl, dataDir, name, peerUrl }: ClusterMember): void {
     const list = this.members.map(({ initialEntry }) => initialEntry).join(",");
     const lines = [
-      ...[`ETCD_NAME=${name}`, `ETCD_DATA_DIR=${join(dataDir, "data")}`],
-      ...[`ETCD_LISTEN_CLIENT_URLS=${clientUrl}`, `ETCD_ADVERTISE_CLIENT_URLS=${clientUrl}`],
-      ...[`ETCD_LISTEN_PEER_URLS=${peerUrl}`, `ETCD_INITIAL_ADVERTISE_PEER_URLS=${peerUrl}`],
-      ...[`ETCD_INITIAL_CLUSTER=${list}`, "ETCD_INITIAL_CLUSTER_STATE=new"],
+      `ETCD_NAME=${name}`,
+      `ETCD_DATA_DIR=${join(dataDir, "data")}`,
+      `ETCD_LISTEN_CLIENT_URLS=${clientUrl}`,
+      `ETCD_ADVERTISE_CLIENT_URLS=${clientUrl}`,
+      `ETCD_LISTEN_PEER_URLS=${peerUrl}`,
+      `ETCD_INITIAL_ADVERTISE_PEER_URLS=${peerUrl}`,
+      `ETCD_INITIAL_CLUSTER=${list}`,
+      "ETCD_INITIAL_CLUSTER_STATE=new",
     ];
     const file = this.fileOf(name);
     mkdirSync(dirname(file), { recursive: true });

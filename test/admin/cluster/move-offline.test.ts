@@ -1,4 +1,5 @@
-// `etcdctl cluster move --offline`: all machines were down, and come back with the addresses of one another. One member has lost its store.
+// `etcdctl cluster move --offline`: all machines were down, and come back with the addresses of one another. One member
+// has lost its store.
 import assert from "node:assert/strict";
 import { appendFileSync, readFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
@@ -19,11 +20,7 @@ const patience = { withinMs: 100_000 };
 test("members take one another's addresses while all are down, interrupted after every change", async (t) => {
   if (requireOfficial(t, "etcd") === undefined) return;
   const machines = await Machines.open(t);
-  const members = [
-    await machines.add("m1"),
-    await machines.add("m2", { kind: "official" }),
-    await machines.add("m3"),
-  ];
+  const members = [await machines.add("m1"), await machines.add("m2", { kind: "official" }), await machines.add("m3")];
   const list = members.map(({ initialEntry }) => initialEntry).join(",");
   for (const member of members) {
     machines.writeSettings(member);
@@ -43,8 +40,15 @@ test("members take one another's addresses while all are down, interrupted after
   const map = members.map(({ name }, at) => `${name}=${addresses[at]}`).join();
   const operator = new Operator(t, {});
   const moveOn = (name: string, to = map) => [
-    ...["cluster", "move", "--offline", to, "--yes"],
-    ...["--file", machines.fileOf(name), "--out", machines.folder],
+    "cluster",
+    "move",
+    "--offline",
+    to,
+    "--yes",
+    "--file",
+    machines.fileOf(name),
+    "--out",
+    machines.folder,
   ];
   for (const [wrong, text] of [
     [`m1=${second}`, /two members would be at http/],

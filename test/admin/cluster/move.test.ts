@@ -1,4 +1,5 @@
-// `etcdctl cluster move`: two of three members get other addresses while clients write. secure.full.test.ts interrupts it.
+// `etcdctl cluster move`: two of three members get other addresses while clients write. secure.full.test.ts interrupts
+// it.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Load } from "../../support/cluster/load.ts";

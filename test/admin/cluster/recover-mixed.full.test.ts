@@ -1,5 +1,5 @@
-// `etcdctl cluster recover` where one survivor is an appliance and the other one runs upstream etcd, which was restarted after the loss and
-// serves no clients.
+// `etcdctl cluster recover` where one survivor is an appliance and the other one runs upstream etcd, which was
+// restarted after the loss and serves no clients.
 import assert from "node:assert/strict";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -42,17 +42,13 @@ async function halved(t: TestContext, late: "m1" | "m2") {
     assert.equal((await operator.run(...move)).exit, 0);
   }
   const [behind, ahead] = late === "m1" ? [m1, m2] : [m2, m1];
-  const put = (value: Buffer) =>
-    m3.client.ask(Put, PutRequest.create({ key: value.subarray(0, 4), value }));
+  const put = (value: Buffer) => m3.client.ask(Put, PutRequest.create({ key: value.subarray(0, 4), value }));
   await put(Buffer.from("early"));
   behind.suspend();
   for (let writes = 0; writes < 24; writes++) await put(filling);
   await put(Buffer.from("last"));
   const data = await operator.dataAt(m3.endpoint);
-  await eventually(
-    "the other survivor has all",
-    async () => (await operator.dataAt(ahead.endpoint)) === data,
-  );
+  await eventually("the other survivor has all", async () => (await operator.dataAt(ahead.endpoint)) === data);
   await Promise.all([m3.kill(), m4.kill()]);
   behind.resume();
   // It serves no clients from here on.
@@ -60,8 +56,15 @@ async function halved(t: TestContext, late: "m1" | "m2") {
   m2.start();
   const command = await restartCommand(t, (name) => machines.restart(name));
   const recover = (name: string) => [
-    ...["cluster", "recover", "--yes", "--restart-command", command],
-    ...["--file", machines.fileOf(name), "--out", machines.folder],
+    "cluster",
+    "recover",
+    "--yes",
+    "--restart-command",
+    command,
+    "--file",
+    machines.fileOf(name),
+    "--out",
+    machines.folder,
   ];
   return { machines, operator, data, m1, m2, recover };
 }

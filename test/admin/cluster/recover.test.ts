@@ -16,8 +16,10 @@ const { Put } = services["etcdserverpb.KV"];
 test("the survivor with most goes on with all data, and the other one comes back", async (t) => {
   const machines = await Machines.open(t);
   const [m1, m2, m3, m4] = [
-    ...[await machines.add("m1"), await machines.add("m2")],
-    ...[await machines.add("m3"), await machines.add("m4")],
+    await machines.add("m1"),
+    await machines.add("m2"),
+    await machines.add("m3"),
+    await machines.add("m4"),
   ] as [ClusterMember, ClusterMember, ClusterMember, ClusterMember];
   for (const member of machines.members) {
     machines.writeSettings(member);
@@ -30,7 +32,13 @@ test("the survivor with most goes on with all data, and the other one comes back
   const operator = new Operator(t, { ETCDCTL_ENDPOINTS: `${m1.endpoint},${m2.endpoint}` });
   const everything = (member: ClusterMember) => operator.dataAt(member.endpoint);
   const recoverOn = (name: string) => [
-    ...["cluster", "recover", "--yes", "--file", machines.fileOf(name), "--out", machines.folder],
+    "cluster",
+    "recover",
+    "--yes",
+    "--file",
+    machines.fileOf(name),
+    "--out",
+    machines.folder,
   ];
   const unneeded = await operator.run(...recoverOn("m2"));
   assert.match(unneeded.stderr, /the majority is not lost/);
@@ -38,12 +46,7 @@ test("the survivor with most goes on with all data, and the other one comes back
   // m1 misses the last writes. m2 has them, but cannot give them to m1, as it does not lead.
   const leader = await machines.leader();
   if (leader !== m3) {
-    const moved = await operator.run(
-      "--endpoints",
-      leader.endpoint,
-      "move-leader",
-      m3.id.toString(16),
-    );
+    const moved = await operator.run("--endpoints", leader.endpoint, "move-leader", m3.id.toString(16));
     assert.equal(moved.exit, 0, moved.stderr);
   }
   m1.suspend();
@@ -75,13 +78,7 @@ test("the survivor with most goes on with all data, and the other one comes back
 
   const last = operator.begin(...recover);
   await last.until(/etcdctl init --from m1\.join/, 60_000);
-  const init = [
-    "init",
-    "--yes",
-    "--from",
-    join(machines.folder, "m1.join"),
-    ...machines.placeOf(m1),
-  ];
+  const init = ["init", "--yes", "--from", join(machines.folder, "m1.join"), ...machines.placeOf(m1)];
   await m1.stop();
   const lock = tryLock(join(m1.dataDir, "data", dataDirLockName))!;
   const early = await operator.run(...init);

@@ -1,4 +1,5 @@
-// `etcdctl init --replace`: a new machine takes the place of a dead member while clients write. secure.full.test.ts interrupts it.
+// `etcdctl init --replace`: a new machine takes the place of a dead member while clients write. secure.full.test.ts
+// interrupts it.
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
@@ -23,12 +24,7 @@ test("a dead member is replaced under load beside one of upstream etcd, and a li
       member.start(["--initial-cluster", entries, "--initial-cluster-token", "replace"]);
       continue;
     }
-    const made = await operator.run(
-      "init",
-      ...cluster,
-      ...machines.ports,
-      ...machines.placeOf(member),
-    );
+    const made = await operator.run("init", ...cluster, ...machines.ports, ...machines.placeOf(member));
     assert.equal(made.exit, 0, made.stderr);
     member.start();
   }

@@ -3,10 +3,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Teardown } from "./machines.ts";
 
-export async function restartCommand(
-  t: Teardown,
-  restart: (name: string) => Promise<void>,
-): Promise<string> {
+export async function restartCommand(t: Teardown, restart: (name: string) => Promise<void>): Promise<string> {
   const server = createServer(async ({ url }, response) => {
     const isDone = await restart(url!.slice(1)).then(
       () => true,

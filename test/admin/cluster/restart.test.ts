@@ -1,4 +1,5 @@
-// `etcdctl cluster restart` with writers at work. Members are restarted by a command that the operator gives, which asks this test.
+// `etcdctl cluster restart` with writers at work. Members are restarted by a command that the operator gives, which
+// asks this test.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";

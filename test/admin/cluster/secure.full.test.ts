@@ -1,5 +1,5 @@
-// The day of a cluster with TLS and users, under load: it grows, restarts, moves, and loses members. Each command is ended after every lasting
-// change, and run again: see cluster-command.ts.
+// The day of a cluster with TLS and users, under load: it grows, restarts, moves, and loses members. Each command is
+// ended after every lasting change, and run again: see cluster-command.ts.
 import assert from "node:assert/strict";
 import { existsSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";

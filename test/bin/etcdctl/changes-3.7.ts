@@ -1,31 +1,19 @@
-// Output of upstream etcdctl 3.7 that differs from 3.5, which the appliance's etcdctl follows. Any other difference is a bug.
+// Output of upstream etcdctl 3.7 that differs from 3.5, which the appliance's etcdctl follows. Any other difference is
+// a bug.
 import { isGlobalFlag } from "./normalize.ts";
 import { type Rewriting, rewriteSteps, stepsOf } from "./versions.ts";
 
 /** They apply to the transcripts of both programs, in this order. */
 const rewritings: readonly Rewriting[] = [
-  {
-    why: "logs are not output",
-    pattern: /^\{"level".*\n/gm,
-    replacement: "",
-  },
-  {
-    why: "3.7 has no such command",
-    command: "migrate",
-    pattern: /[\s\S]+/g,
-    replacement: "",
-  },
+  { why: "logs are not output", pattern: /^\{"level".*\n/gm, replacement: "" },
+  { why: "3.7 has no such command", command: "migrate", pattern: /[\s\S]+/g, replacement: "" },
   {
     why: "3.7 waits two seconds before it deletes a range, and says so",
     command: "del",
     pattern: /^(Warning: Keys between |In etcd v3\.6, the operation will be suspended ).*\n/gm,
     replacement: "",
   },
-  {
-    why: "3.7 draws tables with box characters",
-    pattern: /[┌┬┐├┼┤└┴┘]/g,
-    replacement: "+",
-  },
+  { why: "3.7 draws tables with box characters", pattern: /[┌┬┐├┼┤└┴┘]/g, replacement: "+" },
   { why: "the same", pattern: /─/g, replacement: "-" },
   { why: "the same", pattern: /│/g, replacement: "|" },
   {
@@ -55,8 +43,7 @@ const rewritings: readonly Rewriting[] = [
   {
     why: "the same in a table",
     command: "endpoint status",
-    pattern:
-      /^\|((?:[^|\n]*\|){3})[^|\n]*\|([^|\n]*\|)(?:[^|\n]*\|){3}((?:[^|\n]*\|){6})(?:[^|\n]*\|){2}$/gm,
+    pattern: /^\|((?:[^|\n]*\|){3})[^|\n]*\|([^|\n]*\|)(?:[^|\n]*\|){3}((?:[^|\n]*\|){6})(?:[^|\n]*\|){2}$/gm,
     replacement: "|$1$2$3",
   },
   {
@@ -106,8 +93,7 @@ const rewritings: readonly Rewriting[] = [
   },
   {
     why: "3.5 reports an unknown command twice",
-    pattern:
-      /^(Error: unknown command .*\n)([\s\S]*Run 'etcdctl --help' for usage\.\n)\1[\s\S]*(?=^exit )/gm,
+    pattern: /^(Error: unknown command .*\n)([\s\S]*Run 'etcdctl --help' for usage\.\n)\1[\s\S]*(?=^exit )/gm,
     replacement: "$1$2",
   },
   {
@@ -115,14 +101,12 @@ const rewritings: readonly Rewriting[] = [
     pattern: /^stty: .*\n/gm,
     replacement: "",
   },
-  {
-    why: "nothing remains of standard error",
-    pattern: /-- stderr\n(?=exit)/g,
-    replacement: "",
-  },
+  { why: "nothing remains of standard error", pattern: /-- stderr\n(?=exit)/g, replacement: "" },
 ];
 
-/** Help texts have another layout in 3.7. This leaves the command, the names of its flags, the error and the exit code. */
+/**
+ * Help texts have another layout in 3.7. This leaves the command, the names of its flags, the error and the exit code.
+ */
 function withoutHelpLayout(step: string): string {
   if (!/^(USAGE|Usage):$/m.test(step)) return step;
   const lines = step.trimEnd().split("\n");

@@ -1,8 +1,8 @@
 // What `check perf` of upstream etcdctl prints, without the figures.
 
 /**
- * The lines of the result, without the progress bar and the figures. PASS or FAIL depends on what else the machine does, so it is
- * not compared; for figures, use `npm run bench`.
+ * The lines of the result, without the progress bar and the figures. PASS or FAIL depends on what else the machine
+ * does, so it is not compared; for figures, use `npm run bench`.
  */
 export function verdict(stdout: string): string[] {
   const lines = stdout

@@ -66,11 +66,7 @@ test("etcdctl: check datascale runs to its result, and leaves nothing behind", a
     for (const [kind, { stdout, stderr, exit }] of Object.entries(results)) {
       t.diagnostic(`${tool} on ${kind}: ${stdout.trimEnd().split("\n").at(-1)}`);
       const wanted = { said: datascaleResult, stderr: "", exit: 0 };
-      assert.deepEqual(
-        { said: datascaleOutput(stdout), stderr, exit },
-        wanted,
-        `${tool} on ${kind}`,
-      );
+      assert.deepEqual({ said: datascaleOutput(stdout), stderr, exit }, wanted, `${tool} on ${kind}`);
     }
     const left = await onBoth(pair, ({ endpoint }) =>
       etcdctlOf.ours(["get", "", "--prefix", "--keys-only", `--endpoints=${endpoint}`], {}),

@@ -1,4 +1,5 @@
-// `check perf` of the appliance's etcdctl on a member. etcdctl-check.full.test.ts compares the same output with upstream's.
+// `check perf` of the appliance's etcdctl on a member. etcdctl-check.full.test.ts compares the same output with
+// upstream's.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";

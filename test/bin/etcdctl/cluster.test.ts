@@ -121,9 +121,7 @@ async function makeRoom(cluster: Cluster, { tool, minor }: Downgraded): Promise<
   await talk.run(`downgrade enable ${older} -w json`, members);
   await lowered();
   await talk.run("downgrade cancel -w json", members);
-  return talk.transcript
-    .replaceAll(new RegExp(`3\\.${minor}(\\.0)?`, "g"), "<version>")
-    .replaceAll(older, "<older>");
+  return talk.transcript.replaceAll(new RegExp(`3\\.${minor}(\\.0)?`, "g"), "<version>").replaceAll(older, "<older>");
 }
 
 const refusals = [
@@ -133,8 +131,7 @@ const refusals = [
   ["<version>", "invalid downgrade target version"],
 ].flatMap(([version, refusal]) =>
   ["validate", "enable"].map(
-    (command) =>
-      `$ etcdctl downgrade ${command} ${version}\n-- stderr\nError: etcdserver: ${refusal}\nexit 1\n`,
+    (command) => `$ etcdctl downgrade ${command} ${version}\n-- stderr\nError: etcdserver: ${refusal}\nexit 1\n`,
   ),
 );
 const jsonOf = (version: string) =>
@@ -177,9 +174,7 @@ exit 0
 `;
 
 test("the appliance's etcdctl enables and cancels a downgrade", async () => {
-  const said = await Cluster.with(threeOf("ours"), (cluster) =>
-    makeRoom(cluster, { tool: "ours", minor: ourMinor }),
-  );
+  const said = await Cluster.with(threeOf("ours"), (cluster) => makeRoom(cluster, { tool: "ours", minor: ourMinor }));
   assert.equal(said, madeRoom);
 });
 

@@ -59,9 +59,7 @@ export class Talk {
 
 /** Servers derive the IDs of leases from their clock; lock and election keys end with one. */
 function withoutLeaseIds(transcript: string): string {
-  return transcript
-    .replace(/\b(mutex|race)\/[0-9a-f]+\b/g, "$1/<lease>")
-    .replace(/^[0-9a-f]{16}$/gm, "<lease>");
+  return transcript.replace(/\b(mutex|race)\/[0-9a-f]+\b/g, "$1/<lease>").replace(/^[0-9a-f]{16}$/gm, "<lease>");
 }
 
 /** A client that is interrupted during a request logs its own cancellation, and otherwise does not: that is random. */

@@ -1,4 +1,5 @@
-// More commands that run until they are stopped: formats, errors and input of watch and lock, and leases, whose timers take ten seconds.
+// More commands that run until they are stopped: formats, errors and input of watch and lock, and leases, whose timers
+// take ten seconds.
 import { officialEtcdctl } from "../../support/official.ts";
 import { conversation } from "./conversation.ts";
 
@@ -13,28 +14,25 @@ const watches = [
   "watch '' --prefix --rev=1 --hex",
 ] as const;
 
-conversation(
-  "watch shows the history of a key, a range and a prefix in every format",
-  async (talk) => {
-    await talk.run("put a 1");
-    await talk.run("put b 2");
-    await talk.run("put a 3");
-    await talk.run("txn", "\nput b two\nput bb 3\nput a 4\n\n\n");
-    await talk.run("del a");
-    await talk.run("del b --prefix");
-    await talk.run("put a end-of-a");
-    await talk.run("put bend end-of-b");
-    for (const watch of watches) {
-      const json = watch.endsWith("json");
-      const seesOnlyA = watch.startsWith("watch a --");
-      const last = seesOnlyA ? "end-of-a" : "end-of-b";
-      const hex = [...last].map((c) => `\\\\x${c.charCodeAt(0).toString(16)}`).join("");
-      const base64 = Buffer.from(last).toString("base64");
-      const said = watch.endsWith("--hex") ? hex : json ? base64 : last;
-      await talk.noteAfter(watch, talk.start(watch), new RegExp(said));
-    }
-  },
-);
+conversation("watch shows the history of a key, a range and a prefix in every format", async (talk) => {
+  await talk.run("put a 1");
+  await talk.run("put b 2");
+  await talk.run("put a 3");
+  await talk.run("txn", "\nput b two\nput bb 3\nput a 4\n\n\n");
+  await talk.run("del a");
+  await talk.run("del b --prefix");
+  await talk.run("put a end-of-a");
+  await talk.run("put bend end-of-b");
+  for (const watch of watches) {
+    const json = watch.endsWith("json");
+    const seesOnlyA = watch.startsWith("watch a --");
+    const last = seesOnlyA ? "end-of-a" : "end-of-b";
+    const hex = [...last].map((c) => `\\\\x${c.charCodeAt(0).toString(16)}`).join("");
+    const base64 = Buffer.from(last).toString("base64");
+    const said = watch.endsWith("--hex") ? hex : json ? base64 : last;
+    await talk.noteAfter(watch, talk.start(watch), new RegExp(said));
+  }
+});
 
 conversation("watch runs a command for each event", async (talk) => {
   await talk.run("put k 'a value'");

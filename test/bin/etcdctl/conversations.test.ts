@@ -1,5 +1,5 @@
-// Commands that run until they are stopped: watch, lock and elect, by both etcdctl on both servers. Each test waits for output,
-// never for time to pass.
+// Commands that run until they are stopped: watch, lock and elect, by both etcdctl on both servers. Each test waits for
+// output, never for time to pass.
 import { conversation, type Talk } from "./conversation.ts";
 
 conversation("watch shows events while it runs", async (talk) => {

@@ -1,4 +1,5 @@
-// Commands of etcdctl that transfer data or have output of their own, by both etcdctl on both servers if both have them.
+// Commands of etcdctl that transfer data or have output of their own, by both etcdctl on both servers if both have
+// them.
 import assert from "node:assert/strict";
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
@@ -179,9 +180,7 @@ for (const kind of servers) {
     const { endpoint } = await startServer(t, kind);
     const pairs = { "/a/b/c": "1", "/a/b/d": "22", "/a/e": "333", "/g/": "", "/g/h": "<é>", x: "" };
     await putAll(endpoint, pairs);
-    const paths = Object.fromEntries(
-      Array.from({ length: 70 }, (_, n) => [`z:${n % 2}:${n}`, "v"]),
-    );
+    const paths = Object.fromEntries(Array.from({ length: 70 }, (_, n) => [`z:${n % 2}:${n}`, "v"]));
     await putAll(endpoint, paths);
     assert.equal(await say(endpoint, ["ls", "/"]), "/a/\n/g/\n");
     assert.equal(await say(endpoint, ["ls", "/a/"]), "/a/b/\n/a/e\n");
@@ -215,10 +214,7 @@ for (const kind of servers) {
     const findings: { severity: string; text: string }[] = JSON.parse(stdout);
     assert.equal(exit, 0);
     const texts = findings.map(({ text }) => text);
-    assert.ok(
-      texts.includes("a quorum answers, and all that were asked follow one leader"),
-      stdout,
-    );
+    assert.ok(texts.includes("a quorum answers, and all that were asked follow one leader"), stdout);
     assert.ok(texts.includes("no alarm is raised"), stdout);
     assert.ok(
       texts.some((text) => text.startsWith("only one member:")),

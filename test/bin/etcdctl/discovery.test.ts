@@ -28,12 +28,7 @@ function portOf({ endpoint }: { readonly endpoint: string }): number {
 }
 
 function zoneOf(plain: number, secure: number): Zone {
-  const at = (port: number, target: string, priority = 0) => ({
-    priority,
-    weight: 0,
-    port,
-    target,
-  });
+  const at = (port: number, target: string, priority = 0) => ({ priority, weight: 0, port, target });
   const insecure = at(plain, "m1.plain.test");
   const safe = at(secure, "m1.secure.test");
   return {
@@ -49,11 +44,7 @@ function zoneOf(plain: number, secure: number): Zone {
       "_etcd-client-ssl._tcp.mixed.test": [safe],
       "_etcd-client._tcp.mixed.test": [insecure],
     },
-    a: {
-      "m1.plain.test": loopbackHost,
-      "m2.plain.test": loopbackHost,
-      "m1.secure.test": "127.0.0.1",
-    },
+    a: { "m1.plain.test": loopbackHost, "m2.plain.test": loopbackHost, "m1.secure.test": "127.0.0.1" },
   };
 }
 
@@ -103,10 +94,11 @@ const steps: readonly Step[] = [
   ["get a --discovery-srv=plain.test --insecure-discovery=false --endpoints=$plain"],
 ];
 
-/** The certificate is not for the domain. With later libraries, as in new builds of 3.5 and 3.6, upstream etcdctl ignores this. */
-const ofAnotherDomain: Step = [
-  `get a --discovery-srv=other.test --insecure-discovery=false ${own} ${quick}`,
-];
+/**
+ * The certificate is not for the domain. With later libraries, as in new builds of 3.5 and 3.6, upstream etcdctl
+ * ignores this.
+ */
+const ofAnotherDomain: Step = [`get a --discovery-srv=other.test --insecure-discovery=false ${own} ${quick}`];
 
 async function transcript(tool: ServerKind, place: Place): Promise<string> {
   const { launcher, plain, secure, tls } = place;
@@ -132,10 +124,7 @@ test("both etcdctl find servers in the DNS", async (t) => {
   if (requireOfficial(t, "etcd") === undefined || !requireNamespaces(t)) return;
   if (requireOfficial(t, "etcdctl") === undefined) return;
   const place = await startPlace(t, "official");
-  const [official, ours] = await Promise.all([
-    transcript("official", place),
-    transcript("ours", place),
-  ]);
+  const [official, ours] = await Promise.all([transcript("official", place), transcript("ours", place)]);
   assert.equal(ours, official);
 });
 

@@ -3,10 +3,7 @@ import assert from "node:assert/strict";
 import { utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import {
-  type CertificateFiles,
-  TestAuthority,
-} from "../../../src/client/core/testing/certificates.ts";
+import { type CertificateFiles, TestAuthority } from "../../../src/client/core/testing/certificates.ts";
 import { etcdVersion } from "../../../src/platform/base/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { allSay, ourMinor } from "../../support/cluster/versions.ts";
@@ -27,10 +24,7 @@ interface Diagnosis {
   readonly findings: readonly Finding[];
 }
 
-async function diagnose(
-  endpoints: readonly string[],
-  flags: readonly string[],
-): Promise<Diagnosis> {
+async function diagnose(endpoints: readonly string[], flags: readonly string[]): Promise<Diagnosis> {
   const args = ["doctor", `--endpoints=${endpoints.join(",")}`, "-w", "json", ...flags];
   const { stdout, stderr, exit } = await etcdctlOf.ours(args, {});
   assert.equal(stderr, "");
@@ -41,7 +35,10 @@ async function diagnose(
   return { exit, findings };
 }
 
-/** `problem cluster: text`, of everything that is not fine. The speed of the disks depends on the machine and is not tested. */
+/**
+ * `problem cluster: text`, of everything that is not fine. The speed of the disks depends on the machine and is not
+ * tested.
+ */
 function faults({ findings }: Diagnosis): string[] {
   return findings
     .filter(({ severity, text }) => severity !== "fine" && !/ takes (up to|more)/.test(text))
@@ -90,8 +87,7 @@ test("the doctor finds missing members and a lost quorum", async () => {
     const quick = ["--command-timeout=1s"];
     await third!.stop();
     await cluster.leader();
-    const silent = (endpoint: string) =>
-      `problem ${endpoint}: does not answer: context deadline exceeded`;
+    const silent = (endpoint: string) => `problem ${endpoint}: does not answer: context deadline exceeded`;
     const one = await diagnose(endpoints, quick);
     assert.deepEqual(faults(one), [silent(third!.endpoint), noBackup]);
     assert.equal(one.exit, 1);
@@ -148,7 +144,8 @@ test("the doctor finds certificates that expire soon, the servers' and its own",
   const day = new Date(Date.now() + soon.toSeconds * 1_000).toISOString().slice(0, 10);
   const flagsOf = ({ cert, key }: CertificateFiles) => [
     `--cacert=${authority.caFile}`,
-    ...[`--cert=${cert}`, `--key=${key}`],
+    `--cert=${cert}`,
+    `--key=${key}`,
   ];
   const ends = (what: string) => `${what} ends in 10 days, on ${day}`;
   const diagnosis = await diagnose([endpoint], flagsOf(ending));

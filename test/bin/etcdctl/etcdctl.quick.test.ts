@@ -1,4 +1,5 @@
-// For upstream etcdctl, the two servers must be indistinguishable: on the appliance it prints what it has printed on upstream etcd.
+// For upstream etcdctl, the two servers must be indistinguishable: on the appliance it prints what it has printed on
+// upstream etcd.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { requireOfficial } from "../../support/official.ts";
@@ -9,7 +10,10 @@ import { scenariosByTier } from "./steps.ts";
 import { runScenario, upstreamTranscript } from "./transcripts.ts";
 import { withoutServerChanges } from "./versions.ts";
 
-/** The gate has one for each group of commands. It runs all scenarios with the appliance's etcdctl, in etcdctl-tools.test.ts. */
+/**
+ * The gate has one for each group of commands. It runs all scenarios with the appliance's etcdctl, in
+ * etcdctl-tools.test.ts.
+ */
 const scenarios = scenariosByTier(
   [...keyValueScenarios, ...memberScenarios, ...authScenarios],
   [

@@ -1,5 +1,5 @@
-// --keepalive-time and --keepalive-timeout of both etcdctl: a silent server, as behind a firewall that has dropped the connection, is
-// replaced with another connection. Go's gRPC never pings more often than every 10 s.
+// --keepalive-time and --keepalive-timeout of both etcdctl: a silent server, as behind a firewall that has dropped the
+// connection, is replaced with another connection. Go's gRPC never pings more often than every 10 s.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CuttingProxy } from "../../../src/client/core/testing/cutting-proxy.ts";
@@ -53,10 +53,7 @@ test("a watch leaves a silent connection after the keepalive time and timeout", 
 test("for a lease that they cannot renew, both etcdctl only report that it is gone", async (t) => {
   if (requireOfficial(t, "etcdctl") === undefined) return;
   const words = ["lease", "keep-alive", "1", `--endpoints=${await freeAddress()}`];
-  const [official, ours] = await Promise.all([
-    etcdctlOf.official(words, { env }),
-    etcdctlOf.ours(words, { env }),
-  ]);
+  const [official, ours] = await Promise.all([etcdctlOf.official(words, { env }), etcdctlOf.ours(words, { env })]);
   const stdout = "lease 0000000000000001 expired or revoked.\n";
   assert.deepEqual(official, { stdout, stderr: "", exit: 0 });
   assert.deepEqual(ours, official);

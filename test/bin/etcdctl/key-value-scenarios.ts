@@ -183,10 +183,7 @@ const transactions: readonly Scenario[] = [
     steps: [
       "put k v1",
       "put k v2",
-      ...comparisons.map((comparison) => ({
-        run: "txn",
-        stdin: `${comparison}\n\nget k\n\nget missing\n\n`,
-      })),
+      ...comparisons.map((comparison) => ({ run: "txn", stdin: `${comparison}\n\nget k\n\nget missing\n\n` })),
       { run: "txn", stdin: 'val("k") = "v2"\nver("k") = "7"\n\nput k yes\n\nput k no\n\n' },
       "get k -w json",
     ],
@@ -228,14 +225,8 @@ const transactions: readonly Scenario[] = [
       { run: "! txn", stdin: 'ver("") = "0"\n\nput a 1\n\n\n' },
       { run: "! txn", stdin: "nonsense\n\nput a 1\n\n\n" },
       { run: "! txn", stdin: "\nnonsense\n\n\n" },
-      {
-        run: "! txn",
-        stdin: `\n${Array.from({ length: 129 }, (_, i) => `put k${i} v\n`).join("")}\n\n`,
-      },
-      {
-        run: "txn",
-        stdin: `\n${Array.from({ length: 128 }, (_, i) => `get k${i}\n`).join("")}\n\n`,
-      },
+      { run: "! txn", stdin: `\n${Array.from({ length: 129 }, (_, i) => `put k${i} v\n`).join("")}\n\n` },
+      { run: "txn", stdin: `\n${Array.from({ length: 128 }, (_, i) => `get k${i}\n`).join("")}\n\n` },
       "! txn argument",
       "get '' --prefix -w json",
     ],
@@ -244,7 +235,10 @@ const transactions: readonly Scenario[] = [
 
 export const keyValueScenarios: readonly Scenario[] = [...reading, ...writing, ...transactions];
 
-/** The scenarios that the gate also runs through proxies. Together they call every unary KV method, with leases and errors. */
+/**
+ * The scenarios that the gate also runs through proxies. Together they call every unary KV method, with leases and
+ * errors.
+ */
 export const proxiedInGate: readonly string[] = [
   "get reads history until it is compacted",
   "put keeps the value or the lease if requested",

@@ -84,13 +84,7 @@ const maintenance: readonly Scenario[] = [
   },
   {
     name: "alarm lists and disarms nothing on a healthy member",
-    steps: [
-      "alarm list",
-      "alarm disarm",
-      "! alarm list argument",
-      "! alarm disarm argument",
-      "alarm list -w json",
-    ],
+    steps: ["alarm list", "alarm disarm", "! alarm list argument", "! alarm disarm argument", "alarm list -w json"],
   },
   {
     name: "alarm reports that the space is used up until it is disarmed",
@@ -157,10 +151,7 @@ const maintenance: readonly Scenario[] = [
     name: "member list shows the default member",
     steps: [...inEveryTableFormat("member list"), "member list --hex -w json", "mem li"],
   },
-  {
-    name: "move-leader has nowhere to go",
-    steps: ["! move-leader", "! move-leader 123", "! move-leader nonsense"],
-  },
+  { name: "move-leader has nowhere to go", steps: ["! move-leader", "! move-leader 123", "! move-leader nonsense"] },
   {
     name: "commands and flags that do not exist are refused before anything is sent",
     steps: ["! nonsense", "! get a --nonsense", "version", "! put k v --lease"],

@@ -57,8 +57,12 @@ function startMirror(t: TestContext, tool: ServerKind, words: readonly string[])
 }
 
 const destinationFiles = ({ authority, client }: TlsIdentity): string[] => [
-  ...["--dest-cacert", authority.caFile],
-  ...["--dest-cert", client.cert, "--dest-key", client.key],
+  "--dest-cacert",
+  authority.caFile,
+  "--dest-cert",
+  client.cert,
+  "--dest-key",
+  client.key,
 ];
 
 /** Resolves when the destination has the key. */
@@ -73,16 +77,11 @@ async function arrived(endpoint: string): Promise<void> {
   await watch.end();
 }
 
-const ways: readonly { readonly name: string; readonly more: string[]; readonly scheme: string }[] =
-  [
-    { name: "only its files", more: [], scheme: "" },
-    {
-      name: "--dest-insecure-transport=false",
-      more: ["--dest-insecure-transport=false"],
-      scheme: "",
-    },
-    { name: "an https endpoint", more: [], scheme: "https://" },
-  ];
+const ways: readonly { readonly name: string; readonly more: string[]; readonly scheme: string }[] = [
+  { name: "only its files", more: [], scheme: "" },
+  { name: "--dest-insecure-transport=false", more: ["--dest-insecure-transport=false"], scheme: "" },
+  { name: "an https endpoint", more: [], scheme: "https://" },
+];
 
 for (const kind of byTier<readonly ServerKind[]>({ gate: ["ours"], full: kinds })) {
   for (const { name, more, scheme } of byTier({ gate: ways.slice(0, 1), full: ways })) {
@@ -112,9 +111,7 @@ test("unusable files for the destination are refused by both etcdctl alike", asy
     ["--dest-cacert", join(folder, "none.pem")],
   ]) {
     const words = ["make-mirror", ...flags, "127.0.0.1:1"];
-    const [official, ours] = await Promise.all(
-      kinds.map((tool) => startMirror(t, tool, words).end()),
-    );
+    const [official, ours] = await Promise.all(kinds.map((tool) => startMirror(t, tool, words).end()));
     assert.equal(ours!.exit, 128);
     assert.deepEqual(ours, official);
   }

@@ -13,8 +13,7 @@ import { type ServerKind, TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { etcdctlProgramOf } from "./session.ts";
 
-const { CompactionRequest, DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } =
-  etcdserverpb;
+const { CompactionRequest, DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;
 const { Compact, DeleteRange, Put, Range, Txn } = services["etcdserverpb.KV"];
 const kinds: readonly ServerKind[] = ["official", "ours"];
 const env = { ETCDCTL_API: "3" };
@@ -29,11 +28,7 @@ async function start(
   t: TestContext,
   kind: ServerKind,
   ...flags: readonly string[]
-): Promise<{
-  readonly endpoint: string;
-  readonly server: TestServer;
-  readonly client: EtcdClient;
-}> {
+): Promise<{ readonly endpoint: string; readonly server: TestServer; readonly client: EtcdClient }> {
   const server = await TestServer.start(kind, flags);
   const client = new EtcdClient(server.endpoint);
   t.after(async () => {
@@ -62,9 +57,7 @@ async function pairsOf(client: EtcdClient, prefix = ""): Promise<Readonly<Record
   const { kvs } = await client.ask(Range, RangeRequest.create(request), { withinMs: 60_000 });
   const pairs = kvs.map(({ key, value }) => [key.toString(), value.toString("latin1")] as const);
   return Object.fromEntries(
-    pairs
-      .filter(([key]) => key.startsWith(prefix))
-      .map(([key, v]) => [key.slice(prefix.length), v]),
+    pairs.filter(([key]) => key.startsWith(prefix)).map(([key, v]) => [key.slice(prefix.length), v]),
   );
 }
 
@@ -147,13 +140,7 @@ test("a destination with authentication gets the user, and an unknown user ends 
       const mirror = startMirror(t, tool, [...words, ...way, destination.endpoint]);
       await put(source.client, key, "mirrored");
       const asRoot = ["--user=root:secret", "watch", key, "--rev=1"];
-      const watch = new Conversation(
-        officialEtcdctl,
-        ["--endpoints", destination.endpoint, ...asRoot],
-        {
-          env,
-        },
-      );
+      const watch = new Conversation(officialEtcdctl, ["--endpoints", destination.endpoint, ...asRoot], { env });
       await watch.until(/mirrored/);
       await interrupt(watch);
       await interrupt(mirror);
@@ -278,7 +265,8 @@ test("a destination that is killed and returns gets what was written meanwhile",
   await put(source.client, "last", "");
   await seen(after.client, "last");
   const { stderr } = await interrupt(mirror);
-  // The interruption may come between the last put and its response: then the put is not counted, and would be repeated.
+  // The interruption may come between the last put and its response: then the put is not counted, and would be
+  // repeated.
   assert.match(stderr, /^mirrored up to revision (4: go on with --rev 5|5: go on with --rev 6)$/m);
   assert.deepEqual(await pairsOf(after.client), { b: "2", last: "" });
 });

@@ -1,5 +1,5 @@
-// Flags of upstream etcdctl since 3.5 or 3.6: on both servers, the appliance's etcdctl prints what 3.5.35 and 3.6.16 print on upstream
-// etcd. If the installed upstream tools know these flags, they are compared as well.
+// Flags of upstream etcdctl since 3.5 or 3.6: on both servers, the appliance's etcdctl prints what 3.5.35 and 3.6.16
+// print on upstream etcd. If the installed upstream tools know these flags, they are compared as well.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { officialMinor, requireOfficial } from "../../support/official.ts";
@@ -223,11 +223,7 @@ async function transcript(tool: ServerKind, kind: ServerKind, scenario: Scenario
 for (const scenario of scenarios) {
   test(`etcdctl 3.${scenario.since}: ${scenario.name}`, async (t) => {
     if (requireOfficial(t, "etcd") === undefined) return;
-    assert.equal(
-      await transcript("ours", "ours", scenario),
-      scenario.told,
-      "the appliance's etcdctl on the appliance",
-    );
+    assert.equal(await transcript("ours", "ours", scenario), scenario.told, "the appliance's etcdctl on the appliance");
     assert.equal(
       await transcript("ours", "official", scenario),
       scenario.told,

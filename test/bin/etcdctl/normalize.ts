@@ -1,12 +1,29 @@
-// Makes a transcript of etcdctl the same in every run, and a readable text file. The session has already masked IDs, sizes and versions.
+// Makes a transcript of etcdctl the same in every run, and a readable text file. The session has already masked IDs,
+// sizes and versions.
 import { type Rewriting, rewriteSteps, stepsOf, withoutOrder } from "./versions.ts";
 
 const globalFlags = new Set(
   [
-    ...["cacert", "cert", "key", "user", "password", "endpoints", "debug", "hex", "write-out"],
-    ...["command-timeout", "dial-timeout", "keepalive-time", "keepalive-timeout"],
-    ...["discovery-srv", "discovery-srv-name", "max-recv-bytes", "max-request-bytes"],
-    ...["insecure-discovery", "insecure-skip-tls-verify", "insecure-transport"],
+    "cacert",
+    "cert",
+    "key",
+    "user",
+    "password",
+    "endpoints",
+    "debug",
+    "hex",
+    "write-out",
+    "command-timeout",
+    "dial-timeout",
+    "keepalive-time",
+    "keepalive-timeout",
+    "discovery-srv",
+    "discovery-srv-name",
+    "max-recv-bytes",
+    "max-request-bytes",
+    "insecure-discovery",
+    "insecure-skip-tls-verify",
+    "insecure-transport",
   ].map((name) => `--${name}`),
 );
 
@@ -17,8 +34,7 @@ export function isGlobalFlag(flag: string): boolean {
 const rewritings: readonly Rewriting[] = [
   {
     why: "of a log line, only the status that a server has returned is the same in every run",
-    pattern:
-      /^\{"level".*("error":"rpc error: code = (?!DeadlineExceeded|Canceled).*)\n|^\{"level".*\n/gm,
+    pattern: /^\{"level".*("error":"rpc error: code = (?!DeadlineExceeded|Canceled).*)\n|^\{"level".*\n/gm,
     replacement: '{"level":"warn",$1\n',
   },
   { why: "the same", pattern: /^\{"level":"warn",\n/gm, replacement: "" },
@@ -35,12 +51,7 @@ const rewritings: readonly Rewriting[] = [
     pattern: /\d+%/g,
     replacement: "<percent>",
   },
-  {
-    why: "the same",
-    command: "endpoint status",
-    pattern: /(?<="DBSizeInUse" : )\d+/g,
-    replacement: "<size>",
-  },
+  { why: "the same", command: "endpoint status", pattern: /(?<="DBSizeInUse" : )\d+/g, replacement: "<size>" },
   {
     why: "a new leader may set the cluster version more than once",
     command: "endpoint status",
@@ -64,23 +75,17 @@ const rewritings: readonly Rewriting[] = [
 /** Box characters of tables are decoded, and all other bytes outside printable ASCII are escaped. */
 function printable(latin1: string): string {
   return latin1.replace(/\xe2\x94[\x80-\xbf]|[^\t\n -~]/g, (bytes) =>
-    bytes.length > 1
-      ? Buffer.from(bytes, "latin1").toString()
-      : `\\u{${bytes.charCodeAt(0).toString(16)}}`,
+    bytes.length > 1 ? Buffer.from(bytes, "latin1").toString() : `\\u{${bytes.charCodeAt(0).toString(16)}}`,
   );
 }
 
 /** Every help text of 3.4 ends with the global flags. One copy is enough. */
 function withoutGlobalFlags(step: string): string {
   if (step.startsWith("$ etcdctl get --help\n")) return step;
-  return step.replace(/^ +(?:-\w, )?(--[\w-]+).*\n/gm, (line, flag: string) =>
-    isGlobalFlag(flag) ? "" : line,
-  );
+  return step.replace(/^ +(?:-\w, )?(--[\w-]+).*\n/gm, (line, flag: string) => (isGlobalFlag(flag) ? "" : line));
 }
 
 export function normalize(transcript: string): string {
-  const steps = stepsOf(printable(transcript)).map((step) =>
-    withoutOrder(withoutGlobalFlags(step)),
-  );
+  const steps = stepsOf(printable(transcript)).map((step) => withoutOrder(withoutGlobalFlags(step)));
   return rewriteSteps(steps.join(""), rewritings);
 }

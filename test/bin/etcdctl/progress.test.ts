@@ -1,5 +1,5 @@
-// watch --progress-notify of the appliance's etcdctl on both servers, compared with the notifications that upstream etcdctl 3.5.35 and
-// 3.6.16 print. 3.4 does not have the flag.
+// watch --progress-notify of the appliance's etcdctl on both servers, compared with the notifications that upstream
+// etcdctl 3.5.35 and 3.6.16 print. 3.4 does not have the flag.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { byTier } from "../../../src/platform/base/testing/test-run.ts";
@@ -16,15 +16,12 @@ const brief = ["--experimental-watch-progress-notify-interval=200ms"];
 const forms = {
   simple: /^(progress notify: 2\n){3}/,
   json: /^(progress notify: 2\n\{"Header":\{"cluster_id":\d+,"member_id":\d+,"revision":2,"raft_term":\d+\},"Events":\[\],"CompactRevision":0,"Canceled":false,"Created":false\}\n){3}/,
-  fields:
-    /^(progress notify: 2\n"ClusterID" : \d+\n"MemberID" : \d+\n"Revision" : 2\n"RaftTerm" : \d+\n){3}/,
+  fields: /^(progress notify: 2\n"ClusterID" : \d+\n"MemberID" : \d+\n"Revision" : 2\n"RaftTerm" : \d+\n){3}/,
 } as const;
 
 function startWatch(t: TestContext, tool: ServerKind, words: readonly string[]): Conversation {
   const [program, ...own] = etcdctlProgramOf[tool];
-  const watch = new Conversation(program, [...own, "watch", ...words], {
-    env: { ETCDCTL_API: "3" },
-  });
+  const watch = new Conversation(program, [...own, "watch", ...words], { env: { ETCDCTL_API: "3" } });
   t.after(() => watch.kill("SIGKILL"));
   return watch;
 }

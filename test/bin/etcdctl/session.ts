@@ -9,8 +9,8 @@ import { ownCommand } from "../../support/own-command.ts";
 import type { ServerKind, TestServer } from "../../support/server.ts";
 
 /**
- * A command line without the word `etcdctl`. Words may be quoted with ' or ". With a leading "!" it must fail, without it, it must succeed.
- * `$lease1`, `$member1` stand for the first ID granted in the session, and so on.
+ * A command line without the word `etcdctl`. Words may be quoted with ' or ". With a leading "!" it must fail, without
+ * it, it must succeed. `$lease1`, `$member1` stand for the first ID granted in the session, and so on.
  */
 export type Step =
   | string
@@ -37,9 +37,7 @@ const announcements = [
 ] as const;
 
 function wordsOf(commandLine: string): string[] {
-  return [...commandLine.matchAll(/'([^']*)'|"([^"]*)"|(\S+)/g)].map(
-    (match) => match[1] ?? match[2] ?? match[3]!,
-  );
+  return [...commandLine.matchAll(/'([^']*)'|"([^"]*)"|(\S+)/g)].map((match) => match[1] ?? match[2] ?? match[3]!);
 }
 
 /** Runs one command line of etcdctl to its end. */
@@ -101,9 +99,7 @@ export class EtcdctlSession {
   }
 
   #namedIn(env: Readonly<Record<string, string>>): Record<string, string> {
-    return Object.fromEntries(
-      Object.entries(env).map(([variable, value]) => [variable, this.#named(value)]),
-    );
+    return Object.fromEntries(Object.entries(env).map(([variable, value]) => [variable, this.#named(value)]));
   }
 
   /** Output with everything replaced that is specific to this server. */
@@ -156,11 +152,7 @@ export class EtcdctlSession {
 }
 
 /** Runs all steps of a scenario and returns the transcript. */
-export async function transcriptOf(
-  server: SessionServer,
-  scenario: Scenario,
-  etcdctl?: Etcdctl,
-): Promise<string> {
+export async function transcriptOf(server: SessionServer, scenario: Scenario, etcdctl?: Etcdctl): Promise<string> {
   const session = new EtcdctlSession(server, etcdctl);
   const parts: string[] = [];
   for (const step of scenario.steps) parts.push(await session.run(step));

@@ -1,4 +1,5 @@
-// Upstream's etcdctl adds a second member with the same name, which then cannot start: a cluster of two voters has lost one.
+// Upstream's etcdctl adds a second member with the same name, which then cannot start: a cluster of two voters has lost
+// one.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
@@ -13,8 +14,7 @@ test("a member cannot be added under the name of another one", async (t) => {
     const exit = await runEtcdctl([...args, "--endpoints", server.endpoint], world);
     return { exit, stdout: world.stdoutText, stderr: world.stderrText };
   };
-  const add = (name: string) =>
-    etcdctl("member", "add", name, "--learner", "--peer-urls=http://127.0.0.1:1");
+  const add = (name: string) => etcdctl("member", "add", name, "--learner", "--peer-urls=http://127.0.0.1:1");
   const refused = await add("default");
   assert.equal(refused.exit, 1);
   assert.match(refused.stderr, /is called default already: remove it first/);

@@ -34,12 +34,7 @@ interface Scene {
 }
 
 const asked = (shown: RegExp, keys: string): Move => ({ shown, keys, isHidden: true });
-const withRoot = [
-  "user add root:secret",
-  "user grant-role root root",
-  "auth enable",
-  "put a 1 --user=root:secret",
-];
+const withRoot = ["user add root:secret", "user grant-role root root", "auth enable", "put a 1 --user=root:secret"];
 
 const scenes: readonly Scene[] = [
   {
@@ -169,10 +164,7 @@ for (const scene of selected) {
     for (const name of ["python3", "etcd", "etcdctl"] as const) {
       if (requireOfficial(t, name) === undefined) return;
     }
-    const [official, ours] = await Promise.all([
-      onOwnServer(t, "official", scene),
-      onOwnServer(t, "ours", scene),
-    ]);
+    const [official, ours] = await Promise.all([onOwnServer(t, "official", scene), onOwnServer(t, "ours", scene)]);
     assert.deepEqual(ours, official);
     assert.ok(ours.isShowing, "the terminal shows again what is typed");
     assert.doesNotMatch(ours.screen, /secret|secrex|wrong|new\n|other/);
@@ -216,8 +208,7 @@ test("a snapshot shows its progress only on a terminal", async (t) => {
   const env = { ETCDCTL_ENDPOINTS: server.endpoint };
   const piped = await runCommand(program, [...own, ...args, join(folder, "two")], { env });
   assert.equal(piped.stdout, `Snapshot saved at ${join(folder, "two")}\n`);
-  for (const line of piped.stderr.trimEnd().split("\n"))
-    assert.equal(JSON.parse(line).level, "info");
+  for (const line of piped.stderr.trimEnd().split("\n")) assert.equal(JSON.parse(line).level, "info");
 });
 
 test("a load check shows its progress on a terminal, and cleans up if it is interrupted", async (t) => {
@@ -233,8 +224,5 @@ test("a load check shows its progress on a terminal, and cleans up if it is inte
   assert.match(progress!, /^\d+ of 60 seconds, \d+ writes/);
   assert.match(screen.split(redrawn).at(-1)!, /^(PASS|FAIL|Slowest|Stddev)[\s\S]*\n(PASS|FAIL)\n$/);
   const session = new EtcdctlSession(server, etcdctlOf.ours);
-  assert.equal(
-    await session.run("get '' --prefix --keys-only"),
-    "$ etcdctl get '' --prefix --keys-only\nexit 0\n",
-  );
+  assert.equal(await session.run("get '' --prefix --keys-only"), "$ etcdctl get '' --prefix --keys-only\nexit 0\n");
 });

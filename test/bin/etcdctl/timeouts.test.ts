@@ -1,5 +1,5 @@
-// How long both etcdctl wait for servers that do not respond, and how they end: at an address where nobody listens, and at one that accepts
-// connections and stays silent.
+// How long both etcdctl wait for servers that do not respond, and how they end: at an address where nobody listens, and
+// at one that accepts connections and stays silent.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
@@ -28,7 +28,10 @@ async function silentServer(t: TestContext): Promise<string> {
 }
 
 const quick = "--command-timeout=250ms";
-/** A token is requested while the client connects, which has another timeout: without it, this would take ten times as long. */
+/**
+ * A token is requested while the client connects, which has another timeout: without it, this would take ten times as
+ * long.
+ */
 const quickDial = "--command-timeout=2500ms --dial-timeout=250ms --user=root:secret";
 
 const steps: readonly Step[] = [
@@ -71,13 +74,7 @@ const steps: readonly Step[] = [
 ];
 
 /** With these, upstream etcdctl waits for ever, whatever its timeout. With upstream's exit codes. */
-const endless = {
-  txn: 1,
-  "lease timetolive 1": 2,
-  "lease list": 2,
-  "user list": 1,
-  "role list": 1,
-};
+const endless = { txn: 1, "lease timetolive 1": 2, "lease list": 2, "user list": 1, "role list": 1 };
 
 const scenario: Scenario = { name: "nobody answers", steps };
 

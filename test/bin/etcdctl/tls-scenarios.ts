@@ -1,5 +1,5 @@
-// Commands for both etcdctl at servers that require certificates. `$tls` is the folder with all certificates, `$out` a separate one for
-// each side.
+// Commands for both etcdctl at servers that require certificates. `$tls` is the folder with all certificates, `$out` a
+// separate one for each side.
 import type { Scenario, Step } from "./session.ts";
 import { inEveryTableFormat } from "./steps.ts";
 
@@ -60,14 +60,8 @@ export const tlsScenarios: readonly Scenario[] = [
       { run: `! get a ${here} ${quick}`, env: { ...allVariables(), ETCDCTL_KEY: "" } },
     ],
   },
-  {
-    name: "servers of another authority are refused",
-    steps: refused(everyWay, `--cacert=$tls/other.pem ${own}`),
-  },
-  {
-    name: "a client without a certificate is refused, whatever the command",
-    steps: refused(everyWay, trusted),
-  },
+  { name: "servers of another authority are refused", steps: refused(everyWay, `--cacert=$tls/other.pem ${own}`) },
+  { name: "a client without a certificate is refused, whatever the command", steps: refused(everyWay, trusted) },
   {
     name: "a client with an expired or unknown certificate is refused",
     steps: [
@@ -115,9 +109,5 @@ export const tlsScenarios: readonly Scenario[] = [
 ];
 
 function allVariables(): Readonly<Record<string, string>> {
-  return {
-    ETCDCTL_CACERT: "$tls/ca.pem",
-    ETCDCTL_CERT: "$tls/client.crt",
-    ETCDCTL_KEY: "$tls/client.key",
-  };
+  return { ETCDCTL_CACERT: "$tls/ca.pem", ETCDCTL_CERT: "$tls/client.crt", ETCDCTL_KEY: "$tls/client.key" };
 }

@@ -1,5 +1,5 @@
-// Both etcdctl at servers that require certificates: at upstream etcd and at the appliance, the appliance's etcdctl prints what upstream
-// etcdctl prints at upstream etcd.
+// Both etcdctl at servers that require certificates: at upstream etcd and at the appliance, the appliance's etcdctl
+// prints what upstream etcdctl prints at upstream etcd.
 import assert from "node:assert/strict";
 import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -93,10 +93,7 @@ test("both etcdctl, with TLS: without --cacert the machine's own authorities are
   const server = await startTlsServer("official", identity);
   t.after(() => server.stop());
   const { cert, key } = identity.client;
-  const args = [
-    ...["put", "a", "1", `--endpoints=https://${server.endpoint}`],
-    ...[`--cert=${cert}`, `--key=${key}`],
-  ];
+  const args = ["put", "a", "1", `--endpoints=https://${server.endpoint}`, `--cert=${cert}`, `--key=${key}`];
   const env = { ETCDCTL_API: "3", SSL_CERT_FILE: identity.authority.caFile };
   for (const kind of ["official", "ours"] as const) {
     const [program, ...own] = etcdctlProgramOf[kind];

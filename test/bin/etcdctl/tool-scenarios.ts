@@ -57,10 +57,7 @@ const helped = [
 ];
 
 export const toolScenarios: readonly Scenario[] = [
-  {
-    name: "every command explains itself",
-    steps: helped.map((command) => `${command} --help`),
-  },
+  { name: "every command explains itself", steps: helped.map((command) => `${command} --help`) },
   {
     name: "commands may be abbreviated, and flags have several forms",
     steps: [

@@ -6,16 +6,10 @@ import { buildOfficial } from "../../../scripts/official/build-official.ts";
 import { runCommand } from "../../support/command.ts";
 import { requireOfficial } from "../../support/official.ts";
 import type { Etcdctl } from "./session.ts";
-import {
-  recordedScenarios,
-  recordedTranscript,
-  runScenario,
-  upstreamTranscript,
-} from "./transcripts.ts";
+import { recordedScenarios, recordedTranscript, runScenario, upstreamTranscript } from "./transcripts.ts";
 import { asNewer, withoutServerChanges } from "./versions.ts";
 
-const etcdctl37: Etcdctl = (words, options) =>
-  runCommand(join(buildOfficial("3.7.4"), "etcdctl"), words, options);
+const etcdctl37: Etcdctl = (words, options) => runCommand(join(buildOfficial("3.7.4"), "etcdctl"), words, options);
 
 for (const scenario of recordedScenarios) {
   test(`the appliance's etcdctl on upstream etcd: ${scenario.name}`, async (t) => {

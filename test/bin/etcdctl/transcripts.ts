@@ -1,5 +1,5 @@
-// What upstream etcdctl prints on upstream etcd of the same version, for every scenario. `npm run record` writes the files: a line
-// `## <name>` for each scenario, then its steps, each with its output and exit code.
+// What upstream etcdctl prints on upstream etcd of the same version, for every scenario. `npm run record` writes the
+// files: a line `## <name>` for each scenario, then its steps, each with its output and exit code.
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -31,9 +31,7 @@ export async function runScenario(
 ): Promise<string> {
   const server = await TestServer.start(kind, scenario.serverArgs);
   try {
-    return normalize(
-      await transcriptOf(server, scenario, typeof tool === "string" ? etcdctlOf[tool] : tool),
-    );
+    return normalize(await transcriptOf(server, scenario, typeof tool === "string" ? etcdctlOf[tool] : tool));
   } finally {
     await server.stop();
   }

@@ -15,22 +15,14 @@ const rewritings: readonly Rewriting[] = [
     pattern: /^\{"level".*\n/gm,
     replacement: "",
   },
-  {
-    why: "3.4 writes some of its logs as text",
-    pattern: /^20\d\d-\d\d-\d\d [\d:.]+ [A-Z] \| .*\n/gm,
-    replacement: "",
-  },
+  { why: "3.4 writes some of its logs as text", pattern: /^20\d\d-\d\d-\d\d [\d:.]+ [A-Z] \| .*\n/gm, replacement: "" },
   {
     why: "answers of a transaction have the names of Go's fields in 3.4",
     pattern: /"ResponseRange":/g,
     replacement: '"response_range":',
   },
   { why: "the same", pattern: /"ResponsePut":/g, replacement: '"response_put":' },
-  {
-    why: "the same",
-    pattern: /"ResponseDeleteRange":/g,
-    replacement: '"response_delete_range":',
-  },
+  { why: "the same", pattern: /"ResponseDeleteRange":/g, replacement: '"response_delete_range":' },
   {
     why: "3.5 has no term among the fields of a status",
     pattern: /("RaftIndex" : .*\n)"RaftTerm" : .*\n/g,
@@ -70,11 +62,7 @@ const rewritings: readonly Rewriting[] = [
     pattern: /^(\t|etcdctl version: |API version: )3\.\d+(\.\d+)?$/gm,
     replacement: "$1<version>",
   },
-  {
-    why: "3.5 has these flags in addition",
-    pattern: /^ +--(count-only|range|data-dir)\b.*\n/gm,
-    replacement: "",
-  },
+  { why: "3.5 has these flags in addition", pattern: /^ +--(count-only|range|data-dir)\b.*\n/gm, replacement: "" },
   {
     why: "3.6 has these flags in addition",
     pattern: /^ +--?(max-request-bytes|max-recv-bytes|(min|max)-(create|mod)-rev)\b.*\n/gm,
@@ -100,16 +88,8 @@ const rewritings: readonly Rewriting[] = [
     pattern: /^\t+(The items in the lists are) .*\n/gm,
     replacement: "\t$1 …\n",
   },
-  {
-    why: "the columns of a help text are as wide as its longest flag",
-    pattern: /\t+/g,
-    replacement: "\t",
-  },
-  {
-    why: "nothing remains of standard error",
-    pattern: /^-- stderr\n(?=exit)/gm,
-    replacement: "",
-  },
+  { why: "the columns of a help text are as wide as its longest flag", pattern: /\t+/g, replacement: "\t" },
+  { why: "nothing remains of standard error", pattern: /^-- stderr\n(?=exit)/gm, replacement: "" },
 ];
 
 /** Steps that 3.4 does not support, or answers without the checks of 3.5. */
@@ -139,9 +119,7 @@ export function rewriteSteps(transcript: string, rules: readonly Rewriting[]): s
 
 /** A transcript of upstream etcdctl, of any version, as 3.5 would have written it. */
 export function asNewer(transcript: string): string {
-  const steps = stepsOf(transcript).filter(
-    (text) => !newerSteps.some(({ step }) => step.test(commandLineOf(text))),
-  );
+  const steps = stepsOf(transcript).filter((text) => !newerSteps.some(({ step }) => step.test(commandLineOf(text))));
   return rewriteSteps(steps.map(withoutOrder).join(""), rewritings);
 }
 
@@ -158,9 +136,7 @@ export function withoutServerChanges(transcript: string, minor = officialMinor()
 /** Members are listed by ID, and new IDs are random, so their order has no meaning. */
 export function withoutOrder(text: string): string {
   if (!/^member (list$|add )/.test(commandLineOf(text))) return text;
-  const cluster = text.replace(/(?<=ETCD_INITIAL_CLUSTER=")[^"]*/, (members) =>
-    members.split(",").sort().join(","),
-  );
+  const cluster = text.replace(/(?<=ETCD_INITIAL_CLUSTER=")[^"]*/, (members) => members.split(",").sort().join(","));
   return cluster.replace(
     /(?:^.*, (?:un)?started, .*\n)+/gm,
     (lines) => `${lines.trimEnd().split("\n").sort().join("\n")}\n`,

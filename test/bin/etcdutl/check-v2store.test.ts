@@ -30,13 +30,7 @@ const remove = ["DELETE", "/v2/keys/a"] as const;
 
 const cases: readonly Written[] = [
   { name: "nothing", before: [], puts: 20, behind: [], found: undefined },
-  {
-    name: "a key",
-    before: [put],
-    puts: 20,
-    behind: [],
-    found: "detected custom content in v2store",
-  },
+  { name: "a key", before: [put], puts: 20, behind: [], found: "detected custom content in v2store" },
   {
     name: "an empty directory",
     before: [["PUT", "/v2/keys/d?dir=true"]],

@@ -42,10 +42,7 @@ test("a log may be restored beside the data directory, and anywhere inside it", 
   const same = join(path, "..", "same");
   const args = ["snapshot", "restore", path, "--data-dir", same, "--wal-dir", `${same}/`];
   const { exit, stderr } = await etcdutl(...args);
-  assert.deepEqual(
-    [exit, /^Error: wal-dir .* is the data-dir: want another/.test(stderr)],
-    [1, true],
-  );
+  assert.deepEqual([exit, /^Error: wal-dir .* is the data-dir: want another/.test(stderr)], [1, true]);
 });
 
 test("if a restore cannot put its directory in place, it leaves no log either", async (t) => {
@@ -106,38 +103,20 @@ test("the restore of a cluster prints a command for every member, with a new tok
   const unreachable = await etcdutl(...args, "--running-endpoints", "127.0.0.1:1");
   assert.equal(unreachable.exit, 0);
   assert.match(unreachable.stderr, /the running cluster could not be asked: /);
-  const shared = await etcdutl(
-    "cluster",
-    "restore",
-    path,
-    "--initial-cluster",
-    "a=http://h:1,b=http://h:1",
-  );
+  const shared = await etcdutl("cluster", "restore", path, "--initial-cluster", "a=http://h:1,b=http://h:1");
   assert.match(shared.stderr, /has http:\/\/h:1 twice/);
 });
 
 test("commands that have no use here explain why", async () => {
   const refused: readonly (readonly [words: string, exit: number, said: RegExp])[] = [
     ["backup --data-dir d --backup-dir b", 1, /this etcd keeps no v2 data/],
-    [
-      "snapshot save f",
-      128,
-      /^Error: In order to download snapshot use: `etcdctl snapshot save ...`\n$/,
-    ],
+    ["snapshot save f", 128, /^Error: In order to download snapshot use: `etcdctl snapshot save ...`\n$/],
     ["migrate --data-dir d --target-version 3.6", 1, /etcdutl export --target-version X\.Y/],
     ["migrate --data-dir d --target-version 3.7 --force", 1, /etcdutl export --target-version/],
-    [
-      "migrate --data-dir d --target-version 3",
-      128,
-      /^Error: wrong target version format, expected "X.Y", got "3"\n$/,
-    ],
+    ["migrate --data-dir d --target-version 3", 128, /^Error: wrong target version format, expected "X.Y", got "3"\n$/],
     ["migrate --data-dir d --target-version 3.6.0", 128, /expected "X.Y", got "3.6.0"\n$/],
     ["migrate --data-dir d --target-version 3.x", 128, /^Error: failed to parse target version: /],
-    [
-      "migrate --data-dir d --target-version 3.4",
-      128,
-      /^Error: target version "3.4" not supported. Minimal "3.5"\n$/,
-    ],
+    ["migrate --data-dir d --target-version 3.4", 128, /^Error: target version "3.4" not supported. Minimal "3.5"\n$/],
   ];
   for (const [words, exit, said] of refused) {
     const result = await etcdutl(...words.split(" "));
@@ -207,10 +186,7 @@ test("every output format has its own text, and missing things are reported", as
   for (const [form, text] of Object.entries(forms)) {
     assert.equal(await saidBy("hashkv", path, "-w", form), text.replace("HASH", hash));
   }
-  assert.match(
-    await saidBy("hashkv", path, "-w", "table"),
-    /\| HASH REVISION \| COMPACT REVISION \|\n/,
-  );
+  assert.match(await saidBy("hashkv", path, "-w", "table"), /\| HASH REVISION \| COMPACT REVISION \|\n/);
   for (const words of [["hashkv"], ["snapshot", "status"]]) {
     for (const form of ["protobuf", "nonsense"]) {
       const { exit, stderr } = await etcdutl(...words, path, "-w", form);
@@ -234,10 +210,7 @@ test("defrag waits for a data directory that is in use, and says so", async (t) 
   const lock = await takeDataDir(target, tools);
   const noted = Promise.withResolvers<void>();
   const world = fakeWorld();
-  const stderr = {
-    ...world.stderr,
-    write: (text: string | Buffer) => noted.resolve(world.stderr.write(text)),
-  };
+  const stderr = { ...world.stderr, write: (text: string | Buffer) => noted.resolve(world.stderr.write(text)) };
   const defragmented = runEtcdutl(["defrag", "--data-dir", target], { ...world, stderr });
   await noted.promise;
   lock.release();

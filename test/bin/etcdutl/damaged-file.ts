@@ -37,12 +37,7 @@ function damageOnce(bytes: Buffer, random: SeededRandom): void {
       bytes.writeBigUInt64LE(BigInt(random.below(pages + 2)), page + 8 * random.below(64));
       return;
     case 4: // another page's content
-      bytes.copy(
-        bytes,
-        page,
-        random.below(pages) * pageBytes,
-        (random.below(pages) + 1) * pageBytes,
-      );
+      bytes.copy(bytes, page, random.below(pages) * pageBytes, (random.below(pages) + 1) * pageBytes);
       return;
     default:
       damageMetas(bytes, random);

@@ -56,8 +56,12 @@ export async function startOn(
 
 /** Flags that restore the member that `startOn` starts. */
 export const sameMember: readonly string[] = [
-  ...["--name", "default", "--initial-cluster", "default=http://localhost:2380"],
-  ...["--initial-advertise-peer-urls", "http://localhost:2380"],
+  "--name",
+  "default",
+  "--initial-cluster",
+  "default=http://localhost:2380",
+  "--initial-advertise-peer-urls",
+  "http://localhost:2380",
 ];
 
 /** The store of a stopped upstream member, as a separate file. */

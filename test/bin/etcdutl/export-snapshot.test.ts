@@ -23,10 +23,7 @@ async function appendUndecodable(dataDir: string): Promise<number> {
   const index = wal.lastIndex + 1;
   const { term } = wal.hardState;
   const entry = { index, term, type: EntryType.normal, data: Buffer.from("22020a09", "hex") };
-  await wal.append({
-    entries: [entry],
-    hardState: { ...wal.hardState, commit: index },
-  });
+  await wal.append({ entries: [entry], hardState: { ...wal.hardState, commit: index } });
   await wal.close();
   return index;
 }
@@ -39,8 +36,7 @@ test("the state before an entry that stops the member is exported and restored, 
   const { server, client } = await startOn(t, "ours", data, seldom);
   await client.fill(new SeededRandom(1), { keys: 200, leases: [1n, 2n] });
   const acknowledged = [await client.hash(), await client.leases()];
-  const exportBefore = (index: number) =>
-    etcdutl("snapshot", "export", data, file, "--before-index", `${index}`);
+  const exportBefore = (index: number) => etcdutl("snapshot", "export", data, file, "--before-index", `${index}`);
   await server.kill();
   const index = await appendUndecodable(data);
 

@@ -36,7 +36,9 @@ export class Filler {
     this.#client = new EtcdClient(endpoint);
   }
 
-  /** `keys` small ones; then some that are overwritten, deleted and leased, one as large as possible, and a compaction. */
+  /**
+   * `keys` small ones; then some that are overwritten, deleted and leased, one as large as possible, and a compaction.
+   */
   async fill(
     random: SeededRandom,
     { keys, leases }: { readonly keys: number; readonly leases: readonly bigint[] },

@@ -1,4 +1,5 @@
-// An upstream member that is killed while it writes: most of what it has acknowledged is in its log, but not yet in its store.
+// An upstream member that is killed while it writes: most of what it has acknowledged is in its log, but not yet in its
+// store.
 
 import assert from "node:assert/strict";
 import { cp } from "node:fs/promises";
@@ -39,12 +40,7 @@ async function factsOf(t: TestContext, kind: "official" | "ours", dir: string) {
   const list = AlarmRequest.create({ action: AlarmAction.GET });
   const { alarms } = await plain.ask(Alarm, list);
   plain.close();
-  const facts = {
-    hash: await client.hash(),
-    leases: await client.leases(),
-    members: await client.members(),
-    alarms,
-  };
+  const facts = { hash: await client.hash(), leases: await client.leases(), members: await client.members(), alarms };
   return { server, facts };
 }
 
@@ -66,9 +62,7 @@ for (const { what, flags } of ways) {
     if (requireOfficial(t, "etcd") === undefined) return;
     t.diagnostic(`TEST_SEED=${seed}`);
     const dir = await temporaryDirectory(t);
-    const [theirs, reference, imported] = ["theirs", "reference", "imported"].map((name) =>
-      join(dir, name),
-    );
+    const [theirs, reference, imported] = ["theirs", "reference", "imported"].map((name) => join(dir, name));
     const server = await TestServer.start("official", ["--data-dir", theirs!, ...flags]);
     t.after(() => server.stop());
     await ask(server.endpoint, async (client) => {
@@ -88,9 +82,7 @@ for (const { what, flags } of ways) {
     await ended;
     await cp(theirs!, reference!, { recursive: true });
     const said = await saidBy("import", theirs!, "--data-dir", imported!);
-    const [storeIndex, logIndex] = [...said.matchAll(/up to index (\d+)/g)].map((m) =>
-      Number(m[1]),
-    );
+    const [storeIndex, logIndex] = [...said.matchAll(/up to index (\d+)/g)].map((m) => Number(m[1]));
     t.diagnostic(`the store ended at index ${storeIndex}, the log at ${logIndex}`);
     if (flags.length > 0) assert.ok(storeIndex! + writesBeforeKill < logIndex!, said);
     const official = await factsOf(t, "official", reference!);
@@ -118,8 +110,7 @@ async function configurationMovesOnce(t: TestContext, flags: readonly string[]):
   await ask(first.server.endpoint, async (client) => {
     const add = (peerUrl: string) =>
       client.ask(MemberAdd, MemberAddRequest.create({ peerUrls: [peerUrl], isLearner: true }));
-    for (let n = 0; n < 12; n++)
-      await client.ask(Put, PutRequest.create({ key: Buffer.from("k") }));
+    for (let n = 0; n < 12; n++) await client.ask(Put, PutRequest.create({ key: Buffer.from("k") }));
     const { member } = await add("http://127.0.0.1:1");
     await client.ask(MemberRemove, MemberRemoveRequest.create({ id: member!.id }));
     kept = (await add("http://127.0.0.1:2")).member!.id;
@@ -130,9 +121,7 @@ async function configurationMovesOnce(t: TestContext, flags: readonly string[]):
   await saidBy("import", theirs!, "--data-dir", imported!);
   const { server, client } = await startOn(t, "ours", imported!);
   assert.deepEqual(await client.members(), members);
-  const configurations = [
-    ...server.logTail.matchAll(/"switched configuration".*"learners":"(.*?)"/g),
-  ];
+  const configurations = [...server.logTail.matchAll(/"switched configuration".*"learners":"(.*?)"/g)];
   // After 3.6 the log starts after the store, with the configuration, so no switch is logged.
   if (officialMinor() < 6) assert.equal(configurations.at(-1)?.[1], kept.toString(16));
 }
@@ -144,9 +133,7 @@ test("after a member of the appliance is killed and exported, upstream etcd has 
   const [own, exported] = ["own", "exported"].map((name) => join(dir, name));
   const server = await TestServer.start("ours", ["--data-dir", own!]);
   t.after(() => server.stop());
-  await ask(server.endpoint, (client) =>
-    client.ask(LeaseGrant, LeaseGrantRequest.create({ id: lease, ttl: 6_000n })),
-  );
+  await ask(server.endpoint, (client) => client.ask(LeaseGrant, LeaseGrantRequest.create({ id: lease, ttl: 6_000n })));
   const writers = new Writers([server.endpoint], new SeededRandom(seed));
   t.after(() => writers.close());
   const { ended } = await writers.begin();
@@ -171,10 +158,7 @@ test("a change of users that is only in the log is applied by either program", a
   const { AuthEnable, Authenticate, UserAdd, UserGrantRole } = services["etcdserverpb.Auth"];
   await ask(server.endpoint, async (client) => {
     await client.ask(UserAdd, AuthUserAddRequest.create({ name: "root", password: "secret" }));
-    await client.ask(
-      UserGrantRole,
-      AuthUserGrantRoleRequest.create({ user: "root", role: "root" }),
-    );
+    await client.ask(UserGrantRole, AuthUserGrantRoleRequest.create({ user: "root", role: "root" }));
     await client.ask(AuthEnable, AuthEnableRequest.create());
   });
   await server.kill();

@@ -35,9 +35,7 @@ async function usersOf(endpoint: string): Promise<string> {
 
 async function ctl(endpoint: string, ...words: readonly string[]): Promise<string> {
   const args = ["--endpoints", endpoint, ...words];
-  const { exit, stdout, stderr } = await runCommand(officialEtcdctl, args, {
-    env: { ETCDCTL_API: "3" },
-  });
+  const { exit, stdout, stderr } = await runCommand(officialEtcdctl, args, { env: { ETCDCTL_API: "3" } });
   assert.equal(exit, 0, stderr);
   return stdout;
 }
@@ -46,8 +44,7 @@ async function ctl(endpoint: string, ...words: readonly string[]): Promise<strin
 const target = officialMinor() < 5 ? ["--target-version", `3.${officialMinor()}`] : [];
 
 test("a member moves to the appliance and back, with history, leases, users, members and identity", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined || requireOfficial(t, "etcdctl") === undefined)
-    return;
+  if (requireOfficial(t, "etcd") === undefined || requireOfficial(t, "etcdctl") === undefined) return;
   const dir = await temporaryDirectory(t);
   const [theirs, ours, again] = ["official", "ours", "again"].map((name) => join(dir, name));
   t.diagnostic(`TEST_SEED=${seed} MOVED_KEYS=${keys}`);
@@ -133,10 +130,7 @@ test("anything but a member of the right kind is refused by name, and nothing is
   assert.match(await text("export", dir, "--data-dir", target), /holds no member of this etcd/);
   assert.match(await text("import", dir), /required flag\(s\) "data-dir" not set/);
   assert.match(await text("import", "--data-dir", target), /requires exactly one argument/);
-  assert.match(
-    await text("export", dir, "--data-dir", target, "--target-version", "3"),
-    /wrong target version format/,
-  );
+  assert.match(await text("export", dir, "--data-dir", target, "--target-version", "3"), /wrong target version format/);
   assert.match(await text("import", dir, "--data-dir", join(dir, "..")), /not empty/);
   assert.deepEqual(await readdir(dir), []);
 });

@@ -38,10 +38,7 @@ test("the data is reported and left alone unless it is to be taken over; then th
   if (found === undefined) return;
   const { dir, hash } = found;
   const facts = `cluster version 3\\.\\d\\.0, revision ${hash.revision}, members default`;
-  await assert.rejects(
-    ours(dir),
-    new RegExp(`holds a member of upstream etcd \\(${facts}\\); import`),
-  );
+  await assert.rejects(ours(dir), new RegExp(`holds a member of upstream etcd \\(${facts}\\); import`));
   assert.deepEqual(
     (await readdir(dir)).filter((name) => name.startsWith("member")),
     ["member"],
@@ -128,15 +125,12 @@ test("after a crash between two renames, taking over continues", async (t) => {
 });
 
 test("each server starts as it is on a store with authentication", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined || requireOfficial(t, "etcdctl") === undefined)
-    return;
+  if (requireOfficial(t, "etcd") === undefined || requireOfficial(t, "etcdctl") === undefined) return;
   const dir = await temporaryDirectory(t);
   const [theirs, imported, back] = ["theirs", "imported", "back"].map((name) => join(dir, name));
   const { server } = await startOn(t, "official", theirs!);
   const ctl = (endpoint: string, ...args: readonly string[]) =>
-    run(officialEtcdctl, ["--endpoints", endpoint, ...args], {
-      env: { ...process.env, ETCDCTL_API: "3" },
-    });
+    run(officialEtcdctl, ["--endpoints", endpoint, ...args], { env: { ...process.env, ETCDCTL_API: "3" } });
   await ctl(server.endpoint, "user", "add", "root:secret");
   await ctl(server.endpoint, "user", "grant-role", "root", "root");
   await ctl(server.endpoint, "auth", "enable");

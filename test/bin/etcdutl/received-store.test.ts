@@ -1,5 +1,5 @@
-// An upstream member that crashed between receiving a leader's snapshot and using it: its log starts with the snapshot, and the store that
-// came with it lies beside the member's own, which is older.
+// An upstream member that crashed between receiving a leader's snapshot and using it: its log starts with the snapshot,
+// and the store that came with it lies beside the member's own, which is older.
 import assert from "node:assert/strict";
 import { cp, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -12,9 +12,9 @@ import { etcdutl, saidBy, startOn } from "./etcdutl.ts";
 test("the store that came with a snapshot is imported if the member's own ends before it", async (t) => {
   if (requireOfficial(t, "etcd") === undefined) return;
   const dir = await temporaryDirectory(t);
-  const [old, ours, crashed, reference, imported] = [
-    ...["old", "ours", "crashed", "reference", "imported"],
-  ].map((name) => join(dir, name));
+  const [old, ours, crashed, reference, imported] = ["old", "ours", "crashed", "reference", "imported"].map((name) =>
+    join(dir, name),
+  );
   const before = await startOn(t, "official", old!);
   await before.client.fill(new SeededRandom(3), { keys: 10, leases: [7n] });
   await before.server.stop();

@@ -71,9 +71,7 @@ test("a member restored from an upstream file serves its data, and its own file 
   if (found === undefined) return;
   const { dir, path, hash } = found;
   const [ours, exported, theirs] = ["ours", "exported", "theirs"].map((name) => join(dir, name));
-  const restored = await etcdutl(
-    ...["snapshot", "restore", path, "--data-dir", ours!, "--skip-hash-check", ...sameMember],
-  );
+  const restored = await etcdutl("snapshot", "restore", path, "--data-dir", ours!, "--skip-hash-check", ...sameMember);
   assert.equal(restored.exit, 0, restored.stderr);
   assert.match(restored.stderr, new RegExp(`^restoring official.db: revision ${hash.revision}, `));
   const { server, client } = await startOn(t, "ours", ours!);
@@ -101,10 +99,7 @@ test("revisions increase by the requested number, and earlier ones are compacted
   const target = join(dir, "bumped");
   const flags = ["--data-dir", target, "--skip-hash-check", ...sameMember];
   const alone = await etcdutl("snapshot", "restore", path, ...flags, "--bump-revision", "100000");
-  assert.deepEqual(
-    [alone.exit, alone.stderr],
-    [128, "Error: --mark-compacted required if --revision-bump > 0\n"],
-  );
+  assert.deepEqual([alone.exit, alone.stderr], [128, "Error: --mark-compacted required if --revision-bump > 0\n"]);
   const bump = ["--bump-revision", "100000", "--mark-compacted"];
   await saidBy("snapshot", "restore", path, ...flags, ...bump);
   const ours = await startOn(t, "ours", target);
@@ -153,19 +148,13 @@ test("a file that is damaged, truncated, missing or without its checksum is refu
   await file.write(Buffer.concat([bytes, createHash("sha256").update(bytes).digest()]));
   await file.write(Buffer.from([bytes[9_000]! ^ 1]), 0, 1, 9_000);
   await file.close();
-  assert.match(
-    await refused(sealed),
-    /^Error: expected sha256 [0-9a-f]{64}, got [0-9a-f]{64}: .* is damaged$/m,
-  );
+  assert.match(await refused(sealed), /^Error: expected sha256 [0-9a-f]{64}, got [0-9a-f]{64}: .* is damaged$/m);
   const cut = join(dir, "cut.db");
   await cp(path, cut);
   await truncate(cut, 100 * 4096);
   assert.match(await refused(cut, "--skip-hash-check"), /The bbolt file has \d+ bytes, its/);
   const others = ["--name", "m7", "--initial-cluster", "m8=http://localhost:2380"];
-  assert.match(
-    await refused(path, "--skip-hash-check", ...others),
-    /couldn't find local name "m7"/,
-  );
+  assert.match(await refused(path, "--skip-hash-check", ...others), /couldn't find local name "m7"/);
   await mkdir(join(target, "something"), { recursive: true });
   assert.match(await refused(path, "--skip-hash-check"), /not empty or could not be read/);
   assert.deepEqual(await readdir(target), ["something"]);
@@ -215,9 +204,7 @@ test("a member that lost its log is restored from its store, by the command that
 });
 
 async function runLimited(script: string, args: readonly string[]): Promise<number | null> {
-  const child = spawn("bash", ["-c", script, program, ...own, ...args], {
-    stdio: "ignore",
-  });
+  const child = spawn("bash", ["-c", script, program, ...own, ...args], { stdio: "ignore" });
   const [code] = (await once(child, "exit")) as [number | null];
   return code;
 }
@@ -231,9 +218,7 @@ test("a restore that is killed, or refused by the disk, leaves no incomplete dir
   // Files end at 1 MiB, as on a full disk.
   assert.equal(await runLimited('ulimit -f 1024; exec "$0" "$@"', args), 1);
   assert.deepEqual((await readdir(dir)).sort(), ["member", "official.db"]);
-  const killed = spawn(program, [...own, ...args], {
-    stdio: ["ignore", "ignore", "pipe"],
-  });
+  const killed = spawn(program, [...own, ...args], { stdio: ["ignore", "ignore", "pipe"] });
   // It prints what it will restore before it creates anything.
   await once(killed.stderr, "data");
   killed.kill("SIGKILL");

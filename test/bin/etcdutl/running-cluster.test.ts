@@ -12,8 +12,7 @@ import { etcdctlOf } from "../etcdctl/session.ts";
 import { etcdutl } from "./etcdutl.ts";
 
 test("a running cluster with TLS and users is asked for what would be lost", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined || requireOfficial(t, "etcdctl") === undefined)
-    return;
+  if (requireOfficial(t, "etcd") === undefined || requireOfficial(t, "etcdctl") === undefined) return;
   const folder = await temporaryDirectory(t);
   const tls = join(folder, "tls");
   await mkdir(tls);
@@ -26,9 +25,7 @@ test("a running cluster with TLS and users is asked for what would be lost", asy
   const secure = ["--cacert", authority.caFile, "--cert", client.cert, "--key", client.key];
   const ctl = async (...args: readonly string[]): Promise<void> => {
     const words = ["--endpoints", `https://${running.endpoint}`, ...secure, ...args];
-    const { exit, stderr } = await runCommand(officialEtcdctl, words, {
-      env: { ETCDCTL_API: "3" },
-    });
+    const { exit, stderr } = await runCommand(officialEtcdctl, words, { env: { ETCDCTL_API: "3" } });
     assert.equal(exit, 0, stderr);
   };
   await ctl("put", "a", "1");
@@ -63,10 +60,9 @@ test("a running cluster with TLS and users is asked for what would be lost", asy
   const restored = await etcdutl(...restore, ...secure, "--user", "root:secret");
   assert.equal(restored.exit, 0, restored.stderr);
   assert.match(restored.stderr, /^the running cluster is at revision 5: /m);
-  const byCtl = await etcdctlOf.ours(
-    [...restore, ...secure, "--user", "root:secret", "--data-dir", `${target}-2`],
-    { env: { ETCDCTL_API: "3" } },
-  );
+  const byCtl = await etcdctlOf.ours([...restore, ...secure, "--user", "root:secret", "--data-dir", `${target}-2`], {
+    env: { ETCDCTL_API: "3" },
+  });
   assert.equal(byCtl.exit, 0, byCtl.stderr);
   assert.match(byCtl.stderr, /^the running cluster is at revision 5: /m);
 });

@@ -150,7 +150,9 @@ async function elect(client: Client): Promise<void> {
   await assert.rejects(first.proclaim("late"), { code: "OWNERSHIP_LOST" });
 }
 
-/** With the pairs before, the second transaction is larger than one answer of the server, which sends it in fragments. */
+/**
+ * With the pairs before, the second transaction is larger than one answer of the server, which sends it in fragments.
+ */
 async function seeTransactions(client: Client): Promise<void> {
   const keys = ["a", "b", "c", "d"].map((name) => `large/${name}`);
   const watch = client.watch({ prefix: "large/" }, { withPrevious: true });

@@ -1,23 +1,15 @@
-// What users of other clients complain about: watches that fall silent after the connection broke (microsoft/etcd3 issues 31, 72 and 78),
-// and leases that are lost without a word, or told much later (issues 13, 57 and 110).
+// What users of other clients complain about: watches that fall silent after the connection broke (microsoft/etcd3
+// issues 31, 72 and 78), and leases that are lost without a word, or told much later (issues 13, 57 and 110).
 // @mixed-versions
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { CuttingProxy } from "../../../src/client/core/testing/cutting-proxy.ts";
 import { Client } from "../../../src/client/library/index.ts";
 import { requireOfficial } from "../../support/official.ts";
-import {
-  connect,
-  patient,
-  placeFor,
-  shown,
-  startSilentServer,
-  take,
-} from "./interrupted-clients.ts";
+import { connect, patient, placeFor, shown, startSilentServer, take } from "./interrupted-clients.ts";
 
 for (const kind of ["official", "ours"] as const) {
-  const isMissing = (t: TestContext) =>
-    kind === "official" && requireOfficial(t, "etcd") === undefined;
+  const isMissing = (t: TestContext) => kind === "official" && requireOfficial(t, "etcd") === undefined;
 
   test(`a watch goes on after its server was killed, at the server "${kind}"`, async (t) => {
     if (isMissing(t)) return;

@@ -25,12 +25,8 @@ function programOf(page: string): Program {
   const examples = [...page.matchAll(/^```ts\n(.*?)^```$/gms)].map(([, code]) => code!);
   const imports = examples.flatMap((example) => example.match(/^import .*$/gm) ?? []);
   const [first = "", ...others] = examples.map((example) => example.replace(/^import .*$/gm, ""));
-  const blocks = others.map((example) =>
-    isOnlyCompiled(example) ? `async () => {\n${example}};` : `{\n${example}}`,
-  );
-  const printed = examples
-    .join("")
-    .matchAll(/console\.log\(.*\); \/\/ (.*)$|^\/\/ (colours\/.*)$/gm);
+  const blocks = others.map((example) => (isOnlyCompiled(example) ? `async () => {\n${example}};` : `{\n${example}}`));
+  const printed = examples.join("").matchAll(/console\.log\(.*\); \/\/ (.*)$|^\/\/ (colours\/.*)$/gm);
   return {
     text: [...imports, first, ...blocks, "await client.close();\n"].join("\n"),
     printed: [...printed].map(([, beside, below]) => (beside ?? below)!),

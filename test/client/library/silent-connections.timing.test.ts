@@ -7,9 +7,7 @@ import { requireOfficial } from "../../support/official.ts";
 import { connect, cutOff, placeFor, shown, take } from "./interrupted-clients.ts";
 
 for (const kind of ["official", "ours"] as const) {
-  test(`connections that fall silent, at the server "${kind}"`, {
-    concurrency: true,
-  }, async (t) => {
+  test(`connections that fall silent, at the server "${kind}"`, { concurrency: true }, async (t) => {
     if (kind === "official" && requireOfficial(t, "etcd") === undefined) return;
     const { member, direct } = await placeFor(t, kind);
     await Promise.all([

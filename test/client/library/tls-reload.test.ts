@@ -4,10 +4,7 @@ import { copyFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { Client } from "../../../src/client/core/index.ts";
-import {
-  type CertificateFiles,
-  TestAuthority,
-} from "../../../src/client/core/testing/certificates.ts";
+import { type CertificateFiles, TestAuthority } from "../../../src/client/core/testing/certificates.ts";
 import { LightClient } from "../../../src/client/light/index.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";

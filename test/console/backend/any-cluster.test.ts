@@ -10,12 +10,7 @@ import { runCommand } from "../../support/command.ts";
 import { officialEtcd, officialVersion, requireOfficial } from "../../support/official.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
-import {
-  base64,
-  type ConsoleAddress,
-  type ConsoleProgram,
-  startConsole,
-} from "./console-program.ts";
+import { base64, type ConsoleAddress, type ConsoleProgram, startConsole } from "./console-program.ts";
 
 const key = base64("/a\r\nSet-Cookie: b=<script>alert(1)</script>");
 
@@ -38,8 +33,7 @@ for (const kind of ["ours", "official"] as const) {
       await program?.interrupt();
       await server?.stop();
     });
-    const isMissing = (t: TestContext) =>
-      kind === "official" && requireOfficial(t, "etcd") === undefined;
+    const isMissing = (t: TestContext) => kind === "official" && requireOfficial(t, "etcd") === undefined;
 
     test("the page learns who serves it and which members there are", async (t) => {
       if (isMissing(t)) return;
@@ -81,9 +75,7 @@ for (const kind of ["ours", "official"] as const) {
       const keys = ["l1", "l2", "l3"].map(base64);
       for (const key of keys) await page.json("../v3/kv/put", { body: { key, value } });
       const range = { key: base64("l"), range_end: base64("m") };
-      const { kvs } = await page.json<{ kvs: { value: string }[] }>("../v3/kv/range", {
-        body: range,
-      });
+      const { kvs } = await page.json<{ kvs: { value: string }[] }>("../v3/kv/range", { body: range });
       assert.deepEqual(
         kvs.map((kv) => kv.value === value),
         [true, true, true],
@@ -119,9 +111,7 @@ for (const kind of ["ours", "official"] as const) {
 
     test("the doctor speaks", async (t) => {
       if (isMissing(t)) return;
-      const { findings } = await page.json<{ findings: { text: string }[] }>("api/doctor", {
-        body: {},
-      });
+      const { findings } = await page.json<{ findings: { text: string }[] }>("api/doctor", { body: {} });
       assert.ok(findings.some(({ text }) => text.startsWith("a quorum answers")));
     });
   });

@@ -1,4 +1,5 @@
-// What `etcdctl console` tells of its machine: backups, and writers from audit logs. It starts without the cluster, too.
+// What `etcdctl console` tells of its machine: backups, and writers from audit logs. It starts without the cluster,
+// too.
 import assert from "node:assert/strict";
 import { chmod, readFile, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";

@@ -72,9 +72,7 @@ test("with users, it tells nobody more than the API does", async () => {
   }
   const body = { name: "ann", password: "ann" };
   const { token } = await page.json<{ token: string }>("../v3/auth/authenticate", { body });
-  const { members } = await page.json<ConsoleMembers>("api/members", {
-    headers: { Authorization: token },
-  });
+  const { members } = await page.json<ConsoleMembers>("api/members", { headers: { Authorization: token } });
   assert.equal(members.length, 1);
 });
 

@@ -1,4 +1,5 @@
-// A cluster of three, of which one does not answer: as a member's console shows it, and `etcdctl console` with one endpoint.
+// A cluster of three, of which one does not answer: as a member's console shows it, and `etcdctl console` with one
+// endpoint.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ConsoleMembers } from "../../../src/console/index.ts";

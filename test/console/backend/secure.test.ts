@@ -14,30 +14,49 @@ test("the page and the cluster have certificates of their own", async (t) => {
   const folder = await temporaryDirectory(t);
   const authority = new TestAuthority(folder);
   await authority.writeCa();
-  const server = await authority.issue("server", {
-    dns: ["localhost"],
-    ip: [loopbackHost, "127.0.0.1"],
-  });
+  const server = await authority.issue("server", { dns: ["localhost"], ip: [loopbackHost, "127.0.0.1"] });
   const client = await authority.issue("client", {});
   const [listen, peer] = [await freeAddress(), await freeAddress()];
   const url = `https://${listen}`;
   const member = new EtcdProcess([
     ...ownCommand("etcd"),
-    ...["--data-dir", `${folder}/data`, "--listen-client-urls", url],
-    ...["--advertise-client-urls", url, "--listen-peer-urls", `http://${peer}`],
-    ...["--initial-advertise-peer-urls", `http://${peer}`],
-    ...["--initial-cluster", `default=http://${peer}`],
-    ...["--cert-file", server.cert, "--key-file", server.key],
-    ...["--trusted-ca-file", authority.caFile, "--client-cert-auth"],
+    "--data-dir",
+    `${folder}/data`,
+    "--listen-client-urls",
+    url,
+    "--advertise-client-urls",
+    url,
+    "--listen-peer-urls",
+    `http://${peer}`,
+    "--initial-advertise-peer-urls",
+    `http://${peer}`,
+    "--initial-cluster",
+    `default=http://${peer}`,
+    "--cert-file",
+    server.cert,
+    "--key-file",
+    server.key,
+    "--trusted-ca-file",
+    authority.caFile,
+    "--client-cert-auth",
   ]);
   t.after(() => member.stop());
   const isServing = await member.log.shows(/ready to serve client requests/, { from: 0 });
   assert.ok(isServing, member.log.tail);
   const { page, interrupt } = await startConsole(
     [
-      ...["--endpoints", url, "--cacert", authority.caFile],
-      ...["--cert", client.cert, "--key", client.key],
-      ...["--cert-file", server.cert, "--key-file", server.key],
+      "--endpoints",
+      url,
+      "--cacert",
+      authority.caFile,
+      "--cert",
+      client.cert,
+      "--key",
+      client.key,
+      "--cert-file",
+      server.cert,
+      "--key-file",
+      server.key,
     ],
     { authority: await readFile(authority.caFile) },
   );

@@ -36,10 +36,7 @@ before(async () => {
   const reader = { reader: [{ kind: "READ", key: "read/", end: "read0" }] } as const;
   users = await startUsers(server.endpoint, reader);
   const args = ["--endpoints", server.endpoint];
-  [anonymous, readers] = await Promise.all([
-    startConsole(args),
-    startConsole([...args, "--user", "reader:reader"]),
-  ]);
+  [anonymous, readers] = await Promise.all([startConsole(args), startConsole([...args, "--user", "reader:reader"])]);
 });
 after(async () => {
   users?.client.close();

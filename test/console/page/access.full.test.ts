@@ -213,9 +213,7 @@ test("the commands do what the page says", async () => {
     const command = (await dialog.locator(".command code").textContent())!;
     const script = `etcdctl() { "$@"; }; ${command.replace("etcdctl", 'etcdctl "$@"')}`;
     const env = { ...process.env, ETCDCTL_PASSWORD: "new" };
-    const { exit, stderr } = await runCommand("sh", ["-c", script, "sh", program, ...first], {
-      env,
-    });
+    const { exit, stderr } = await runCommand("sh", ["-c", script, "sh", program, ...first], { env });
     assert.equal(exit, 0, `${command}: ${stderr}`);
   }
   await page.keyboard.press("Escape");

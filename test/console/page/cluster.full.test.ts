@@ -18,11 +18,7 @@ async function leased(key: string, value: string): Promise<string> {
   const { endpoint } = shared.member;
   const { ID } = await ask<{ ID: string }>(endpoint, "lease/grant", { TTL: 3000 });
   const hex = BigInt(ID).toString(16);
-  await ask(endpoint, "kv/put", {
-    key: toBase64(key.replace("LEASE", hex)),
-    value: toBase64(value),
-    lease: ID,
-  });
+  await ask(endpoint, "kv/put", { key: toBase64(key.replace("LEASE", hex)), value: toBase64(value), lease: ID });
   return hex;
 }
 
@@ -75,11 +71,7 @@ test("a member is defragmented, and alarms are shown and disarmed", async () => 
   await page.getByText(`--endpoints=http://${member.endpoint} defrag`).waitFor();
   await shared.button("Defragment").click();
   await shared.notice("Done: Defragment default").waitFor();
-  const { members } = await ask<{ members: { ID: string }[] }>(
-    member.endpoint,
-    "cluster/member/list",
-    {},
-  );
+  const { members } = await ask<{ members: { ID: string }[] }>(member.endpoint, "cluster/member/list", {});
   const alarm = { action: "ACTIVATE", memberID: members[0]!.ID, alarm: "NOSPACE" };
   await ask(member.endpoint, "maintenance/alarm", alarm);
   await page.getByText("Alarm NOSPACE at default").first().waitFor();

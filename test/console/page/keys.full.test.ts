@@ -1,14 +1,12 @@
-// Goal: whoever works with keys by mouse and by keyboard finds them among 100,000, changes them safely, and gets them back.
+// Goal: whoever works with keys by mouse and by keyboard finds them among 100,000, changes them safely, and gets them
+// back.
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { usePage } from "./page-test.ts";
 import { ask, putAll, ServedPage, startMember, toBase64 } from "./served-page.ts";
 
-const shared = usePage({
-  start: () => startMember(["--max-txn-ops=1000"]),
-  prepare: putKeys,
-});
+const shared = usePage({ start: () => startMember(["--max-txn-ops=1000"]), prepare: putKeys });
 
 function* manyKeys(): Generator<[string, string]> {
   for (let n = 0; n < 100_000; n++) {
@@ -32,10 +30,7 @@ async function putKeys({ endpoint }: { readonly endpoint: string }): Promise<voi
     ["+dotted.key", "no slash"],
     [Buffer.from([0xff, 0x00, 0x01]), Buffer.from([1, 2, 0xfe])],
     ["/registry/deployments/shop/web", await storedDeployment()],
-    [
-      "/evil/<img src=x onerror=alert(1)>",
-      '<script>alert(1)</script><a href="javascript:alert(1)">x</a>',
-    ],
+    ["/evil/<img src=x onerror=alert(1)>", '<script>alert(1)</script><a href="javascript:alert(1)">x</a>'],
   ]);
 }
 
@@ -57,9 +52,7 @@ async function scrollTo(isThere: () => Promise<boolean>): Promise<void> {
 }
 
 async function storedValue(key: string): Promise<string | undefined> {
-  const answer = await ask<{ kvs?: { value?: string }[] }>(shared.member.endpoint, "kv/range", {
-    key: toBase64(key),
-  });
+  const answer = await ask<{ kvs?: { value?: string }[] }>(shared.member.endpoint, "kv/range", { key: toBase64(key) });
   const [kv] = answer.kvs ?? [];
   return kv && Buffer.from(kv.value ?? "", "base64").toString();
 }
@@ -67,9 +60,7 @@ async function storedValue(key: string): Promise<string | undefined> {
 async function count(prefix: string): Promise<number> {
   const end = prefix.slice(0, -1) + String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1);
   const request = { key: toBase64(prefix), range_end: toBase64(end), count_only: true };
-  return Number(
-    (await ask<{ count?: string }>(shared.member.endpoint, "kv/range", request)).count ?? 0,
-  );
+  return Number((await ask<{ count?: string }>(shared.member.endpoint, "kv/range", request)).count ?? 0);
 }
 
 test("the tree opens at once among 100,000 keys, and reads only what is on the screen", async () => {
@@ -93,10 +84,7 @@ test("a list without a separator goes on as it is scrolled", async () => {
   await shared.page.getByLabel("Separator").fill("");
   await shared.item("/many/00/000").waitFor();
   await scrollTo(() => shared.item("/many/00/400").isVisible());
-  assert.ok(
-    (await shared.page.getByRole("treeitem").count()) < 100,
-    "rows off the screen are not there",
-  );
+  assert.ok((await shared.page.getByRole("treeitem").count()) < 100, "rows off the screen are not there");
   await shared.page.getByLabel("Separator").fill(".");
   await shared.item("+dotted.").waitFor();
   await shared.page.getByLabel("Separator").fill("/");
@@ -163,9 +151,7 @@ test("YAML tells its mistakes, and hexadecimal digits change bytes", async () =>
   await shared.button("Save").click();
   await shared.notice("Saved.").waitFor();
   const key = Buffer.from([0xff, 0x00, 0x01]).toString("base64");
-  const answer = await ask<{ kvs: { value: string }[] }>(shared.member.endpoint, "kv/range", {
-    key,
-  });
+  const answer = await ask<{ kvs: { value: string }[] }>(shared.member.endpoint, "kv/range", { key });
   assert.equal(answer.kvs[0]!.value, "/w==");
 });
 
@@ -187,8 +173,7 @@ test("nobody overwrites what somebody else has written meanwhile", async () => {
 
 test("the history shows what each version changed, lives before a deletion too, and restores one", async () => {
   const key = toBase64("/app/past");
-  for (const value of ["first", "second"])
-    await putAll(shared.member.endpoint, [["/app/past", value]]);
+  for (const value of ["first", "second"]) await putAll(shared.member.endpoint, [["/app/past", value]]);
   await ask(shared.member.endpoint, "kv/deleterange", { key });
   await putAll(shared.member.endpoint, [["/app/past", "third"]]);
   await shared.open(keyAddress("/app/past"));
@@ -294,10 +279,7 @@ test("a deleted prefix comes back from the past, and what is newer stays", async
     ["/lost/a", "1"],
     ["/lost/b", "2"],
   ]);
-  await ask(shared.member.endpoint, "kv/deleterange", {
-    key: toBase64("/lost/"),
-    range_end: toBase64("/lost0"),
-  });
+  await ask(shared.member.endpoint, "kv/deleterange", { key: toBase64("/lost/"), range_end: toBase64("/lost0") });
   await putAll(shared.member.endpoint, [["/lost/b", "newer"]]);
   await shared.open("/keys/prefix/%2Flost%2F");
   await shared.button("Go back in time …").click();
@@ -317,10 +299,7 @@ test("an export can be imported elsewhere, after a look at what it overwrites", 
     ["/in/a", "other"],
   ]);
   await shared.open("/keys/prefix/%2Fout%2F");
-  const [download] = await Promise.all([
-    shared.page.waitForEvent("download"),
-    shared.button("Export").click(),
-  ]);
+  const [download] = await Promise.all([shared.page.waitForEvent("download"), shared.button("Export").click()]);
   const text = await readFile(await download.path(), "utf8");
   assert.deepEqual(JSON.parse(text).keys, [
     { key: "/out/a", value: "1" },
@@ -328,17 +307,9 @@ test("an export can be imported elsewhere, after a look at what it overwrites", 
   ]);
   await shared.button("Import …").click();
   const file = shared.page.getByLabel("File");
-  await file.setInputFiles({
-    name: "a.json",
-    mimeType: "application/json",
-    buffer: Buffer.from("{"),
-  });
+  await file.setInputFiles({ name: "a.json", mimeType: "application/json", buffer: Buffer.from("{") });
   await shared.page.getByText("The file is no JSON").waitFor();
-  await file.setInputFiles({
-    name: "b.json",
-    mimeType: "application/json",
-    buffer: Buffer.from(text),
-  });
+  await file.setInputFiles({ name: "b.json", mimeType: "application/json", buffer: Buffer.from(text) });
   await shared.page.getByLabel("Import below").fill("/in/");
   await shared.button("Preview").click();
   await shared.page.getByText("1 key will be created").waitFor();

@@ -1,4 +1,5 @@
-// Goal: operators of a cluster see which member leads, which is away, and move the leader and promote learners from the page.
+// Goal: operators of a cluster see which member leads, which is away, and move the leader and promote learners from the
+// page.
 import { test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { usePage } from "./page-test.ts";

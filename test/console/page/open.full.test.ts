@@ -14,18 +14,13 @@ test("a browser that opens the private file is logged in", async (t) => {
   if (missingBrowser !== undefined) return skipOutsideCi(t, missingBrowser);
   const directory = await temporaryDirectory(t);
   const opened = join(directory, "opened");
-  await writeFile(join(directory, "xdg-open"), `#!/bin/sh\necho "$1" >${opened}\n`, {
-    mode: 0o755,
-  });
+  await writeFile(join(directory, "xdg-open"), `#!/bin/sh\necho "$1" >${opened}\n`, { mode: 0o755 });
   const { page, interrupt } = await startConsole(
     ["--endpoints", await freeAddress(), "--audit-log", join(directory, "audit"), "--open"],
     { env: { PATH: `${directory}:${process.env.PATH}` } },
   );
   t.after(interrupt);
-  const link = await eventually(
-    "xdg-open is called",
-    async () => (await readFile(opened, "utf8")).trim() || undefined,
-  );
+  const link = await eventually("xdg-open is called", async () => (await readFile(opened, "utf8")).trim() || undefined);
   assert.doesNotMatch(link, /password/);
   const { context, stop } = await startBrowser();
   t.after(stop);

@@ -9,10 +9,7 @@ import { launchSubProgram } from "./support/sub-program.ts";
 
 /** A proxy in front of one member of upstream etcd, and another member. */
 async function start(flags: readonly string[]): Promise<ComparedPair> {
-  const [behind, official] = await Promise.all([
-    TestServer.start("official"),
-    TestServer.start("official"),
-  ]);
+  const [behind, official] = await Promise.all([TestServer.start("official"), TestServer.start("official")]);
   const proxy = await launchSubProgram("grpc-proxy", ["--endpoints", behind.endpoint, ...flags]);
   return {
     subject: { endpoint: proxy.address },
@@ -45,27 +42,18 @@ async function startProxies(): Promise<ComparedPair> {
 if (byTier({ gate: false, full: true })) {
   test("random sequences get the same answers as through an upstream proxy", async (t) => {
     if (requireOfficial(t, "etcd") === undefined) return;
-    await compareSequences(t, sequences.ofKeys, {
-      count: 100,
-      start: startProxies,
-    });
+    await compareSequences(t, sequences.ofKeys, { count: 100, start: startProxies });
   });
 
   test("random sequences on keys and leases get the same answers through a proxy", async (t) => {
     if (requireOfficial(t, "etcd") === undefined) return;
-    await compareSequences(t, sequences.withoutWatch, {
-      count: 150,
-      start: () => start([]),
-    });
+    await compareSequences(t, sequences.withoutWatch, { count: 150, start: () => start([]) });
   });
 }
 
 test("random sequences with watchers get the same answers and events through a proxy", async (t) => {
   if (requireOfficial(t, "etcd") === undefined) return;
-  await compareSequences(t, sequences.withWatch, {
-    count: byTier({ gate: 10, full: 50 }),
-    start: () => start([]),
-  });
+  await compareSequences(t, sequences.withWatch, { count: byTier({ gate: 10, full: 50 }), start: () => start([]) });
 });
 
 test("random sequences get the same answers in a namespace", async (t) => {
@@ -73,8 +61,5 @@ test("random sequences get the same answers in a namespace", async (t) => {
   const namespaced = async () => {
     return { ...(await start(["--namespace", "one/"])), isNamespaced: true };
   };
-  await compareSequences(t, sequences.withWatch, {
-    count: byTier({ gate: 10, full: 50 }),
-    start: namespaced,
-  });
+  await compareSequences(t, sequences.withWatch, { count: byTier({ gate: 10, full: 50 }), start: namespaced });
 });

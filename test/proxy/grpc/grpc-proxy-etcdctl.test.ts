@@ -18,7 +18,10 @@ for (const scenario of scenariosByTier(keyValueScenarios, proxiedInGate)) {
     const server = await TestServer.start("official", scenario.serverArgs);
     t.after(() => server.stop());
     const proxy = await startSubProgram(t, "grpc-proxy", [
-      ...["--endpoints", server.endpoint, "--advertise-client-url", ""],
+      "--endpoints",
+      server.endpoint,
+      "--advertise-client-url",
+      "",
     ]);
     const through = normalize(await transcriptOf({ endpoint: proxy.address }, scenario));
     assert.equal(asNewer(through), asNewer(await upstreamTranscript(scenario)));

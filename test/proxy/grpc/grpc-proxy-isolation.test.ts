@@ -1,4 +1,5 @@
-// Goal: clients of `etcd grpc-proxy` get nothing from its certificate, and cannot break the watches that they share with others.
+// Goal: clients of `etcd grpc-proxy` get nothing from its certificate, and cannot break the watches that they share
+// with others.
 import assert from "node:assert/strict";
 import { copyFile } from "node:fs/promises";
 import { test } from "node:test";
@@ -33,8 +34,14 @@ for (const kind of ["ours", "official"] as const) {
     await addUsers(new UserClient(admin), { root: [] });
     await admin.ask(AuthEnable, AuthEnableRequest.create());
     const proxy = await startSubProgram(t, "grpc-proxy", [
-      ...["--endpoints", `https://${member.endpoint}`, "--cacert", authority.caFile],
-      ...["--cert", own.cert, "--key", own.key],
+      "--endpoints",
+      `https://${member.endpoint}`,
+      "--cacert",
+      authority.caFile,
+      "--cert",
+      own.cert,
+      "--key",
+      own.key,
     ]);
 
     // The proxy has not connected yet, so its first connections use the new files.

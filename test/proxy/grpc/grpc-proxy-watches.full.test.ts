@@ -34,10 +34,8 @@ async function setUp(t: TestContext, kind: ServerKind) {
   const member = await TestServer.start(kind);
   t.after(() => member.stop());
   const { address } = await startSubProgram(t, "grpc-proxy", ["--endpoints", member.endpoint]);
-  const watchers = () =>
-    metric(`http://${member.endpoint}/metrics`, "etcd_debugging_mvcc_watcher_total");
-  const shared = () =>
-    metric(`http://${address}/proxy/metrics`, "etcd_grpc_proxy_watchers_coalescing_total");
+  const watchers = () => metric(`http://${member.endpoint}/metrics`, "etcd_debugging_mvcc_watcher_total");
+  const shared = () => metric(`http://${address}/proxy/metrics`, "etcd_grpc_proxy_watchers_coalescing_total");
   return { member, address, watchers, shared };
 }
 
@@ -124,8 +122,14 @@ test("watches go on, each event once, while members are killed, hang and are rep
   await Cluster.with({ members }, async (cluster) => {
     const endpoints = cluster.members.map(({ endpoint }) => endpoint).join(",");
     const { address } = await startSubProgram(t, "grpc-proxy", [
-      ...["--endpoints", endpoints, "--endpoints-auto-sync-interval", "200ms"],
-      ...["--dial-keepalive-time", "10s", "--dial-keepalive-timeout", "500ms"],
+      "--endpoints",
+      endpoints,
+      "--endpoints-auto-sync-interval",
+      "200ms",
+      "--dial-keepalive-time",
+      "10s",
+      "--dial-keepalive-timeout",
+      "500ms",
     ]);
     const client = clientOf(t, address);
     const streams = Array.from({ length: 20 }, () => new WatchingClient(client));
@@ -157,10 +161,7 @@ test("watches go on, each event once, while members are killed, hang and are rep
     for (const stream of streams) {
       await stream.reached(last);
       const revisions = stream.revisions();
-      const expected = Array.from(
-        { length: last - revisions[0]! + 1 },
-        (_, n) => revisions[0]! + n,
-      );
+      const expected = Array.from({ length: last - revisions[0]! + 1 }, (_, n) => revisions[0]! + n);
       assert.deepEqual(revisions, expected);
       stream.close();
     }

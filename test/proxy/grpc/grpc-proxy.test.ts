@@ -4,12 +4,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { TestAuthority } from "../../../src/client/core/testing/certificates.ts";
-import {
-  etcdserverpb,
-  services,
-  v3electionpb,
-  v3lockpb,
-} from "../../../src/wire/protobuf/index.ts";
+import { etcdserverpb, services, v3electionpb, v3lockpb } from "../../../src/wire/protobuf/index.ts";
 import { logIn, startUsers } from "../../server/auth/support/users.ts";
 import { freeAddress } from "../../support/addresses.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
@@ -115,9 +110,7 @@ test("registered proxies are the members of their group, until they stop", async
   assert.deepEqual(await members(), [first.address, second.address].sort());
   if (requireOfficial(t, "etcd") !== undefined) {
     // The entries are those of upstream's proxies.
-    const official = await startSubProgram(t, "grpc-proxy", [...endpoints, ...group], {
-      kind: "official",
-    });
+    const official = await startSubProgram(t, "grpc-proxy", [...endpoints, ...group], { kind: "official" });
     await eventually("all are listed", async () => (await members()).length === 3);
     assert.ok((await members()).includes(official.address));
     await official.process.kill();
@@ -137,8 +130,16 @@ test("with authentication, a proxy registers as a user of its own, whose rights 
   const password = join(await temporaryDirectory(t), "password");
   await writeFile(password, "proxies\n");
   const { address, process } = await startSubProgram(t, "grpc-proxy", [
-    ...["--endpoints", member.endpoint, "--resolver-prefix", "/proxies", "--resolver-ttl", "5"],
-    ...["--user", "proxies", "--password-file", password],
+    "--endpoints",
+    member.endpoint,
+    "--resolver-prefix",
+    "/proxies",
+    "--resolver-ttl",
+    "5",
+    "--user",
+    "proxies",
+    "--password-file",
+    password,
   ]);
   const range = { key: Buffer.from("/proxies/"), rangeEnd: Buffer.from("/proxies0") };
   const registered = async () =>
@@ -176,36 +177,38 @@ test("TLS on both sides, with client certificates", async (t) => {
   t.after(() => member.stop());
   const toCluster = ["--endpoints", `https://${member.endpoint}`, "--cacert", authority.caFile];
   const named = await runCommand(ownCommand("etcd")[0], [
-    ...[
-      ...ownCommand("etcd").slice(1),
-      "grpc-proxy",
-      "start",
-      "--listen-addr",
-      await freeAddress(),
-    ],
-    ...[...toCluster, "--cert", client.cert, "--key", client.key],
+    ...ownCommand("etcd").slice(1),
+    "grpc-proxy",
+    "start",
+    "--listen-addr",
+    await freeAddress(),
+    ...toCluster,
+    "--cert",
+    client.cert,
+    "--key",
+    client.key,
   ]);
   assert.match(named.stderr, /cert has non empty Common Name \(client\)/);
   assert.equal(named.exit, 1);
 
   const nameless = await authority.issue("", {});
   const { address } = await startSubProgram(t, "grpc-proxy", [
-    ...[...toCluster, "--cert", nameless.cert, "--key", nameless.key],
-    ...[
-      "--cert-file",
-      server.cert,
-      "--key-file",
-      server.key,
-      "--trusted-ca-file",
-      authority.caFile,
-    ],
+    ...toCluster,
+    "--cert",
+    nameless.cert,
+    "--key",
+    nameless.key,
+    "--cert-file",
+    server.cert,
+    "--key-file",
+    server.key,
+    "--trusted-ca-file",
+    authority.caFile,
   ]);
   const ctl = (...args: readonly string[]) =>
-    runCommand(
-      officialEtcdctl,
-      ["--endpoints", `https://${address}`, "--cacert", authority.caFile, ...args],
-      { env: { ETCDCTL_API: "3" } },
-    );
+    runCommand(officialEtcdctl, ["--endpoints", `https://${address}`, "--cacert", authority.caFile, ...args], {
+      env: { ETCDCTL_API: "3" },
+    });
   const own = ["--cert", client.cert, "--key", client.key, "--insecure-skip-tls-verify"];
   assert.equal((await ctl(...own, "put", "a", "1")).stdout, "OK\n");
   assert.equal((await ctl(...own, "get", "a")).stdout, "a\n1\n");
@@ -227,9 +230,7 @@ test("the flags are those of upstream etcd, with the same types and defaults", a
 
 /** Each flag with its type and default. */
 function flagsIn(help: string): Map<string, string> {
-  const lines = help.matchAll(
-    /--([a-z-]+)( (?:strings?|duration|u?int)(?:32)?)? {2}.*?(\(default [^()]*\))?$/gm,
-  );
+  const lines = help.matchAll(/--([a-z-]+)( (?:strings?|duration|u?int)(?:32)?)? {2}.*?(\(default [^()]*\))?$/gm);
   return new Map(
     [...lines].map(([, name = "", type = "", initial = ""]) => {
       return [name, `${type.replace("32", "")} ${initial}`];

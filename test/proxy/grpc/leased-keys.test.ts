@@ -1,4 +1,5 @@
-// --experimental-leasing-prefix: proxies own keys and answer reads of them alone, those of upstream etcd too. No read may miss a write.
+// --experimental-leasing-prefix: proxies own keys and answer reads of them alone, those of upstream etcd too. No read
+// may miss a write.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { etcdserverpb, services, v3lockpb } from "../../../src/wire/protobuf/index.ts";

@@ -19,8 +19,7 @@ const buildWithinMs = 600_000;
 /** Java compiles the program when it starts. */
 const startWithinMs = 120_000;
 
-const isThere = (program: string, argument: string): boolean =>
-  spawnSync(program, [argument]).status === 0;
+const isThere = (program: string, argument: string): boolean => spawnSync(program, [argument]).status === 0;
 
 /** For programs that run for seconds: compiling for speed would take most of their time. */
 const quickJava = "-XX:TieredStopAtLevel=1";
@@ -73,12 +72,8 @@ test("clients of other languages go on while members behind a proxy are killed",
   if (commands.length === 0) return t.skip("go, java and rust are not installed");
   await Cluster.with({ members }, async (cluster) => {
     const endpoints = cluster.members.map(({ clientUrl }) => clientUrl).join(",");
-    const proxy = await ProxyProcess.start({
-      args: ["--proxy-endpoints", endpoints, "--proxy-failure-wait=500"],
-    });
-    const running = commands.map(
-      ([program, ...args]) => new Conversation(program, [...args, proxy.endpoint]),
-    );
+    const proxy = await ProxyProcess.start({ args: ["--proxy-endpoints", endpoints, "--proxy-failure-wait=500"] });
+    const running = commands.map(([program, ...args]) => new Conversation(program, [...args, proxy.endpoint]));
     try {
       for (const client of running) await client.until(/ready/, startWithinMs);
       for (let kills = 0; kills < 2; kills++) {

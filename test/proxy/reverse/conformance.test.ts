@@ -1,5 +1,6 @@
-// Goal: through a proxy, a server is indistinguishable from itself. Method: upstream's etcdctl, Python's client, random sequences and JSON
-// streams go to one upstream server directly and to another one through a proxy; all answers must be the same.
+// Goal: through a proxy, a server is indistinguishable from itself. Method: upstream's etcdctl, Python's client, random
+// sequences and JSON streams go to one upstream server directly and to another one through a proxy; all answers must be
+// the same.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -13,11 +14,7 @@ import { scenariosByTier } from "../../bin/etcdctl/steps.ts";
 import { Lockstep } from "../../conformance/lockstep.ts";
 import { runSequence, sequences } from "../../conformance/random-sequences.ts";
 import { askJson } from "../../server/json-gateway/json-client.ts";
-import {
-  chunkedStream,
-  type LineStream,
-  websocketStream,
-} from "../../server/json-gateway/line-streams.ts";
+import { chunkedStream, type LineStream, websocketStream } from "../../server/json-gateway/line-streams.ts";
 import { freeAddress } from "../../support/addresses.ts";
 import { runCommand } from "../../support/command.ts";
 import { requireOfficial } from "../../support/official.ts";
@@ -53,10 +50,7 @@ for (const scenario of scenarios) {
     if (requireOfficial(t, "etcd") === undefined) return;
     if (requireOfficial(t, "etcdctl") === undefined) return;
     const { subject, official } = await startSides(t, { args: scenario.serverArgs ?? [] });
-    const [through, direct] = await Promise.all([
-      transcriptOf(subject, scenario),
-      transcriptOf(official, scenario),
-    ]);
+    const [through, direct] = await Promise.all([transcriptOf(subject, scenario), transcriptOf(official, scenario)]);
     assert.equal(through, direct);
   });
 }

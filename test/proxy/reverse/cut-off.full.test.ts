@@ -1,5 +1,5 @@
-// Goal: a member that is cut off from the others, or whose connection a firewall has forgotten, costs clients of a proxy a moment, not their
-// streams. Method: network namespaces for the first, a relay that goes silent for the second.
+// Goal: a member that is cut off from the others, or whose connection a firewall has forgotten, costs clients of a
+// proxy a moment, not their streams. Method: network namespaces for the first, a relay that goes silent for the second.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CuttingProxy } from "../../../src/client/core/testing/cutting-proxy.ts";
@@ -20,8 +20,7 @@ import { SteadyWatch } from "./support/steady-watch.ts";
 const { PutRequest, RangeRequest } = etcdserverpb;
 const { Put, Range } = services["etcdserverpb.KV"];
 
-const endpointsOf = (members: readonly ClusterMember[]): string =>
-  members.map(({ clientUrl }) => clientUrl).join(",");
+const endpointsOf = (members: readonly ClusterMember[]): string => members.map(({ clientUrl }) => clientUrl).join(",");
 
 test("streams leave a member that is cut off from the others", async (t) => {
   if (!requireNamespaces(t)) return;
@@ -78,8 +77,7 @@ test("a connection that a firewall has forgotten is replaced", async (t) => {
   });
   t.after(() => proxy.dispose());
   const key = Buffer.from("k");
-  const put = (value: string) =>
-    proxy.client.ask(Put, PutRequest.create({ key, value: Buffer.from(value) }));
+  const put = (value: string) => proxy.client.ask(Put, PutRequest.create({ key, value: Buffer.from(value) }));
   await put("before");
   const watch = new SteadyWatch(proxy.client, 1);
   await watch.reached(2);

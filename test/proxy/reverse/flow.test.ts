@@ -39,9 +39,6 @@ test("without a member, requests end with the reason in time", async (t) => {
     refused.kind === "failed" ? refused.error.details : "",
     new RegExp(`no member can be reached .*${server.endpoint}: .*ECONNREFUSED`),
   );
-  assert.equal(
-    (await proxy.get("/health"))?.body,
-    '{"health":"false","reason":"NO MEMBER CAN BE REACHED"}\n',
-  );
+  assert.equal((await proxy.get("/health"))?.body, '{"health":"false","reason":"NO MEMBER CAN BE REACHED"}\n');
   assert.equal((await proxy.get("/version"))?.status, 503);
 });

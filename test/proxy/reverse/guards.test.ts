@@ -18,10 +18,7 @@ const unimplemented = 12;
 const empty = framed(Buffer.alloc(0));
 const put = JSON.stringify({ key: "aw==", value: "dg==" });
 
-async function statusOfRaw(
-  endpoint: string,
-  { line, fields = [], body = "" }: RawRequest,
-): Promise<number> {
+async function statusOfRaw(endpoint: string, { line, fields = [], body = "" }: RawRequest): Promise<number> {
   const { socket, until } = rawConnection(endpoint);
   const head = [`${line} HTTP/1.1`, "Host: localhost", `Content-Length: ${body.length}`, ...fields];
   socket.write(`${head.join("\r\n")}\r\n\r\n${body}`);
@@ -47,17 +44,12 @@ async function overWebsocket(url: string, request: string): Promise<string> {
 
 test("a proxy treats names of Object's properties as unknown methods, and forwards nothing from its metrics URL", async (t) => {
   const metrics = await freeAddress();
-  const { proxy } = await startHidden(t, "ours", {
-    proxyArgs: ["--listen-metrics-urls", `http://${metrics}`],
-  });
+  const { proxy } = await startHidden(t, "ours", { proxyArgs: ["--listen-metrics-urls", `http://${metrics}`] });
   const session = connectHttp2(t, proxy.endpoint);
   for (const path of ["/constructor/Range", "/__proto__/Range", "/toString/x", `${Range.path}/x`]) {
     assert.equal(await grpcStatus(openGrpc(session, path), empty), unimplemented, path);
   }
-  await grpcStatus(
-    openGrpc(session, "/version", { ":method": "INVENTED", "content-type": "a/b" }),
-    empty,
-  );
+  await grpcStatus(openGrpc(session, "/version", { ":method": "INVENTED", "content-type": "a/b" }), empty);
   assert.equal(await statusOfRaw(metrics, { line: "POST /v3/kv/put", body: put }), 404);
   assert.equal(await statusOfRaw(metrics, { line: "GET /health" }), 200);
   const page = await (await fetch(`http://${metrics}/metrics`)).text();
@@ -65,26 +57,17 @@ test("a proxy treats names of Object's properties as unknown methods, and forwar
   assert.match(page, /^etcd_proxy_requests_total\{method="OTHER"\} 1$/m);
   // The upgrade is declined, and the body arrives.
   const fields = ["Connection: Upgrade", "Upgrade: h2c"];
-  assert.equal(
-    await statusOfRaw(proxy.endpoint, { line: "POST /v3/kv/put", fields, body: put }),
-    200,
-  );
+  assert.equal(await statusOfRaw(proxy.endpoint, { line: "POST /v3/kv/put", fields, body: put }), 200);
 });
 
 test("a read-only proxy forwards only what its allow-list names", async (t) => {
-  const { server, proxy } = await startHidden(t, "ours", {
-    args: ["--enable-v2"],
-    proxyArgs: ["--proxy=readonly"],
-  });
+  const { server, proxy } = await startHidden(t, "ours", { args: ["--enable-v2"], proxyArgs: ["--proxy=readonly"] });
 
   await t.test("websockets", async () => {
     const root = `ws://${proxy.endpoint}/v3`;
     assert.match(await overWebsocket(`${root}/kv/put`, put), /501/);
     assert.match(await overWebsocket(`${root}beta/auth/user/add`, '{"name":"eve"}'), /501/);
-    assert.match(
-      await overWebsocket(`${root}/watch`, '{"create_request":{"key":"aw=="}}'),
-      /"created":true/,
-    );
+    assert.match(await overWebsocket(`${root}/watch`, '{"create_request":{"key":"aw=="}}'), /"created":true/);
   });
 
   await t.test("targets that parsers read differently", async () => {
@@ -99,34 +82,20 @@ test("a read-only proxy forwards only what its allow-list names", async (t) => {
     ]) {
       assert.equal(await statusOfRaw(proxy.endpoint, { line, body: put }), 501, line);
     }
-    assert.equal(
-      await statusOfRaw(proxy.endpoint, { line: "POST http://a/v3beta/kv/range?a", body: put }),
-      200,
-    );
+    assert.equal(await statusOfRaw(proxy.endpoint, { line: "POST http://a/v3beta/kv/range?a", body: put }), 200);
   });
 
   await t.test("gRPC bodies that proxy and member would decode differently", async () => {
     const session = connectHttp2(t, proxy.endpoint);
     const call = (path: string, body: Buffer) => grpcStatus(openGrpc(session, path), body);
-    const raise = AlarmRequest.create({
-      action: AlarmAction.ACTIVATE,
-      memberId: 1n,
-      alarm: AlarmType.NOSPACE,
-    });
+    const raise = AlarmRequest.create({ action: AlarmAction.ACTIVATE, memberId: 1n, alarm: AlarmType.NOSPACE });
     const actionGet = Buffer.from([0x08, 0x00]);
-    assert.equal(
-      await call(Alarm.path, Buffer.concat([framed(AlarmRequest.encode(raise)), actionGet])),
-      unimplemented,
-    );
-    const field = (tag: number, bytes: Buffer) =>
-      Buffer.concat([Buffer.from([tag, bytes.length]), bytes]);
+    assert.equal(await call(Alarm.path, Buffer.concat([framed(AlarmRequest.encode(raise)), actionGet])), unimplemented);
+    const field = (tag: number, bytes: Buffer) => Buffer.concat([Buffer.from([tag, bytes.length]), bytes]);
     const key = Buffer.from("k");
     const range = field(0x0a, RangeRequest.encode(RangeRequest.create({ key })));
     const write = field(0x12, PutRequest.encode(PutRequest.create({ key })));
-    assert.equal(
-      await call(Txn.path, framed(field(0x12, Buffer.concat([range, write])))),
-      unimplemented,
-    );
+    assert.equal(await call(Txn.path, framed(field(0x12, Buffer.concat([range, write])))), unimplemented);
     assert.equal(await call(`${Range.path}/../../${Put.path}`, empty), unimplemented);
     assert.equal(await call("/constructor/Range", empty), unimplemented);
   });
@@ -142,11 +111,10 @@ test("a client that reads no responses does not make the member refuse the proxy
   await proxy.client.ask(Put, PutRequest.create({ key, value: Buffer.alloc(1_500_000) }));
   const session = connect(proxy.url, { settings: { initialWindowSize: 0 } });
   t.after(() => session.destroy());
-  // The proxy takes 1 MiB of each response. The rest adds up to more than the 64 MiB that a member queues for one connection.
+  // The proxy takes 1 MiB of each response. The rest adds up to more than the 64 MiB that a member queues for one
+  // connection.
   const body = framed(RangeRequest.encode(RangeRequest.create({ key })));
-  await Promise.all(
-    Array.from({ length: 170 }, () => once(openGrpc(session, Range.path).end(body), "response")),
-  );
+  await Promise.all(Array.from({ length: 170 }, () => once(openGrpc(session, Range.path).end(body), "response")));
   await proxy.client.ask(Put, PutRequest.create({ key }));
 });
 

@@ -31,7 +31,8 @@ test("ten proxies serve their machines, and one boots while the leader changes",
     const proxies = await Promise.all(
       hosts.slice(3).map(({ address, launcher }) =>
         ProxyProcess.create({
-          ...{ endpoint: `${address}:2379`, launcher },
+          endpoint: `${address}:2379`,
+          launcher,
           args: ["--proxy-endpoints", endpoints, "--proxy-failure-wait=500"],
         }),
       ),
@@ -90,12 +91,12 @@ test("an idle watch goes on behind a firewall that forgets connections silently"
   };
   onMember(["/usr/sbin/nft", "-f", "-"], firewall);
   const rules = [`tcp_timeout_established=${forgetsAfterSeconds}`, "tcp_loose=0"];
-  for (const rule of rules)
-    onMember(["/usr/sbin/sysctl", "-qw", `net.netfilter.nf_conntrack_${rule}`]);
+  for (const rule of rules) onMember(["/usr/sbin/sysctl", "-qw", `net.netfilter.nf_conntrack_${rule}`]);
   await Cluster.with({ members: [memberOn(memberHost!)] }, async (cluster) => {
     const [member] = cluster.members;
     const proxy = await ProxyProcess.start({
-      ...{ endpoint: `${proxyHost!.address}:2379`, launcher: proxyHost!.launcher },
+      endpoint: `${proxyHost!.address}:2379`,
+      launcher: proxyHost!.launcher,
       args: ["--proxy-endpoints", member!.clientUrl],
     });
     try {

@@ -20,9 +20,7 @@ async function logs(proxy: ProxyProcess, pattern: RegExp): Promise<void> {
 
 test("a proxy that is told to use itself, or another one that does, refuses", async (t) => {
   const [one, other] = [await freeAddress(), await freeAddress()];
-  const itself = await ProxyProcess.create({
-    ...{ endpoint: one, args: ["--proxy-endpoints", `http://${one}`] },
-  });
+  const itself = await ProxyProcess.create({ endpoint: one, args: ["--proxy-endpoints", `http://${one}`] });
   t.after(() => itself.dispose());
   itself.run();
   await logs(itself, /leads back to this proxy/);
@@ -70,13 +68,12 @@ test("a data directory with a member starts the member, as with upstream etcd", 
   await server.kill();
   const member = await ProxyProcess.create({
     args: [
-      ...[
-        "--advertise-client-urls",
-        proxy.url,
-        "--listen-peer-urls",
-        `http://${await freeAddress()}`,
-      ],
-      ...["--proxy-endpoints", proxy.url],
+      "--advertise-client-urls",
+      proxy.url,
+      "--listen-peer-urls",
+      `http://${await freeAddress()}`,
+      "--proxy-endpoints",
+      proxy.url,
     ],
   });
   t.after(() => member.dispose());

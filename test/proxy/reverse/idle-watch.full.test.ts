@@ -1,5 +1,6 @@
-// Goal: a watch of a key that nobody writes goes on after a compaction and the loss of its member. A client alone cannot do that: it knows no
-// later revision than the one at which it began. Method: the metrics of an upstream member show when the proxy has asked how far the watch has come.
+// Goal: a watch of a key that nobody writes goes on after a compaction and the loss of its member. A client alone
+// cannot do that: it knows no later revision than the one at which it began. Method: the metrics of an upstream member
+// show when the proxy has asked how far the watch has come.
 import { test } from "node:test";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
@@ -29,16 +30,11 @@ test("an idle watch survives a compaction and the restart of its member", async 
     for (let n = 0; n < 10; n++) revision = (await put(Buffer.from("other"))).header!.revision;
     const received = async () => {
       const page = (await member!.get("/metrics"))?.body ?? "";
-      const counter =
-        /^grpc_server_msg_received_total\{.*grpc_service="etcdserverpb.Watch".* (\d+)$/m;
+      const counter = /^grpc_server_msg_received_total\{.*grpc_service="etcdserverpb.Watch".* (\d+)$/m;
       return Number(counter.exec(page)?.[1] ?? 0);
     };
     const before = await received();
-    await eventually(
-      "the proxy asks",
-      async () => (await received()) >= before + questions,
-      patience,
-    );
+    await eventually("the proxy asks", async () => (await received()) >= before + questions, patience);
     await proxy.client.ask(Compact, CompactionRequest.create({ revision: BigInt(revision) }));
     await member!.kill();
     member!.start();

@@ -1,10 +1,7 @@
 // Goal: HAProxy and nginx before and behind a proxy change nothing for clients, over gRPC and JSON.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  type IssuedFiles,
-  TestAuthority,
-} from "../../../src/platform/tls/testing/test-authority.ts";
+import { type IssuedFiles, TestAuthority } from "../../../src/platform/tls/testing/test-authority.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { freeAddress, loopbackHost } from "../../support/addresses.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
@@ -72,7 +69,9 @@ test("HAProxy and nginx terminate TLS before a proxy", async (t) => {
       await checkFrom(haproxy, tls);
       const nginx = await freeAddress();
       await startBalancer(t, {
-        ...{ program: "nginx", folder, listen: nginx },
+        program: "nginx",
+        folder,
+        listen: nginx,
         configuration: nginxServer(nginx, proxy.endpoint, issued),
       });
       await checkFrom(nginx, tls);

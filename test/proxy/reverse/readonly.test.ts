@@ -13,8 +13,7 @@ import { officialEtcd, requireOfficial } from "../../support/official.ts";
 import { startHidden } from "./support/hidden-server.ts";
 import { SteadyWatch } from "./support/steady-watch.ts";
 
-const { Compare, LeaseGrantRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } =
-  etcdserverpb;
+const { Compare, LeaseGrantRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;
 const { Put, Range, Txn } = services["etcdserverpb.KV"];
 const { LeaseGrant } = services["etcdserverpb.Lease"];
 const key = Buffer.from("k");
@@ -32,8 +31,7 @@ test("a read-only proxy reads, watches and refuses writes", async (t) => {
   const requestRange = RangeRequest.create({ key });
   const read = RequestOp.create({ requestRange });
   const write = RequestOp.create({ requestPut: put });
-  const nested = (op: etcdserverpb.RequestOp) =>
-    RequestOp.create({ requestTxn: TxnRequest.create({ failure: [op] }) });
+  const nested = (op: etcdserverpb.RequestOp) => RequestOp.create({ requestTxn: TxnRequest.create({ failure: [op] }) });
   const compare = [Compare.create({ key })];
   for (const op of [write, nested(write)]) {
     const request = TxnRequest.create({ compare, success: [read, op] });
@@ -51,7 +49,8 @@ test("a read-only proxy reads, watches and refuses writes", async (t) => {
   const range = await client.ask(Range, requestRange);
   assert.equal(range.kvs[0]?.value.toString(), "v");
   const found = await askJson(proxy.endpoint, {
-    ...{ path: "/v3/kv/range", body: JSON.stringify({ key: key.toString("base64") }) },
+    path: "/v3/kv/range",
+    body: JSON.stringify({ key: key.toString("base64") }),
   });
   assert.match(found.body, /"value":"dg=="/);
 });
@@ -60,15 +59,18 @@ test("plain HTTP gets the answers of upstream etcd's own proxy", async (t) => {
   if (requireOfficial(t, "etcd") === undefined) return;
   const peer = await freeAddress();
   const place = { client: await freeAddress(), peer };
-  const { proxy } = await startHidden(t, "official", {
-    ...{ place, args: ["--enable-v2"], proxyArgs: ["--proxy=readonly"] },
-  });
+  const { proxy } = await startHidden(t, "official", { place, args: ["--enable-v2"], proxyArgs: ["--proxy=readonly"] });
   const upstream = await freeAddress();
   const dataDir = await mkdtemp(join(fastDataParent, "etcd-proxy-"));
   const process = new EtcdProcess([
-    ...[officialEtcd, "--proxy=readonly", "--data-dir", dataDir],
-    ...["--listen-client-urls", `http://${upstream}`],
-    ...["--initial-cluster", `default=http://${peer}`],
+    officialEtcd,
+    "--proxy=readonly",
+    "--data-dir",
+    dataDir,
+    "--listen-client-urls",
+    `http://${upstream}`,
+    "--initial-cluster",
+    `default=http://${peer}`,
   ]);
   t.after(async () => {
     await process.kill();

@@ -1,5 +1,6 @@
-// Goal: clients of a proxy do not notice that members are killed, cut off and replaced. Method: the load of the cluster tests runs through
-// the proxy until none of the first members is left; one watch and one lease stay on the same stream all the time.
+// Goal: clients of a proxy do not notice that members are killed, cut off and replaced. Method: the load of the cluster
+// tests runs through the proxy until none of the first members is left; one watch and one lease stay on the same stream
+// all the time.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
@@ -14,9 +15,7 @@ test("clients of a proxy survive the replacement of all members, and so does the
   if (requireOfficial(t, "etcd") === undefined) return;
   await Cluster.with({ members }, async (cluster) => {
     const initialCluster = cluster.members.map(({ initialEntry }) => initialEntry).join(",");
-    const proxy = await ProxyProcess.start({
-      args: ["--initial-cluster", initialCluster, "--proxy-failure-wait=500"],
-    });
+    const proxy = await ProxyProcess.start({ args: ["--initial-cluster", initialCluster, "--proxy-failure-wait=500"] });
     cluster.beforeEnd(() => void proxy.dispose());
     const watch = new SteadyWatch(proxy.client, 1);
     const { lease, id } = await SteadyLease.grant(proxy.client);

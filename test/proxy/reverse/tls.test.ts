@@ -1,4 +1,5 @@
-// Goal: TLS on both sides of a proxy. Clients show their certificates to the proxy, the proxy shows its own to members, and tokens pass.
+// Goal: TLS on both sides of a proxy. Clients show their certificates to the proxy, the proxy shows its own to members,
+// and tokens pass.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TestAuthority } from "../../../src/platform/tls/testing/test-authority.ts";
@@ -9,8 +10,7 @@ import { Cluster } from "../../support/cluster/cluster.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
 import { ProxyProcess } from "./support/proxy-process.ts";
 
-const { AuthenticateRequest, AuthEnableRequest, AuthUserAddRequest, AuthUserGrantRoleRequest } =
-  etcdserverpb;
+const { AuthenticateRequest, AuthEnableRequest, AuthUserAddRequest, AuthUserGrantRoleRequest } = etcdserverpb;
 const { PutRequest, RangeRequest } = etcdserverpb;
 const { Put, Range } = services["etcdserverpb.KV"];
 const Auth = services["etcdserverpb.Auth"];
@@ -27,8 +27,12 @@ test("a proxy uses certificates on both sides, and tokens pass", async (t) => {
     const proxy = await ProxyProcess.start({
       tls,
       args: [
-        ...["--proxy-endpoints", cluster.members[0]!.clientUrl],
-        ...["--client-cert-file", own.cert, "--client-key-file", own.key],
+        "--proxy-endpoints",
+        cluster.members[0]!.clientUrl,
+        "--client-cert-file",
+        own.cert,
+        "--client-key-file",
+        own.key,
       ],
     });
     cluster.beforeEnd(() => void proxy.dispose());
@@ -50,9 +54,9 @@ test("a proxy uses certificates on both sides, and tokens pass", async (t) => {
     const asked = (metadata: Record<string, string>) => client.call(Range, range, { metadata });
     assert.equal(verdictOf(await asked({ token })), "allowed");
     assert.equal(verdictOf(await asked({})), "3 etcdserver: user name is empty");
-    const { details } = await cluster.members[0]!.client.call(Range, range, {
-      metadata: { token: "wrong" },
-    }).then((outcome) => (outcome.kind === "failed" ? outcome.error : { details: "allowed" }));
+    const { details } = await cluster.members[0]!.client.call(Range, range, { metadata: { token: "wrong" } }).then(
+      (outcome) => (outcome.kind === "failed" ? outcome.error : { details: "allowed" }),
+    );
     assert.equal(verdictOf(await asked({ token: "wrong" })), `16 ${details}`);
     await proxy.dispose();
   });

@@ -57,9 +57,7 @@ async function conversation(address: string, said: string): Promise<string> {
 
 test("clients get the endpoints in turn, and may end their direction first", async (t) => {
   const endpoints = [await startEcho(t, "one"), await startEcho(t, "two")];
-  const { address } = await startSubProgram(t, "gateway", [
-    ...["--endpoints", `http://${endpoints[0]},${endpoints[1]}`],
-  ]);
+  const { address } = await startSubProgram(t, "gateway", ["--endpoints", `http://${endpoints[0]},${endpoints[1]}`]);
   const heard: string[] = [];
   for (const said of ["a", "b", "c", "d"]) heard.push(await conversation(address, said));
   assert.deepEqual(heard, ["one:abye", "two:bbye", "one:cbye", "two:dbye"]);
@@ -74,9 +72,7 @@ test("a large transfer waits for its reader", async (t) => {
     });
     socket.on("end", () => socket.end(String(received)));
   });
-  const { address } = await startSubProgram(t, "gateway", [
-    ...["--endpoints", await listenUntilEnd(t, sink)],
-  ]);
+  const { address } = await startSubProgram(t, "gateway", ["--endpoints", await listenUntilEnd(t, sink)]);
   const socket = dial(address);
   socket.end(Buffer.alloc(bytes));
   const [answer] = (await once(socket, "data")) as [Buffer];
@@ -87,7 +83,10 @@ test("a failed endpoint is left out and tried again", async (t) => {
   const working = await startEcho(t, "working");
   const failing = await freeAddress();
   const { address, process } = await startSubProgram(t, "gateway", [
-    ...["--endpoints", `${failing},${working}`, "--retry-delay", "50ms"],
+    "--endpoints",
+    `${failing},${working}`,
+    "--retry-delay",
+    "50ms",
   ]);
   for (const said of ["a", "b", "c"]) {
     assert.equal(await conversation(address, said), `working:${said}bye`);
@@ -115,14 +114,8 @@ test("a mistake on the command line ends the gateway with a sentence that says w
   const cases: readonly (readonly [flags: readonly string[], said: RegExp])[] = [
     [["--endpoints", "host"], /error parsing endpoint "host" \(--endpoints\): want host:port/],
     [["--endpoints", ""], /no endpoints found \(--endpoints\)/],
-    [
-      ["--listen-addr", "x", "--endpoints", own],
-      /Cannot listen on "x" \(--listen-addr\): want host/,
-    ],
-    [
-      ["--listen-addr", own, "--endpoints", own],
-      /is the address of this gateway \(--listen-addr\)/,
-    ],
+    [["--listen-addr", "x", "--endpoints", own], /Cannot listen on "x" \(--listen-addr\): want host/],
+    [["--listen-addr", own, "--endpoints", own], /is the address of this gateway \(--listen-addr\)/],
     [["--retry-delay", "5"], /invalid argument "5" for "--retry-delay" flag: time: missing unit/],
   ];
   for (const [flags, said] of cases) {
@@ -154,11 +147,10 @@ test("endpoints come from the DNS; those without a trusted certificate are ignor
   const { process } = await startSubProgram(
     t,
     "gateway",
-    [...["--discovery-srv", "cluster.test", "--trusted-ca-file", trusted.caFile]],
+    ["--discovery-srv", "cluster.test", "--trusted-ca-file", trusted.caFile],
     { launcher },
   );
-  const [, ignored = ""] =
-    /"ignored discovered endpoints".*"errors":(\[.*?\])/.exec(process.log.text) ?? [];
+  const [, ignored = ""] = /"ignored discovered endpoints".*"errors":(\[.*?\])/.exec(process.log.text) ?? [];
   assert.match(ignored, /is insecure/);
   assert.match(ignored, /failed to dial/);
   const port = good.split(":")[1];

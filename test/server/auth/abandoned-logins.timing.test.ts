@@ -1,5 +1,5 @@
-// Goal: a crowd of clients that gave up on their logins does not keep out those who come after them. Each checked password of the v3 API
-// leaves an entry in the log, which tells how many were checked.
+// Goal: a crowd of clients that gave up on their logins does not keep out those who come after them. Each checked
+// password of the v3 API leaves an entry in the log, which tells how many were checked.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
@@ -15,8 +15,7 @@ test("the passwords of clients that have given up are not checked", async (t) =>
   t.after(() => server.stop());
   const { client, as } = await startUsers(server.endpoint, {});
   t.after(() => client.close());
-  const logEnd = async () =>
-    Number((await as("root").ask(Status, Status.request.create())).raftIndex);
+  const logEnd = async () => Number((await as("root").ask(Status, Status.request.create())).raftIndex);
   const before = await logEnd();
   const request = etcdserverpb.AuthenticateRequest.create({ name: "root", password: "root" });
   const attempt = () => client.call(Authenticate, request, { withinMs: 1_000 });

@@ -1,4 +1,5 @@
-// Goal: the audit log has a line for each request, also one that never reaches its method, and names the writer of each revision.
+// Goal: the audit log has a line for each request, also one that never reaches its method, and names the writer of each
+// revision.
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { constants } from "node:http2";
@@ -29,9 +30,7 @@ async function setUp(t: TestContext) {
   /** All lines of requests that have ended. */
   const readLog = async (): Promise<string[]> => {
     await as("root").ask(Range, RangeRequest.create({ key: Buffer.from("last request") }));
-    await eventually("the last line is written", async () =>
-      (await readFile(path, "utf8")).includes("last request"),
-    );
+    await eventually("the last line is written", async () => (await readFile(path, "utf8")).includes("last request"));
     return (await readFile(path, "utf8")).trim().split("\n");
   };
   return { server, as, token, session, readLog };
@@ -43,16 +42,14 @@ test("requests that fail before their method runs get one line each", async (t) 
   await grpcStatus(openGrpc(session, "/etcdserverpb.KV/Nope", { token }), empty);
   await grpcStatus(openGrpc(session, Put.path, { token, "grpc-timeout": "soon" }), empty);
   const json = (path: string, init: RequestInit) =>
-    fetch(`http://${server.endpoint}${path}`, { headers: { authorization: token }, ...init }).then(
-      (response) => response.text(),
+    fetch(`http://${server.endpoint}${path}`, { headers: { authorization: token }, ...init }).then((response) =>
+      response.text(),
     );
   await json("/v3/kv/put", { method: "POST", body: "{" });
   await json("/v3/kv/put", { method: "GET" });
   await json("/v3/nope", { method: "POST" });
   await json("/v3/kv/put", { method: "POST", body: "{}" });
-  const lines = (await readLog())
-    .map((line) => JSON.parse(line))
-    .filter(({ user }) => user === "ann");
+  const lines = (await readLog()).map((line) => JSON.parse(line)).filter(({ user }) => user === "ann");
   assert.deepEqual(
     lines.map(({ method, outcome }) => `${method} ${outcome}`),
     [
@@ -73,18 +70,14 @@ test("a revision belongs to the request that created it, even if its client left
   const reached = (revision: number) =>
     eventually(
       `revision ${revision}`,
-      async () =>
-        (await bob.ask(Range, RangeRequest.create({ key }))).header?.revision === revision,
+      async () => (await bob.ask(Range, RangeRequest.create({ key }))).header?.revision === revision,
     );
   const abandoned = openGrpc(session, Put.path, { token });
-  abandoned.end(framed(PutRequest.encode(PutRequest.create({ key }))), () =>
-    abandoned.close(constants.NGHTTP2_CANCEL),
-  );
+  abandoned.end(framed(PutRequest.encode(PutRequest.create({ key }))), () => abandoned.close(constants.NGHTTP2_CANCEL));
   await reached(2);
 
   // Bob holds a lock (3). Ann queues for it (4) and gives up (5).
-  for (const id of [1n, 2n, 3n])
-    await bob.ask(LeaseGrant, LeaseGrantRequest.create({ id, ttl: 600n }));
+  for (const id of [1n, 2n, 3n]) await bob.ask(LeaseGrant, LeaseGrantRequest.create({ id, ttl: 600n }));
   await bob.ask(Lock, v3lockpb.LockRequest.create({ name: key, lease: 1n }));
   const waiting = openGrpc(session, Lock.path, { token });
   waiting.end(framed(Lock.request.encode(v3lockpb.LockRequest.create({ name: key, lease: 2n }))));
@@ -97,9 +90,7 @@ test("a revision belongs to the request that created it, even if its client left
   await ann.ask(Unlock, v3lockpb.UnlockRequest.create({ key: Buffer.from("none") }));
   await ann.ask(LeaseRevoke, LeaseRevokeRequest.create({ id: 3n }));
 
-  const changes = [2, 3, 4, 5, 6].map(
-    (revision) => ({ revision, type: revision < 5 ? "PUT" : "DELETE" }) as const,
-  );
+  const changes = [2, 3, 4, 5, 6].map((revision) => ({ revision, type: revision < 5 ? "PUT" : "DELETE" }) as const);
   const writers = new Writers(changes);
   // Backwards, so that a wrong candidate would be read first.
   for (const line of (await readLog()).reverse()) writers.read(line);

@@ -1,5 +1,5 @@
-// Goal: `--audit-log journal` reaches systemd's journal. Method: a real journald beside the server, in a mount namespace with a /run of its
-// own, which journalctl reads at the end.
+// Goal: `--audit-log journal` reaches systemd's journal. Method: a real journald beside the server, in a mount
+// namespace with a /run of its own, which journalctl reads at the end.
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
@@ -48,7 +48,10 @@ test("the audit log goes to systemd's journal", async (t) => {
   const server = [
     ...serverCommand("ours"),
     ...loneMemberFlags(endpoint, await freeAddress()),
-    ...["--data-dir", await temporaryDirectory(t), "--audit-log", "journal"],
+    "--data-dir",
+    await temporaryDirectory(t),
+    "--audit-log",
+    "journal",
   ];
   const child = spawn("unshare", [...unshare, "bash", "-c", script, "bash", ...server]);
   t.after(() => child.kill("SIGKILL"));
@@ -59,10 +62,7 @@ test("the audit log goes to systemd's journal", async (t) => {
   });
   const client = new EtcdClient(endpoint);
   t.after(() => client.close());
-  const put = etcdserverpb.PutRequest.create({
-    key: Buffer.from("a"),
-    value: Buffer.from("Sesame"),
-  });
+  const put = etcdserverpb.PutRequest.create({ key: Buffer.from("a"), value: Buffer.from("Sesame") });
   const { header } = await client.ask(services["etcdserverpb.KV"].Put, put);
   child.stdin.end("\n");
   const entries = (await output)

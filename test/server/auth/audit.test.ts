@@ -1,5 +1,5 @@
-// Goal: the audit log contains every request with its user, and no secrets. Method: send requests by gRPC and as JSON, and read the lines
-// in the file.
+// Goal: the audit log contains every request with its user, and no secrets. Method: send requests by gRPC and as JSON,
+// and read the lines in the file.
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -36,18 +36,12 @@ async function start(t: TestContext, users: Users) {
 }
 
 test("each request has a line with its user, by gRPC and as JSON", async (t) => {
-  const { as, server, file, linesWith } = await start(t, {
-    ann: [{ kind: "READWRITE", key: "a" }],
-  });
+  const { as, server, file, linesWith } = await start(t, { ann: [{ kind: "READWRITE", key: "a" }] });
   const ann = as("ann");
-  const put = (key: string) =>
-    PutRequest.create({ key: Buffer.from(key), value: Buffer.from("Sesame") });
+  const put = (key: string) => PutRequest.create({ key: Buffer.from(key), value: Buffer.from("Sesame") });
   const { header } = await ann.ask(KV.Put, put("a"));
   assert.match(await ann.try(KV.Put, put("b")), /permission denied/);
-  assert.match(
-    await ann.try(Defragment, etcdserverpb.DefragmentRequest.create()),
-    /permission denied/,
-  );
+  assert.match(await ann.try(Defragment, etcdserverpb.DefragmentRequest.create()), /permission denied/);
   const createRequest = WatchCreateRequest.create({ key: Buffer.from("a") });
   await ann.exchange(Watch, WatchRequest.create({ createRequest }));
   const { token } = ann.options.metadata as { readonly token: string };
@@ -62,7 +56,11 @@ test("each request has a line with its user, by gRPC and as JSON", async (t) => 
   const shown = lines
     .filter(({ user }) => user === "ann")
     .map(({ method, keys, outcome, wrote, revision }) => ({
-      ...{ method, keys, outcome, wrote, revision: wrote ? revision : undefined },
+      method,
+      keys,
+      outcome,
+      wrote,
+      revision: wrote ? revision : undefined,
     }));
   const none = { keys: undefined, wrote: undefined, revision: undefined };
   const a = [{ key: "a" }];
@@ -94,14 +92,10 @@ test("a blocked output delays no requests, and dropped lines are counted", async
   };
   // Each causes a line of 4 KiB.
   const puts = Array.from({ length: 16 }, (_, n) =>
-    RequestOp.create({
-      requestPut: PutRequest.create({ key: Buffer.alloc(250, String.fromCharCode(97 + n)) }),
-    }),
+    RequestOp.create({ requestPut: PutRequest.create({ key: Buffer.alloc(250, String.fromCharCode(97 + n)) }) }),
   );
   while ((await lost()) === 0) {
-    const txns = Array.from({ length: 100 }, () =>
-      client.ask(KV.Txn, TxnRequest.create({ success: puts })),
-    );
+    const txns = Array.from({ length: 100 }, () => client.ask(KV.Txn, TxnRequest.create({ success: puts })));
     await Promise.all(txns);
   }
 });

@@ -1,6 +1,6 @@
-// Goal: no request is executed without a check of its user. Method: every request of the API is sent without a user, with a wrong token, by
-// a user without permissions, by one with some, and by root; upstream etcd must respond to each of them in the same way.
-// A call that skips the check, as in CVE-2026-33413, fails here.
+// Goal: no request is executed without a check of its user. Method: every request of the API is sent without a user,
+// with a wrong token, by a user without permissions, by one with some, and by root; upstream etcd must respond to each
+// of them in the same way. A call that skips the check, as in CVE-2026-33413, fails here.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
@@ -41,9 +41,7 @@ const requests: Readonly<Record<string, unknown>> = {
   RangeStream: RangeRequest.create({ key }),
   Put: PutRequest.create({ key }),
   DeleteRange: DeleteRangeRequest.create({ key }),
-  Txn: TxnRequest.create({
-    success: [RequestOp.create({ requestPut: PutRequest.create({ key }) })],
-  }),
+  Txn: TxnRequest.create({ success: [RequestOp.create({ requestPut: PutRequest.create({ key }) })] }),
   Compact: CompactionRequest.create({ revision: 1n }),
   Watch: WatchRequest.create({ createRequest: WatchCreateRequest.create({ key }) }),
   LeaseGrant: LeaseGrantRequest.create({ ttl: 100n, id: 77n }),
@@ -81,13 +79,10 @@ async function ask(user: UserClient, method: MethodDescriptor): Promise<Verdict>
   const { client, options } = user;
   if (method.requestStream) {
     const outcome = await client.exchange(method, request, options);
-    const { cancelReason = "" } =
-      outcome.kind === "answered" ? (outcome.response as { cancelReason?: string }) : {};
+    const { cancelReason = "" } = outcome.kind === "answered" ? (outcome.response as { cancelReason?: string }) : {};
     return cancelReason === "" ? verdictOf(outcome) : cancelReason;
   }
-  return method.responseStream
-    ? verdictOf(await client.collect(method, request, options))
-    : user.try(method, request);
+  return method.responseStream ? verdictOf(await client.collect(method, request, options)) : user.try(method, request);
 }
 
 /** Not by root, who would disable authentication; nor by anybody if the response is an endless stream. */
@@ -111,10 +106,7 @@ test("only a few requests need no user, and every caller gets the response of up
     for (const caller of ["nobody", "wrong", "plain", "some", "root"]) {
       if (!isAskedBy(caller, method)) continue;
       const askOn = ({ client, nobody, as }: (typeof served)["subject"]): Promise<Verdict> => {
-        const user = {
-          nobody,
-          wrong: new UserClient(client, "abcdefghijklmnop.5"),
-        }[caller];
+        const user = { nobody, wrong: new UserClient(client, "abcdefghijklmnop.5") }[caller];
         return ask(user ?? as(caller), method);
       };
       const [subject, official] = await Promise.all([

@@ -1,5 +1,5 @@
-// Goal: with --client-cert-auth the common name of a client's certificate is its user, as in upstream etcd. Method: the same commands with
-// several certificates on both servers; the output must be equal.
+// Goal: with --client-cert-auth the common name of a client's certificate is its user, as in upstream etcd. Method: the
+// same commands with several certificates on both servers; the output must be equal.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TestAuthority } from "../../../src/client/core/testing/certificates.ts";
@@ -30,15 +30,12 @@ const commands: readonly (readonly [name: string, command: string])[] = [
 ];
 
 test("a certificate's common name is the user, as in upstream etcd", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined || requireOfficial(t, "etcdctl") === undefined)
-    return;
+  if (requireOfficial(t, "etcd") === undefined || requireOfficial(t, "etcdctl") === undefined) return;
   const folder = await temporaryDirectory(t);
   const authority = new TestAuthority(folder);
   await authority.writeCa();
   const server = await authority.issue("server", { dns: ["localhost"], ip: ["127.0.0.1"] });
-  const [root, ann, stranger] = await Promise.all(
-    ["root", "ann", "stranger"].map((name) => authority.issue(name, {})),
-  );
+  const [root, ann, stranger] = await Promise.all(["root", "ann", "stranger"].map((name) => authority.issue(name, {})));
   const certificates = { root: root!, ann: ann!, stranger: stranger! };
   const transcriptOf = async (kind: ServerKind): Promise<readonly string[]> => {
     const identity = { authority, server, client: root!, folder };

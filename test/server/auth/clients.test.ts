@@ -1,5 +1,5 @@
-// Goal: clients log in, get errors for what they may not do, and continue by themselves when their token has expired. Python's etcd3 sends
-// its token only over TLS.
+// Goal: clients log in, get errors for what they may not do, and continue by themselves when their token has expired.
+// Python's etcd3 sends its token only over TLS.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { Etcd3 } from "etcd3";
@@ -56,9 +56,7 @@ test("upstream etcdctl, a Go client, unlocks with a new token when the first has
   if (requireOfficial(t, "etcdctl") === undefined) return;
   const { endpoint } = await start(t);
   const ctl = (...args: readonly string[]) =>
-    runCommand(officialEtcdctl, ["--endpoints", endpoint, "--user", "ann:ann", ...args], {
-      env: { ETCDCTL_API: "3" },
-    });
+    runCommand(officialEtcdctl, ["--endpoints", endpoint, "--user", "ann:ann", ...args], { env: { ETCDCTL_API: "3" } });
   // The command that holds the lock ends the token.
   const passwd = `echo ann | "$0" --endpoints ${endpoint} --user root:root user passwd ann --interactive=false`;
   const locked = await ctl("lock", "a", "--", "sh", "-c", passwd, officialEtcdctl);

@@ -1,5 +1,5 @@
-// Goal: etcdctl history lists all remaining revisions of a key, also on upstream etcd, with the users from the audit log. Method: write,
-// delete and compact the same on both servers.
+// Goal: etcdctl history lists all remaining revisions of a key, also on upstream etcd, with the users from the audit
+// log. Method: write, delete and compact the same on both servers.
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";

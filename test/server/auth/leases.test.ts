@@ -1,14 +1,9 @@
-// Goal: users may change a lease if they may write its keys, and see its keys if they may read them; so it is with locks and elections,
-// which are keys with leases. Method: as for permissions, each user sends requests about leases with each set of keys, also to upstream
-// etcd.
+// Goal: users may change a lease if they may write its keys, and see its keys if they may read them; so it is with
+// locks and elections, which are keys with leases. Method: as for permissions, each user sends requests about leases
+// with each set of keys, also to upstream etcd.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import {
-  etcdserverpb,
-  services,
-  v3electionpb,
-  v3lockpb,
-} from "../../../src/wire/protobuf/index.ts";
+import { etcdserverpb, services, v3electionpb, v3lockpb } from "../../../src/wire/protobuf/index.ts";
 import { officialMinor, requireOfficial } from "../../support/official.ts";
 import { onBoth, startPair, stopPair } from "../../support/pair.ts";
 import { startUsers, type UserClient, type Users, verdictOf } from "./support/users.ts";
@@ -42,10 +37,8 @@ type Attempt = (user: UserClient, id: bigint) => Promise<string>;
 
 const putWith = (id: bigint) => PutRequest.create({ key: Buffer.from("a"), lease: id });
 const attempts: Readonly<Record<string, Attempt>> = {
-  "time to live": (user, id) =>
-    user.try(Lease.LeaseTimeToLive, LeaseTimeToLiveRequest.create({ id })),
-  "its keys": (user, id) =>
-    user.try(Lease.LeaseTimeToLive, LeaseTimeToLiveRequest.create({ id, keys: true })),
+  "time to live": (user, id) => user.try(Lease.LeaseTimeToLive, LeaseTimeToLiveRequest.create({ id })),
+  "its keys": (user, id) => user.try(Lease.LeaseTimeToLive, LeaseTimeToLiveRequest.create({ id, keys: true })),
   "a renewal": async (user, id) =>
     verdictOf(await user.exchange(Lease.LeaseKeepAlive, LeaseKeepAliveRequest.create({ id }))),
   "all leases": (user) => user.try(Lease.LeaseLeases, LeaseLeasesRequest.create()),
@@ -93,9 +86,7 @@ test("permissions for a lease follow from its keys", async (t) => {
         const text = `${name} asks for ${what} of a lease with the keys ${keys}`;
         const mayAll = (kinds: readonly string[], wanted: readonly string[]): boolean =>
           wanted.every((key) =>
-            grants.some(
-              (grant) => kinds.includes(grant.kind) && key >= "a" && key < (grant.end ?? "b"),
-            ),
+            grants.some((grant) => kinds.includes(grant.kind) && key >= "a" && key < (grant.end ?? "b")),
           );
         const touched = what.startsWith("one more") ? [...keys, "a"] : keys;
         const allowed =
@@ -118,10 +109,7 @@ test("locks and elections need the permission to write below their names", async
       const name = Buffer.from(text);
       const { subject, official } = await both(async ({ as }) => {
         const client = as(user);
-        await as("root").ask(
-          Lease.LeaseGrant,
-          LeaseGrantRequest.create({ id: lease, ttl: 1_000n }),
-        );
+        await as("root").ask(Lease.LeaseGrant, LeaseGrantRequest.create({ id: lease, ttl: 1_000n }));
         const key = Buffer.from(`${text}/${lease.toString(16)}`);
         const leader = v3electionpb.LeaderKey.create({ name, key, lease, rev: 1n });
         const verdicts = [

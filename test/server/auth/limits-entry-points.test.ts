@@ -1,4 +1,5 @@
-// Goal: no kind of request and no entry point gets past a user's limits. Method: one member behind a proxy, and one user for each limit.
+// Goal: no kind of request and no entry point gets past a user's limits. Method: one member behind a proxy, and one
+// user for each limit.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
@@ -30,17 +31,13 @@ users:
   cay: { bytes-in-flight: 1MiB }
 `;
 const large = Buffer.alloc(900_000);
-const putOf = (key: string, value = Buffer.alloc(0)) =>
-  PutRequest.create({ key: Buffer.from(key), value });
-const allowedIn = (verdicts: readonly string[]): number =>
-  verdicts.filter((verdict) => verdict === "allowed").length;
+const putOf = (key: string, value = Buffer.alloc(0)) => PutRequest.create({ key: Buffer.from(key), value });
+const allowedIn = (verdicts: readonly string[]): number => verdicts.filter((verdict) => verdict === "allowed").length;
 
 test("limits hold for every kind of request", async (t) => {
   const file = join(await temporaryDirectory(t), "limits.yml");
   await writeFile(file, limitsFile);
-  const { server, proxy } = await startHidden(t, "ours", {
-    args: ["--limits-file", file, "--enable-v2"],
-  });
+  const { server, proxy } = await startHidden(t, "ours", { args: ["--limits-file", file, "--enable-v2"] });
   const everything = [{ kind: "READWRITE", key: "\0", end: "\0" }] as const;
   const { client, as } = await startUsers(proxy.endpoint, { ann: everything, cay: everything });
   t.after(() => client.close());
@@ -55,27 +52,21 @@ test("limits hold for every kind of request", async (t) => {
     assert.match(await ann.try(Txn, request), /bytes below "a\/"/);
   });
 
-  await t.test(
-    "concurrent puts and locks see each other, and overwrites need no room",
-    async () => {
-      const putAll = (keyOf: (n: number) => string) =>
-        Promise.all(Array.from({ length: 200 }, (_, n) => ann.try(Put, putOf(keyOf(n)))));
-      assert.equal(allowedIn(await putAll((n) => `b/${n % 5}`)), 200);
-      assert.equal(allowedIn(await putAll((n) => `b/new${n}`)), 5);
-      const lock = (n: number) =>
-        ann.try(Lock, v3lockpb.LockRequest.create({ name: Buffer.from(`l/${n}`) }));
-      assert.equal(allowedIn(await Promise.all(Array.from({ length: 20 }, (_, n) => lock(n)))), 3);
-    },
-  );
+  await t.test("concurrent puts and locks see each other, and overwrites need no room", async () => {
+    const putAll = (keyOf: (n: number) => string) =>
+      Promise.all(Array.from({ length: 200 }, (_, n) => ann.try(Put, putOf(keyOf(n)))));
+    assert.equal(allowedIn(await putAll((n) => `b/${n % 5}`)), 200);
+    assert.equal(allowedIn(await putAll((n) => `b/new${n}`)), 5);
+    const lock = (n: number) => ann.try(Lock, v3lockpb.LockRequest.create({ name: Buffer.from(`l/${n}`) }));
+    assert.equal(allowedIn(await Promise.all(Array.from({ length: 20 }, (_, n) => lock(n)))), 3);
+  });
 
   for (const key of ["c/1", "c/2", "c/3"]) await root.ask(Put, putOf(key, large));
   const one = RangeRequest.create(buffers({ key: "c/1" }));
   const all = RangeRequest.create(buffers({ key: "c/", end: "c0" }));
   const token = cay.options.metadata!.token!;
   /** Sends five requests in turn and reads none of the responses. @returns how many were accepted */
-  const countUnread = async (
-    send: (session: ReturnType<typeof connect>) => ClientHttp2Stream,
-  ): Promise<number> => {
+  const countUnread = async (send: (session: ReturnType<typeof connect>) => ClientHttp2Stream): Promise<number> => {
     const session = connect(`http://${server.endpoint}`, { settings: { initialWindowSize: 0 } });
     let accepted = 0;
     for (let n = 0; n < 5; n++) {
@@ -83,16 +74,11 @@ test("limits hold for every kind of request", async (t) => {
       if (String(head[":status"]) === "200" && head["grpc-status"] === undefined) accepted++;
     }
     session.destroy();
-    await eventually(
-      "the bytes are released",
-      async () => (await cay.try(Range, one)) === "allowed",
-    );
+    await eventually("the bytes are released", async () => (await cay.try(Range, one)) === "allowed");
     return accepted;
   };
   const overGrpc = <Request>(method: MethodDescriptor<Request, unknown>, request: Request) =>
-    countUnread((session) =>
-      openGrpc(session, method.path, { token }).end(framed(method.request.encode(request))),
-    );
+    countUnread((session) => openGrpc(session, method.path, { token }).end(framed(method.request.encode(request))));
 
   await t.test("unread responses count, whatever their method", async () => {
     assert.equal(await overGrpc(Range, all), 0);
@@ -123,8 +109,7 @@ test("limits hold for every kind of request", async (t) => {
 
   await t.test("the v2 API has limits too", async () => {
     const url = `${proxy.url}/v2/keys/k`;
-    const put = (value: string) =>
-      fetch(url, { method: "PUT", body: new URLSearchParams({ value }) });
+    const put = (value: string) => fetch(url, { method: "PUT", body: new URLSearchParams({ value }) });
     const first = await fetch(`${url}?wait=true`);
     const second = await fetch(`${url}?wait=true`);
     assert.deepEqual([first.status, second.status], [200, 429]);

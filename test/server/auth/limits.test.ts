@@ -1,5 +1,5 @@
-// Goal: a request beyond a limit fails with the name of the limit, other users are not affected, and changes of the file take effect.
-// Method: two users send requests while the limits file is changed, and then made invalid.
+// Goal: a request beyond a limit fails with the name of the limit, other users are not affected, and changes of the
+// file take effect. Method: two users send requests while the limits file is changed, and then made invalid.
 import assert from "node:assert/strict";
 import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -38,8 +38,7 @@ test("users have the limits in the file, also after it changes; an invalid file 
   assert.equal(await put(bob, "a/3"), "allowed");
 
   await replace("users:\n  ann:\n    requests-per-second: 1\n");
-  const isSlowed = async () =>
-    (await put(ann, "a/4")) === `${refused}requests-per-second, at most 1`;
+  const isSlowed = async () => (await put(ann, "a/4")) === `${refused}requests-per-second, at most 1`;
   while (!(await isSlowed()));
   assert.equal(await ann.try(LeaseGrant, LeaseGrantRequest.create({ ttl: 100n })), "allowed");
   assert.equal(await put(bob, "a/4"), "allowed");

@@ -50,12 +50,7 @@ test("with authentication enabled, the store is sent only to an administrator", 
     const request = await storeRequester(cluster);
     assert.equal(await request(), 200);
     const { ann, root } = await enableAuth(cluster.members[0]!);
-    const statuses = [
-      await request(),
-      await request("a.1"),
-      await request(ann),
-      await request(root),
-    ];
+    const statuses = [await request(), await request("a.1"), await request(ann), await request(root)];
     assert.deepEqual(statuses, [403, 403, 403, 200]);
   });
 });
@@ -123,9 +118,6 @@ test("upstream members and the appliance accept each other's forwarded promotion
     const { MoveLeader } = services["etcdserverpb.Maintenance"];
     const move = etcdserverpb.MoveLeaderRequest.create({ targetId: own.id });
     await new UserClient(upstream.client, root).ask(MoveLeader, move);
-    assert.match(
-      await new UserClient(upstream.client, root).try(MemberPromote, unknownId),
-      notFound,
-    );
+    assert.match(await new UserClient(upstream.client, root).try(MemberPromote, unknownId), notFound);
   });
 });

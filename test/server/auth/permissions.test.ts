@@ -1,6 +1,7 @@
-// Goal: nobody reads or writes without permission, whatever the request. Method: each request that names keys is sent by users with each
-// kind of permission, for each relation between the granted and the requested keys, also to upstream etcd; all must agree with a model of
-// ten lines. Among them are watches beyond the granted key (GHSA-xg4h-6gfc-h4m8) and nested transactions (CVE-2026-33343).
+// Goal: nobody reads or writes without permission, whatever the request. Method: each request that names keys is sent
+// by users with each kind of permission, for each relation between the granted and the requested keys, also to upstream
+// etcd; all must agree with a model of ten lines. Among them are watches beyond the granted key (GHSA-xg4h-6gfc-h4m8)
+// and nested transactions (CVE-2026-33343).
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
@@ -17,8 +18,7 @@ import {
   verdictOf,
 } from "./support/users.ts";
 
-const { Compare, DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } =
-  etcdserverpb;
+const { Compare, DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;
 const { WatchCreateRequest, WatchRequest } = etcdserverpb;
 const KV = services["etcdserverpb.KV"];
 const { Watch } = services["etcdserverpb.Watch"];
@@ -29,9 +29,7 @@ const isIn = (key: string, { key: begin, end = "" }: Span): boolean =>
   end === "" ? key === begin : key >= begin && (end === "\0" || key < end);
 const isAllowed = (grants: readonly Grant[], kind: "READ" | "WRITE", asked: Span): boolean => {
   const counted = grants.filter((grant) => grant.kind === kind || grant.kind === "READWRITE");
-  return allKeys
-    .filter((key) => isIn(key, asked))
-    .every((key) => counted.some((grant) => isIn(key, grant)));
+  return allKeys.filter((key) => isIn(key, asked)).every((key) => counted.some((grant) => isIn(key, grant)));
 };
 
 const granted: Readonly<Record<string, readonly Span[]>> = {
@@ -45,10 +43,7 @@ const granted: Readonly<Record<string, readonly Span[]>> = {
 };
 const users: Users = Object.fromEntries(
   (["READ", "WRITE", "READWRITE"] as const).flatMap((kind) =>
-    Object.entries(granted).map(([name, spans]) => [
-      `${name}-${kind}`,
-      spans.map((span) => ({ kind, ...span })),
-    ]),
+    Object.entries(granted).map(([name, spans]) => [`${name}-${kind}`, spans.map((span) => ({ kind, ...span }))]),
   ),
 );
 
@@ -91,10 +86,7 @@ async function watch(user: UserClient, span: Span): Promise<Verdict> {
 
 const operations: Readonly<Record<string, Operation>> = {
   "a range": { ...reads, ask: (user, span) => user.try(KV.Range, range(span)) },
-  "a serializable range": {
-    ...reads,
-    ask: (user, span) => user.try(KV.Range, { ...range(span), serializable: true }),
-  },
+  "a serializable range": { ...reads, ask: (user, span) => user.try(KV.Range, { ...range(span), serializable: true }) },
   "a range that only counts": {
     ...reads,
     ask: (user, span) => user.try(KV.Range, { ...range(span), countOnly: true }),
@@ -102,8 +94,7 @@ const operations: Readonly<Record<string, Operation>> = {
   "a range in parts": {
     ...reads,
     sinceMinor: 7,
-    ask: async ({ client, options }, span) =>
-      verdictOf(await client.collect(KV.RangeStream, range(span), options)),
+    ask: async ({ client, options }, span) => verdictOf(await client.collect(KV.RangeStream, range(span), options)),
   },
   "a watch": { ...reads, sinceMinor: 5, ask: watch },
   "a put": { ...writes, ask: (user, span) => user.try(KV.Put, put(span)) },
@@ -111,29 +102,17 @@ const operations: Readonly<Record<string, Operation>> = {
     ...readsAndWrites,
     ask: (user, span) => user.try(KV.Put, { ...put(span), prevKv: true }),
   },
-  "a deletion": {
-    ...writes,
-    spans: asked,
-    ask: (user, span) => user.try(KV.DeleteRange, deletion(span)),
-  },
+  "a deletion": { ...writes, spans: asked, ask: (user, span) => user.try(KV.DeleteRange, deletion(span)) },
   "a deletion that shows what was there": {
     ...readsAndWrites,
     spans: asked,
     ask: (user, span) => user.try(KV.DeleteRange, { ...deletion(span), prevKv: true }),
   },
-  "a comparison": {
-    ...reads,
-    ask: txn((span) => TxnRequest.create({ compare: [Compare.create(buffers(span))] })),
-  },
-  "a range in a transaction": {
-    ...reads,
-    ask: txn((span) => inTxn({ requestRange: range(span) })),
-  },
+  "a comparison": { ...reads, ask: txn((span) => TxnRequest.create({ compare: [Compare.create(buffers(span))] })) },
+  "a range in a transaction": { ...reads, ask: txn((span) => inTxn({ requestRange: range(span) })) },
   "a range in the branch that is not taken": {
     ...reads,
-    ask: txn((span) =>
-      TxnRequest.create({ failure: [RequestOp.create({ requestRange: range(span) })] }),
-    ),
+    ask: txn((span) => TxnRequest.create({ failure: [RequestOp.create({ requestRange: range(span) })] })),
   },
   "a put in a transaction": { ...writes, ask: txn((span) => inTxn({ requestPut: put(span) })) },
   "a put in a transaction that shows what was there": {
@@ -154,9 +133,7 @@ const operations: Readonly<Record<string, Operation>> = {
   "a put in a transaction within two others": {
     ...writes,
     sinceMinor: 5,
-    ask: txn((span) =>
-      inTxn({ requestTxn: inTxn({ requestTxn: inTxn({ requestPut: put(span) }) }) }),
-    ),
+    ask: txn((span) => inTxn({ requestTxn: inTxn({ requestTxn: inTxn({ requestPut: put(span) }) }) })),
   },
 };
 

@@ -1,6 +1,6 @@
-// Goal: users, roles and permissions mean the same here, in upstream etcd, and in a cluster of both. Method: random programs run on a
-// single upstream member and on clusters, one request after another, each on another member; the responses must be the same. TEST_SEED
-// repeats a program.
+// Goal: users, roles and permissions mean the same here, in upstream etcd, and in a cluster of both. Method: random
+// programs run on a single upstream member and on clusters, one request after another, each on another member; the
+// responses must be the same. TEST_SEED repeats a program.
 // @mixed-versions
 
 import assert from "node:assert/strict";

@@ -1,5 +1,5 @@
-// Goal: only its client has a password or a token. Method: they are set, changed and mistyped on a member that logs as much as it can, and
-// searched for in its log, its data, its metrics and its command line.
+// Goal: only its client has a password or a token. Method: they are set, changed and mistyped on a member that logs as
+// much as it can, and searched for in its log, its data, its metrics and its command line.
 import assert from "node:assert/strict";
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -22,16 +22,17 @@ async function textOf(dir: string): Promise<string> {
 }
 
 const talkative = [
-  ...["--log-level", "debug", "--warning-apply-duration", "1us"],
-  ...["--warning-unary-request-duration", "1us"],
+  "--log-level",
+  "debug",
+  "--warning-apply-duration",
+  "1us",
+  "--warning-unary-request-duration",
+  "1us",
 ];
 
 test("no password and no token is written anywhere", async (t) => {
   const log = join(await temporaryDirectory(t), "log");
-  const server = await TestServer.start("ours", [
-    ...talkative,
-    ...["--log-outputs", `stderr,${log}`],
-  ]);
+  const server = await TestServer.start("ours", [...talkative, "--log-outputs", `stderr,${log}`]);
   t.after(() => server.stop());
   const { client, as } = await startUsers(server.endpoint, { plain: [] });
   t.after(() => client.close());
@@ -52,9 +53,7 @@ test("no password and no token is written anywhere", async (t) => {
   assert.ok(places.data.includes("$2a$04$"), "the data have hashes");
   assert.match(places.log, /invalid authentication was requested/);
   for (const [place, text] of Object.entries(places)) {
-    for (const word of [secret, mistaken])
-      assert.ok(!text.includes(word), `${word} in the ${place}`);
-    if (place !== "data")
-      assert.ok(!text.includes(token.split(".")[0]!), `a token in the ${place}`);
+    for (const word of [secret, mistaken]) assert.ok(!text.includes(word), `${word} in the ${place}`);
+    if (place !== "data") assert.ok(!text.includes(token.split(".")[0]!), `a token in the ${place}`);
   }
 });

@@ -1,4 +1,5 @@
-// Goal: a token is valid on every member, for as long as upstream members accept it, and signed ones are the same for both.
+// Goal: a token is valid on every member, for as long as upstream members accept it, and signed ones are the same for
+// both.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { writeFile } from "node:fs/promises";
@@ -15,8 +16,7 @@ import { TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { addUsers, logIn, startUsers, UserClient, verdictOf } from "./support/users.ts";
 
-const { AuthEnableRequest, AuthenticateRequest, AuthStatusRequest, AuthUserDeleteRequest } =
-  etcdserverpb;
+const { AuthEnableRequest, AuthenticateRequest, AuthStatusRequest, AuthUserDeleteRequest } = etcdserverpb;
 const { PutRequest, RangeRequest } = etcdserverpb;
 const { AuthEnable, Authenticate, AuthStatus, UserDelete } = services["etcdserverpb.Auth"];
 const { Put, Range } = services["etcdserverpb.KV"];
@@ -113,8 +113,7 @@ for (const [method, makeKeys] of Object.entries(keyMakers)) {
 }
 
 test("a start without the keys for its tokens names the missing one", async () => {
-  const start = (options: string) =>
-    TestServer.start("ours", ["--auth-token", `jwt,sign-method=RS256${options}`]);
+  const start = (options: string) => TestServer.start("ours", ["--auth-token", `jwt,sign-method=RS256${options}`]);
   await assert.rejects(start(""), /missing key data: want pub-key, priv-key, or both/);
   await assert.rejects(start(",pub-key=/missing.pem"), /no such file.*\/missing.pem/);
 });

@@ -1,4 +1,5 @@
-// Requests at the limits of what members can apply, against real processes: none may stop a member or make members differ.
+// Requests at the limits of what members can apply, against real processes: none may stop a member or make members
+// differ.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdErrors } from "../../../src/platform/base/errors.ts";
@@ -16,16 +17,13 @@ const { MemberAdd, MemberRemove } = services["etcdserverpb.Cluster"];
 
 const two = [{ kind: "ours" }, { kind: "ours" }] as const;
 const prefix = { key: Buffer.from("app/"), rangeEnd: Buffer.from("app0") };
-const times = <Item>(length: number, make: (n: number) => Item) =>
-  Array.from({ length }, (_, n) => make(n));
+const times = <Item>(length: number, make: (n: number) => Item) => Array.from({ length }, (_, n) => make(n));
 const txnOf = (...success: etcdserverpb.RequestOp[]) => TxnRequest.create({ success });
 const nested = (requestTxn: etcdserverpb.TxnRequest) => RequestOp.create({ requestTxn });
 const get = (fields: Partial<etcdserverpb.RangeRequest> = {}) =>
   RequestOp.create({ requestRange: RangeRequest.create({ ...prefix, ...fields }) });
 const put = (key: string, value = "v") =>
-  RequestOp.create({
-    requestPut: PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) }),
-  });
+  RequestOp.create({ requestPut: PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) }) });
 
 async function fill({ client }: ClusterMember, keys: number, value: string): Promise<void> {
   for (let from = 10_000; from < 10_000 + keys; from += 100) {
@@ -48,10 +46,7 @@ test("after a restart, a transaction deletes keys and reads the next one from di
     await Promise.all(cluster.members.map((member) => member.stop()));
     for (const member of cluster.members) member.start();
     await cluster.ready();
-    const requestDeleteRange = DeleteRangeRequest.create({
-      ...prefix,
-      rangeEnd: Buffer.from("app/10100"),
-    });
+    const requestDeleteRange = DeleteRangeRequest.create({ ...prefix, rangeEnd: Buffer.from("app/10100") });
     const request = txnOf(RequestOp.create({ requestDeleteRange }), get({ limit: 1n }));
     const { responses } = await cluster.members[0]!.client.ask(Txn, request);
     assert.equal(String(responses[1]?.responseRange?.kvs[0]?.key), "app/10100");
@@ -66,13 +61,9 @@ test("a transaction is applied by all members up to 48 levels deep, and rejected
       [49, etcdErrors.TooManyOps.message, 0],
     ] as const) {
       const leaf = txnOf(put(`depth ${depth}`));
-      const method = {
-        ...Txn,
-        request: { ...Txn.request, encode: () => nestTxn(leaf, depth).txn },
-      };
+      const method = { ...Txn, request: { ...Txn.request, encode: () => nestTxn(leaf, depth).txn } };
       assert.equal(await errorOf(client.call(method, leaf)), error);
-      for (const member of cluster.members)
-        assert.equal(await count(member, `depth ${depth}`), keys);
+      for (const member of cluster.members) assert.equal(await count(member, `depth ${depth}`), keys);
     }
     await agreement(cluster.members);
   }));
@@ -101,16 +92,13 @@ test("a transaction that reads the store thousands of times fails only for its c
 });
 
 test("the last voter cannot be removed, even without the strict check", () =>
-  Cluster.with(
-    { members: [{ kind: "ours" }], args: ["--strict-reconfig-check=false"] },
-    async (cluster) => {
-      const member = cluster.members[0]!;
-      const { client, id } = member;
-      const removal = client.call(MemberRemove, MemberRemoveRequest.create({ id }));
-      assert.equal(await errorOf(removal), etcdErrors.MemberNotEnoughStarted.message);
-      assert.equal(await count(member, "none"), 0);
-    },
-  ));
+  Cluster.with({ members: [{ kind: "ours" }], args: ["--strict-reconfig-check=false"] }, async (cluster) => {
+    const member = cluster.members[0]!;
+    const { client, id } = member;
+    const removal = client.call(MemberRemove, MemberRemoveRequest.create({ id }));
+    assert.equal(await errorOf(removal), etcdErrors.MemberNotEnoughStarted.message);
+    assert.equal(await count(member, "none"), 0);
+  }));
 
 test("the proposer's --max-learners decides for all members", () => {
   const members = [{ kind: "ours", args: ["--max-learners=2"] }, { kind: "ours" }] as const;
@@ -119,9 +107,7 @@ test("the proposer's --max-learners decides for all members", () => {
     // Added, never started.
     const add = async ({ client }: ClusterMember) => {
       const peerUrls = [`http://${await freeAddress()}`];
-      return errorOf(
-        client.call(MemberAdd, MemberAddRequest.create({ peerUrls, isLearner: true })),
-      );
+      return errorOf(client.call(MemberAdd, MemberAddRequest.create({ peerUrls, isLearner: true })));
     };
     assert.equal(await add(strict!), "no error");
     assert.equal(await add(strict!), etcdErrors.TooManyLearners.message);

@@ -1,5 +1,5 @@
-// Goal: members find their cluster in every supported way, members of both kinds find the same one, and a member that does not belong to it
-// is refused. Method: processes, with an upstream etcd as the discovery service.
+// Goal: members find their cluster in every supported way, members of both kinds find the same one, and a member that
+// does not belong to it is refused. Method: processes, with an upstream etcd as the discovery service.
 // @mixed-versions
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
@@ -12,8 +12,7 @@ import { ClusterMember, type MemberKind } from "../../support/cluster/member.ts"
 import { agreedLeader, statusOf } from "../../support/cluster/observe.ts";
 import { officialMinor, requireOfficial } from "../../support/official.ts";
 
-const { PutRequest, RangeRequest, MemberAddRequest, MemberListRequest, MemberUpdateRequest } =
-  etcdserverpb;
+const { PutRequest, RangeRequest, MemberAddRequest, MemberListRequest, MemberUpdateRequest } = etcdserverpb;
 const { Put, Range } = services["etcdserverpb.KV"];
 const { MemberAdd, MemberList, MemberUpdate } = services["etcdserverpb.Cluster"];
 
@@ -51,11 +50,7 @@ async function namesOf(member: ClusterMember): Promise<string[]> {
   return members.map(({ name }) => name).sort();
 }
 
-async function membersMeet(
-  t: TestContext,
-  kinds: readonly MemberKind[],
-  discovery: readonly string[],
-): Promise<void> {
+async function membersMeet(t: TestContext, kinds: readonly MemberKind[], discovery: readonly string[]): Promise<void> {
   const members: ClusterMember[] = [];
   for (const [n, kind] of kinds.entries()) members.push(await create(t, kind, `m${n + 1}`));
   for (const member of members) member.start([...discovery, ...stableElections]);
@@ -64,9 +59,7 @@ async function membersMeet(
   await put(members[0]!, "met", "yes");
   for (const member of members) {
     assert.equal(await get(member, "met"), "yes");
-    await eventually("all have told their names", async () =>
-      (await namesOf(member)).every((name) => name !== ""),
-    );
+    await eventually("all have told their names", async () => (await namesOf(member)).every((name) => name !== ""));
     assert.deepEqual(await namesOf(member), ["m1", "m2", "m3"]);
   }
 
@@ -116,9 +109,7 @@ test("a founder that is alone in its settings does not begin an empty cluster wh
   const entries = `${founder.initialEntry},${second.initialEntry}`;
   second.start(["--initial-cluster", entries, "--initial-cluster-state", "existing"]);
   await second.ready();
-  await eventually("the founder has noted the other one", async () =>
-    existsSync(`${founder.dataDir}.peers`),
-  );
+  await eventually("the founder has noted the other one", async () => existsSync(`${founder.dataDir}.peers`));
   await founder.kill();
   await rm(founder.dataDir, { recursive: true });
   founder.start(alone);
@@ -150,10 +141,7 @@ test("a member that was not added cannot join", async (t) => {
     const entries = `${members[0]!.initialEntry},${stranger.initialEntry}`;
     stranger.start(["--initial-cluster", entries, "--initial-cluster-state", "existing"]);
     assert.equal((await stranger.exited).code, 1);
-    assert.match(
-      stranger.log,
-      /member count is unequal: --initial-cluster has 2, the cluster has 1/,
-    );
+    assert.match(stranger.log, /member count is unequal: --initial-cluster has 2, the cluster has 1/);
   });
 });
 
@@ -196,10 +184,7 @@ test("a member moves to another address and the others find it there", async (t)
     member!.start([...urls, "--initial-advertise-peer-urls", place.peerUrl, ...stableElections]);
     await member!.logShows(/knows this member by other peer URLs.*member update/, 0);
     const leader = await cluster.leader();
-    await leader.client.ask(
-      MemberUpdate,
-      MemberUpdateRequest.create({ id: member!.id, peerUrls: [place.peerUrl] }),
-    );
+    await leader.client.ask(MemberUpdate, MemberUpdateRequest.create({ id: member!.id, peerUrls: [place.peerUrl] }));
     await put(leader, "moved", "1");
     await cluster.hasCaughtUp(member!);
     const { leader: known } = await statusOf(member!);

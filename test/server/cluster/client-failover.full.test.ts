@@ -38,10 +38,7 @@ test("reads and writes continue when a member dies or hangs, with either client"
       const lost = await cluster.leader();
       const others = cluster.members.filter((member) => member !== lost);
       const endpoints = [lost, ...others].map(({ endpoint }) => endpoint);
-      const callers = [
-        new Client({ endpoints, keepaliveTimeoutMs: 1_000 }),
-        new LightClient({ endpoints }),
-      ];
+      const callers = [new Client({ endpoints, keepaliveTimeoutMs: 1_000 }), new LightClient({ endpoints })];
       for (const caller of callers) await write(caller, `before ${lose}`);
 
       await lost[lose]();

@@ -1,5 +1,5 @@
-// Goal: different data on one member is noticed. Method: a value in an upstream member's file is changed while it is stopped (bbolt has no
-// checksums for pages of data), and the others' checks are observed.
+// Goal: different data on one member is noticed. Method: a value in an upstream member's file is changed while it is
+// stopped (bbolt has no checksums for pages of data), and the others' checks are observed.
 // @mixed-versions
 import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
@@ -18,14 +18,8 @@ const { Compact, Put } = services["etcdserverpb.KV"];
 /** Upstream etcd 3.7 no longer knows the names with "experimental". */
 const checks =
   officialMinor() < 6
-    ? {
-        atStart: "--experimental-initial-corrupt-check",
-        eachSecond: ["--experimental-corrupt-check-time", "1s"],
-      }
-    : {
-        atStart: "--feature-gates=InitialCorruptCheck=true",
-        eachSecond: ["--corrupt-check-time", "1s"],
-      };
+    ? { atStart: "--experimental-initial-corrupt-check", eachSecond: ["--experimental-corrupt-check-time", "1s"] }
+    : { atStart: "--feature-gates=InitialCorruptCheck=true", eachSecond: ["--corrupt-check-time", "1s"] };
 
 const right = "the right value";
 const wrong = "the wrong value";
@@ -52,8 +46,7 @@ async function withCorruptMember(
     const file = await readFile(path);
     const at = file.indexOf(right);
     assert.ok(at > 0, "the value is in the file");
-    for (let place = at; place >= 0; place = file.indexOf(right, place + 1))
-      file.write(wrong, place);
+    for (let place = at; place >= 0; place = file.indexOf(right, place + 1)) file.write(wrong, place);
     await writeFile(path, file);
     official.start();
     // Not until it is healthy: the leader may raise the alarm before that is visible.
@@ -76,10 +69,7 @@ test("a leader that compares data periodically raises the alarm for a member wit
     });
     assert.deepEqual(alarms, [0n]);
     await assert.rejects(put(one!, "more", "data"), /etcdserver: corrupt cluster/);
-    assert.equal(
-      (await one!.get("/health"))?.body.trim(),
-      '{"health":"false","reason":"ALARM CORRUPT"}',
-    );
+    assert.equal((await one!.get("/health"))?.body.trim(), '{"health":"false","reason":"ALARM CORRUPT"}');
   });
 });
 
@@ -89,19 +79,13 @@ test("a member that compares data at its start does not start if others have dif
     await two!.stop();
     two!.start([checks.atStart]);
     assert.deepEqual(await two!.exited, { code: 1, signal: null });
-    assert.match(
-      two!.log,
-      new RegExp(`${two!.id.toString(16)} found data inconsistency with peers`),
-    );
+    assert.match(two!.log, new RegExp(`${two!.id.toString(16)} found data inconsistency with peers`));
   });
 });
 
 test("members with the same data pass every check, also after compactions", async (t) => {
   if (requireOfficial(t, "etcd") === undefined) return;
-  const compactions = [
-    "--experimental-compact-hash-check-enabled",
-    ...["--experimental-compact-hash-check-time", "1s"],
-  ];
+  const compactions = ["--experimental-compact-hash-check-enabled", "--experimental-compact-hash-check-time", "1s"];
   const ours = { kind: "ours", args: compactions } as const;
   await Cluster.with(
     { members: [ours, ours, { kind: "official" }], args: [checks.atStart, ...checks.eachSecond] },

@@ -1,5 +1,5 @@
-// Goal: a member with a damaged or lost store recovers by itself. Method: the store is damaged while the member is down, after the log has
-// been truncated, so that only others have its data.
+// Goal: a member with a damaged or lost store recovers by itself. Method: the store is damaged while the member is
+// down, after the log has been truncated, so that only others have its data.
 import assert from "node:assert/strict";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -15,10 +15,7 @@ import { requireOfficial } from "../../support/official.ts";
 import { addUsers, logIn, UserClient } from "../auth/support/users.ts";
 
 const { AuthDisableRequest, AuthEnableRequest, PutRequest, RangeRequest } = etcdserverpb;
-const { Auth, KV } = {
-  Auth: services["etcdserverpb.Auth"],
-  KV: services["etcdserverpb.KV"],
-};
+const { Auth, KV } = { Auth: services["etcdserverpb.Auth"], KV: services["etcdserverpb.KV"] };
 
 const args = ["--snapshot-count", "20"];
 
@@ -76,10 +73,7 @@ test("a member without its store gets that of another one while users have to lo
     const { kvs } = await rootThere.ask(KV.Range, RangeRequest.create({ key }));
     assert.deepEqual(kvs[0]?.value, value);
     const reader = await logIn(spoiled.client, "reader");
-    assert.match(
-      String(await reader.try(KV.Range, RangeRequest.create({ key }))),
-      /permission denied/,
-    );
+    assert.match(String(await reader.try(KV.Range, RangeRequest.create({ key }))), /permission denied/);
     await root.ask(Auth.AuthDisable, AuthDisableRequest.create());
     await agreement(cluster.members);
   });

@@ -58,8 +58,7 @@ const clusters = byTier<readonly (readonly MemberKind[])[]>({
 });
 
 for (const kinds of clusters) {
-  test(`no write is lost when leaders are killed or hang: ${kinds.join(", ")}`, (t) =>
-    loseLeaders(t, kinds));
+  test(`no write is lost when leaders are killed or hang: ${kinds.join(", ")}`, (t) => loseLeaders(t, kinds));
 }
 
 /** The maximum. It is longer than `killLeader` waits, so it cannot cause an election there. */

@@ -7,8 +7,10 @@ import { requireOfficial } from "../../support/official.ts";
 /** Long enough to distinguish an election that waited for it from one that did not, on a busy machine. */
 const electionTimeoutMs = 4_000;
 const slowElections = [
-  ...["--heartbeat-interval", `${electionTimeoutMs / 10}`],
-  ...["--election-timeout", `${electionTimeoutMs}`],
+  "--heartbeat-interval",
+  `${electionTimeoutMs / 10}`,
+  "--election-timeout",
+  `${electionTimeoutMs}`,
 ] as const;
 
 async function comesBack(cluster: Cluster): Promise<void> {

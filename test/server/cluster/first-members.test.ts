@@ -1,4 +1,5 @@
-// A new cluster of which one member has not started yet: its version is undecided, and the missing member may be of any kind.
+// A new cluster of which one member has not started yet: its version is undecided, and the missing member may be of any
+// kind.
 // @mixed-versions
 import assert from "node:assert/strict";
 import { readdir, readFile } from "node:fs/promises";
@@ -19,21 +20,13 @@ const { MemberList } = services["etcdserverpb.Cluster"];
 const password = "the-clear-password";
 
 /** Starts all but the last, and adds the user root through the first. */
-async function startWithoutLast(
-  t: TestContext,
-  kinds: readonly MemberKind[],
-  flags: readonly string[] = [],
-) {
+async function startWithoutLast(t: TestContext, kinds: readonly MemberKind[], flags: readonly string[] = []) {
   const members: ClusterMember[] = [];
   for (const [n, kind] of kinds.entries()) {
     members.push(await ClusterMember.create({ kind, name: `m${n + 1}` }));
     t.after(() => members[n]!.dispose());
   }
-  const args = [
-    "--initial-cluster",
-    members.map(({ initialEntry }) => initialEntry).join(),
-    ...flags,
-  ];
+  const args = ["--initial-cluster", members.map(({ initialEntry }) => initialEntry).join(), ...flags];
   const [first, late] = [members[0]!, members.at(-1)!];
   for (const member of members.slice(0, -1)) member.start(args);
   for (const member of members.slice(0, -1)) await member.ready();
@@ -61,11 +54,7 @@ async function logsIn({ client }: ClusterMember, given: string): Promise<boolean
 
 test("an upstream member that starts late can apply the log, which has no password in the clear", async (t) => {
   if (requireOfficial(t, "etcd") === undefined) return;
-  const { members, first, late, startLate } = await startWithoutLast(t, [
-    "ours",
-    "ours",
-    "official",
-  ]);
+  const { members, first, late, startLate } = await startWithoutLast(t, ["ours", "ours", "official"]);
   assert.equal((await versionsOf(first)).etcdcluster, "3.0.0");
   assert.equal(await hasClearPassword(first), false);
   await startLate();
@@ -92,11 +81,7 @@ test("a password is in the clear only if a running member of 3.4 needs it", asyn
 
 test("v2 keys that are written before the version is decided are the same on a running upstream member", async (t) => {
   if (requireOfficial(t, "etcd") === undefined || officialMinor() > 5) return;
-  const { members, first } = await startWithoutLast(
-    t,
-    ["ours", "official", "ours"],
-    ["--enable-v2"],
-  );
+  const { members, first } = await startWithoutLast(t, ["ours", "official", "ours"], ["--enable-v2"]);
   await askV2(first.endpoint, { method: "PUT", path: "/v2/keys/a", body: "value=1" });
   assert.deepEqual(await v2StateOf(members[1]!.endpoint), await v2StateOf(first.endpoint));
 });

@@ -1,5 +1,6 @@
-// Goal: operators who change a cluster see the usual output. Method: the same commands of etcdctl for three upstream members, for three of
-// the appliance, and for both kinds together, as leaders or followers; the output must be equal except for IDs, addresses and times.
+// Goal: operators who change a cluster see the usual output. Method: the same commands of etcdctl for three upstream
+// members, for three of the appliance, and for both kinds together, as leaders or followers; the output must be equal
+// except for IDs, addresses and times.
 // @mixed-versions
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
@@ -44,8 +45,8 @@ class Tour {
   }
 
   /**
-   * An upstream learner refuses a stream as soon as it is opened. A client that has not sent its request by then prints EOF, and must
-   * repeat it.
+   * An upstream learner refuses a stream as soon as it is opened. A client that has not sent its request by then prints
+   * EOF, and must repeat it.
    */
   async #run(command: string, endpoints: readonly ClusterMember[]) {
     for (let attempt = 1; ; attempt++) {
@@ -60,9 +61,7 @@ class Tour {
     for (const [text, name] of this.#names) masked = masked.replaceAll(text, `<${name}>`);
     return (
       masked
-        .replace(/"(?:[\w.<>-]+=[^",]+,?)+"/g, (list) =>
-          list.slice(1, -1).split(",").sort().join(","),
-        )
+        .replace(/"(?:[\w.<>-]+=[^",]+,?)+"/g, (list) => list.slice(1, -1).split(",").sort().join(","))
         .replace(/ +[0-9a-f]{13,16}$/, " <cluster>")
         .replace(/Member +</, "Member <")
         // Adding the same URL within a second yields the same ID.

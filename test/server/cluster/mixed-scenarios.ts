@@ -25,7 +25,10 @@ import {
 const { PutRequest } = etcdserverpb;
 const { Put } = services["etcdserverpb.KV"];
 
-/** A leader keeps this many entries for members that lag; beyond them it must send a snapshot. In upstream etcd 3.4 it is not a setting. */
+/**
+ * A leader keeps this many entries for members that lag; beyond them it must send a snapshot. In upstream etcd 3.4 it
+ * is not a setting.
+ */
 const keptEntries = { upstream: 5_000, appliance: 500 } as const;
 /** Entries of the log between two snapshots, as the tests start members. */
 const snapshotCount = 100;
@@ -68,12 +71,8 @@ export async function writesThroughEveryMember(cluster: Cluster): Promise<void> 
 /** Nearly the maximum size of a request: more than fits into one message between members with others. */
 async function largeValues(cluster: Cluster): Promise<void> {
   const values = cluster.members.map(({ name }) => name.padEnd(largeValueBytes, name));
-  await Promise.all(
-    cluster.members.map((member, place) => put(member, ["kv/large", values[place]!])),
-  );
-  const [held, ...others] = await Promise.all(
-    cluster.members.map((member) => get(member, "kv/large")),
-  );
+  await Promise.all(cluster.members.map((member, place) => put(member, ["kv/large", values[place]!])));
+  const [held, ...others] = await Promise.all(cluster.members.map((member) => get(member, "kv/large")));
   assert.ok(values.includes(held!));
   for (const other of others) assert.ok(other === held, "all members hold the same large value");
 }
@@ -158,8 +157,8 @@ async function snapshotsReceived(member: ClusterMember): Promise<number> {
 }
 
 /**
- * While the member is away, the log grows so far that it needs a snapshot to return. Between members of the appliance the snapshot comes as
- * files, otherwise as a bbolt file.
+ * While the member is away, the log grows so far that it needs a snapshot to return. Between members of the appliance
+ * the snapshot comes as files, otherwise as a bbolt file.
  */
 export async function awayUntilSnapshot(cluster: Cluster, away: ClusterMember): Promise<void> {
   let leader = await cluster.leader();
@@ -183,10 +182,7 @@ export async function awayUntilSnapshot(cluster: Cluster, away: ClusterMember): 
   assert.ok((await snapshotsReceived(away)) > 0, `${away.name} came back without a snapshot`);
   if (away.kind === "ours") {
     const format = leader.kind === "ours" ? "files" : "bolt";
-    await away.logShows(
-      new RegExp(`"made a store of the leader's snapshot".*"${format}"`),
-      awayFrom,
-    );
+    await away.logShows(new RegExp(`"made a store of the leader's snapshot".*"${format}"`), awayFrom);
   }
   await agreement(cluster.members);
   // A member that returned this way is a normal member.
@@ -212,10 +208,7 @@ export async function restartsOfEveryMember(cluster: Cluster): Promise<void> {
 }
 
 /** A voter joins, participates, and leaves again; so does a learner, after a promotion. */
-export async function membersComeAndGo(
-  cluster: Cluster,
-  kind: ClusterMember["kind"],
-): Promise<void> {
+export async function membersComeAndGo(cluster: Cluster, kind: ClusterMember["kind"]): Promise<void> {
   for (const learner of [true, false]) {
     const member = await cluster.add({ kind }, { learner });
     if (learner) {

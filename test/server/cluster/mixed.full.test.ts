@@ -51,9 +51,7 @@ async function everything(t: TestContext, kinds: readonly MemberKind[]): Promise
       await run("puts, transactions, a compaction", () => writesThroughEveryMember(cluster));
       await run("leases", () => leasesThroughEveryMember(cluster));
       await run("alarms", () => alarmsOfEveryMember(cluster));
-      await run("a snapshot to a member that was away", () =>
-        awayUntilSnapshot(cluster, cluster.of(other)[0]!),
-      );
+      await run("a snapshot to a member that was away", () => awayUntilSnapshot(cluster, cluster.of(other)[0]!));
       await run("members that come and go", () => membersComeAndGo(cluster, other));
     }
     await step(t, { name: "restarts", scenario: () => restartsOfEveryMember(cluster) });

@@ -11,10 +11,7 @@ import { requireOfficial } from "../../support/official.ts";
 const rounds = Number(process.env.CLUSTER_ROUNDS ?? byTier({ gate: 3, full: 8 }));
 /** Members of the appliance keep so little of the log that a member that was away needs a snapshot under load. */
 const args = [...quickElections, "--snapshot-count", "100"];
-const forgetful = {
-  kind: "ours",
-  args: ["--experimental-snapshot-catchup-entries", "10"],
-} as const;
+const forgetful = { kind: "ours", args: ["--experimental-snapshot-catchup-entries", "10"] } as const;
 const writesMeanwhileMax = 200;
 
 /** Each returns how to end it. */

@@ -20,7 +20,10 @@ const unavailable = 14;
 /** The load's clients write below "load/": this key is never written, as the writes to it are refused. */
 const refusedKey = Buffer.from("refused");
 const lostShare = 0.1;
-/** What a member could not even propose, or ask its peers, is refused with the code of its context: 2 in 3.4, 4 in later versions. */
+/**
+ * What a member could not even propose, or ask its peers, is refused with the code of its context: 2 in 3.4, 4 in later
+ * versions.
+ */
 const refusal = /^([24] context deadline exceeded$|14 etcdserver: request timed out)/;
 /** The member's number in the network. */
 function numberOf({ cluster }: World, member: ClusterMember): number {
@@ -28,9 +31,7 @@ function numberOf({ cluster }: World, member: ClusterMember): number {
 }
 
 function textOf(outcome: CallOutcome<unknown>): string {
-  return outcome.kind === "answered"
-    ? "answered"
-    : `${outcome.error.code} ${outcome.error.details}`;
+  return outcome.kind === "answered" ? "answered" : `${outcome.error.code} ${outcome.error.details}`;
 }
 
 /** A member without a quorum refuses requests that need one, and serves its own data. */
@@ -38,15 +39,10 @@ async function knowsItsPlace(member: ClusterMember): Promise<void> {
   await eventually(`${member.name} has no leader`, async () => {
     return (await statusOf(member)).leader === 0n;
   });
-  const put = (options: CallOptions) =>
-    member.client.call(Put, PutRequest.create({ key: refusedKey }), options);
+  const put = (options: CallOptions) => member.client.call(Put, PutRequest.create({ key: refusedKey }), options);
   const range = (options: CallOptions & { readonly serializable?: boolean }) => {
     const { serializable = false } = options;
-    return member.client.call(
-      Range,
-      RangeRequest.create({ key: refusedKey, serializable }),
-      options,
-    );
+    return member.client.call(Range, RangeRequest.create({ key: refusedKey, serializable }), options);
   };
   const metadata = { hasleader: "true" };
   const patient: CallOptions = { withinMs: 15_000 };
@@ -124,20 +120,12 @@ async function lossEverywhere({ network, cluster, load }: World): Promise<void> 
 }
 
 async function everyScenario(world: World): Promise<void> {
-  for (const scenario of [
-    isolateLeader,
-    isolateFollower,
-    muteLeader,
-    halfDeafFollower,
-    lossEverywhere,
-  ]) {
+  for (const scenario of [isolateLeader, isolateFollower, muteLeader, halfDeafFollower, lossEverywhere]) {
     const startMs = performance.now();
     try {
       await scenario(world);
     } catch (error) {
-      throw new Error(`${scenario.name}: ${error instanceof Error ? error.message : error}`, {
-        cause: error,
-      });
+      throw new Error(`${scenario.name}: ${error instanceof Error ? error.message : error}`, { cause: error });
     }
     world.t.diagnostic(`${scenario.name}: ${Math.round(performance.now() - startMs)} ms`);
   }

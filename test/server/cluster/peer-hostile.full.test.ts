@@ -35,10 +35,7 @@ async function snapshotFiles({ dataDir }: ClusterMember): Promise<string[]> {
   const inSnap = await readdir(join(dataDir, "member", "snap"));
   const inStore = await readdir(join(dataDir, "member", "store"));
   // The database's own files change.
-  return [
-    ...inSnap,
-    ...inStore.filter((name) => /^(\d+|sent-.*|IN-USE|PREPARED)(\.tmp)?$/.test(name)),
-  ].sort();
+  return [...inSnap, ...inStore.filter((name) => /^(\d+|sent-.*|IN-USE|PREPARED)(\.tmp)?$/.test(name))].sort();
 }
 
 /** `work` changes nothing, and the cluster still works. */
@@ -124,10 +121,7 @@ function filesBody(files: Readonly<Record<string, Buffer>>): Promise<Buffer> {
   return sentFiles({ snapshot, files: filesInMemory(new Map(Object.entries(files))) });
 }
 
-async function attacksWithFiles(
-  target: ClusterMember,
-  leader: ClusterMember,
-): Promise<readonly Attack[]> {
+async function attacksWithFiles(target: ClusterMember, leader: ClusterMember): Promise<readonly Attack[]> {
   const database = {
     CURRENT: Buffer.from("MANIFEST-000004\n"),
     "MANIFEST-000004": Buffer.alloc(500, 3),
@@ -149,27 +143,14 @@ async function attacksWithFiles(
   );
   const escaping = await filesBody({ "../../wal/0000000000000000-0000000000000000.wal": garbled });
   return [
-    attack(
-      "files of an unknown kind",
-      whole,
-      /unknown X-Etcd-Appliance-Snapshot/,
-      "leveldb-files/3",
-    ),
+    attack("files of an unknown kind", whole, /unknown X-Etcd-Appliance-Snapshot/, "leveldb-files/3"),
     { ...cut, request: { ...cut.request, missingBytes: half } },
     attack("files without their end", whole.subarray(0, -9), /cut off/),
     attack("files with more behind their end", Buffer.concat([whole, whole]), /behind their end/),
     attack("a file with another sum", garbled, /the sum of 000005.ldb is wrong/),
     attack("a file for another directory", escaping, /it is none of a database's/),
-    attack(
-      "a file with a pointer's name",
-      await filesBody({ PREPARED: Buffer.from("1\n") }),
-      /none of/,
-    ),
-    attack(
-      "files that are no database",
-      whole,
-      /Cannot open the database at .*(manifest|Corruption)/i,
-    ),
+    attack("a file with a pointer's name", await filesBody({ PREPARED: Buffer.from("1\n") }), /none of/),
+    attack("files that are no database", whole, /Cannot open the database at .*(manifest|Corruption)/i),
     attack("no files at all", await filesBody({}), /Cannot open the database at/),
   ];
 }
@@ -325,9 +306,7 @@ async function foreignMember(cluster: Cluster): Promise<void> {
   try {
     await unharmed(cluster, async () => {
       const initial = [foreigner, ...cluster.members].map((member) => member.initialEntry);
-      foreigner.start([
-        ...["--initial-cluster", initial.join(","), "--initial-cluster-token", "foreign"],
-      ]);
+      foreigner.start(["--initial-cluster", initial.join(","), "--initial-cluster-token", "foreign"]);
       for (const [place, member] of cluster.members.entries()) {
         await member.logShows(/"refused a request of another member".*cluster ID/, ends[place]!);
       }

@@ -1,5 +1,5 @@
-// A healthy member logs nothing at warning or above, neither while it starts, nor under load, nor while it stops. So `journalctl -p
-// warning` shows only what needs attention.
+// A healthy member logs nothing at warning or above, neither while it starts, nor under load, nor while it stops. So
+// `journalctl -p warning` shows only what needs attention.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -17,12 +17,11 @@ interface Line {
   readonly about: string;
 }
 
-/** The speed of this machine, which runs other tests too, is not tested. A member warns of a stall of half an election timeout. */
-const patient = [
-  "--warning-apply-duration=1m",
-  "--warning-unary-request-duration=1m",
-  "--election-timeout=10000",
-];
+/**
+ * The speed of this machine, which runs other tests too, is not tested. A member warns of a stall of half an election
+ * timeout.
+ */
+const patient = ["--warning-apply-duration=1m", "--warning-unary-request-duration=1m", "--election-timeout=10000"];
 
 /** The member's log lines that need attention. */
 function loud(member: ClusterMember): Line[] {

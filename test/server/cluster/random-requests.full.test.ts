@@ -1,4 +1,5 @@
-// The random requests of test/sim/replicas in a cluster of an upstream member and two appliances, proposed by each of them in turn.
+// The random requests of test/sim/replicas in a cluster of an upstream member and two appliances, proposed by each of
+// them in turn.
 // @mixed-versions
 
 import assert from "node:assert/strict";
@@ -11,11 +12,7 @@ import { nestTxn } from "../../../src/wire/protobuf/testing/nest-txn.ts";
 import { admit } from "../../sim/replicas/admit.ts";
 import { Model } from "../../sim/replicas/model.ts";
 import { keyValueLine, type Outcome, responseLines } from "../../sim/replicas/outcome.ts";
-import {
-  operationsMax,
-  type RandomRequest,
-  RandomRequests,
-} from "../../sim/replicas/random-requests.ts";
+import { operationsMax, type RandomRequest, RandomRequests } from "../../sim/replicas/random-requests.ts";
 import { pick } from "../../sim/world/dice.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
@@ -59,7 +56,10 @@ async function send(member: ClusterMember, { fields, depth }: RandomRequest): Pr
   return call(method, txn!, (responseTxn) => responseLines({ responseTxn }));
 }
 
-/** Upstream members up to 3.6 disagree even with each other about such a transaction, if one of them proposes it: see revision-checks.ts. */
+/**
+ * Upstream members up to 3.6 disagree even with each other about such a transaction, if one of them proposes it: see
+ * revision-checks.ts.
+ */
 function splitsUpstream({ fields: { txn }, depth }: RandomRequest): boolean {
   if (txn === undefined || depth > 0 || officialMinor() > 6) return false;
   return [...txn.success, ...txn.failure].some(({ requestRange }) => requestRange?.revision);
@@ -105,10 +105,7 @@ test(`an upstream member and appliances apply random requests as the model does 
       await cluster.ready();
     }
     await agreement(cluster.members);
-    const everything = etcdserverpb.RangeRequest.create({
-      key: Buffer.of(0),
-      rangeEnd: Buffer.of(0),
-    });
+    const everything = etcdserverpb.RangeRequest.create({ key: Buffer.of(0), rangeEnd: Buffer.of(0) });
     for (const { client, name } of cluster.members) {
       const { header, kvs } = await client.ask(Range, everything);
       assert.equal(header?.revision, model.revision, name);

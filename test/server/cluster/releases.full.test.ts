@@ -1,5 +1,5 @@
-// Goal: an earlier release of the appliance, this one and upstream members form one cluster, as while a cluster is migrated. Method: each
-// leads in turn, each is written through, and all must have the same data.
+// Goal: an earlier release of the appliance, this one and upstream members form one cluster, as while a cluster is
+// migrated. Method: each leads in turn, each is written through, and all must have the same data.
 
 import { type TestContext, test } from "node:test";
 import { buildRelease, releases } from "../../../scripts/official/build-release.ts";
@@ -14,9 +14,7 @@ type Kind = "earlier" | "ours" | "official";
 async function inTurn(t: TestContext, release: (typeof releases)[number], kinds: readonly Kind[]) {
   if (requireOfficial(t, "etcd") === undefined) return;
   const earlier = await buildRelease(release.commit);
-  const members = kinds.map((kind) =>
-    kind === "earlier" ? ({ kind: "ours", program: earlier } as const) : { kind },
-  );
+  const members = kinds.map((kind) => (kind === "earlier" ? ({ kind: "ours", program: earlier } as const) : { kind }));
   const minors = kinds.includes("official") ? [release.minor, officialMinor()] : [release.minor];
   await Cluster.with({ members }, async (cluster) => {
     for (const member of cluster.members) {

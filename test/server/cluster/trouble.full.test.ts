@@ -1,5 +1,5 @@
-// Goal: clients decide by the status whether to retry, so a cluster in trouble must return upstream's. Method: every call to the last of
-// three members, upstream's and the appliance's, long after it has lost its leader.
+// Goal: clients decide by the status whether to retry, so a cluster in trouble must return upstream's. Method: every
+// call to the last of three members, upstream's and the appliance's, long after it has lost its leader.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdserverpb, type MethodDescriptor, services } from "../../../src/wire/protobuf/index.ts";
@@ -42,7 +42,10 @@ const {
   TxnRequest,
 } = etcdserverpb;
 
-/** The server's message, which 3.4 sends with the code UNKNOWN; or the client's own, for calls that upstream does not answer. */
+/**
+ * The server's message, which 3.4 sends with the code UNKNOWN; or the client's own, for calls that upstream does not
+ * answer.
+ */
 const outOfTime = "deadline exceeded";
 
 interface Ask {
@@ -50,11 +53,7 @@ interface Ask {
   run(member: ClusterMember): Promise<string>;
 }
 
-function ask<Request, Response>(
-  what: string,
-  method: MethodDescriptor<Request, Response>,
-  request: Request,
-): Ask {
+function ask<Request, Response>(what: string, method: MethodDescriptor<Request, Response>, request: Request): Ask {
   return {
     what,
     async run({ client }) {
@@ -109,9 +108,7 @@ function withoutLeader(kind: MemberKind): Promise<Record<string, string>> {
     const [last, ...others] = cluster.members as [ClusterMember, ...ClusterMember[]];
     await Promise.all(others.map((member) => member.kill()));
     await eventually("nobody leads", async () => (await statusOf(last)).leader === 0n);
-    const answers = await Promise.all(
-      asks.map(async (one) => [one.what, await one.run(last)] as const),
-    );
+    const answers = await Promise.all(asks.map(async (one) => [one.what, await one.run(last)] as const));
     return Object.fromEntries(answers);
   });
 }

@@ -1,5 +1,5 @@
-// Goal: a cluster's version is that of its oldest member, and there is a way back. Method: members of both kinds are added and removed;
-// their responses at /version are compared, and the data at the end.
+// Goal: a cluster's version is that of its oldest member, and there is a way back. Method: members of both kinds are
+// added and removed; their responses at /version are compared, and the data at the end.
 // @mixed-versions
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
@@ -83,10 +83,7 @@ async function makesRoom(): Promise<void> {
     await makeRoomFor(cluster, minor);
     const { storageVersion, downgradeInfo } = await statusOf(two);
     assert.equal(storageVersion, `3.${Math.max(minor, 5)}.0`);
-    assert.deepEqual(
-      [downgradeInfo?.enabled, downgradeInfo?.targetVersion],
-      [true, officialCluster],
-    );
+    assert.deepEqual([downgradeInfo?.enabled, downgradeInfo?.targetVersion], [true, officialCluster]);
     await two.stop();
     two.start();
     await cluster.ready();

@@ -12,10 +12,7 @@ const entry = join(import.meta.dirname, "../../../src/bin/enter-container.ts");
 
 test("without a required root password, it exits before it touches the data", async (t) => {
   const directory = await temporaryDirectory(t);
-  const env = {
-    ...{ ALLOW_NONE_AUTHENTICATION: "no", ETCD_ROOT_PASSWORD: "" },
-    ETCD_DATA_DIR: join(directory, "data"),
-  };
+  const env = { ALLOW_NONE_AUTHENTICATION: "no", ETCD_ROOT_PASSWORD: "", ETCD_DATA_DIR: join(directory, "data") };
   const flags = loneMemberFlags(await freeAddress(), await freeAddress());
   const { exit, stderr } = await runCommand(process.execPath, [entry, ...flags], { env });
   assert.equal(exit, 1);

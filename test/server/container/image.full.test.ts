@@ -1,4 +1,5 @@
-// The image as people use it: the cluster of compose.yaml, the commands of tutorials, and the variables of Bitnami's image.
+// The image as people use it: the cluster of compose.yaml, the commands of tutorials, and the variables of Bitnami's
+// image.
 // @weight core
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
@@ -31,9 +32,9 @@ interface Service {
   readonly volumes: readonly string[];
   readonly healthcheck: { readonly test: readonly string[] };
 }
-const compose = parse(readFileSync(join(repository, "packaging/container/compose.yaml"), "utf8"), {
-  merge: true,
-}) as { readonly services: Readonly<Record<string, Service>> };
+const compose = parse(readFileSync(join(repository, "packaging/container/compose.yaml"), "utf8"), { merge: true }) as {
+  readonly services: Readonly<Record<string, Service>>;
+};
 const composed = Object.entries(compose.services);
 
 function build(name: string): string {
@@ -106,9 +107,7 @@ test("the same sources give the same image, and other tools read it", (t) => {
   for (const [, service] of composed) assert.equal(service.image, `etcd-appliance:${version}`);
   if (!existsSync("/usr/bin/skopeo")) return skipOutsideCi(t, "skopeo is missing");
   for (const transport of ["oci-archive", "docker-archive"]) {
-    const text = execFileSync("skopeo", ["inspect", `${transport}:${archive}`], {
-      encoding: "utf8",
-    });
+    const text = execFileSync("skopeo", ["inspect", `${transport}:${archive}`], { encoding: "utf8" });
     const { Architecture, Labels } = JSON.parse(text);
     assert.equal(Architecture, architecture);
     assert.match(Labels["etcd-appliance.debian-packages"], /\blibc6=2\./);
@@ -152,11 +151,7 @@ test("three containers with the settings of compose.yaml form a cluster, and kee
   // As the chart of Bitnami's image starts a pod whose volume was lost.
   assert.equal(await second[2]!.stop(), 0);
   await rm(await volume("etcd3"), { recursive: true });
-  const env = {
-    ...composed[2]![1].environment,
-    ETCD_ON_K8S: "yes",
-    ALLOW_NONE_AUTHENTICATION: "yes",
-  };
+  const env = { ...composed[2]![1].environment, ETCD_ON_K8S: "yes", ALLOW_NONE_AUTHENTICATION: "yes" };
   const volumes = { [await volume("etcd3")]: "/var/lib/etcd" };
   const again = await start("etcd3", { env, volumes });
   await isHealthy(again, healthCheck);
@@ -204,14 +199,31 @@ test("the command of upstream's tutorial works, with a folder of somebody else a
     env: { ETCD_CONSOLE: "true" },
     volumes: { [folder]: "/etcd-data" },
     command: [
-      ...["/usr/local/bin/etcd", "--name", "s1", "--data-dir", "/etcd-data"],
-      ...["--listen-client-urls", "http://0.0.0.0:2379"],
-      ...["--advertise-client-urls", "http://0.0.0.0:2379"],
-      ...["--listen-peer-urls", "http://0.0.0.0:2380"],
-      ...["--initial-advertise-peer-urls", "http://0.0.0.0:2380"],
-      ...["--initial-cluster", "s1=http://0.0.0.0:2380"],
-      ...["--initial-cluster-token", "tkn", "--initial-cluster-state", "new"],
-      ...["--log-level", "info", "--logger", "zap", "--log-outputs", "stderr"],
+      "/usr/local/bin/etcd",
+      "--name",
+      "s1",
+      "--data-dir",
+      "/etcd-data",
+      "--listen-client-urls",
+      "http://0.0.0.0:2379",
+      "--advertise-client-urls",
+      "http://0.0.0.0:2379",
+      "--listen-peer-urls",
+      "http://0.0.0.0:2380",
+      "--initial-advertise-peer-urls",
+      "http://0.0.0.0:2380",
+      "--initial-cluster",
+      "s1=http://0.0.0.0:2380",
+      "--initial-cluster-token",
+      "tkn",
+      "--initial-cluster-state",
+      "new",
+      "--log-level",
+      "info",
+      "--logger",
+      "zap",
+      "--log-outputs",
+      "stderr",
     ],
   };
   const member = await start("s1", asTyped);
@@ -231,10 +243,7 @@ test("the command of upstream's tutorial works, with a folder of somebody else a
   assert.equal(await again.stop(), 0);
 
   const restored = await start("s1", {
-    env: {
-      ...{ ALLOW_NONE_AUTHENTICATION: "yes", ETCD_START_FROM_SNAPSHOT: "yes" },
-      ETCD_INIT_SNAPSHOT_FILENAME: "first.db",
-    },
+    env: { ALLOW_NONE_AUTHENTICATION: "yes", ETCD_START_FROM_SNAPSHOT: "yes", ETCD_INIT_SNAPSHOT_FILENAME: "first.db" },
     volumes: { [folder]: "/init-snapshot", [await volume("restored")]: "/bitnami/etcd/data" },
   });
   await isHealthy(restored, ["/opt/bitnami/scripts/etcd/healthcheck.sh"]);
@@ -248,8 +257,10 @@ test("the variables of Bitnami's image set a password, before anybody can come w
   const members = await Promise.all(
     composed.map(async ([name, { environment }]) => {
       const env = {
-        ...{ ...environment, ETCD_DATA_DIR: "" },
-        ...{ ETCD_ROOT_PASSWORD: "secret", ETCD_DISASTER_RECOVERY: "yes" },
+        ...environment,
+        ETCD_DATA_DIR: "",
+        ETCD_ROOT_PASSWORD: "secret",
+        ETCD_DISASTER_RECOVERY: "yes",
         ETCD_CFG_MAX_TXN_OPS: "7",
       };
       return start(name, { env, volumes: { [await volume(`bitnami-${name}`)]: "/bitnami/etcd" } });

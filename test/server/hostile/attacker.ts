@@ -59,11 +59,7 @@ export class Attacker {
   }
 }
 
-async function within<T>(
-  promise: Promise<T>,
-  otherwise: string,
-  limitMs = answerWithinMs,
-): Promise<T> {
+async function within<T>(promise: Promise<T>, otherwise: string, limitMs = answerWithinMs): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
     timer = setTimeout(() => reject(new Error(`${otherwise} after ${limitMs} ms`)), limitMs);

@@ -38,8 +38,7 @@ function frames(what: string, code: number, ...pieces: readonly Buffer[]): Attac
   };
 }
 
-const { protocolError, flowControlError, frameSizeError, compressionError, enhanceYourCalm } =
-  errorCode;
+const { protocolError, flowControlError, frameSizeError, compressionError, enhanceYourCalm } = errorCode;
 
 function setting(id: number, value: number): Buffer {
   return frame(FrameType.settings, 0, 0, Buffer.concat([Buffer.from([0, id]), uint32Bytes(value)]));
@@ -56,11 +55,7 @@ export const brokenFrames: readonly Attack[] = [
   frames("RST_STREAM too long", frameSizeError, frame(FrameType.rstStream, 0, 1, Buffer.alloc(5))),
   frames("SETTINGS on a stream", protocolError, frame(FrameType.settings, 0, 1, none)),
   frames("SETTINGS cut", frameSizeError, frame(FrameType.settings, 0, 0, Buffer.alloc(5))),
-  frames(
-    "SETTINGS ack with body",
-    frameSizeError,
-    frame(FrameType.settings, 1, 0, Buffer.alloc(6)),
-  ),
+  frames("SETTINGS ack with body", frameSizeError, frame(FrameType.settings, 1, 0, Buffer.alloc(6))),
   frames("SETTINGS window over 2^31-1", flowControlError, setting(4, 0x8000_0000)),
   frames("SETTINGS frame of a byte", protocolError, setting(5, 1)),
   frames("PUSH_PROMISE", protocolError, frame(FrameType.pushPromise, 4, 1, Buffer.alloc(4))),
@@ -69,11 +64,7 @@ export const brokenFrames: readonly Attack[] = [
   frames("GOAWAY on a stream", protocolError, frame(FrameType.goAway, 0, 1, Buffer.alloc(8))),
   frames("WINDOW_UPDATE of 0", protocolError, frame(FrameType.windowUpdate, 0, 0, uint32Bytes(0))),
   frames("WINDOW_UPDATE cut", frameSizeError, frame(FrameType.windowUpdate, 0, 0, Buffer.alloc(3))),
-  frames(
-    "WINDOW_UPDATE over 2^31-1",
-    flowControlError,
-    frame(FrameType.windowUpdate, 0, 0, uint32Bytes(0x7fff_ffff)),
-  ),
+  frames("WINDOW_UPDATE over 2^31-1", flowControlError, frame(FrameType.windowUpdate, 0, 0, uint32Bytes(0x7fff_ffff))),
   frames("CONTINUATION alone", protocolError, frame(FrameType.continuation, 4, 1, none)),
   frames(
     "PING amid a header block",
@@ -81,31 +72,11 @@ export const brokenFrames: readonly Attack[] = [
     frame(FrameType.headers, 0, 1, none),
     frame(FrameType.ping, 0, 0, Buffer.alloc(8)),
   ),
-  frames(
-    "a frame of 16 KiB and a byte",
-    frameSizeError,
-    frame(FrameType.ping, 0, 0, Buffer.alloc(16_385)),
-  ),
-  frames(
-    "an unknown index",
-    compressionError,
-    frame(FrameType.headers, 5, 1, Buffer.from("ffff7f", "hex")),
-  ),
-  frames(
-    "a huge table",
-    compressionError,
-    frame(FrameType.headers, 5, 1, Buffer.from("3fffff7f", "hex")),
-  ),
-  frames(
-    "a cut Huffman code",
-    compressionError,
-    frame(FrameType.headers, 5, 1, Buffer.from("0082ffff", "hex")),
-  ),
-  frames(
-    "an endless number",
-    compressionError,
-    frame(FrameType.headers, 5, 1, Buffer.alloc(64, 0xff)),
-  ),
+  frames("a frame of 16 KiB and a byte", frameSizeError, frame(FrameType.ping, 0, 0, Buffer.alloc(16_385))),
+  frames("an unknown index", compressionError, frame(FrameType.headers, 5, 1, Buffer.from("ffff7f", "hex"))),
+  frames("a huge table", compressionError, frame(FrameType.headers, 5, 1, Buffer.from("3fffff7f", "hex"))),
+  frames("a cut Huffman code", compressionError, frame(FrameType.headers, 5, 1, Buffer.from("0082ffff", "hex"))),
+  frames("an endless number", compressionError, frame(FrameType.headers, 5, 1, Buffer.alloc(64, 0xff))),
   {
     what: "no SETTINGS first",
     code: protocolError,
@@ -140,17 +111,9 @@ export const floods: readonly Attack[] = [
       }
     },
   },
-  frames(
-    "PING flood",
-    enhanceYourCalm,
-    repeated(frame(FrameType.ping, 0, 0, Buffer.alloc(8)), 5_000),
-  ),
+  frames("PING flood", enhanceYourCalm, repeated(frame(FrameType.ping, 0, 0, Buffer.alloc(8)), 5_000)),
   frames("SETTINGS flood", enhanceYourCalm, repeated(frame(FrameType.settings, 0, 0, none), 5_000)),
-  frames(
-    "PRIORITY flood",
-    enhanceYourCalm,
-    repeated(frame(FrameType.priority, 0, 1, Buffer.alloc(5)), 20_000),
-  ),
+  frames("PRIORITY flood", enhanceYourCalm, repeated(frame(FrameType.priority, 0, 1, Buffer.alloc(5)), 20_000)),
   frames("unknown frames flood", enhanceYourCalm, repeated(frame(0xbe, 0, 0, none), 20_000)),
   {
     what: "empty DATA flood",

@@ -6,8 +6,7 @@ const { DeleteRange, Put, Range, Txn, Compact } = services["etcdserverpb.KV"];
 const { LeaseGrant, LeaseRevoke, LeaseTimeToLive } = services["etcdserverpb.Lease"];
 const { Alarm, HashKV, MoveLeader } = services["etcdserverpb.Maintenance"];
 const { MemberAdd, MemberPromote, MemberRemove, MemberUpdate } = services["etcdserverpb.Cluster"];
-const { Compare, DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } =
-  etcdserverpb;
+const { Compare, DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;
 
 /** The servers' data before the first request; see `prepare` in the test. */
 export const prepared = { compacted: 4, revision: 8, lease: 7n } as const;
@@ -23,13 +22,9 @@ const rangeOp = (fields: Partial<etcdserverpb.RangeRequest>) =>
   RequestOp.create({ requestRange: RangeRequest.create(fields) });
 const deleteOp = (name: string, end = "") =>
   RequestOp.create({
-    requestDeleteRange: DeleteRangeRequest.create({
-      key: Buffer.from(name),
-      rangeEnd: Buffer.from(end),
-    }),
+    requestDeleteRange: DeleteRangeRequest.create({ key: Buffer.from(name), rangeEnd: Buffer.from(end) }),
   });
-const txnOp = (fields: Partial<etcdserverpb.TxnRequest>) =>
-  RequestOp.create({ requestTxn: TxnRequest.create(fields) });
+const txnOp = (fields: Partial<etcdserverpb.TxnRequest>) => RequestOp.create({ requestTxn: TxnRequest.create(fields) });
 /** An enum's number without a name. */
 const unnamed = 99 as 0;
 
@@ -41,30 +36,16 @@ const emptyKeys: readonly RequestCase[] = [
   ask("compare without key", Txn, { compare: [Compare.create()] }),
   ask("range without key in a transaction", Txn, { success: [rangeOp({})] }),
   ask("put without key in the other branch", Txn, { failure: [putOp(none)] }),
-  ask("delete without key in a nested transaction", Txn, {
-    success: [txnOp({ failure: [deleteOp("")] })],
-  }),
+  ask("delete without key in a nested transaction", Txn, { success: [txnOp({ failure: [deleteOp("")] })] }),
   ask("an empty transaction", Txn, {}),
 ];
 
 const ignoreFlags: readonly RequestCase[] = [
   ask("ignore_value with a value", Put, { key, value: key, ignoreValue: true }),
   ask("ignore_lease with a lease", Put, { key, lease: prepared.lease, ignoreLease: true }),
-  ask("ignore_value of a key that is not there", Put, {
-    key: Buffer.from("absent"),
-    ignoreValue: true,
-  }),
-  ask("ignore_lease of a key that is not there", Put, {
-    key: Buffer.from("absent"),
-    ignoreLease: true,
-  }),
-  ask("both flags with both fields", Put, {
-    key,
-    value: key,
-    lease: 5n,
-    ignoreValue: true,
-    ignoreLease: true,
-  }),
+  ask("ignore_value of a key that is not there", Put, { key: Buffer.from("absent"), ignoreValue: true }),
+  ask("ignore_lease of a key that is not there", Put, { key: Buffer.from("absent"), ignoreLease: true }),
+  ask("both flags with both fields", Put, { key, value: key, lease: 5n, ignoreValue: true, ignoreLease: true }),
   ask("ignore_value of a key that the transaction itself would make", Txn, {
     success: [putOp("fresh"), txnOp({ success: [putOp("fresh2", { ignoreValue: true })] })],
   }),
@@ -77,8 +58,8 @@ const limits: readonly RequestCase[] = numbers.map((limit) =>
 );
 
 const revisions: readonly RequestCase[] = [
-  ...[...numbers, BigInt(prepared.compacted - 1), BigInt(prepared.compacted), 1n, 100_000n].map(
-    (revision) => ask(`range at revision ${revision}`, Range, { key, revision }),
+  ...[...numbers, BigInt(prepared.compacted - 1), BigInt(prepared.compacted), 1n, 100_000n].map((revision) =>
+    ask(`range at revision ${revision}`, Range, { key, revision }),
   ),
   ...[...numbers, 0n, 1n, BigInt(prepared.compacted), 100_000n].map((revision) =>
     ask(`compaction at revision ${revision}`, Compact, { revision }),
@@ -110,10 +91,7 @@ const revisions: readonly RequestCase[] = [
 
 const ranges: readonly RequestCase[] = [
   ask("range that ends where it begins", Range, { key, rangeEnd: key }),
-  ask("range that ends before it begins", Range, {
-    key: Buffer.from("z"),
-    rangeEnd: Buffer.from("a"),
-  }),
+  ask("range that ends before it begins", Range, { key: Buffer.from("z"), rangeEnd: Buffer.from("a") }),
   ask("delete that ends before it begins", DeleteRange, {
     key: Buffer.from("z"),
     rangeEnd: Buffer.from("a"),
@@ -167,12 +145,8 @@ const compares: readonly RequestCase[] = [
 const transactions: readonly RequestCase[] = [
   ask("an operation that is none", Txn, { success: [RequestOp.create()] }),
   ask("an operation that is none, in the branch not taken", Txn, { failure: [RequestOp.create()] }),
-  ask("129 operations", Txn, {
-    success: Array.from({ length: 129 }, (_, n) => putOp(`too many ${n}`)),
-  }),
-  ask("129 comparisons", Txn, {
-    compare: Array.from({ length: 129 }, () => Compare.create({ key })),
-  }),
+  ask("129 operations", Txn, { success: Array.from({ length: 129 }, (_, n) => putOp(`too many ${n}`)) }),
+  ask("129 comparisons", Txn, { compare: Array.from({ length: 129 }, () => Compare.create({ key })) }),
   ask("1 + 128 operations on two levels", Txn, {
     success: [txnOp({ success: Array.from({ length: 128 }, (_, n) => putOp(`too many ${n}`)) })],
   }),
@@ -185,28 +159,20 @@ const transactions: readonly RequestCase[] = [
     ],
   }),
   ask("a key put twice", Txn, { success: [putOp("twice"), putOp("twice")] }),
-  ask("a key put twice in the branch not taken", Txn, {
-    failure: [putOp("twice"), putOp("twice")],
-  }),
+  ask("a key put twice in the branch not taken", Txn, { failure: [putOp("twice"), putOp("twice")] }),
   ask("a key put and deleted", Txn, { success: [putOp("twice"), deleteOp("t", "u")] }),
-  ask("a key put on two levels", Txn, {
-    success: [putOp("twice"), txnOp({ success: [putOp("twice")] })],
-  }),
+  ask("a key put on two levels", Txn, { success: [putOp("twice"), txnOp({ success: [putOp("twice")] })] }),
   ask("a put with an unknown lease behind a good one", Txn, {
     success: [putOp("not written"), putOp("nor this", { lease: 4711n })],
   }),
 ];
 
 const leases: readonly RequestCase[] = [
-  ...[0n, -1n, int64Min].map((ttl, n) =>
-    ask(`lease of ${ttl} seconds`, LeaseGrant, { ttl, id: 1000n + BigInt(n) }),
-  ),
+  ...[0n, -1n, int64Min].map((ttl, n) => ask(`lease of ${ttl} seconds`, LeaseGrant, { ttl, id: 1000n + BigInt(n) })),
   // They would soon expire, on each server at another moment.
   ...[1000n, 1001n, 1002n].map((id) => ask(`revocation of lease ${id}`, LeaseRevoke, { id })),
   ask("lease of the longest time", LeaseGrant, { ttl: 9_000_000_000n, id: 1010n }),
-  ...[9_000_000_001n, int64Max].map((ttl) =>
-    ask(`lease of ${ttl} seconds`, LeaseGrant, { ttl, id: 1020n }),
-  ),
+  ...[9_000_000_001n, int64Max].map((ttl) => ask(`lease of ${ttl} seconds`, LeaseGrant, { ttl, id: 1020n })),
   ask("lease with a negative ID", LeaseGrant, { ttl: 1000n, id: -1n }),
   ask("lease with the smallest ID", LeaseGrant, { ttl: 1000n, id: int64Min }),
   ask("lease with the largest ID", LeaseGrant, { ttl: 1000n, id: int64Max }),
@@ -244,10 +210,7 @@ const binary: readonly RequestCase[] = [1, 2, 127, 128, 255, 4096, 65_537].flatM
         keysOnly: true,
         limit: 3n,
       }),
-      ask(`delete of ${length} bytes 0x${byte.toString(16)}`, DeleteRange, {
-        key: name,
-        prevKv: true,
-      }),
+      ask(`delete of ${length} bytes 0x${byte.toString(16)}`, DeleteRange, { key: name, prevKv: true }),
     ];
   }),
 );
@@ -259,9 +222,7 @@ export const unnamedNumbers: readonly RequestCase[] = [
   ask("negative sort order", Range, { key, sortOrder: -1 as 0 }),
   ask("sort target without name", Range, { key, rangeEnd: Buffer.from("z"), sortTarget: unnamed }),
   ask("negative sort target", Range, { key, sortTarget: -1 as 0 }),
-  ask("sort target without name in a transaction", Txn, {
-    success: [rangeOp({ key, sortTarget: unnamed })],
-  }),
+  ask("sort target without name in a transaction", Txn, { success: [rangeOp({ key, sortTarget: unnamed })] }),
 ];
 
 export const badRequests: Readonly<Record<string, readonly RequestCase[]>> = {

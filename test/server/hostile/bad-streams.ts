@@ -5,8 +5,7 @@ import { rawCodec } from "./request-case.ts";
 
 const { Watch } = services["etcdserverpb.Watch"];
 const { LeaseKeepAlive } = services["etcdserverpb.Lease"];
-const { LeaseKeepAliveRequest, WatchRequest, WatchCreateRequest, WatchCancelRequest } =
-  etcdserverpb;
+const { LeaseKeepAliveRequest, WatchRequest, WatchCreateRequest, WatchCancelRequest } = etcdserverpb;
 
 /** A message, and the number of responses from every server; they are awaited before the next message. */
 type Step = readonly [message: Buffer, answers: number];
@@ -21,15 +20,11 @@ const key = Buffer.from("a");
 const unnamed = 99 as 0;
 
 function create(fields: Partial<etcdserverpb.WatchCreateRequest>): Buffer {
-  return WatchRequest.encode(
-    WatchRequest.create({ createRequest: WatchCreateRequest.create(fields) }),
-  );
+  return WatchRequest.encode(WatchRequest.create({ createRequest: WatchCreateRequest.create(fields) }));
 }
 
 function cancel(watchId: bigint): Buffer {
-  return WatchRequest.encode(
-    WatchRequest.create({ cancelRequest: WatchCancelRequest.create({ watchId }) }),
-  );
+  return WatchRequest.encode(WatchRequest.create({ cancelRequest: WatchCancelRequest.create({ watchId }) }));
 }
 
 function watch(what: string, ...steps: readonly Step[]): StreamCase {
@@ -48,10 +43,7 @@ const hex = (text: string): Buffer => Buffer.from(text, "hex");
 
 export const badStreams: readonly StreamCase[] = [
   watch("a range that ends where it begins", [create({ key, rangeEnd: key }), 1]),
-  watch("a range that ends before it begins", [
-    create({ key: Buffer.from("b"), rangeEnd: key }),
-    1,
-  ]),
+  watch("a range that ends before it begins", [create({ key: Buffer.from("b"), rangeEnd: key }), 1]),
   watch("no key", [create({}), 1]),
   watch("no key, but an end", [create({ rangeEnd: key }), 1]),
   watch("a compacted revision", [create({ key, startRevision: 2n }), 2]),
@@ -67,13 +59,7 @@ export const badStreams: readonly StreamCase[] = [
   ),
   watch("filters without name", [create({ key, filters: [unnamed, -1 as 0, 0, 0, 1] }), 1]),
   watch("an unknown watcher cancelled", [cancel(77n), 0], [create({ key }), 1]),
-  watch(
-    "a watcher cancelled twice",
-    [create({ key }), 1],
-    [cancel(0n), 1],
-    [cancel(0n), 0],
-    [create({ key }), 1],
-  ),
+  watch("a watcher cancelled twice", [create({ key }), 1], [cancel(0n), 1], [cancel(0n), 0], [create({ key }), 1]),
   watch("a request that asks for nothing", [nothing, 0], [create({ key }), 1]),
   watch("unknown fields", [hex("a00605a206020102"), 0], [create({ key }), 1]),
   watch("a broken message", [hex("0a0561"), 1]),

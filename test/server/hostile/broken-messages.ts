@@ -35,9 +35,7 @@ const samples: readonly RequestCase[] = [
     success: [RequestOp.create({ requestPut: PutRequest.create({ key, lease: wide }) })],
     failure: [
       RequestOp.create({ requestRange: RangeRequest.create({ key, limit: wide }) }),
-      RequestOp.create({
-        requestDeleteRange: DeleteRangeRequest.create({ key: Buffer.from("x") }),
-      }),
+      RequestOp.create({ requestDeleteRange: DeleteRangeRequest.create({ key: Buffer.from("x") }) }),
     ],
   }),
   ask("compaction", Compact, { revision: 1n, physical: true }),

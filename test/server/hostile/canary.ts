@@ -1,5 +1,5 @@
-// A well-behaved client beside the hostile ones: it constantly puts and gets, must always get the right response, and records how long that
-// takes.
+// A well-behaved client beside the hostile ones: it constantly puts and gets, must always get the right response, and
+// records how long that takes.
 import assert from "node:assert/strict";
 import { services } from "../../../src/wire/protobuf/index.ts";
 import { type Answer, GrpcClient } from "../../support/grpc-client.ts";

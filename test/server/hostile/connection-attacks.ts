@@ -1,5 +1,5 @@
-// Many hostile connections at once: each is closed with the right error code, other clients are served meanwhile, and afterwards the server
-// has the same data and uses no more memory than before.
+// Many hostile connections at once: each is closed with the right error code, other clients are served meanwhile, and
+// afterwards the server has the same data and uses no more memory than before.
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { type TestContext, test } from "node:test";
@@ -60,9 +60,7 @@ class Target {
     for (let batch = 0; batch < 100; batch++) {
       const success = Array.from({ length: 100 }, (_, n) => {
         const key = Buffer.from(`key/${batch}/${n}`);
-        return RequestOp.create({
-          requestPut: PutRequest.create({ key, value: Buffer.alloc(256, n) }),
-        });
+        return RequestOp.create({ requestPut: PutRequest.create({ key, value: Buffer.alloc(256, n) }) });
       });
       const answer = await this.client.call(Txn, Txn.request.create({ success }));
       assert.ok("message" in answer);
@@ -163,21 +161,18 @@ const scenarios: Record<string, (target: Target, t: TestContext) => Promise<void
   "connections that break the rules are closed with the right error code": (target) =>
     expectGoAway(target, brokenFrames),
 
-  "header lists that are too large are refused, compressed or not, and the connection stays open":
-    async (target) => {
-      for (const [what, run] of Object.entries(largeHeaders)) {
-        await target.repeat(async (attacker) => {
-          run(attacker);
-          const answer = await attacker.http2.frameOf(FrameType.headers, 1);
-          assert.deepEqual(attacker.http2.fieldsOf(answer), [":status: 431"], what);
-          await attacker.http2.settled();
-        });
-      }
-    },
+  "header lists that are too large are refused, compressed or not, and the connection stays open": async (target) => {
+    for (const [what, run] of Object.entries(largeHeaders)) {
+      await target.repeat(async (attacker) => {
+        run(attacker);
+        const answer = await attacker.http2.frameOf(FrameType.headers, 1);
+        assert.deepEqual(attacker.http2.fieldsOf(answer), [":status: 431"], what);
+        await attacker.http2.settled();
+      });
+    }
+  },
 
-  "large responses that nobody reads use no memory, with closed windows or unread sockets": async (
-    target,
-  ) => {
+  "large responses that nobody reads use no memory, with closed windows or unread sockets": async (target) => {
     const streams = 20;
     const openStalled = async (isShut: boolean): Promise<Attacker> => {
       const attacker = await target.attacker();
@@ -190,17 +185,12 @@ const scenarios: Record<string, (target: Target, t: TestContext) => Promise<void
       if (isShut) await attacker.http2.settled();
       return attacker;
     };
-    const stalled = await Promise.all(
-      Array.from({ length: 100 }, (_, n) => openStalled(n % 2 === 0)),
-    );
+    const stalled = await Promise.all(Array.from({ length: 100 }, (_, n) => openStalled(n % 2 === 0)));
     await target.canary.sings();
     for (const attacker of stalled) attacker.hangUp();
   },
 
-  "incomplete prefaces, frames and header blocks, and idle connections, delay nobody": async (
-    target,
-    t,
-  ) => {
+  "incomplete prefaces, frames and header blocks, and idle connections, delay nobody": async (target, t) => {
     const connections = 1_000;
     const half: readonly ((attacker: Attacker) => void)[] = [
       () => undefined,
@@ -223,15 +213,11 @@ const scenarios: Record<string, (target: Target, t: TestContext) => Promise<void
       open.push(attacker);
     }
     await target.data();
-    t.diagnostic(
-      `${connections} connections: ${(await target.residentBytes()) / mib} MiB resident`,
-    );
+    t.diagnostic(`${connections} connections: ${(await target.residentBytes()) / mib} MiB resident`);
     for (const attacker of open) attacker.hangUp();
   },
 
-  "a connection that leaves ten thousand streams open is accepted, and its memory is freed": async (
-    target,
-  ) => {
+  "a connection that leaves ten thousand streams open is accepted, and its memory is freed": async (target) => {
     await target.repeat(async (attacker) => {
       attacker.http2.begin();
       const heads: Buffer[] = [];
@@ -250,7 +236,10 @@ export function testConnectionAttacks(options: AttackOptions): void {
   }
 }
 
-/** Floods are limited by rate, so they are only detected if the machine is fast enough. src/wire/http2 tests them with a manual clock. */
+/**
+ * Floods are limited by rate, so they are only detected if the machine is fast enough. src/wire/http2 tests them with a
+ * manual clock.
+ */
 export function testFloods(options: AttackOptions): void {
   test("connections that flood are closed with the right error code", (t) =>
     underAttack(t, (target) => expectGoAway(target, floods), options));

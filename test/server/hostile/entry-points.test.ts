@@ -1,6 +1,6 @@
-// Goal: no request causes an unexpected exception in a member or a proxy. Method: structured random requests to every port, first with
-// and then without authentication; none may hang, and afterwards every process still serves and has logged no internal error. TEST_SEED selects other requests,
-// FUZZ_REQUESTS their number for each port.
+// Goal: no request causes an unexpected exception in a member or a proxy. Method: structured random requests to every
+// port, first with and then without authentication; none may hang, and afterwards every process still serves and has
+// logged no internal error. TEST_SEED selects other requests, FUZZ_REQUESTS their number for each port.
 
 import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
@@ -18,13 +18,7 @@ import { EtcdClient } from "../../support/etcd-client.ts";
 import { TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startUsers } from "../auth/support/users.ts";
-import {
-  clientPaths,
-  type FuzzRequest,
-  type InputOptions,
-  Inputs,
-  peerPaths,
-} from "./fuzz/inputs.ts";
+import { clientPaths, type FuzzRequest, type InputOptions, Inputs, peerPaths } from "./fuzz/inputs.ts";
 import { send } from "./fuzz/send.ts";
 
 const requestsPerPort = Number(process.env.FUZZ_REQUESTS ?? 400);
@@ -46,44 +40,34 @@ test("random requests to every port cause no internal error", async (t) => {
   t.diagnostic(`TEST_SEED=${seed}`);
   const directory = await temporaryDirectory(t);
   const limits = join(directory, "limits.yml");
-  await writeFile(
-    limits,
-    "default: { bytes-in-flight: 1MiB, watches: 20, prefixes: { a: { keys: 3, bytes: 4KiB } } }",
-  );
+  await writeFile(limits, "default: { bytes-in-flight: 1MiB, watches: 20, prefixes: { a: { keys: 3, bytes: 4KiB } } }");
   const place = { client: await freeAddress(), peer: await freeAddress() };
   const metrics = await freeAddress();
   const { server, proxy } = await startHidden(t, "ours", {
     place,
     args: [
-      ...["--enable-v2", "--console", "--listen-metrics-urls", `http://${metrics}`],
-      ...["--audit-log", join(directory, "audit.log"), "--limits-file", limits],
+      "--enable-v2",
+      "--console",
+      "--listen-metrics-urls",
+      `http://${metrics}`,
+      "--audit-log",
+      join(directory, "audit.log"),
+      "--limits-file",
+      limits,
     ],
   });
   const toMember = ["--endpoints", server.endpoint];
   const [readonly, grpcProxy, gateway] = await Promise.all([
-    ProxyProcess.start({
-      args: ["--proxy=readonly", "--proxy-endpoints", `http://${server.endpoint}`],
-    }),
-    startSubProgram(t, "grpc-proxy", [
-      ...toMember,
-      "--namespace",
-      "a/",
-      "--experimental-leasing-prefix",
-      "owners/",
-    ]),
+    ProxyProcess.start({ args: ["--proxy=readonly", "--proxy-endpoints", `http://${server.endpoint}`] }),
+    startSubProgram(t, "grpc-proxy", [...toMember, "--namespace", "a/", "--experimental-leasing-prefix", "owners/"]),
     startSubProgram(t, "gateway", toMember),
   ]);
   t.after(() => readonly.dispose());
 
   const inputs = new Inputs(new SeededRandom(seed));
-  const [grpc, json, http] = [
-    () => inputs.grpc(),
-    () => inputs.json(),
-    () => inputs.http(clientPaths),
-  ];
-  const clusterId = (
-    await proxy.client.ask(Range, etcdserverpb.RangeRequest.create({ key: Buffer.from("a") }))
-  ).header!.clusterId;
+  const [grpc, json, http] = [() => inputs.grpc(), () => inputs.json(), () => inputs.http(clientPaths)];
+  const clusterId = (await proxy.client.ask(Range, etcdserverpb.RangeRequest.create({ key: Buffer.from("a") }))).header!
+    .clusterId;
   const peer = (): FuzzRequest => {
     const request = inputs.http(peerPaths);
     return {
@@ -103,51 +87,28 @@ test("random requests to every port cause no internal error", async (t) => {
   ];
   const fuzz = async (more: FuzzRequest["headers"]): Promise<void> => {
     for (const { endpoint, kinds, share } of ports) {
-      const requests = Array.from({ length: (share * requestsPerPort) / 2 }, () =>
-        inputs.pick(kinds)(),
-      );
-      const sent = requests.map((request) => ({
-        ...request,
-        headers: [...request.headers, ...more],
-      }));
+      const requests = Array.from({ length: (share * requestsPerPort) / 2 }, () => inputs.pick(kinds)());
+      const sent = requests.map((request) => ({ ...request, headers: [...request.headers, ...more] }));
       const responses = await sendAll(endpoint, sent);
       assert.ok(!server.hasExited, `TEST_SEED=${seed}: the member crashed:\n${server.logTail}`);
-      assert.ok(
-        responses > sent.length / 4,
-        `only ${responses} of ${sent.length} requests reached ${endpoint}`,
-      );
+      assert.ok(responses > sent.length / 4, `only ${responses} of ${sent.length} requests reached ${endpoint}`);
     }
   };
   const everything = [{ kind: "READWRITE", key: "\0", end: "\0" }] as const;
   const { client, as } = await startUsers(server.endpoint, { fuzzer: everything });
   t.after(() => client.close());
   await fuzz([["authorization", as("fuzzer").options.metadata!.token!]]);
-  await as("root").ask(
-    services["etcdserverpb.Auth"].AuthDisable,
-    etcdserverpb.AuthDisableRequest.create(),
-  );
+  await as("root").ask(services["etcdserverpb.Auth"].AuthDisable, etcdserverpb.AuthDisableRequest.create());
   await fuzz([]);
 
-  const logs = [
-    server.logTail,
-    proxy.log,
-    readonly.log,
-    grpcProxy.process.log.text,
-    gateway.process.log.text,
-  ];
+  const logs = [server.logTail, proxy.log, readonly.log, grpcProxy.process.log.text, gateway.process.log.text];
   for (const log of logs)
     assert.deepEqual(
       log.split("\n").filter((line) => /internal error/.test(line)),
       [],
       `TEST_SEED=${seed}`,
     );
-  for (const endpoint of [
-    server.endpoint,
-    proxy.endpoint,
-    readonly.endpoint,
-    grpcProxy.address,
-    gateway.address,
-  ]) {
+  for (const endpoint of [server.endpoint, proxy.endpoint, readonly.endpoint, grpcProxy.address, gateway.address]) {
     const reader = new EtcdClient(endpoint);
     t.after(() => reader.close());
     await reader.ask(Range, etcdserverpb.RangeRequest.create({ key: Buffer.from("a") }));
@@ -159,9 +120,7 @@ test("random requests to every port cause no internal error", async (t) => {
     `${grpcProxy.address}/proxy/metrics`,
   ];
   for (const page of pages) {
-    const [line] =
-      /^etcd_server_internal_errors_total .*/m.exec(await (await fetch(`http://${page}`)).text()) ??
-      [];
+    const [line] = /^etcd_server_internal_errors_total .*/m.exec(await (await fetch(`http://${page}`)).text()) ?? [];
     assert.equal(line, "etcd_server_internal_errors_total 0", `TEST_SEED=${seed}: ${page}`);
   }
 });
@@ -176,10 +135,7 @@ async function startDisposable(t: TestContext) {
   const random = new SeededRandom(seed);
   const fuzz = async (
     options: InputOptions,
-    {
-      count = requestsPerPort / 2,
-      headers = [],
-    }: { count?: number; headers?: FuzzRequest["headers"] } = {},
+    { count = requestsPerPort / 2, headers = [] }: { count?: number; headers?: FuzzRequest["headers"] } = {},
   ): Promise<void> => {
     const inputs = new Inputs(random, options);
     const requests = Array.from({ length: count }, (_, n) => {
@@ -198,14 +154,8 @@ async function startDisposable(t: TestContext) {
 
 test("random alarms, downgrades and defragmentations between writes cause no internal error", async (t) => {
   const { client, fuzz } = await startDisposable(t);
-  const { header } = await client.ask(
-    Range,
-    etcdserverpb.RangeRequest.create({ key: Buffer.from("a") }),
-  );
-  const valid = {
-    validTexts: ["3.6", "3.6.0", "3.7.0", "3.5"],
-    validNumbers: [header!.memberId, 1n, 2n],
-  };
+  const { header } = await client.ask(Range, etcdserverpb.RangeRequest.create({ key: Buffer.from("a") }));
+  const valid = { validTexts: ["3.6", "3.6.0", "3.7.0", "3.5"], validNumbers: [header!.memberId, 1n, 2n] };
   await fuzz({ methods: /^(Downgrade|Defragment|Put|Txn|Compact)$/, ...valid });
   await fuzz({ methods: /^(Alarm|Downgrade|Defragment|Put|LeaseGrant|Status)$/, ...valid });
 });

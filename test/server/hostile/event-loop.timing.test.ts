@@ -1,4 +1,5 @@
-// The event loop of the server is never blocked for long, however large a request is: heartbeats and other clients continue.
+// The event loop of the server is never blocked for long, however large a request is: heartbeats and other clients
+// continue.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";

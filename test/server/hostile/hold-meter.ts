@@ -1,10 +1,11 @@
-// How long single turns of the event loop take: CPU time of the main thread. Time in which the machine ran something else does not count,
-// nor do V8's garbage collections, which depend on the size of the heap and not on what is done in a turn.
+// How long single turns of the event loop take: CPU time of the main thread. Time in which the machine ran something
+// else does not count, nor do V8's garbage collections, which depend on the size of the heap and not on what is done in
+// a turn.
 import { PerformanceObserver, performance } from "node:perf_hooks";
 
 /**
- * The goal is 10 ms. The largest requests take up to 31 ms, and the same work twice as long on a busy machine as on a quiet one: processor time
- * is stretched, too.
+ * The goal is 10 ms. The largest requests take up to 31 ms, and the same work twice as long on a busy machine as on a
+ * quiet one: processor time is stretched, too.
  */
 export const holdMsMax = 60;
 

@@ -42,10 +42,7 @@ export class HostilePair {
   }
 
   async send(request: RequestCase): Promise<BothAnswers> {
-    const [ours, official] = await Promise.all([
-      sendRaw(this.ours, request),
-      sendRaw(this.official, request),
-    ]);
+    const [ours, official] = await Promise.all([sendRaw(this.ours, request), sendRaw(this.official, request)]);
     return { ours, official };
   }
 

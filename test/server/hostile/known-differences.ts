@@ -1,4 +1,5 @@
-// Hostile requests with different responses from the two servers, and why. Any other difference is a bug of the appliance.
+// Hostile requests with different responses from the two servers, and why. Any other difference is a bug of the
+// appliance.
 
 /** By the name of the case. */
 export const knownDifferences: Readonly<Record<string, string>> = {

@@ -3,21 +3,12 @@ import { authpb, etcdserverpb, services } from "../../../src/wire/protobuf/index
 import type { Answer, GrpcClient } from "../../support/grpc-client.ts";
 
 const { Compact, DeleteRange, Put, Range, Txn } = services["etcdserverpb.KV"];
-const {
-  RoleAdd,
-  RoleDelete,
-  RoleGet,
-  RoleGrantPermission,
-  RoleList,
-  UserAdd,
-  UserGrantRole,
-  UserList,
-} = services["etcdserverpb.Auth"];
+const { RoleAdd, RoleDelete, RoleGet, RoleGrantPermission, RoleList, UserAdd, UserGrantRole, UserList } =
+  services["etcdserverpb.Auth"];
 const { LeaseGrant, LeaseLeases, LeaseRevoke, LeaseTimeToLive } = services["etcdserverpb.Lease"];
 const { Hash, HashKV } = services["etcdserverpb.Maintenance"];
 const { Watch } = services["etcdserverpb.Watch"];
-const { Compare, PutRequest, RangeRequest, RequestOp, WatchCreateRequest, WatchRequest } =
-  etcdserverpb;
+const { Compare, PutRequest, RangeRequest, RequestOp, WatchCreateRequest, WatchRequest } = etcdserverpb;
 
 const operationsMax = 128;
 const batchesAtOnce = 32;
@@ -45,9 +36,7 @@ async function putKeys(
       const first = next;
       next = Math.min(to, first + operationsMax);
       const success = Array.from({ length: next - first }, (_, n) =>
-        RequestOp.create({
-          requestPut: PutRequest.create({ key: keyOf(first + n), value: Buffer.alloc(64), lease }),
-        }),
+        RequestOp.create({ requestPut: PutRequest.create({ key: keyOf(first + n), value: Buffer.alloc(64), lease }) }),
       );
       await must(client.call(Txn, Txn.request.create({ success })));
     }
@@ -79,9 +68,7 @@ function range(fields: Partial<etcdserverpb.RangeRequest>) {
 }
 
 function rangeOp(fields: Partial<etcdserverpb.RangeRequest>): etcdserverpb.RequestOp {
-  return RequestOp.create({
-    requestRange: RangeRequest.create({ key: prefix, rangeEnd: prefixEnd, ...fields }),
-  });
+  return RequestOp.create({ requestRange: RangeRequest.create({ key: prefix, rangeEnd: prefixEnd, ...fields }) });
 }
 
 /** A put that many watchers see. */
@@ -99,9 +86,7 @@ async function watchOne(client: GrpcClient, watchers: number): Promise<void> {
 /** In another order than theirs: there are not 7,919 times as many. */
 function grantKey(client: GrpcClient, n: number, of: number): Promise<Answer> {
   const perm = authpb.Permission.create({ key: keyOf((n * 7_919) % of) });
-  return must(
-    client.call(RoleGrantPermission, RoleGrantPermission.request.create({ name: largeRole, perm })),
-  );
+  return must(client.call(RoleGrantPermission, RoleGrantPermission.request.create({ name: largeRole, perm })));
 }
 
 /** Watchers of all keys from the first revision on; each gets the whole history. */
@@ -109,11 +94,7 @@ async function watchAll(client: GrpcClient, watchers: number, events: number): P
   const stream = client.stream(Watch);
   let left = watchers * events;
   for (let n = 0; n < watchers; n++) {
-    const createRequest = WatchCreateRequest.create({
-      key: keyOf(n),
-      rangeEnd: keyOf(n + events),
-      startRevision: 2n,
-    });
+    const createRequest = WatchCreateRequest.create({ key: keyOf(n), rangeEnd: keyOf(n + events), startRevision: 2n });
     stream.send(WatchRequest.create({ createRequest }));
   }
   while (left > 0) {
@@ -127,14 +108,8 @@ async function watchAll(client: GrpcClient, watchers: number, events: number): P
 export function longRequests(keys: number): readonly LongRequest[] {
   const half = keys / 2;
   return [
-    {
-      what: `${keys} puts in transactions`,
-      run: (client) => putKeys(client, { from: 0, to: keys }),
-    },
-    {
-      what: "one put",
-      run: (client) => must(client.call(Put, PutRequest.create({ key: prefix }))),
-    },
+    { what: `${keys} puts in transactions`, run: (client) => putKeys(client, { from: 0, to: keys }) },
+    { what: "one put", run: (client) => must(client.call(Put, PutRequest.create({ key: prefix }))) },
     { what: "all keys", run: range({}) },
     { what: "all keys, sorted by key downwards", run: range({ sortOrder: 2 }) },
     { what: "all keys, sorted by version", run: range({ sortOrder: 1, sortTarget: 1 }) },
@@ -142,24 +117,16 @@ export function longRequests(keys: number): readonly LongRequest[] {
     { what: "all keys, filtered", run: range({ minModRevision: 5n, maxModRevision: 100n }) },
     { what: "all keys without values", run: range({ keysOnly: true }) },
     { what: "all keys counted", run: range({ countOnly: true }) },
-    {
-      what: "all keys counted at an old revision",
-      run: range({ countOnly: true, revision: 100n }),
-    },
+    { what: "all keys counted at an old revision", run: range({ countOnly: true, revision: 100n }) },
     { what: "all keys at an old revision", run: range({ revision: 100n }) },
-    {
-      what: "one key of all, sorted by creation",
-      run: range({ sortOrder: 2, sortTarget: 2, limit: 1n }),
-    },
+    { what: "one key of all, sorted by creation", run: range({ sortOrder: 2, sortTarget: 2, limit: 1n }) },
     {
       what: "a transaction of 128 ranges of 1000 keys",
       run: (client) =>
         must(
           client.call(
             Txn,
-            Txn.request.create({
-              success: Array.from({ length: operationsMax }, () => rangeOp({ limit: 1000n })),
-            }),
+            Txn.request.create({ success: Array.from({ length: operationsMax }, () => rangeOp({ limit: 1000n })) }),
           ),
         ),
     },
@@ -176,14 +143,8 @@ export function longRequests(keys: number): readonly LongRequest[] {
     },
     { what: "1000 watchers that catch up", run: (client) => watchAll(client, 1000, 100) },
     { what: `${keys / 10} watchers of a key`, run: (client) => watchOne(client, keys / 10) },
-    {
-      what: "hash of the key space",
-      run: (client) => must(client.call(HashKV, HashKV.request.create())),
-    },
-    {
-      what: "hash of all buckets",
-      run: (client) => must(client.call(Hash, Hash.request.create())),
-    },
+    { what: "hash of the key space", run: (client) => must(client.call(HashKV, HashKV.request.create())) },
+    { what: "hash of all buckets", run: (client) => must(client.call(Hash, Hash.request.create())) },
     {
       what: `a lease for ${keys / 4} keys`,
       run: async (client) => {
@@ -193,10 +154,7 @@ export function longRequests(keys: number): readonly LongRequest[] {
     },
     {
       what: "the keys of that lease",
-      run: (client) =>
-        must(
-          client.call(LeaseTimeToLive, LeaseTimeToLive.request.create({ id: leaseId, keys: true })),
-        ),
+      run: (client) => must(client.call(LeaseTimeToLive, LeaseTimeToLive.request.create({ id: leaseId, keys: true }))),
     },
     {
       what: "revocation of that lease",
@@ -205,26 +163,16 @@ export function longRequests(keys: number): readonly LongRequest[] {
     {
       what: `deletion of ${half} keys`,
       run: (client) =>
-        must(
-          client.call(
-            DeleteRange,
-            DeleteRange.request.create({ key: keyOf(0), rangeEnd: keyOf(half) }),
-          ),
-        ),
+        must(client.call(DeleteRange, DeleteRange.request.create({ key: keyOf(0), rangeEnd: keyOf(half) }))),
     },
     {
       what: `${keys / 10} more leases`,
       run: (client) =>
         repeat(keys / 10, (n) =>
-          must(
-            client.call(LeaseGrant, LeaseGrant.request.create({ id: BigInt(n + 100), ttl: 1000n })),
-          ),
+          must(client.call(LeaseGrant, LeaseGrant.request.create({ id: BigInt(n + 100), ttl: 1000n }))),
         ),
     },
-    {
-      what: "a list of all leases",
-      run: (client) => must(client.call(LeaseLeases, LeaseLeases.request.create())),
-    },
+    { what: "a list of all leases", run: (client) => must(client.call(LeaseLeases, LeaseLeases.request.create())) },
     {
       what: `${keys / 10} users and roles`,
       run: (client) =>
@@ -239,10 +187,7 @@ export function longRequests(keys: number): readonly LongRequest[] {
       what: `a role with ${keys / 10} permissions`,
       run: (client) => repeat(keys / 10, (n) => grantKey(client, n, keys / 10)),
     },
-    {
-      what: "one more permission",
-      run: (client) => grantKey(client, 1, keys),
-    },
+    { what: "one more permission", run: (client) => grantKey(client, 1, keys) },
     {
       what: "its permissions",
       run: (client) => must(client.call(RoleGet, RoleGet.request.create({ role: largeRole }))),
@@ -257,17 +202,10 @@ export function longRequests(keys: number): readonly LongRequest[] {
     },
     {
       what: "the end of that role",
-      run: (client) =>
-        must(client.call(RoleDelete, RoleDelete.request.create({ role: largeRole }))),
+      run: (client) => must(client.call(RoleDelete, RoleDelete.request.create({ role: largeRole }))),
     },
-    {
-      what: "a list of all users",
-      run: (client) => must(client.call(UserList, UserList.request.create())),
-    },
-    {
-      what: "a list of all roles",
-      run: (client) => must(client.call(RoleList, RoleList.request.create())),
-    },
+    { what: "a list of all users", run: (client) => must(client.call(UserList, UserList.request.create())) },
+    { what: "a list of all roles", run: (client) => must(client.call(RoleList, RoleList.request.create())) },
     {
       what: "compaction of everything",
       run: async (client) => {

@@ -13,9 +13,7 @@ export interface RequestCase {
 }
 
 /** Passes bytes on: a request codec for what is already encoded, or broken. */
-export const rawCodec = {
-  encode: (bytes: Buffer): Buffer => bytes,
-} as Codec<Buffer>;
+export const rawCodec = { encode: (bytes: Buffer): Buffer => bytes } as Codec<Buffer>;
 
 /** A well-formed message with an invalid request. */
 export function ask<Request, Response>(
@@ -24,11 +22,7 @@ export function ask<Request, Response>(
   request: Partial<Request>,
 ): RequestCase {
   const { request: codec } = method;
-  return {
-    what,
-    method: method as unknown as Method,
-    bytes: codec.encode(codec.create(request)),
-  };
+  return { what, method: method as unknown as Method, bytes: codec.encode(codec.create(request)) };
 }
 
 /** Bytes that may not be a message. */

@@ -1,5 +1,5 @@
-// Bad requests get the same response as from upstream etcd: code and text, or the message if they are valid after all. Afterwards both
-// servers are running and have the same data.
+// Bad requests get the same response as from upstream etcd: code and text, or the message if they are valid after all.
+// Afterwards both servers are running and have the same data.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { services } from "../../../src/wire/protobuf/index.ts";
@@ -74,7 +74,8 @@ test("requests around the size limits get the texts of upstream etcd", async (t)
   const requestBytesMax = 1.5 * 1024 * 1024;
   const receiveBytesMax = requestBytesMax + 512 * 1024;
   const key = Buffer.from("large");
-  // The limit applies to the request within its log entry, whose header has some 30 bytes: tests both sides of it, byte by byte.
+  // The limit applies to the request within its log entry, whose header has some 30 bytes: tests both sides of it, byte
+  // by byte.
   for (let spare = 60; spare >= 0; spare--) {
     const value = Buffer.alloc(requestBytesMax - spare, spare);
     await compare(both, ask(`${value.length} bytes`, Put, { key, value }));

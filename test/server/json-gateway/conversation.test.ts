@@ -1,5 +1,5 @@
-// Goal: every route, and every kind of mistake in a request, is answered byte for byte as by upstream etcd 3.7. Method: one conversation
-// with a fresh member, compared with the recorded responses of upstream etcd.
+// Goal: every route, and every kind of mistake in a request, is answered byte for byte as by upstream etcd 3.7. Method:
+// one conversation with a fresh member, compared with the recorded responses of upstream etcd.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { routes } from "../../../src/wire/http/gateway/routes.ts";

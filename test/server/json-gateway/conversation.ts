@@ -1,5 +1,5 @@
-// Requests to a fresh member one after the other: every route, and what is wrong with requests. `TOKEN` is what the last authentication
-// gave. What upstream etcd 3.7.4 answered is in testdata/; `npm run record` records it again.
+// Requests to a fresh member one after the other: every route, and what is wrong with requests. `TOKEN` is what the
+// last authentication gave. What upstream etcd 3.7.4 answered is in testdata/; `npm run record` records it again.
 import type { JsonRequest } from "./json-client.ts";
 
 const base64 = (text: string) => Buffer.from(text).toString("base64");
@@ -74,10 +74,7 @@ const everyRoute: readonly JsonRequest[] = [
   json("auth/user/changepw", { name: "root", password: "secret" }),
   json("auth/role/add", { name: "root" }),
   json("auth/role/add", { name: "reader" }),
-  json("auth/role/grant", {
-    name: "reader",
-    perm: { permType: "READ", key, range_end: "AA==" },
-  }),
+  json("auth/role/grant", { name: "reader", perm: { permType: "READ", key, range_end: "AA==" } }),
   json("auth/role/get", { role: "reader" }),
   json("auth/role/list", {}),
   json("auth/user/grant", { user: "root", role: "root" }),
@@ -104,25 +101,14 @@ const everyRoute: readonly JsonRequest[] = [
 const range = (body: string | Buffer): JsonRequest => ({ path: "/v3/kv/range", body });
 
 const badRequests: readonly JsonRequest[] = [
-  ...["", " \n", "{}", "null", "[1]", "12", "x", "{", '{"key":', '{"key":"YQ==",}', "{'a':1}"].map(
-    range,
-  ),
+  ...["", " \n", "{}", "null", "[1]", "12", "x", "{", '{"key":', '{"key":"YQ==",}', "{'a':1}"].map(range),
   ...['{"key":"YQ=="} trailing', '{"key":"YQ=="}{', '{"key":"YQ==","key":"YQ=="}'].map(range),
   ...['{"range_end":"","rangeEnd":""}', '{"key":null,"key":null}'].map(range),
-  ...['{"key":"Zm9v!"}', '{"key":"YQ="}', '{"key":"-/8="}', '{"key":"YQ"}', '{"key":"_-8"}'].map(
-    range,
-  ),
+  ...['{"key":"Zm9v!"}', '{"key":"YQ="}', '{"key":"-/8="}', '{"key":"YQ"}', '{"key":"_-8"}'].map(range),
   ...['{"key":"YQ==","limit":"1e1","revision":1.0}', '{"key":"YQ==","limit":1.5}'].map(range),
-  ...['{"limit":"9223372036854775808"}', '{"limit":" 1"}', '{"limit":true}', '{"limit":{}}'].map(
-    range,
-  ),
+  ...['{"limit":"9223372036854775808"}', '{"limit":" 1"}', '{"limit":true}', '{"limit":{}}'].map(range),
   ...['{"key":"YQ==","sort_order":"NOPE"}', '{"key":"YQ==","sort_order":7}'].map(range),
-  ...[
-    '{"key":1}',
-    '{"keys_only":"true"}',
-    '{\n  "é":1,\n "key":[]}',
-    '{"key":"\\ud800abcdefgh"}',
-  ].map(range),
+  ...['{"key":1}', '{"keys_only":"true"}', '{\n  "é":1,\n "key":[]}', '{"key":"\\ud800abcdefgh"}'].map(range),
   ...['{"x":"\\ud800"}', '{"key":"\\x"}', '{"key":"a\nb"}', '{"key":tru}', '{"key":01}'].map(range),
   range(Buffer.from('{"key":"\xff"}', "latin1")),
   range(Buffer.from("\xff", "latin1")),

@@ -1,5 +1,5 @@
-// Goal: large JSON does not hold the event loop. Method: as test/server/hostile/event-loop.timing.test.ts, whose monitor counts CPU time of the main thread
-// from one turn to the next.
+// Goal: large JSON does not hold the event loop. Method: as test/server/hostile/event-loop.timing.test.ts, whose
+// monitor counts CPU time of the main thread from one turn to the next.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
@@ -29,20 +29,14 @@ const requests: readonly (readonly [string, string, string, number])[] = [
   ["a range of all keys", "kv/range", JSON.stringify(everything), 200],
   ["a transaction of too many operations", "kv/txn", tooManyOperations, 400],
   ["a field that nobody knows", "kv/range", `{"key":"YQ==","x":[${"1,".repeat(2_000_000)}1]}`, 200],
-  [
-    "a value of 1.4 MB",
-    "kv/put",
-    JSON.stringify({ key: "YQ==", value: "a".repeat(1_400_000) }),
-    200,
-  ],
+  ["a value of 1.4 MB", "kv/put", JSON.stringify({ key: "YQ==", value: "a".repeat(1_400_000) }), 200],
 ];
 
 test("large JSON does not hold the event loop", async (t) => {
   const monitor = fileURLToPath(new URL("../hostile/hold-monitor.ts", import.meta.url));
   const server = await TestServer.start("ours", [], { nodeArgs: ["--import", monitor] });
   t.after(() => server.stop());
-  const ask = (path: string, body: string) =>
-    askJson(server.endpoint, { path: `/v3/${path}`, body });
+  const ask = (path: string, body: string) => askJson(server.endpoint, { path: `/v3/${path}`, body });
   for (let from = 0; from < keys; from += keysPerTransaction) await ask("kv/txn", puts(from));
   // The first time, code is compiled.
   for (const [, path, body] of requests) await ask(path, body);

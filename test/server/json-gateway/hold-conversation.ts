@@ -29,17 +29,11 @@ async function sendRequests(endpoint: string): Promise<readonly JsonAnswer[]> {
   let token = "";
   for (const request of conversation) {
     const headers = Object.fromEntries(
-      Object.entries(request.headers ?? {}).map(([name, sent]) => [
-        name,
-        sent.replace("TOKEN", token),
-      ]),
+      Object.entries(request.headers ?? {}).map(([name, sent]) => [name, sent.replace("TOKEN", token)]),
     );
     const answer = withoutWhims(await askJson(endpoint, { ...request, headers }));
     token = /"token":"([^"]*)"/.exec(answer.body)?.[1] ?? token;
-    const body = masks.reduce(
-      (text, [pattern, shown]) => text.replace(pattern, shown),
-      answer.body,
-    );
+    const body = masks.reduce((text, [pattern, shown]) => text.replace(pattern, shown), answer.body);
     answers.push({ ...answer, body });
   }
   return answers;

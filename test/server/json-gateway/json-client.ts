@@ -26,18 +26,13 @@ export async function askJson(
     ...(method === "POST" && { body: typeof body === "string" ? body : new Uint8Array(body) }),
     signal: AbortSignal.timeout(answerWithinMs),
   });
-  return {
-    status: answer.status,
-    type: answer.headers.get("Content-Type"),
-    body: await answer.text(),
-  };
+  return { status: answer.status, type: answer.headers.get("Content-Type"), body: await answer.text() };
 }
 
-/** protojson writes a blank behind commas or none, and after "proto:" one or another: each build of a program as it likes. */
+/**
+ * protojson writes a blank behind commas or none, and after "proto:" one or another: each build of a program as it
+ * likes.
+ */
 export function withoutWhims({ status, type, body }: JsonAnswer): JsonAnswer {
-  return {
-    status,
-    type,
-    body: body.replaceAll(/, (?=["{[\d])/g, ",").replaceAll("proto:\u00a0", "proto: "),
-  };
+  return { status, type, body: body.replaceAll(/, (?=["{[\d])/g, ",").replaceAll("proto:\u00a0", "proto: ") };
 }

@@ -54,16 +54,12 @@ class Lines {
 /** Over HTTP/1.1, both ways in chunks. */
 export function chunkedStream(endpoint: string, path: string): LineStream {
   const lines = new Lines();
-  const sending: ClientRequest = request(
-    `http://${endpoint}${path}`,
-    { method: "POST" },
-    (answer) => {
-      answer.setEncoding("utf8");
-      answer.on("data", (text: string) => lines.add(text));
-      answer.once("close", () => lines.end());
-      answer.on("error", () => undefined);
-    },
-  );
+  const sending: ClientRequest = request(`http://${endpoint}${path}`, { method: "POST" }, (answer) => {
+    answer.setEncoding("utf8");
+    answer.on("data", (text: string) => lines.add(text));
+    answer.once("close", () => lines.end());
+    answer.on("error", () => undefined);
+  });
   sending.on("error", () => lines.end());
   return {
     send: (message) => void sending.write(`${JSON.stringify(message)}\n`),

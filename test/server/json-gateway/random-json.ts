@@ -66,7 +66,9 @@ function request<Request, Response>(
     // Upstream etcd does not answer a stream that begins with something broken; the appliance says what is wrong.
     const isBroken = chance === 0 && !rpc.endsWith("LeaseKeepAlive");
     return {
-      ...{ path: `/v3/${path}`, rpc, isBroken },
+      path: `/v3/${path}`,
+      rpc,
+      isBroken,
       build(world) {
         const dice = new Dice(faces);
         const text = respelled(jsonOf(codec, build(world)), dice);
@@ -88,9 +90,6 @@ export const randomJson: fc.Arbitrary<RandomJson> = fc.oneof(
   { weight: 3, arbitrary: request("kv/compaction", KV.Compact, random.compaction) },
   { weight: 6, arbitrary: request("lease/grant", Lease.LeaseGrant, random.leaseGrant) },
   { weight: 3, arbitrary: request("lease/revoke", Lease.LeaseRevoke, random.leaseRevoke) },
-  {
-    weight: 3,
-    arbitrary: request("lease/timetolive", Lease.LeaseTimeToLive, random.leaseTimeToLive),
-  },
+  { weight: 3, arbitrary: request("lease/timetolive", Lease.LeaseTimeToLive, random.leaseTimeToLive) },
   { weight: 3, arbitrary: request("lease/keepalive", Lease.LeaseKeepAlive, random.leaseKeepAlive) },
 );

@@ -2,8 +2,8 @@
 //
 //     TEST_SEED=<seed> ETCD_DIFFERENTIAL_PATH=<path> npm test -- test/server/json-gateway/random-requests.test.ts
 //
-// Beside upstream etcd 3.6 or later (ETCD_OFFICIAL) bodies are compared byte for byte, also those of broken requests. Earlier ones have
-// an older gateway: there errors have another form, and what is broken is a matter of taste.
+// Beside upstream etcd 3.6 or later (ETCD_OFFICIAL) bodies are compared byte for byte, also those of broken requests.
+// Earlier ones have an older gateway: there errors have another form, and what is broken is a matter of taste.
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
@@ -71,9 +71,7 @@ async function compareRequests(
     asked += 1;
     const body = build(world);
     const answers = await onBoth(pair, ({ endpoint }) => askJson(endpoint, { path, body }));
-    const [ours, official] = [answers.subject, answers.official].map((one) =>
-      comparable(one, { rpc, body }),
-    );
+    const [ours, official] = [answers.subject, answers.official].map((one) => comparable(one, { rpc, body }));
     assert.deepEqual(ours, official, `${path} ${body}`);
     const revision = /"revision":"(\d+)"/.exec(official!.body)?.[1];
     world.revision = Math.max(world.revision, Number(revision ?? 0));
@@ -95,11 +93,7 @@ async function compareRequests(
 }
 
 test("random JSON requests get the answers of upstream etcd", (t) =>
-  compareRequests(t, {
-    seed: testSeed,
-    numRuns: sequenceCount,
-    ...(path !== undefined && { path }),
-  }));
+  compareRequests(t, { seed: testSeed, numRuns: sequenceCount, ...(path !== undefined && { path }) }));
 
 test("the JSON requests of seed 806337489 get the answers of upstream etcd", (t) =>
   compareRequests(t, { seed: 806_337_489, numRuns: byTier({ gate: 20, full: 100 }) }));

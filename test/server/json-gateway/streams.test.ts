@@ -1,5 +1,5 @@
-// Goal: streams work over chunked HTTP/1.1 and over websockets, line for line as with upstream etcd. Method: the same conversation with
-// both servers; each step waits for the answer to the one before.
+// Goal: streams work over chunked HTTP/1.1 and over websockets, line for line as with upstream etcd. Method: the same
+// conversation with both servers; each step waits for the answer to the one before.
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { connect } from "node:http2";
@@ -13,10 +13,7 @@ import { chunkedStream, type LineStream, websocketStream } from "./line-streams.
 
 type Open = (endpoint: string, path: string) => LineStream | Promise<LineStream>;
 
-const ways: Readonly<Record<string, Open>> = {
-  "chunked HTTP/1.1": chunkedStream,
-  websockets: websocketStream,
-};
+const ways: Readonly<Record<string, Open>> = { "chunked HTTP/1.1": chunkedStream, websockets: websocketStream };
 
 type Line = string | undefined;
 
@@ -82,9 +79,7 @@ async function keepAlive(endpoint: string, open: Open): Promise<readonly Line[]>
 async function observe(endpoint: string, open: Open): Promise<readonly Line[]> {
   const name = base64("election");
   await ask(endpoint, "lease/grant", { ID: 9, TTL: 1000 });
-  const { leader } = JSON.parse(
-    await ask(endpoint, "election/campaign", { name, lease: 9, value: base64("first") }),
-  );
+  const { leader } = JSON.parse(await ask(endpoint, "election/campaign", { name, lease: 9, value: base64("first") }));
   const stream = await open(endpoint, "/v3/election/observe");
   stream.send({ name });
   stream.finish();
@@ -110,9 +105,8 @@ test("streams over HTTP/1.1 and websockets are those of upstream etcd", async (t
     for (const talk of [watch, keepAlive, observe]) {
       // Since 3.6 a method with one request waits for the end of the websocket.
       if (talk === observe && open === websocketStream && officialMinor() > 5) continue;
-      const lines: Record<"subject" | "official", readonly Line[]> = await onBoth(
-        pair,
-        ({ endpoint }) => talk(endpoint, open),
+      const lines: Record<"subject" | "official", readonly Line[]> = await onBoth(pair, ({ endpoint }) =>
+        talk(endpoint, open),
       );
       assert.deepEqual(lines.subject, lines.official, `${talk.name} over ${way}`);
       assert.ok(lines.subject.every((line) => line?.startsWith('{"result":{')));
@@ -124,9 +118,7 @@ test("requests may follow while answers come", async (t) => {
   const pair = await pairFor(t);
   if (pair === undefined) return;
   // Go's HTTP/1.1 server reads a request to its end before it answers, so only websockets have this there.
-  const { subject, official } = await onBoth(pair, ({ endpoint }) =>
-    watchOn(endpoint, websocketStream),
-  );
+  const { subject, official } = await onBoth(pair, ({ endpoint }) => watchOn(endpoint, websocketStream));
   assert.deepEqual(subject, official);
   const server = await TestServer.start("ours");
   t.after(() => server.stop());

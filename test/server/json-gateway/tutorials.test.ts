@@ -1,4 +1,5 @@
-// Goal: people who type what tutorials say get what these show. Method: the commands as they stand there, in a shell, with another port.
+// Goal: people who type what tutorials say get what these show. Method: the commands as they stand there, in a shell,
+// with another port.
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { runCommand } from "../../support/command.ts";
@@ -25,10 +26,7 @@ const header =
   '"header":{"cluster_id":"14841639068965178418","member_id":"10276657743932975437","revision":"2","raft_term":"2"}';
 
 const commands: readonly (readonly [string, string])[] = [
-  [
-    `curl -L http://127.0.0.1:2379/v3/kv/put -X POST -d '{"key": "Zm9v", "value": "YmFy"}'`,
-    `{${header}}`,
-  ],
+  [`curl -L http://127.0.0.1:2379/v3/kv/put -X POST -d '{"key": "Zm9v", "value": "YmFy"}'`, `{${header}}`],
   [
     `curl -L http://localhost:2379/v3/kv/range -X POST -d '{"key": "Zm9v"}'`,
     `{${header},"kvs":[{"key":"Zm9v","create_revision":"2","mod_revision":"2","version":"1","value":"YmFy"}],"count":"1"}`,

@@ -3,10 +3,7 @@ import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import {
-  type IssuedFiles,
-  TestAuthority,
-} from "../../../src/platform/tls/testing/test-authority.ts";
+import { type IssuedFiles, TestAuthority } from "../../../src/platform/tls/testing/test-authority.ts";
 import { revocationList } from "../../../src/platform/tls/testing/test-revocations.ts";
 import { freeAddress, loopbackHost } from "../../support/addresses.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
@@ -36,10 +33,7 @@ test("names and revocations admit the same clients and members as at upstream et
   const revoked = await authority.issue("revoked", { hosts });
   const list = join(folder, "revoked.crl");
   await writeFile(list, revocationList(authority, [revoked.certificate.serialNumber]));
-  const args = [
-    "--client-cert-allowed-hostname=ok.test",
-    ...[`--client-crl-file=${list}`, `--peer-crl-file=${list}`],
-  ];
+  const args = ["--client-cert-allowed-hostname=ok.test", `--client-crl-file=${list}`, `--peer-crl-file=${list}`];
   const issueAll = (side: string, all: readonly (readonly string[])[]) =>
     Promise.all(all.map((some, n) => authority.issue(`${side}-${n}`, { hosts: some })));
   const clients = [...(await issueAll("client", clientHosts)), revoked];
@@ -56,10 +50,7 @@ test("names and revocations admit the same clients and members as at upstream et
         }
         return served;
       };
-      return {
-        clients: await ask(member!.clientUrl, clients),
-        members: await ask(member!.peerUrl, members),
-      };
+      return { clients: await ask(member!.clientUrl, clients), members: await ask(member!.peerUrl, members) };
     });
   const [ours, official] = await Promise.all([outcomes("ours"), outcomes("official")]);
   assert.deepEqual(ours, official);
@@ -77,8 +68,10 @@ test("a revoked certificate is refused by every listener (GHSA-3wh4-j44w-pg92)",
   await writeFile(list, revocationList(authority, [revoked.certificate.serialNumber]));
   const [http, metrics] = [`https://${await freeAddress()}`, `https://${await freeAddress()}`];
   const args = [
-    ...[`--listen-client-http-urls=${http}`, `--listen-metrics-urls=${metrics}`],
-    ...[`--client-crl-file=${list}`, `--peer-crl-file=${list}`],
+    `--listen-client-http-urls=${http}`,
+    `--listen-metrics-urls=${metrics}`,
+    `--client-crl-file=${list}`,
+    `--peer-crl-file=${list}`,
   ];
   await Cluster.with({ members: [{ kind: "ours", tls }], args }, async ({ members: [member] }) => {
     const versions = [member!.clientUrl, member!.peerUrl, http].map((url) => `${url}/version`);

@@ -81,15 +81,9 @@ test("an expired authority beside its successor does no harm, and a client may c
   const { subject, privateKey } = authority.issuer;
   const [from, to] = [new Date(Date.now() - 7_200_000), new Date(Date.now() - 3_600_000)];
   const publicKey = createPublicKey(privateKey);
-  const expired = await issueCertificate(
-    { from, to, subject, publicKey, isAuthority: true },
-    authority.issuer,
-  );
+  const expired = await issueCertificate({ from, to, subject, publicKey, isAuthority: true }, authority.issuer);
   const caFile = join(authority.folder, "bundle.pem");
-  await writeFile(
-    caFile,
-    `${expired}# its successor, twice\n${authority.certificate}${authority.certificate}`,
-  );
+  await writeFile(caFile, `${expired}# its successor, twice\n${authority.certificate}${authority.certificate}`);
   const hosts = [loopbackHost, "localhost"];
   const tls = { caFile, ...(await authority.issue("member", { hosts })) };
   await Cluster.with({ members: [{ kind: "ours", tls }] }, async ({ members: [member] }) => {
@@ -125,9 +119,7 @@ test("files with certificates and keys of all forms are read", async (t) => {
     return join(folder, name);
   };
   const [rsa, ecdsa, ed25519] = await Promise.all(
-    (["rsa", "ecdsa", "ed25519"] as const).map((keyKind) =>
-      authority.issue(keyKind, { keyKind, extensions: [names] }),
-    ),
+    (["rsa", "ecdsa", "ed25519"] as const).map((keyKind) => authority.issue(keyKind, { keyKind, extensions: [names] })),
   );
   const pem = await readFile(rsa!.cert, "utf8");
   const crlf = (text: string) => text.replaceAll("\n", "\r\n");
@@ -141,25 +133,16 @@ test("files with certificates and keys of all forms are read", async (t) => {
     ECDSA: ecdsa!,
     Ed25519: ed25519!,
     "PKCS#1": { cert: rsa!.cert, key: await file("pkcs1.key", pkcs1) },
-    "SEC1 behind its parameters": {
-      cert: ecdsa!.cert,
-      key: await file("sec1.key", withParameters),
-    },
+    "SEC1 behind its parameters": { cert: ecdsa!.cert, key: await file("sec1.key", withParameters) },
     "CRLF and a byte-order mark": {
       cert: await file("crlf.crt", `\ufeff${crlf(pem)}`),
       key: await file("crlf.key", `\ufeff${crlf(rsaKey)}`),
     },
     "text around it, and the authority before it": {
-      cert: await file(
-        "text.crt",
-        `Bag Attributes\n    friendlyName: x\n${ca}# mine\n${described}`,
-      ),
+      cert: await file("text.crt", `Bag Attributes\n    friendlyName: x\n${ca}# mine\n${described}`),
       key: rsa!.key,
     },
-    "certificate and key in one file": {
-      cert: await file("both.pem", rsaKey + pem),
-      key: join(folder, "both.pem"),
-    },
+    "certificate and key in one file": { cert: await file("both.pem", rsaKey + pem), key: join(folder, "both.pem") },
   };
   for (const [name, files] of Object.entries(forms)) {
     const keeper = await openKeeper(t, { ...files, authorities: authority.caFile });

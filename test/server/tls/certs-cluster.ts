@@ -1,4 +1,5 @@
-// Three machines, simulated by loopback addresses with a directory each. The printed commands copy the files there, without ssh.
+// Three machines, simulated by loopback addresses with a directory each. The printed commands copy the files there,
+// without ssh.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { once } from "node:events";
@@ -33,9 +34,7 @@ class Machines {
   }
 
   tls(name: string): ClientTls {
-    const [caFile, cert, key] = ["ca.crt", `${name}.crt`, `${name}.key`].map((file) =>
-      this.at(name, "pki", file),
-    );
+    const [caFile, cert, key] = ["ca.crt", `${name}.crt`, `${name}.key`].map((file) => this.at(name, "pki", file));
     return { caFile: caFile!, cert: cert!, key: key! };
   }
 
@@ -75,9 +74,7 @@ class Machines {
     const [from, to] = [this.at("m1", "ca", "clients", name), this.at("clients", folder)];
     await cp(from, `${to}.new`, { recursive: true });
     await rename(`${to}.new`, to);
-    const [caFile, cert, key] = ["ca.crt", `${name}.crt`, `${name}.key`].map((file) =>
-      join(to, file),
-    );
+    const [caFile, cert, key] = ["ca.crt", `${name}.crt`, `${name}.key`].map((file) => join(to, file));
     return { caFile: caFile!, cert: cert!, key: key! };
   }
 }
@@ -85,16 +82,16 @@ class Machines {
 export async function initialize(t: TestContext) {
   const machines = new Machines(await temporaryDirectory(t));
   await mkdir(machines.at("clients"));
-  const [client, peer] = [await freeAddress(), await freeAddress()].map(
-    (address) => address.split(":")[1]!,
-  );
+  const [client, peer] = [await freeAddress(), await freeAddress()].map((address) => address.split(":")[1]!);
   const cluster = names.map((name, n) => `${name}=${hosts[n]}`).join(",");
   const ports = ["--client-port", client!, "--peer-port", peer!];
   const place = ["--name", "m1", "--data-dir", machines.at("data"), ...ports];
   const printed = await machines.ctl("init", "--tls", "--cluster", cluster, ...place);
   await machines.carry(printed);
   const members = names.map((name, n) => ({
-    ...{ kind: "ours" as const, name, tls: machines.tls(name) },
+    kind: "ours" as const,
+    name,
+    tls: machines.tls(name),
     place: { client: `${hosts[n]}:${client}`, peer: `${hosts[n]}:${peer}`, launcher: [] },
     args: ["--config-file", machines.at(name, "etcd.conf")],
   }));
@@ -114,11 +111,7 @@ export async function readAgain(members: readonly ClusterMember[], change: () =>
 /** An open connection to a member. */
 async function openConnection(member: ClusterMember, { caFile, cert, key }: ClientTls) {
   const [host, port] = member.endpoint.split(":");
-  const files = {
-    ca: await readFile(caFile),
-    cert: await readFile(cert),
-    key: await readFile(key),
-  };
+  const files = { ca: await readFile(caFile), cert: await readFile(cert), key: await readFile(key) };
   const socket = connect({ host: host!, port: Number(port), ...files });
   socket.on("error", () => {});
   socket.write("GET /version HTTP/1.1\r\nHost: localhost\r\n\r\n");

@@ -77,10 +77,7 @@ test("a new authority does not sign before all members trust it", async (t) => {
     const first = await machines.ctl("certs", "rotate-ca");
     const refused = await machines.tryCtl("m1", "certs", "rotate-ca");
     assert.equal(refused.exit, 1);
-    assert.match(
-      refused.stderr,
-      /not all members are ready: m2 \(https:.*, m3 \(https:.*copy the files/,
-    );
+    assert.match(refused.stderr, /not all members are ready: m2 \(https:.*, m3 \(https:.*copy the files/);
     await machines.carry(first);
     const second = await machines.ctl("certs", "rotate-ca");
     assert.match(second, /^Step 2 of 3/);
@@ -113,9 +110,7 @@ test("another machine joins with its certificate", async (t) => {
     const joined = new EtcdProcess([program, ...own, "--config-file", conf]);
     try {
       await eventually("the new member answers", async () => {
-        const answer = await getText(`${printed.match(/https:\S+/g)!.at(-1)}/health`, {
-          tls: machines.tls("m2"),
-        });
+        const answer = await getText(`${printed.match(/https:\S+/g)!.at(-1)}/health`, { tls: machines.tls("m2") });
         return answer?.status === 200;
       });
     } finally {
@@ -136,10 +131,7 @@ test("members of upstream etcd can use the same files", async (t) => {
   });
   await Cluster.with({ members: others }, async (cluster) => {
     await machines.ctl("certs", "issue", "client", "alice", "bob");
-    const [alice, bob] = [
-      await machines.clientFiles("alice", "alice"),
-      await machines.clientFiles("bob", "bob"),
-    ];
+    const [alice, bob] = [await machines.clientFiles("alice", "alice"), await machines.clientFiles("bob", "bob")];
     await machines.carry(await machines.ctl("certs", "revoke", "alice"));
     for (const { clientUrl } of cluster.members.slice(1)) {
       assert.equal(await getText(`${clientUrl}/version`, { tls: alice }), undefined);

@@ -1,5 +1,6 @@
-// Goal: a crash leaves no password, token or private key on the disk. Method: a member that has all of them in its memory gets the signals of
-// crashes; then the core file that the kernel wrote is searched. With the limit of the shipped unit there is none.
+// Goal: a crash leaves no password, token or private key on the disk. Method: a member that has all of them in its
+// memory gets the signals of crashes; then the core file that the kernel wrote is searched. With the limit of the
+// shipped unit there is none.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { readdir, readFile, rm } from "node:fs/promises";
@@ -44,9 +45,7 @@ test("a core file has no password, token or private key", async (t) => {
     const names = await readdir(folder);
     const left = await Promise.all(names.map((name) => readFile(join(folder, name))));
     await Promise.all(names.map((name) => rm(join(folder, name))));
-    const found = [user, token, privateKey].filter((secret) =>
-      left.some((bytes) => bytes.includes(secret)),
-    );
+    const found = [user, token, privateKey].filter((secret) => left.some((bytes) => bytes.includes(secret)));
     return { filter: Number.parseInt(filter, 16), files: left.length, found };
   }
 

@@ -24,9 +24,12 @@ test("a new member finds its cluster through an upstream etcd that requires a ce
     t.after(() => member.dispose());
     member.start([
       `--discovery-endpoints=${cluster.members[0]!.clientUrl}`,
-      ...["--discovery-token=token", "--discovery-user=root:secret"],
-      ...["--discovery-insecure-transport=false", `--discovery-cacert=${tls.caFile}`],
-      ...[`--discovery-cert=${tls.cert}`, `--discovery-key=${tls.key}`],
+      "--discovery-token=token",
+      "--discovery-user=root:secret",
+      "--discovery-insecure-transport=false",
+      `--discovery-cacert=${tls.caFile}`,
+      `--discovery-cert=${tls.cert}`,
+      `--discovery-key=${tls.key}`,
     ]);
     await member.ready();
     assert.doesNotMatch(member.log, /secret/);

@@ -17,8 +17,10 @@ test("three members that started in plain text become a TLS cluster one by one, 
   const authority = await TestAuthority.create(t);
   const { cert, key } = await authority.issue("member", { hosts });
   const files = ["", "peer-"].flatMap((side) => [
-    ...[`--${side}cert-file=${cert}`, `--${side}key-file=${key}`],
-    ...[`--${side}trusted-ca-file=${authority.caFile}`, `--${side}client-cert-auth`],
+    `--${side}cert-file=${cert}`,
+    `--${side}key-file=${key}`,
+    `--${side}trusted-ca-file=${authority.caFile}`,
+    `--${side}client-cert-auth`,
   ]);
   const members = [1, 2, 3].map(() => ({ kind: "ours" as const }));
   await Cluster.with({ members }, async (cluster) => {

@@ -54,8 +54,7 @@ test("the flags of a kubeadm manifest start a member that etcdctl uses with kube
   });
   const flags = [`--endpoints=${client}`, `--cacert=${authority.caFile}`];
   const own = [`--cert=${healthcheck.cert}`, `--key=${healthcheck.key}`];
-  const run = (...args: string[]) =>
-    runCommand(etcdctl, [...args, ...flags], { env: { ETCDCTL_API: "3" } });
+  const run = (...args: string[]) => runCommand(etcdctl, [...args, ...flags], { env: { ETCDCTL_API: "3" } });
   assert.equal((await run("put", "a", "1", ...own)).stdout, "OK\n");
   assert.equal((await run("get", "a", ...own)).stdout, "a\n1\n");
   const health = await run("endpoint", "health", ...own);

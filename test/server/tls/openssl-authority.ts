@@ -69,10 +69,21 @@ async function make(path: string, profile: Profile, issuer?: MadeFiles): Promise
   const named = [...request, "[dn]", ...subject, "[ext]", ...extensions];
   await writeFile(config, `${named.join("\n")}\n`);
   await openssl(
-    ...["req", "-x509", "-config", config, "-extensions", "ext", "-days", "2", "-nodes"],
+    "req",
+    "-x509",
+    "-config",
+    config,
+    "-extensions",
+    "ext",
+    "-days",
+    "2",
+    "-nodes",
     ...(subject.length === 0 ? ["-subj", "/"] : []),
     ...keyKinds[keyKind],
-    ...["-out", cert, "-keyout", key],
+    "-out",
+    cert,
+    "-keyout",
+    key,
     ...(issuer === undefined ? [] : ["-CA", issuer.cert, "-CAkey", issuer.key]),
   );
   return { cert, key };

@@ -1,6 +1,6 @@
-// Goal: when a member restarts, thousands of its clients come back at the same moment. All of them are served, and the member hears its
-// leader's heartbeats meanwhile. Method: 5,000 connections with client certificates; the member must not start an election, and nothing may
-// block its event loop.
+// Goal: when a member restarts, thousands of its clients come back at the same moment. All of them are served, and the
+// member hears its leader's heartbeats meanwhile. Method: 5,000 connections with client certificates; the member must
+// not start an election, and nothing may block its event loop.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
@@ -71,9 +71,7 @@ test("5,000 clients come back at once after a restart", async (t) => {
   const authority = await TestAuthority.create(t);
   const hosts = [loopbackHost, "localhost"];
   const tls = { caFile: authority.caFile, ...(await authority.issue("member", { hosts })) };
-  const members = [1, 2, 3].map(
-    () => ({ kind: "ours", tls, nodeArgs: ["--import", monitor] }) as const,
-  );
+  const members = [1, 2, 3].map(() => ({ kind: "ours", tls, nodeArgs: ["--import", monitor] }) as const);
   // etcd's default, as the test is about its heartbeats.
   await Cluster.with({ members, args: ["--election-timeout", "1000"] }, async (cluster) => {
     const [member, other] = cluster.members;

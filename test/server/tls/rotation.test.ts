@@ -20,10 +20,7 @@ async function replace(path: string, content: string | Buffer): Promise<void> {
 test("certificates and authorities are replaced under load with no failed request", async (t) => {
   const old = await TestAuthority.create(t, "old");
   const next = await TestAuthority.createIn(old.folder, "next");
-  const [first, second] = [
-    await old.issue("first", { hosts }),
-    await next.issue("second", { hosts }),
-  ];
+  const [first, second] = [await old.issue("first", { hosts }), await next.issue("second", { hosts })];
   const tls: ClientTls = {
     caFile: join(old.folder, "trusted.pem"),
     cert: join(old.folder, "member.crt"),

@@ -1,5 +1,6 @@
-// Goal: nobody but its owner sees a secret. Method: programs get secrets in every way that they can be given, do their work and fail; then
-// everything is searched that they print, log, serve and leave beside the store. Core files have a test of their own.
+// Goal: nobody but its owner sees a secret. Method: programs get secrets in every way that they can be given, do their
+// work and fail; then everything is searched that they print, log, serve and leave beside the store. Core files have a
+// test of their own.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readdir, readFile, writeFile } from "node:fs/promises";
@@ -7,11 +8,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import {
-  checkSettings,
-  effectiveSettingsFields,
-  usedVariables,
-} from "../../../src/platform/config/index.ts";
+import { checkSettings, effectiveSettingsFields, usedVariables } from "../../../src/platform/config/index.ts";
 import { TestAuthority } from "../../../src/platform/tls/testing/test-authority.ts";
 import { ProxyProcess } from "../../proxy/reverse/support/proxy-process.ts";
 import { freeAddress, loopbackHost } from "../../support/addresses.ts";
@@ -96,8 +93,15 @@ class Seen {
 
 /** What servers tell over HTTP about themselves; a proxy passes on what it does not have itself. */
 const served = [
-  ...["/metrics", "/debug/vars", "/debug/pprof/cmdline", "/health?exclude=", "/version"],
-  ...["/config/local/log", "/v2/members", "/v2/stats/self", "/nothing"],
+  "/metrics",
+  "/debug/vars",
+  "/debug/pprof/cmdline",
+  "/health?exclude=",
+  "/version",
+  "/config/local/log",
+  "/v2/members",
+  "/v2/stats/self",
+  "/nothing",
 ];
 
 async function bodyOf(url: string, tls: ClientTls): Promise<string> {
@@ -145,17 +149,26 @@ test("no secret is printed, logged, served or shown among the processes", async 
 
   const discovery = ["--discovery-user", `root:${secrets.discovery}`];
   const member = await ClusterMember.create({
-    ...{ kind: "ours", name: "m1", tls },
+    kind: "ours",
+    name: "m1",
+    tls,
     place: {
       ...(await loopbackPlace()),
       launcher: [
-        ...["env", `APPLIANCE_CONTAINER_ROOT_PASSWORD=${secrets.root}`],
+        "env",
+        `APPLIANCE_CONTAINER_ROOT_PASSWORD=${secrets.root}`,
         `ETCD_DISCOVERY_PASSWORD=${secrets.discovery}`,
       ],
     },
     args: [
-      ...["--log-level=debug", "--enable-pprof", "--bcrypt-cost=4", "--audit-log", auditLog],
-      ...["--auth-token", `jwt,sign-method=HS256,priv-key=${jwtKey}`, ...discovery],
+      "--log-level=debug",
+      "--enable-pprof",
+      "--bcrypt-cost=4",
+      "--audit-log",
+      auditLog,
+      "--auth-token",
+      `jwt,sign-method=HS256,priv-key=${jwtKey}`,
+      ...discovery,
     ],
   });
   t.after(() => member.dispose());
@@ -164,9 +177,16 @@ test("no secret is printed, logged, served or shown among the processes", async 
   const proxy = await ProxyProcess.start({
     tls,
     args: [
-      ...["--log-level=debug", "--proxy-endpoints", member.clientUrl, ...discovery],
-      ...["--peer-cert-file", tls.cert, "--peer-key-file", tls.key],
-      ...["--peer-trusted-ca-file", tls.caFile],
+      "--log-level=debug",
+      "--proxy-endpoints",
+      member.clientUrl,
+      ...discovery,
+      "--peer-cert-file",
+      tls.cert,
+      "--peer-key-file",
+      tls.key,
+      "--peer-trusted-ca-file",
+      tls.caFile,
     ],
   });
   t.after(() => proxy.dispose());
@@ -248,19 +268,12 @@ test("no secret is in a message about a mistake", async (t) => {
       fromFile(`${variable}=${value}\n`),
     ];
     for (const { argv, env, text } of ways) {
-      const read = (path: string) =>
-        path === "f" ? Promise.resolve(Buffer.from(text!)) : readFile(path);
+      const read = (path: string) => (path === "f" ? Promise.resolve(Buffer.from(text!)) : readFile(path));
       const input = { argv: [data, ...argv], env, readFile: read };
       const { mistakes, warnings, resolution } = await checkSettings(input);
-      const shown = resolution && [
-        effectiveSettingsFields(resolution),
-        usedVariables(resolution.provenance),
-      ];
+      const shown = resolution && [effectiveSettingsFields(resolution), usedVariables(resolution.provenance)];
       const messages = mistakes.map(({ message }) => message);
-      seen.add(
-        `${argv} ${JSON.stringify(env)} ${text}`,
-        JSON.stringify([messages, warnings, shown]),
-      );
+      seen.add(`${argv} ${JSON.stringify(env)} ${text}`, JSON.stringify([messages, warnings, shown]));
     }
   }
   const etcd = (args: readonly string[], env = {}) => seen.run("etcd", [data, ...args], env);
@@ -268,32 +281,19 @@ test("no secret is in a message about a mistake", async (t) => {
   const inFile = `discovery: ftp://${inUrl}${nowhere}\ndiscovery-config: {client: {auth: {password: ${secrets.discovery}}}}\n`;
   for (const mode of [[], ["--check-config"], ["--log-format=console"]]) {
     await etcd([...given, ...mode]);
-    await etcd(mode, {
-      ETCD_DISCOVERY: given[0]!.split("=")[1],
-      ETCD_DISCOVERY_PASSWORD: given[2],
-    });
+    await etcd(mode, { ETCD_DISCOVERY: given[0]!.split("=")[1], ETCD_DISCOVERY_PASSWORD: given[2] });
     await etcd(["--config-file", await file("yaml", inFile), ...mode]);
   }
   await etcd(["--auth-token", `jwt,sign-method=RS256,priv-key=${await file("jwt", secrets.jwt)}`]);
   await etcd(["--limits-file", key]);
-  await etcd([
-    `--listen-client-urls=https://${nowhere}`,
-    `--cert-file=${key}`,
-    `--key-file=${cert}`,
-  ]);
+  await etcd([`--listen-client-urls=https://${nowhere}`, `--cert-file=${key}`, `--key-file=${cert}`]);
 
   const ctl = (args: readonly string[], env = {}) =>
     seen.run("etcdctl", [...args, "--dial-timeout=100ms", "--command-timeout=100ms"], env);
   const user = `--user=root:${secrets.root}`;
   for (const endpoint of [url, `${inUrl}${nowhere}`, `ftp://${inUrl}${nowhere}`]) {
     const endpoints = `--endpoints=${endpoint}`;
-    for (const command of [
-      "get a",
-      "endpoint health",
-      "endpoint status",
-      "member list",
-      "nothing",
-    ]) {
+    for (const command of ["get a", "endpoint health", "endpoint status", "member list", "nothing"]) {
       await ctl([endpoints, user, ...command.split(" ")]);
     }
     await ctl(["get", "a", "--debug"], { ETCDCTL_ENDPOINTS: endpoint });

@@ -20,30 +20,25 @@ test("members with self-signed certificates are one cluster with upstream ones",
     { kind: "official", args: ["--peer-auto-tls"] },
     { kind: "ours", args: ["--peer-auto-tls"] },
   ] as const;
-  await Cluster.with(
-    {
-      members: members.map((member) => ({ ...member, peerScheme: "https" })),
-    },
-    async (cluster) => {
-      const load = await Load.start(cluster, { clients: 2, watchers: 1 });
-      for (const kind of ["official", "ours"] as const) {
-        await cluster.moveLeader(cluster.of(kind)[0]!);
-        await load.goesOn();
-      }
-      await load.finish();
-      const [member] = cluster.of("ours");
-      for (const side of ["client", "peer"]) {
-        const folder = join(member!.dataDir, "fixtures", side);
-        const { mode } = await stat(join(folder, "key.pem"));
-        assert.equal(mode & 0o777, 0o600);
-        const certificate = new X509Certificate(await readFile(join(folder, "cert.pem")));
-        assert.equal(certificate.subject, "O=etcd");
-      }
-      const args = ["put", "a", "1", "--insecure-skip-tls-verify", "--insecure-transport=false"];
-      for (const endpoint of [clientUrl, socket]) {
-        const { stdout, stderr } = await cluster.etcdctl(args, [endpoint]);
-        assert.equal(stdout, "OK\n", stderr);
-      }
-    },
-  );
+  await Cluster.with({ members: members.map((member) => ({ ...member, peerScheme: "https" })) }, async (cluster) => {
+    const load = await Load.start(cluster, { clients: 2, watchers: 1 });
+    for (const kind of ["official", "ours"] as const) {
+      await cluster.moveLeader(cluster.of(kind)[0]!);
+      await load.goesOn();
+    }
+    await load.finish();
+    const [member] = cluster.of("ours");
+    for (const side of ["client", "peer"]) {
+      const folder = join(member!.dataDir, "fixtures", side);
+      const { mode } = await stat(join(folder, "key.pem"));
+      assert.equal(mode & 0o777, 0o600);
+      const certificate = new X509Certificate(await readFile(join(folder, "cert.pem")));
+      assert.equal(certificate.subject, "O=etcd");
+    }
+    const args = ["put", "a", "1", "--insecure-skip-tls-verify", "--insecure-transport=false"];
+    for (const endpoint of [clientUrl, socket]) {
+      const { stdout, stderr } = await cluster.etcdctl(args, [endpoint]);
+      assert.equal(stdout, "OK\n", stderr);
+    }
+  });
 });

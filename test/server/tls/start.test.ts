@@ -2,10 +2,7 @@ import assert from "node:assert/strict";
 import { copyFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import {
-  type IssuedFiles,
-  TestAuthority,
-} from "../../../src/platform/tls/testing/test-authority.ts";
+import { type IssuedFiles, TestAuthority } from "../../../src/platform/tls/testing/test-authority.ts";
 import { ClusterMember } from "../../support/cluster/member.ts";
 import { openssl } from "./openssl-authority.ts";
 
@@ -46,10 +43,7 @@ test("what others will refuse is logged at the start, and SIGHUP reads the files
   const member = await ClusterMember.create({ kind: "ours", name: "m1", args });
   t.after(() => member.dispose());
   const secure = `${member.clientUrl.replace("http:", "https:").replace(/\d+$/, "0")}`;
-  member.start([
-    `--initial-cluster=${member.initialEntry}`,
-    `--listen-client-urls=${member.clientUrl},${secure}`,
-  ]);
+  member.start([`--initial-cluster=${member.initialEntry}`, `--listen-client-urls=${member.clientUrl},${secure}`]);
   await member.ready();
   assert.match(member.log, /the certificate \(CN=old\) has ended: others refuse it/);
   assert.match(member.log, /the certificate \(CN=old\) lacks serverAuth/);
@@ -72,13 +66,7 @@ test("a member whose clock is an hour behind starts, and says what it makes of t
   const member = await ClusterMember.create({ kind: "ours", name: "m1", args });
   t.after(() => member.dispose());
   const secure = `${member.clientUrl.replace("http:", "https:").replace(/\d+$/, "0")}`;
-  member.start([
-    `--initial-cluster=${member.initialEntry}`,
-    `--listen-client-urls=${member.clientUrl},${secure}`,
-  ]);
+  member.start([`--initial-cluster=${member.initialEntry}`, `--listen-client-urls=${member.clientUrl},${secure}`]);
   await member.ready();
-  assert.match(
-    member.log,
-    /the certificate \(CN=m1\) is not valid yet: others refuse it.*clock-says/,
-  );
+  assert.match(member.log, /the certificate \(CN=m1\) is not valid yet: others refuse it.*clock-says/);
 });

@@ -1,12 +1,7 @@
 // A collector for OpenTelemetry traces, with an independent gRPC server and decoder.
 
 import type { TestContext } from "node:test";
-import {
-  type handleUnaryCall,
-  Server,
-  ServerCredentials,
-  type ServiceDefinition,
-} from "@grpc/grpc-js";
+import { type handleUnaryCall, Server, ServerCredentials, type ServiceDefinition } from "@grpc/grpc-js";
 import protobuf from "protobufjs";
 import { freeAddress } from "../../support/addresses.ts";
 
@@ -55,9 +50,7 @@ interface PlainAttribute {
 }
 
 function attributesOf(list: readonly PlainAttribute[] = []): Attributes {
-  return Object.fromEntries(
-    list.map(({ key, value = {} }) => [key, JSON.stringify(Object.values(value)[0])]),
-  );
+  return Object.fromEntries(list.map(({ key, value = {} }) => [key, JSON.stringify(Object.values(value)[0])]));
 }
 
 export class Collector {
@@ -79,8 +72,7 @@ export class Collector {
         requestStream: false,
         responseStream: false,
         requestSerialize: (bytes: Buffer) => bytes,
-        requestDeserialize: (bytes: Buffer) =>
-          type.toObject(type.decode(bytes), { longs: String, bytes: Buffer }),
+        requestDeserialize: (bytes: Buffer) => type.toObject(type.decode(bytes), { longs: String, bytes: Buffer }),
         responseSerialize: (bytes: Buffer) => bytes,
         responseDeserialize: (bytes: Buffer) => bytes,
       },
@@ -152,10 +144,7 @@ interface Plain {
         readonly startTimeUnixNano?: string;
         readonly endTimeUnixNano?: string;
         readonly attributes?: readonly PlainAttribute[];
-        readonly events?: readonly {
-          readonly name?: string;
-          readonly attributes?: readonly PlainAttribute[];
-        }[];
+        readonly events?: readonly { readonly name?: string; readonly attributes?: readonly PlainAttribute[] }[];
         readonly status?: { readonly code?: number; readonly message?: string };
       }[];
     }[];

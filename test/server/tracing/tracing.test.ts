@@ -19,10 +19,13 @@ const unrecorded = { metadata: { traceparent: `00-${trace}-${span}-00` } };
 const flags = (address: string, samplesPerMillion: number, kind: ServerKind = "ours") => {
   const prefix = kind === "official" && officialMinor() < 6 ? "experimental-" : "";
   return [
-    ...[`--${prefix}enable-distributed-tracing`],
-    ...[`--${prefix}distributed-tracing-address`, address],
-    ...[`--${prefix}distributed-tracing-sampling-rate`, String(samplesPerMillion)],
-    ...[`--${prefix}distributed-tracing-instance-id`, "m1"],
+    `--${prefix}enable-distributed-tracing`,
+    `--${prefix}distributed-tracing-address`,
+    address,
+    `--${prefix}distributed-tracing-sampling-rate`,
+    String(samplesPerMillion),
+    `--${prefix}distributed-tracing-instance-id`,
+    "m1",
   ];
 };
 
@@ -53,10 +56,7 @@ test("calls are traced, as part of their clients' traces", async (t) => {
   assert.deepEqual([first?.traceId, first?.parentSpanId], [trace, span]);
   assert.match(first!.spanId, /^[0-9a-f]{16}$/);
   assert.ok(first!.endNs > first!.startNs);
-  assert.deepEqual(first!.resource, {
-    "service.name": '"etcd"',
-    "service.instance.id": '"m1"',
-  });
+  assert.deepEqual(first!.resource, { "service.name": '"etcd"', "service.instance.id": '"m1"' });
   assert.equal(refused!.attributes["rpc.response.status_code"], '"INVALID_ARGUMENT"');
   assert.deepEqual([read!.name, read!.parentSpanId], ["etcdserverpb.KV/Range", ""]);
   assert.notEqual(read!.traceId, trace);

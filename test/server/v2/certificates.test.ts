@@ -1,4 +1,5 @@
-// With --client-cert-auth a certificate names the v2 user, as in upstream etcd: the same requests with several certificates on both servers.
+// With --client-cert-auth a certificate names the v2 user, as in upstream etcd: the same requests with several
+// certificates on both servers.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TestAuthority } from "../../../src/client/core/testing/certificates.ts";

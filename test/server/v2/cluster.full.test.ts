@@ -1,5 +1,5 @@
-// Members of upstream etcd up to 3.5 and appliances agree on the v2 keys, whoever leads, and however a member got them: by the log or by a
-// snapshot.
+// Members of upstream etcd up to 3.5 and appliances agree on the v2 keys, whoever leads, and however a member got them:
+// by the log or by a snapshot.
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
@@ -25,13 +25,9 @@ async function expire(cluster: Cluster): Promise<void> {
   const keys = cluster.members.map(({ name }) => `/v2/keys/short/${name}`);
   const ask = (endpoint: string, method: string, path: string, body?: string) =>
     askV2(endpoint, { method, path, ...(body !== undefined && { body }) });
-  await Promise.all(
-    cluster.members.map(({ endpoint }, n) => ask(endpoint, "PUT", keys[n]!, "value=x&ttl=1")),
-  );
+  await Promise.all(cluster.members.map(({ endpoint }, n) => ask(endpoint, "PUT", keys[n]!, "value=x&ttl=1")));
   await eventually("the keys have expired on all members", async () => {
-    const answers = cluster.members.flatMap(({ endpoint }) =>
-      keys.map((key) => ask(endpoint, "GET", key)),
-    );
+    const answers = cluster.members.flatMap(({ endpoint }) => keys.map((key) => ask(endpoint, "GET", key)));
     return (await Promise.all(answers)).every(({ status }) => status === 404);
   });
 }

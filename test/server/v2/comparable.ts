@@ -11,7 +11,10 @@ function sortNodes({ nodes = [] }: JsonNode): void {
   for (const node of nodes) sortNodes(node);
 }
 
-/** Replaces times, and the cluster's ID. A leader of 3.4 writes an entry every 500 ms while there are TTLs, so raft indexes differ. */
+/**
+ * Replaces times, and the cluster's ID. A leader of 3.4 writes an entry every 500 ms while there are TTLs, so raft
+ * indexes differ.
+ */
 export function comparable({ status, headers, body }: V2Answer, { path }: V2Request): V2Answer {
   let shown = body.replace(/"expiration":"[^"]*"/g, '"expiration":"<time>"');
   shown = shown.replace(/"ttl":\d+/g, '"ttl":<seconds>');
@@ -31,10 +34,11 @@ export function comparable({ status, headers, body }: V2Answer, { path }: V2Requ
   };
 }
 
-/** A starting leader of 3.4 sets the cluster's version once or twice, each time with a write. Resolves with the common index. */
-export async function levelIndexes(
-  servers: readonly { readonly endpoint: string }[],
-): Promise<number> {
+/**
+ * A starting leader of 3.4 sets the cluster's version once or twice, each time with a write. Resolves with the common
+ * index.
+ */
+export async function levelIndexes(servers: readonly { readonly endpoint: string }[]): Promise<number> {
   const indexes = () => Promise.all(servers.map(({ endpoint }) => v2IndexOf(endpoint)));
   const highest = Math.max(...(await indexes()));
   for (const { endpoint } of servers) {

@@ -1,4 +1,5 @@
-// Users, roles, members and statistics of the v2 API: the same conversation with upstream etcd 3.4 and with the appliance.
+// Users, roles, members and statistics of the v2 API: the same conversation with upstream etcd 3.4 and with the
+// appliance.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { officialMinor, requireOfficial } from "../../support/official.ts";
@@ -128,9 +129,7 @@ const members: readonly V2Request[] = [
   send("DELETE", "/v2/members/xyz"),
   send("PUT", "/v2/members/abc", { peerURLs: ["http://127.0.0.1:1"] }),
   ...["store", "self", "leader"].map((name) => send("POST", `/v2/stats/${name}`)),
-  ...["/v2/stats", "/v2/stats/", "/v2/", "/v2/x", "/v2//keys", "/v2/members/../keys"].map((path) =>
-    get(path),
-  ),
+  ...["/v2/stats", "/v2/stats/", "/v2/", "/v2/x", "/v2//keys", "/v2/members/../keys"].map((path) => get(path)),
 ];
 
 /** IDs and addresses are each server's own. */
@@ -151,9 +150,7 @@ test("users, roles, members and mistakes are answered as by upstream etcd", asyn
   await levelIndexes([subject, official]);
   for (const request of [...users, ...members]) {
     const answers = await Promise.all(
-      [subject, official].map(async (server) =>
-        masked(await askV2(server.endpoint, request), request, server),
-      ),
+      [subject, official].map(async (server) => masked(await askV2(server.endpoint, request), request, server)),
     );
     const { method, path, body = "" } = request;
     assert.deepEqual(answers[0], answers[1], `${method} ${path} ${body}`);

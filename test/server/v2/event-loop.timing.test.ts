@@ -14,11 +14,7 @@ const requests: readonly (readonly [string, V2Request, number])[] = [
   ["a list", { method: "GET", path: "/v2/keys/many" }, 200],
   ["a sorted list", { method: "GET", path: "/v2/keys/?recursive=true&sorted=true" }, 200],
   ["an agreed list", { method: "GET", path: "/v2/keys/many?quorum=true" }, 200],
-  [
-    "a write while lists are frozen",
-    { method: "PUT", path: "/v2/keys/many/k1", body: "value=" },
-    200,
-  ],
+  ["a write while lists are frozen", { method: "PUT", path: "/v2/keys/many/k1", body: "value=" }, 200],
   ["a large value", { method: "PUT", path: "/v2/keys/large", body: `value=${large}` }, 201],
   ["many fields", { method: "PUT", path: "/v2/keys/k", body: "a&".repeat(200_000) }, 400],
   ["many invalid fields", { method: "PUT", path: "/v2/keys/k", body: ";&".repeat(200_000) }, 400],
@@ -33,11 +29,7 @@ test("large trees do not hold the event loop", async (t) => {
   const server = await TestServer.start("ours", ["--enable-v2"], { nodeArgs });
   t.after(() => server.stop());
   const put = (n: number) =>
-    askV2(server.endpoint, {
-      method: "PUT",
-      path: `/v2/keys/many/k${n}`,
-      body: "value=1&ttl=9999",
-    });
+    askV2(server.endpoint, { method: "PUT", path: `/v2/keys/many/k${n}`, body: "value=1&ttl=9999" });
   for (let n = 0; n < keys; n += writesAtATime) {
     await Promise.all(Array.from({ length: writesAtATime }, (_, place) => put(n + place)));
   }

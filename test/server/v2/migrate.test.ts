@@ -35,9 +35,7 @@ test("v2 keys become the same v3 keys as with upstream etcdctl", async (t) => {
   t.diagnostic(`TEST_SEED=${seed}`);
   const kinds = ["ours", "official"] as const;
   const dirs = [await temporaryDirectory(t), await temporaryDirectory(t)];
-  const before = await Promise.all(
-    kinds.map((kind, n) => startOn(t, kind, dirs[n]!, ["--enable-v2"])),
-  );
+  const before = await Promise.all(kinds.map((kind, n) => startOn(t, kind, dirs[n]!, ["--enable-v2"])));
   await levelIndexes(before.map(({ server }) => server));
   const migrated = await Promise.all(
     before.map(async ({ server }, n) => {

@@ -1,4 +1,5 @@
-// The keys of the v2 API stay with a member: through crashes, in backups, and on the way between upstream etcd and the appliance.
+// The keys of the v2 API stay with a member: through crashes, in backups, and on the way between upstream etcd and the
+// appliance.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";

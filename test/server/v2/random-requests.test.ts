@@ -1,5 +1,5 @@
-// Random requests to /v2/keys get the same status, headers and body from the appliance and from upstream etcd 3.4. A failure names what
-// replays it:
+// Random requests to /v2/keys get the same status, headers and body from the appliance and from upstream etcd 3.4. A
+// failure names what replays it:
 //
 //     TEST_SEED=<seed> ETCD_DIFFERENTIAL_PATH=<path> npm test -- test/server/v2/random-requests.test.ts
 

@@ -1,4 +1,5 @@
-// Random requests to the v2 API, for few keys, so that they meet. Indexes are relative to that of the store when the request is sent.
+// Random requests to the v2 API, for few keys, so that they meet. Indexes are relative to that of the store when the
+// request is sent.
 import { fc } from "../../../src/platform/base/testing/fast-check.ts";
 import type { V2Request } from "./v2-client.ts";
 
@@ -16,23 +17,10 @@ const key = fc
 const path = fc.oneof(
   { weight: 30, arbitrary: key },
   { weight: 1, arbitrary: key.map((one) => `${one}/`) },
-  {
-    weight: 1,
-    arbitrary: fc.constantFrom("//a", "/a/../b", "/./a/", "/a%2Fb", "/%2e%2e/x", "/a//b?x=1"),
-  },
+  { weight: 1, arbitrary: fc.constantFrom("//a", "/a/../b", "/./a/", "/a%2Fb", "/%2e%2e/x", "/a//b?x=1") },
 );
 
-const value = fc.constantFrom(
-  "",
-  "1",
-  "2",
-  "two+words",
-  "%3Cb%3E",
-  "%FF",
-  "%E2%82%AC",
-  "a=b",
-  '"\\',
-);
+const value = fc.constantFrom("", "1", "2", "two+words", "%3Cb%3E", "%FF", "%E2%82%AC", "a=b", '"\\');
 
 type Field = fc.Arbitrary<Build>;
 /** Fields of a form; "" for none. */
@@ -61,10 +49,7 @@ const index = (name: string, weight = 6): Field =>
               `${name}=${at - back}`,
         ),
       },
-      {
-        weight: 1,
-        arbitrary: fc.constantFrom("0", "x", "-1", "").map((text) => fixed(`${name}=${text}`)),
-      },
+      { weight: 1, arbitrary: fc.constantFrom("0", "x", "-1", "").map((text) => fixed(`${name}=${text}`)) },
     ),
     weight,
   );
@@ -81,15 +66,15 @@ const ttl = text("ttl", 6, fc.constantFrom("1000", "2000", "", "x", "-1"));
 const writeFields: readonly Field[] = [
   value.map((one) => fixed(`value=${one}`)),
   ttl,
-  ...[flag("dir"), flag("prevExist", 3), flag("refresh", 12), flag("noValueOnSuccess", 12)],
-  ...[text("prevValue", 8), index("prevIndex", 8), flag("recursive", 20)],
-];
-const deleteFields = [
-  flag("dir", 2),
-  flag("recursive", 2),
+  flag("dir"),
+  flag("prevExist", 3),
+  flag("refresh", 12),
+  flag("noValueOnSuccess", 12),
   text("prevValue", 8),
   index("prevIndex", 8),
+  flag("recursive", 20),
 ];
+const deleteFields = [flag("dir", 2), flag("recursive", 2), text("prevValue", 8), index("prevIndex", 8)];
 const readFields = [flag("recursive", 2), flag("sorted", 2), flag("quorum", 5), flag("stream", 20)];
 
 const formOf = (fields: readonly Field[]) =>
@@ -131,10 +116,7 @@ const withQuery = (method: fc.Arbitrary<string>, fields: readonly Field[]) =>
 /** A wait that the next write ends, if nothing has happened since. */
 const wait = fc.nat(30).map(
   (back): BuildV2 =>
-    (at) => ({
-      method: "GET",
-      path: `/v2/keys?wait=true&recursive=true&waitIndex=${at - back}`,
-    }),
+    (at) => ({ method: "GET", path: `/v2/keys?wait=true&recursive=true&waitIndex=${at - back}` }),
 );
 
 /** Forms that are none. */
@@ -142,11 +124,7 @@ const broken = fc
   .record({
     method: fc.constantFrom("PUT", "GET", "PATCH", "DELETE"),
     body: fc.constantFrom("value=%zz", "a;b", "value=1;", "%", "&&=&", "value"),
-    type: fc.constantFrom(
-      "application/x-www-form-urlencoded",
-      "application/json",
-      "text/plain; x=1",
-    ),
+    type: fc.constantFrom("application/x-www-form-urlencoded", "application/json", "text/plain; x=1"),
   })
   .map(
     ({ method, body, type }): BuildV2 =>

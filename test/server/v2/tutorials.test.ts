@@ -1,5 +1,5 @@
-// Goal: people who type what tutorials of the v2 API say get what these show. Method: the commands as they stand there, in a shell, with
-// another port. The answers are those that upstream etcd 3.4 gives.
+// Goal: people who type what tutorials of the v2 API say get what these show. Method: the commands as they stand there,
+// in a shell, with another port. The answers are those that upstream etcd 3.4 gives.
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { runCommand } from "../../support/command.ts";
@@ -27,10 +27,7 @@ const commands: readonly (readonly [string, string])[] = [
     'curl http://127.0.0.1:2379/v2/keys/message -XPUT -d value="Hello world"',
     `{"action":"set","node":${message("Hello world", 4)}}`,
   ],
-  [
-    "curl http://127.0.0.1:2379/v2/keys/message",
-    `{"action":"get","node":${message("Hello world", 4)}}`,
-  ],
+  ["curl http://127.0.0.1:2379/v2/keys/message", `{"action":"get","node":${message("Hello world", 4)}}`],
   [
     'curl -L http://127.0.0.1:2379/v2/keys/message -XPUT -d value="Hello etcd"',
     `{"action":"set","node":${message("Hello etcd", 5)},"prevNode":${message("Hello world", 4)}}`,
@@ -60,10 +57,7 @@ const commands: readonly (readonly [string, string])[] = [
     "curl http://127.0.0.1:2379/v2/keys/foo -XPUT --data-urlencode value@- <<< 'from a file'",
     '{"action":"set","node":{"key":"/foo","value":"from a file\\n","modifiedIndex":9,"createdIndex":9},"prevNode":{"key":"/foo","value":"three","modifiedIndex":8,"createdIndex":8}}',
   ],
-  [
-    "curl --http2-prior-knowledge -sI http://127.0.0.1:2379/v2/keys/foo | grep -i x-etcd-index",
-    "x-etcd-index: 9",
-  ],
+  ["curl --http2-prior-knowledge -sI http://127.0.0.1:2379/v2/keys/foo | grep -i x-etcd-index", "x-etcd-index: 9"],
 ];
 
 for (const [command, output] of commands) {

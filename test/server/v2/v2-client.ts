@@ -20,16 +20,19 @@ export interface V2Answer {
 const answerWithinMs = 20_000;
 const agent = new Agent({ keepAlive: true });
 const comparedHeaders = new Set([
-  ...["content-type", "location", "allow", "x-content-type-options"],
-  ...["x-etcd-index", "x-etcd-cluster-id", "x-raft-index", "x-raft-term"],
+  "content-type",
+  "location",
+  "allow",
+  "x-content-type-options",
+  "x-etcd-index",
+  "x-etcd-cluster-id",
+  "x-raft-index",
+  "x-raft-term",
 ]);
 const formHeaders = { "Content-Type": "application/x-www-form-urlencoded" };
 
 /** Resolves when the headers are there. */
-export function openV2(
-  endpoint: string,
-  { method, path, body, headers }: V2Request,
-): Promise<IncomingMessage> {
+export function openV2(endpoint: string, { method, path, body, headers }: V2Request): Promise<IncomingMessage> {
   const [host, port] = endpoint.split(":");
   return new Promise((resolve, reject) => {
     const sent = { ...(body !== undefined && formHeaders), ...headers };

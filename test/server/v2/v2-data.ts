@@ -6,14 +6,9 @@ import { askV2, type V2Request } from "./v2-client.ts";
 const names = ["a", "b", "c", "_d"];
 
 /** Writes of all kinds, also some that are refused. */
-export async function writeV2(
-  endpoint: string,
-  random: SeededRandom,
-  requests: number,
-): Promise<void> {
+export async function writeV2(endpoint: string, random: SeededRandom, requests: number): Promise<void> {
   const pick = (from: readonly string[]): string => from[random.below(from.length)]!;
-  const path = (): string =>
-    `/v2/keys${Array.from({ length: 1 + random.below(3) }, () => `/${pick(names)}`).join("")}`;
+  const path = (): string => `/v2/keys${Array.from({ length: 1 + random.below(3) }, () => `/${pick(names)}`).join("")}`;
   const kinds: readonly (() => V2Request)[] = [
     () => ({ method: "PUT", path: path(), body: `value=${random.below(1_000)}` }),
     () => ({ method: "PUT", path: path(), body: `value=${random.below(1_000)}&ttl=5000` }),

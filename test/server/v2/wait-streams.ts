@@ -9,10 +9,7 @@ function withoutTimes(line: string): string {
 }
 
 /** Lines up to one that contains the text, or the end. */
-export async function linesUntil(
-  answer: IncomingMessage,
-  text: string,
-): Promise<readonly string[]> {
+export async function linesUntil(answer: IncomingMessage, text: string): Promise<readonly string[]> {
   const lines: string[] = [];
   for await (const line of createInterface({ input: answer })) {
     lines.push(withoutTimes(line));
@@ -43,9 +40,7 @@ export async function watchExpiry(endpoint: string): Promise<number> {
 }
 
 /** Writes until the server closes a stream that is not read. `grownBytes` is the growth of its resident memory. */
-export async function overflowStream(
-  endpoint: string,
-): Promise<{ writtenBytes: number; grownBytes: number }> {
+export async function overflowStream(endpoint: string): Promise<{ writtenBytes: number; grownBytes: number }> {
   const residentBytes = () => readMetric(endpoint, "process_resident_memory_bytes");
   const path = "/v2/keys/stuck?wait=true&stream=true";
   const answer = await openV2(endpoint, { method: "GET", path });

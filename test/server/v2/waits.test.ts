@@ -78,11 +78,7 @@ function requestOf({ path, isRecursive, isStream }: Wait) {
 }
 
 async function put(path: string, body: string): Promise<number> {
-  const { headers } = await askV2(server.endpoint, {
-    method: "PUT",
-    path: `/v2/keys${path}`,
-    body,
-  });
+  const { headers } = await askV2(server.endpoint, { method: "PUT", path: `/v2/keys${path}`, body });
   return Number(headers["x-etcd-index"]);
 }
 

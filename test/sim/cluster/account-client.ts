@@ -21,8 +21,8 @@ const answers: ReadonlySet<EtcdErrorKind> = new Set<EtcdErrorKind>([
 ]);
 
 /**
- * Changes users, roles and permissions one after the other, and compares every answer with a model. A name for which a change has an unknown
- * outcome is not used again.
+ * Changes users, roles and permissions one after the other, and compares every answer with a model. A name for which a
+ * change has an unknown outcome is not used again.
  */
 export class AccountClient {
   readonly #client: Client;
@@ -53,11 +53,7 @@ export class AccountClient {
 
   #draw(): AccountChange {
     const { random } = this.#client;
-    const [user, role, key] = [
-      pick(random, this.#users),
-      pick(random, this.#roles),
-      pick(random, ["a", "b", "c"]),
-    ];
+    const [user, role, key] = [pick(random, this.#users), pick(random, this.#roles), pick(random, ["a", "b", "c"])];
     return { kind: pick(random, kinds), user, role, key } as AccountChange;
   }
 
@@ -139,15 +135,9 @@ function perform({ users }: Member, change: AccountChange): Promise<void> {
       return users.change({ authUserDelete }, nobody);
     }
     case "add role":
-      return users.change(
-        { authRoleAdd: proto.AuthRoleAddRequest.create({ name: change.role }) },
-        nobody,
-      );
+      return users.change({ authRoleAdd: proto.AuthRoleAddRequest.create({ name: change.role }) }, nobody);
     case "delete role":
-      return users.change(
-        { authRoleDelete: proto.AuthRoleDeleteRequest.create({ role: change.role }) },
-        nobody,
-      );
+      return users.change({ authRoleDelete: proto.AuthRoleDeleteRequest.create({ role: change.role }) }, nobody);
     case "grant role": {
       const { user, role } = change;
       const authUserGrantRole = proto.AuthUserGrantRoleRequest.create({ user, role });
@@ -159,10 +149,7 @@ function perform({ users }: Member, change: AccountChange): Promise<void> {
       return users.change({ authUserRevokeRole }, nobody);
     }
     case "grant permission": {
-      const perm = Permission.create({
-        permType: PermissionType.READ,
-        key: Buffer.from(change.key),
-      });
+      const perm = Permission.create({ permType: PermissionType.READ, key: Buffer.from(change.key) });
       const { AuthRoleGrantPermissionRequest } = proto;
       const request = AuthRoleGrantPermissionRequest.create({ name: change.role, perm });
       return users.change({ authRoleGrantPermission: request }, nobody);

@@ -4,11 +4,7 @@ export type AccountChange =
   | { readonly kind: "add user" | "delete user"; readonly user: string }
   | { readonly kind: "add role" | "delete role"; readonly role: string }
   | { readonly kind: "grant role" | "revoke role"; readonly user: string; readonly role: string }
-  | {
-      readonly kind: "grant permission" | "revoke permission";
-      readonly role: string;
-      readonly key: string;
-    };
+  | { readonly kind: "grant permission" | "revoke permission"; readonly role: string; readonly key: string };
 
 /** Users with their roles, and roles with the keys that they may read: what a cluster must know after some changes. */
 export class AccountModel {
@@ -64,9 +60,7 @@ export class AccountModel {
         return undefined;
       case "revoke permission":
         if (!this.#roles.has(change.role)) return "RoleNotFound";
-        return this.#roles.get(change.role)!.delete(change.key)
-          ? undefined
-          : "PermissionNotGranted";
+        return this.#roles.get(change.role)!.delete(change.key) ? undefined : "PermissionNotGranted";
     }
   }
 }

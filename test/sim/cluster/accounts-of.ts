@@ -4,10 +4,7 @@ import type { Machine } from "../world/machine.ts";
 import type { StateWatch } from "./state-watch.ts";
 
 /** Compares a member's users and roles with the others'. Returns them; undefined if it cannot answer. */
-export async function accountsOf(
-  { name, running }: Machine,
-  state: StateWatch,
-): Promise<string | undefined> {
+export async function accountsOf({ name, running }: Machine, state: StateWatch): Promise<string | undefined> {
   if (running === undefined) return undefined;
   const { member, life } = running;
   try {

@@ -1,9 +1,5 @@
 import type { EtcdErrorKind, Random } from "../../../src/platform/base/index.ts";
-import {
-  pairOf as decode,
-  type Member,
-  type OperationResult,
-} from "../../../src/server/core/index.ts";
+import { pairOf as decode, type Member, type OperationResult } from "../../../src/server/core/index.ts";
 import { etcdserverpb } from "../../../src/wire/protobuf/index.ts";
 import { deleteOf, pairOf, putOf, rangeOf, txnOf } from "../../support/history/messages.ts";
 import type { Outcome, Request } from "../../support/history/records.ts";
@@ -123,17 +119,11 @@ async function ask(member: Member, request: Request): Promise<Outcome> {
     }
     case "grant": {
       const { lease: id, ttlSeconds } = request;
-      const granted = await member.leases.grant(
-        LeaseGrantRequest.create({ id, ttl: BigInt(ttlSeconds) }),
-      );
+      const granted = await member.leases.grant(LeaseGrantRequest.create({ id, ttl: BigInt(ttlSeconds) }));
       return { kind: "ok", revision: 0, ttlSeconds: Number(granted.ttl) };
     }
     case "keepAlive":
-      return {
-        kind: "ok",
-        revision: 0,
-        ttlSeconds: Number(await member.leases.renew(request.lease)),
-      };
+      return { kind: "ok", revision: 0, ttlSeconds: Number(await member.leases.renew(request.lease)) };
     case "revoke":
       return { kind: "ok", revision: await member.leases.revoke(request.lease) };
     case "compact":
@@ -152,11 +142,7 @@ function resultOf(result: OperationResult): Ok {
     case "deleteRange":
       return { kind: "ok", revision, deleted: result.deleted };
     case "range":
-      return {
-        kind: "ok",
-        revision,
-        pairs: result.payloads.map((payload) => pairOf(decode(payload))),
-      };
+      return { kind: "ok", revision, pairs: result.payloads.map((payload) => pairOf(decode(payload))) };
     case "txn":
       return { kind: "ok", revision, succeeded: result.succeeded };
   }

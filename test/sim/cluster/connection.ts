@@ -30,10 +30,7 @@ export class Connection {
   }
 
   /** Errors other than `EtcdError` are rethrown: members must never return one to a client. */
-  async call<Result>(
-    machine: Machine,
-    work: (member: Member) => Result | Promise<Result>,
-  ): Promise<Answer<Result>> {
+  async call<Result>(machine: Machine, work: (member: Member) => Result | Promise<Result>): Promise<Answer<Result>> {
     const loop = this.#loop;
     await loop.sleep(between(this.#random, delayMs));
     const { running } = machine;

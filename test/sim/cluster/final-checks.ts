@@ -20,7 +20,10 @@ export interface FinalChecksModules {
   makeWell(): Promise<boolean>;
 }
 
-/** After the end of all faults, every member has this much time to catch up and serve requests. A stalled snapshot takes 30 s of it. */
+/**
+ * After the end of all faults, every member has this much time to catch up and serve requests. A stalled snapshot takes
+ * 30 s of it.
+ */
 const recoveryMsMax = 60_000;
 const lookMs = 500;
 /** Time for the last expired leases to be known everywhere. */
@@ -81,8 +84,7 @@ export class FinalChecks {
   async #settle(): Promise<void> {
     const { loop, machines, state } = this.#modules;
     const untilMs = loop.nowMs + settleMsMax;
-    const isBehind = ({ running }: Machine) =>
-      running?.member.header().revision !== state.lastRevision;
+    const isBehind = ({ running }: Machine) => running?.member.header().revision !== state.lastRevision;
     while (machines.some(isBehind)) {
       if (loop.nowMs > untilMs) {
         const detail = `the cluster is at ${state.lastRevision}; ${this.#describeMembers()}`;

@@ -3,10 +3,7 @@ import type { Machine } from "../world/machine.ts";
 import type { StateWatch } from "./state-watch.ts";
 
 /** Compares a member's hash with the others'. Returns the compacted revision; undefined if it cannot answer. */
-export async function hashOf(
-  { name, running }: Machine,
-  state: StateWatch,
-): Promise<number | undefined> {
+export async function hashOf({ name, running }: Machine, state: StateWatch): Promise<number | undefined> {
   if (running === undefined) return undefined;
   const { member, life } = running;
   try {

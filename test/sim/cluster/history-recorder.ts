@@ -17,11 +17,7 @@ export class HistoryRecorder {
     this.#now = now;
   }
 
-  async record(
-    client: string,
-    request: Request,
-    perform: () => Promise<Outcome>,
-  ): Promise<Outcome> {
+  async record(client: string, request: Request, perform: () => Promise<Outcome>): Promise<Outcome> {
     const invokedMs = this.#now();
     const outcome = await perform();
     this.operations.push({ client, request, invokedMs, returnedMs: this.#now(), outcome });

@@ -25,8 +25,8 @@ export async function useKeys(client: Client, isOver: () => boolean): Promise<vo
 const readPauseMs = [1, 20] as const;
 
 /**
- * Only reads, mostly from one member, even if that is isolated: a write there waits for its response, while a wrong read is answered at
- * once.
+ * Only reads, mostly from one member, even if that is isolated: a write there waits for its response, while a wrong
+ * read is answered at once.
  */
 export async function readKeys(client: Client, isOver: () => boolean): Promise<void> {
   while (!isOver()) {
@@ -58,12 +58,7 @@ function put(client: Client, key: string): PutRequest {
 /** Writes several keys in one revision, whatever their state. */
 function batch(client: Client, key: string): TxnRequest {
   const puts = keys.filter((other) => other > key).map((other) => put(client, other));
-  return {
-    kind: "txn",
-    compare: [],
-    success: [...puts, { kind: "delete", key, end: "" }],
-    failure: [],
-  };
+  return { kind: "txn", compare: [], success: [...puts, { kind: "delete", key, end: "" }], failure: [] };
 }
 
 function compareAndSet(

@@ -17,17 +17,11 @@ test("two leaders of one term are found", () => {
   watch.observe(append(1n, 5, {}));
   watch.observe(append(2n, 6, {}));
   assert.equal(watch.terms, 2);
-  assert.throws(
-    () => watch.observe(append(2n, 5, {})),
-    /one leader a term: 1 and 2 lead in term 5/,
-  );
+  assert.throws(() => watch.observe(append(2n, 5, {})), /one leader a term: 1 and 2 lead in term 5/);
 });
 
 test("two entries with one index and term that differ, or have different predecessors, are found", () => {
-  for (const second of [
-    { entries: [entry(1, 5, "y")] },
-    { index: 0, logTerm: 4, entries: [entry(1, 5)] },
-  ]) {
+  for (const second of [{ entries: [entry(1, 5, "y")] }, { index: 0, logTerm: 4, entries: [entry(1, 5)] }]) {
     const watch = new LogWatch();
     watch.observe(append(1n, 5, { entries: [entry(1, 5)] }));
     assert.throws(() => watch.observe(append(1n, 5, second)), /logs match: entry 5\/1 is both/);

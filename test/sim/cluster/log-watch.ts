@@ -46,8 +46,8 @@ export class LogWatch {
   }
 
   /**
-   * Log matching: entries with the same index and term are the same, and so are all entries before them. State machine safety: a committed
-   * entry is in every later leader's log.
+   * Log matching: entries with the same index and term are the same, and so are all entries before them. State machine
+   * safety: a committed entry is in every later leader's log.
    */
   #checkEntries({ logTerm, index, entries, commit }: Message): void {
     if (index > 0 && index <= commit) this.#commit(index, logTerm);

@@ -222,8 +222,8 @@ export class Nemesis {
   }
 
   /**
-   * A leader with a slow disk continues with one follower, and loses power. The follower that was away returns, and the other one is
-   * isolated: what two members have acknowledged must be on the disks of two.
+   * A leader with a slow disk continues with one follower, and loses power. The follower that was away returns, and the
+   * other one is isolated: what two members have acknowledged must be on the disks of two.
    */
   pinch(): void {
     const { machines, random, loop, network } = this.#modules;
@@ -277,11 +277,7 @@ export class Nemesis {
 
   #cutSoon(
     machine: Machine,
-    cut: {
-      readonly perMille: number;
-      readonly withinMs: readonly number[];
-      readonly fault: string;
-    },
+    cut: { readonly perMille: number; readonly withinMs: readonly number[]; readonly fault: string },
   ): void {
     const { random, loop } = this.#modules;
     if (this.#isWell || !chance(random, cut.perMille)) return;
@@ -321,9 +317,7 @@ export class Nemesis {
 
   #switchOnLater(machine: Machine): void {
     const { loop, random } = this.#modules;
-    loop.after(between(random, chance(random, 700) ? [50, 2_000] : [2_000, 15_000]), () =>
-      machine.switchOn(),
-    );
+    loop.after(between(random, chance(random, 700) ? [50, 2_000] : [2_000, 15_000]), () => machine.switchOn());
   }
 
   #separate(side: readonly Machine[], { bothWays }: { readonly bothWays: boolean }): void {

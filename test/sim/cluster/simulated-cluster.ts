@@ -85,19 +85,31 @@ export class SimulatedCluster {
     const trace = this.#trace;
     const count = (fault: string) => this.#count(fault);
     this.#network = new Network({
-      ...{ loop, trace, count, random: this.#branch(), encodes: this.#plan.encodes },
+      loop,
+      trace,
+      count,
+      random: this.#branch(),
+      encodes: this.#plan.encodes,
       observe: (message) => this.#guard(() => this.#log.observe(message)),
     });
     for (let number = 1; number <= this.#plan.memberCount; number++) {
       this.#machines.push(this.#createMachine(number));
     }
     this.#changer = new MembershipChanger({
-      ...{ loop, trace, count, random: this.#branch(), machines: this.#machines },
+      loop,
+      trace,
+      count,
+      random: this.#branch(),
+      machines: this.#machines,
       votersMin: this.#plan.memberCount,
       createMachine: (number, join) => this.#createMachine(number, join),
     });
     this.#nemesis = new Nemesis({
-      ...{ loop, trace, count, random: this.#branch(), network: this.#network },
+      loop,
+      trace,
+      count,
+      random: this.#branch(),
+      network: this.#network,
       machines: this.#machines,
       faultIntervalMs: this.#plan.faultIntervalMs,
       firstStartCutPerMille: this.#plan.firstStartCutPerMille,
@@ -202,9 +214,7 @@ export class SimulatedCluster {
       // Until the very end: watchers must catch up.
       this.#background(watcher.run(() => this.#isDone));
     }
-    this.#recorder.addWatches(() =>
-      this.#watchers.flatMap((watcher) => watcher.records(this.#state.lastRevision)),
-    );
+    this.#recorder.addWatches(() => this.#watchers.flatMap((watcher) => watcher.records(this.#state.lastRevision)));
     return running;
   }
 
@@ -307,8 +317,5 @@ function asFailure(error: unknown): SimulationFailure {
 }
 
 function busyFor(events: number): SimulationFailure {
-  return new SimulationFailure(
-    "members do not exchange messages endlessly",
-    `more than ${events} events`,
-  );
+  return new SimulationFailure("members do not exchange messages endlessly", `more than ${events} events`);
 }

@@ -15,9 +15,7 @@ test("a member that applies something different, or skips something, is found", 
   const watch = new StateWatch(() => 7);
   watch.applied("m1", put(2, "a", "1"));
   watch.applied("m2", put(2, "a", "1"));
-  assert.deepEqual(watch.revisions, [
-    { revision: 2, changes: [{ key: "a", value: "1" }], seenMs: 7 },
-  ]);
+  assert.deepEqual(watch.revisions, [{ revision: 2, changes: [{ key: "a", value: "1" }], seenMs: 7 }]);
   assert.throws(() => watch.applied("m3", put(2, "a", "2")), /members apply the same: m3/);
   assert.throws(() => watch.applied("m1", put(4, "a", "2")), /members apply the same: m1/);
 });

@@ -72,11 +72,7 @@ export class StateWatch {
 
   hashed(
     who: string,
-    answer: {
-      readonly hash: number;
-      readonly hashRevision: number;
-      readonly compactRevision: number;
-    },
+    answer: { readonly hash: number; readonly hashRevision: number; readonly compactRevision: number },
   ): void {
     const { hash, hashRevision, compactRevision } = answer;
     const name = `revision ${hashRevision}, compacted ${compactRevision}`;

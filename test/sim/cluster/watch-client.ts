@@ -16,11 +16,7 @@ interface WatchRange {
 }
 
 type Stream = ReturnType<Member["openWatchStream"]>;
-type Connected = {
-  readonly machine: Machine;
-  readonly isAlive: () => boolean;
-  readonly stream: Stream;
-};
+type Connected = { readonly machine: Machine; readonly isAlive: () => boolean; readonly stream: Stream };
 
 /** Watches a range at any available member, and resumes after its last revision when a member is gone. */
 export class WatchClient {
@@ -35,10 +31,7 @@ export class WatchClient {
   #connections = 0;
   #connected: Connected | undefined;
 
-  constructor(
-    client: Client,
-    { range, now }: { readonly range: WatchRange; readonly now: () => number },
-  ) {
+  constructor(client: Client, { range, now }: { readonly range: WatchRange; readonly now: () => number }) {
     this.#client = client;
     this.#range = range;
     this.#now = now;
@@ -49,7 +42,10 @@ export class WatchClient {
     return this.#nextRevision - 1;
   }
 
-  /** The received events, in pieces without gaps: a compaction may end a piece. Everything up to `lastRevision` was received. */
+  /**
+   * The received events, in pieces without gaps: a compaction may end a piece. Everything up to `lastRevision` was
+   * received.
+   */
   records(lastRevision: number): readonly WatchRecord[] {
     return [...this.#records, this.#record(Math.max(lastRevision, this.lastRevision))];
   }

@@ -1,4 +1,5 @@
-// Checking that the simulation finds these mistakes takes minutes: `npm run sim:mistakes`. This only checks that they can be planted.
+// Checking that the simulation finds these mistakes takes minutes: `npm run sim:mistakes`. This only checks that they
+// can be planted.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
@@ -8,11 +9,7 @@ import { piecesOf, plant } from "./mistake.ts";
 for (const mistake of allMistakes) {
   test(`this mistake can be planted: ${mistake.name}`, () => {
     const pieces = piecesOf(mistake);
-    assert.equal(
-      new Set(pieces.map(({ file }) => file)).size,
-      pieces.length,
-      "one replacement per file",
-    );
+    assert.equal(new Set(pieces.map(({ file }) => file)).size, pieces.length, "one replacement per file");
     for (const piece of pieces) {
       const source = readFileSync(new URL(`../../../${piece.file}`, import.meta.url), "utf8");
       assert.notEqual(plant(piece, source), source);

@@ -27,7 +27,5 @@ export function piecesOf(mistake: Mistake): readonly Piece[] {
 export function plant({ file, find, replace }: Piece, source: string): string {
   const places = source.split(find).length - 1;
   if (places === 1) return source.replace(find, () => replace);
-  throw new Error(
-    `Cannot plant ${JSON.stringify(find)}: it is in ${file} ${places} times, want once`,
-  );
+  throw new Error(`Cannot plant ${JSON.stringify(find)}: it is in ${file} ${places} times, want once`);
 }

@@ -4,7 +4,6 @@ export const ownSnapshotWithoutConfiguration: Mistake = {
   name: "a member's own snapshot lacks the configuration",
   file: "src/server/core/snapshots/raft-snapshots.ts",
   find: "const snapshot = { data, metadata: { index, term, confState } };",
-  replace:
-    "const snapshot = { data, metadata: { index, term, confState: { ...confState, voters: [] } } };",
+  replace: "const snapshot = { data, metadata: { index, term, confState: { ...confState, voters: [] } } };",
   seeds: 50,
 };

@@ -14,8 +14,7 @@ export const predictsPages: Mistake = {
     {
       file: "src/store/apply/range.ts",
       find: "type RangeRequest = etcdserverpb.RangeRequest;",
-      replace:
-        "type RangeRequest = etcdserverpb.RangeRequest; globalThis.applyRange = { rangeQuery };",
+      replace: "type RangeRequest = etcdserverpb.RangeRequest; globalThis.applyRange = { rangeQuery };",
     },
     {
       file: "src/store/apply/key-txn.ts",

@@ -8,7 +8,9 @@ import { operationsMax, type RandomRequest, requestBytesMax } from "./random-req
 export type Admission =
   /** `fields` as the API has decoded them. */
   | { readonly kind: "accepted"; readonly fields: Partial<etcdserverpb.InternalRaftRequest> }
-  /** Valid, but beyond the appliance's limits. An upstream member accepts it, at least with a higher `--max-txn-ops`. */
+  /**
+   * Valid, but beyond the appliance's limits. An upstream member accepts it, at least with a higher `--max-txn-ops`.
+   */
   | { readonly kind: "upstream only" }
   | { readonly kind: "invalid"; readonly error: string };
 
@@ -22,9 +24,7 @@ export function admit({ fields, depth }: RandomRequest): Admission {
     const bytes = nestTxn(fields.txn, depth).txn;
     const txn = boundedTxnCodec(operationsMax).decode(bytes, 0, bytes.length);
     if (txn === "too many operations")
-      return isValid(fields.txn)
-        ? { kind: "upstream only" }
-        : { kind: "invalid", error: "TooManyOps" };
+      return isValid(fields.txn) ? { kind: "upstream only" } : { kind: "invalid", error: "TooManyOps" };
     checkTxn(txn, operationsMax);
     return { kind: "accepted", fields: { txn } };
   } catch (error) {

@@ -1,4 +1,5 @@
-// Applies one random log to replicas in different conditions. Their state and responses must equal each other's and the model's.
+// Applies one random log to replicas in different conditions. Their state and responses must equal each other's and the
+// model's.
 import { isDeepStrictEqual } from "node:util";
 import { Semaphore } from "../../../src/platform/base/index.ts";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
@@ -52,9 +53,7 @@ export async function compareReplicas(seed: number, entries = 150): Promise<void
   const random = new SeededRandom(seed);
   const model = new Model();
   const requests = new RandomRequests(random, { model, ttls: [1n, 600n] });
-  const replicas = conditions.map(
-    (one) => new Replica(one, new SeededRandom(random.below(1 << 30))),
-  );
+  const replicas = conditions.map((one) => new Replica(one, new SeededRandom(random.below(1 << 30))));
   for (const replica of replicas) await replica.start();
   for (let index = 1; index <= entries; ) {
     const request = index === 1 ? firstRequest : requests.next();
@@ -100,15 +99,10 @@ function isReadOnly({ fields: { txn }, depth }: RandomRequest): boolean {
   return [...txn.success, ...txn.failure].every(({ requestRange }) => requestRange !== undefined);
 }
 
-async function readWithoutLog(
-  replica: Replica,
-  request: etcdserverpb.TxnRequest,
-): Promise<Outcome> {
+async function readWithoutLog(replica: Replica, request: etcdserverpb.TxnRequest): Promise<Outcome> {
   const { state, ranges } = replica;
   const reading = { state, clock: new EagerClock(), largeReads: new Semaphore(1) };
-  const outcome = await readTxn(reading, request).then(toOutcome, (error) =>
-    rejection(clientError(error)),
-  );
+  const outcome = await readTxn(reading, request).then(toOutcome, (error) => rejection(clientError(error)));
   replica.ranges = ranges;
   return outcome;
 }

@@ -1,4 +1,5 @@
-// The key space, leases and the alarm NOSPACE as the API documents them: a model that copies its state for each revision.
+// The key space, leases and the alarm NOSPACE as the API documents them: a model that copies its state for each
+// revision.
 import { etcdserverpb, type mvccpb } from "../../../src/wire/protobuf/index.ts";
 import { keyValueLine, type Outcome } from "./outcome.ts";
 
@@ -14,14 +15,7 @@ type Chosen = { succeeded: boolean; items: Chosen[] } | etcdserverpb.RequestOp;
 class Rejected extends Error {}
 
 const empty = Buffer.alloc(0);
-const absent: KeyValue = {
-  key: empty,
-  value: empty,
-  createRevision: 0,
-  modRevision: 0,
-  version: 0,
-  lease: 0n,
-};
+const absent: KeyValue = { key: empty, value: empty, createRevision: 0, modRevision: 0, version: 0, lease: 0n };
 
 export class Model {
   /** The live keys after each revision; revision 1 is the empty store. */
@@ -68,8 +62,7 @@ export class Model {
   #needsSpace({ put, txn, leaseGrant }: Partial<etcdserverpb.InternalRaftRequest>, depth: number) {
     const hasPut = ({ success, failure }: TxnRequest): boolean =>
       [...success, ...failure].some(
-        ({ requestPut, requestTxn }) =>
-          requestPut || (!this.#is34 && requestTxn && hasPut(requestTxn)),
+        ({ requestPut, requestTxn }) => requestPut || (!this.#is34 && requestTxn && hasPut(requestTxn)),
       );
     return put || leaseGrant || (txn && hasPut(txn) && !(this.#is34 && depth > 0));
   }
@@ -108,10 +101,7 @@ export class Model {
   #choose({ compare, success, failure }: TxnRequest): Chosen {
     const succeeded = compare.every((one) => holds(one, within(this.#keys, one)));
     const branch = succeeded ? success : failure;
-    return {
-      succeeded,
-      items: branch.map((op) => (op.requestTxn ? this.#choose(op.requestTxn) : op)),
-    };
+    return { succeeded, items: branch.map((op) => (op.requestTxn ? this.#choose(op.requestTxn) : op)) };
   }
 
   #checkPut({ key, lease, ignoreValue, ignoreLease }: etcdserverpb.PutRequest): void {
@@ -174,8 +164,7 @@ export class Model {
     const limit = request.limit > 0n ? Number(request.limit) : Number.POSITIVE_INFINITY;
     let found = all.filter(
       ({ modRevision, createRevision }) =>
-        modRevision >= minModRevision &&
-        (maxCreateRevision === 0n || createRevision <= maxCreateRevision),
+        modRevision >= minModRevision && (maxCreateRevision === 0n || createRevision <= maxCreateRevision),
     );
     // etcd sorts by a target without an order only what the limit has left, and one more.
     const isFiltered = minModRevision !== 0n || maxCreateRevision !== 0n;
@@ -183,9 +172,7 @@ export class Model {
     const field = sortFields[sortTarget]!;
     const sign = sortOrder === SortOrder.DESCEND ? -1 : 1;
     found = request.countOnly ? [] : found.toSorted((a, b) => sign * order(a[field], b[field]));
-    const shown = found
-      .slice(0, limit)
-      .map((one) => (request.keysOnly ? { ...one, value: empty } : one));
+    const shown = found.slice(0, limit).map((one) => (request.keysOnly ? { ...one, value: empty } : one));
     this.#respond(`range ${this.#now} ${all.length} ${found.length > limit}`, shown);
   }
 
@@ -217,9 +204,7 @@ function operationsIn(chosen: Chosen): etcdserverpb.RequestOp[] {
 function within(keys: Keys, { key: from, rangeEnd: end }: Ranged): KeyValue[] {
   const isOpen = end.equals(Buffer.of(0));
   const isIn = ({ key }: KeyValue): boolean =>
-    end.length === 0
-      ? key.equals(from)
-      : key.compare(from) >= 0 && (isOpen || key.compare(end) < 0);
+    end.length === 0 ? key.equals(from) : key.compare(from) >= 0 && (isOpen || key.compare(end) < 0);
   return [...keys.values()].filter(isIn).sort((a, b) => a.key.compare(b.key));
 }
 
@@ -236,7 +221,5 @@ function holds(compare: etcdserverpb.Compare, found: readonly KeyValue[]): boole
     [CompareResult.GREATER]: [1],
     [CompareResult.LESS]: [-1],
   }[compare.result as number]!;
-  return (found.length === 0 ? [absent] : found).every((one) =>
-    accepted.includes(order(one[field], compare[field]!)),
-  );
+  return (found.length === 0 ? [absent] : found).every((one) => accepted.includes(order(one[field], compare[field]!)));
 }

@@ -24,8 +24,7 @@ export function responseLines(response: Partial<etcdserverpb.ResponseOp>): strin
     const { header, count, more, kvs } = range;
     return [`range ${header?.revision} ${count} ${more}`, ...kvs.map(keyValueLine)];
   }
-  if (put)
-    return [`put ${put.header?.revision}`, ...(put.prevKv ? [keyValueLine(put.prevKv)] : [])];
+  if (put) return [`put ${put.header?.revision}`, ...(put.prevKv ? [keyValueLine(put.prevKv)] : [])];
   if (deletion) {
     const { header, deleted, prevKvs } = deletion;
     return [`delete ${header?.revision} ${deleted}`, ...prevKvs.map(keyValueLine)];

@@ -4,8 +4,7 @@ import { etcdserverpb } from "../../../src/wire/protobuf/index.ts";
 import { chance, pick, pickSome } from "../world/dice.ts";
 import type { Model } from "./model.ts";
 
-const { AlarmAction, AlarmRequest, AlarmType, CompactionRequest, Compare, CompareTarget } =
-  etcdserverpb;
+const { AlarmAction, AlarmRequest, AlarmType, CompactionRequest, Compare, CompareTarget } = etcdserverpb;
 const { DeleteRangeRequest, LeaseGrantRequest, LeaseRevokeRequest, PutRequest } = etcdserverpb;
 const { CompareResult, RangeRequest, RequestOp, SortOrder, SortTarget, TxnRequest } = etcdserverpb;
 type Operations = readonly etcdserverpb.RequestOp[];
@@ -65,8 +64,7 @@ export class RandomRequests {
       const [id, ttl] = [pick(random, leaseIds), pick(random, this.#ttls)];
       return { leaseGrant: LeaseGrantRequest.create({ id, ttl }) };
     }
-    if (dice < 30)
-      return { leaseRevoke: LeaseRevokeRequest.create({ id: pick(random, leaseIds) }) };
+    if (dice < 30) return { leaseRevoke: LeaseRevokeRequest.create({ id: pick(random, leaseIds) }) };
     if (dice < 33) return { compaction: CompactionRequest.create({ revision: this.#revision() }) };
     if (dice < 45) return { txn: TxnRequest.create({ success: this.#plainPuts() }) };
     if (dice < 57) return { txn: TxnRequest.create({ success: this.#deleteThenRead() }) };
@@ -156,18 +154,12 @@ export class RandomRequests {
       return RequestOp.create({ requestTxn: this.#txn(levels - 1) });
     };
     const compare = this.#list(2, () => this.#compare());
-    return TxnRequest.create({
-      compare,
-      success: this.#list(4, operation),
-      failure: this.#list(3, operation),
-    });
+    return TxnRequest.create({ compare, success: this.#list(4, operation), failure: this.#list(3, operation) });
   }
 
   #plainPuts(): Operations {
     return pickSome(this.#random, ordinaryKeys, 1 + this.#random.below(16)).map((key) =>
-      RequestOp.create({
-        requestPut: PutRequest.create({ key: Buffer.from(key), value: this.#value() }),
-      }),
+      RequestOp.create({ requestPut: PutRequest.create({ key: Buffer.from(key), value: this.#value() }) }),
     );
   }
 
@@ -177,18 +169,13 @@ export class RandomRequests {
     const { key } = requestDeleteRange;
     const rest = { key, rangeEnd: Buffer.of(0) };
     const next = RequestOp.create({ requestRange: RangeRequest.create({ ...rest, limit: 1n }) });
-    return [
-      RequestOp.create({ requestDeleteRange }),
-      chance(this.#random, 500) ? next : this.#range(rest),
-    ];
+    return [RequestOp.create({ requestDeleteRange }), chance(this.#random, 500) ? next : this.#range(rest)];
   }
 
   #manyReads(): Operations {
     const length = operationsMax - 1 + this.#random.below(3);
     const ranges = Array.from({ length: 3 }, () => this.#range());
     const requestPut = this.#put();
-    return Array.from({ length }, (_, n) =>
-      n === 70 ? RequestOp.create({ requestPut }) : ranges[n % 3]!,
-    );
+    return Array.from({ length }, (_, n) => (n === 70 ? RequestOp.create({ requestPut }) : ranges[n % 3]!));
   }
 }

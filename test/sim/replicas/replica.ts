@@ -4,11 +4,7 @@ import { EtcdError, etcdError, type Random } from "../../../src/platform/base/in
 import { ManualClock } from "../../../src/platform/base/testing/manual-clock.ts";
 import { Metrics } from "../../../src/platform/host/index.ts";
 import type { Entry } from "../../../src/raft/index.ts";
-import {
-  deleteRangeResponse,
-  putResponse,
-  txnResponse,
-} from "../../../src/server/api/kv-encoding.ts";
+import { deleteRangeResponse, putResponse, txnResponse } from "../../../src/server/api/kv-encoding.ts";
 import { type Proposal, Proposals } from "../../../src/server/core/consensus/proposals.ts";
 import { EntryApplier } from "../../../src/server/core/state-machine/entry-applier.ts";
 import { LiveState } from "../../../src/server/core/state-machine/live-state.ts";

@@ -1,5 +1,5 @@
-// `npm run sim:replicas -- [--seed 7] [--runs 10 | --minutes 20]`: one random log for each seed from the given one on, applied to
-// replicas in different conditions. Stops at the first failure, with exit code 1 and its seed.
+// `npm run sim:replicas -- [--seed 7] [--runs 10 | --minutes 20]`: one random log for each seed from the given one on,
+// applied to replicas in different conditions. Stops at the first failure, with exit code 1 and its seed.
 import { parseArgs } from "node:util";
 import { SimulationFailure } from "../cluster/failure.ts";
 import { compareReplicas } from "./compare-replicas.ts";

@@ -2,9 +2,9 @@ import type { Timer } from "../../../src/platform/base/index.ts";
 import type { VirtualLoop } from "./virtual-loop.ts";
 
 /**
- * One life of a process, from its start to its crash or end. Everything that it waits for in the simulated world goes through here, so that
- * it can crash at any of these points: from then on nothing arrives. A process that is held (a suspended machine, a long pause of the event
- * loop) gets everything when it is released.
+ * One life of a process, from its start to its crash or end. Everything that it waits for in the simulated world goes
+ * through here, so that it can crash at any of these points: from then on nothing arrives. A process that is held (a
+ * suspended machine, a long pause of the event loop) gets everything when it is released.
  */
 export class Life {
   readonly #loop: VirtualLoop;

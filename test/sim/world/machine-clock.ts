@@ -1,10 +1,4 @@
-import type {
-  Clock,
-  MonotonicMs,
-  Random,
-  Timer,
-  WallMs,
-} from "../../../src/platform/base/index.ts";
+import type { Clock, MonotonicMs, Random, Timer, WallMs } from "../../../src/platform/base/index.ts";
 import type { Life } from "./life.ts";
 import type { VirtualLoop } from "./virtual-loop.ts";
 
@@ -30,11 +24,7 @@ export class MachineClock implements Clock {
   #lastTurnMs = 0;
 
   constructor(
-    {
-      loop,
-      life,
-      random,
-    }: { readonly loop: VirtualLoop; readonly life: Life; readonly random: Random },
+    { loop, life, random }: { readonly loop: VirtualLoop; readonly life: Life; readonly random: Random },
     faults: ClockFaults,
   ) {
     this.#loop = loop;

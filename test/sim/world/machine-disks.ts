@@ -18,11 +18,7 @@ export interface DiskWeather {
   readonly capacityBytes: number;
 }
 
-export const calmDisk: DiskWeather = {
-  syncMs: [0.5, 3],
-  otherMs: [0, 0.1],
-  capacityBytes: Number.POSITIVE_INFINITY,
-};
+export const calmDisk: DiskWeather = { syncMs: [0.5, 3], otherMs: [0, 0.1], capacityBytes: Number.POSITIVE_INFINITY };
 
 const reachesMedium: ReadonlySet<string> = new Set(["writeDurable", "sync", "syncDirectory"]);
 
@@ -86,7 +82,9 @@ export class MachineDisks {
     this.#failNext = false;
   }
 
-  /** The state after the end of the process, with its operations interrupted, for the next one. Returns what happened. */
+  /**
+   * The state after the end of the process, with its operations interrupted, for the next one. Returns what happened.
+   */
   crash(kind: "process" | "machine"): string {
     const random = this.#random;
     const ways: CrashOptions[] = [

@@ -2,12 +2,7 @@ import { createHash } from "node:crypto";
 import type { LogFields, Logger, LogLevel, Random } from "../../../src/platform/base/index.ts";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { Metrics } from "../../../src/platform/host/index.ts";
-import {
-  type Member,
-  type MemberOptions,
-  type RunningMember,
-  startMember,
-} from "../../../src/server/core/index.ts";
+import { type Member, type MemberOptions, type RunningMember, startMember } from "../../../src/server/core/index.ts";
 import { plainCredentials } from "../../../src/server/core/testing/plain-credentials.ts";
 import { Life } from "./life.ts";
 import { type ClockFaults, MachineClock } from "./machine-clock.ts";
@@ -202,7 +197,15 @@ export class Machine {
         connect: ({ memberId: id }, handler) => {
           this.#id = id;
           const transport = new SimulatedTransport({
-            ...{ id, handler, life, clock, random, network, trace, snapshotCutPerMille, count },
+            id,
+            handler,
+            life,
+            clock,
+            random,
+            network,
+            trace,
+            snapshotCutPerMille,
+            count,
             snapshotStalls,
           });
           network.attach(id, {
@@ -273,7 +276,5 @@ const restartMs = 1_000;
 const stopMsMax = 30_000;
 
 function inLine(fields: LogFields): string {
-  return JSON.stringify(fields, (_, value) =>
-    typeof value === "bigint" ? value.toString(16) : value,
-  );
+  return JSON.stringify(fields, (_, value) => (typeof value === "bigint" ? value.toString(16) : value));
 }

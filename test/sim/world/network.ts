@@ -37,7 +37,10 @@ export interface Endpoint {
   takesSnapshot(): void;
 }
 
-/** How many of a thousand deaths of a process are reported to another member late, or never. The others are reported at once. */
+/**
+ * How many of a thousand deaths of a process are reported to another member late, or never. The others are reported at
+ * once.
+ */
 const deathToldLatePerMille = 150;
 const deathNotToldPerMille = 150;
 /** By then the process may have been restarted, and may even lead. */
@@ -136,7 +139,10 @@ export class Network {
     this.#carry(message, { link, receive });
   }
 
-  /** A process ended, and its machine refuses connections: connected members are told, at the earliest after the time of three messages. */
+  /**
+   * A process ended, and its machine refuses connections: connected members are told, at the earliest after the time of
+   * three messages.
+   */
   processEnded(id: bigint): void {
     const { random, count } = this.#modules;
     for (const [other, { life, handler }] of this.#endpoints) {
@@ -158,10 +164,7 @@ export class Network {
     return between(this.#modules.random, weather.delayMs);
   }
 
-  #carry(
-    { from, to }: Message,
-    { link, receive }: { readonly link: Link; receive(): ReceivedMessage },
-  ): void {
+  #carry({ from, to }: Message, { link, receive }: { readonly link: Link; receive(): ReceivedMessage }): void {
     const { loop, random, count } = this.#modules;
     const { weather } = link;
     const arrivalMs = loop.nowMs + between(random, weather.delayMs);
@@ -176,10 +179,7 @@ export class Network {
     });
   }
 
-  #deliver(
-    from: bigint,
-    { endpoint, receive }: { readonly endpoint: Endpoint; receive(): ReceivedMessage },
-  ): void {
+  #deliver(from: bigint, { endpoint, receive }: { readonly endpoint: Endpoint; receive(): ReceivedMessage }): void {
     if (!endpoint.handler.isRemoved(from)) {
       endpoint.meet(from);
       endpoint.handler.receive(receive());

@@ -1,16 +1,8 @@
 import type { Clock, MonotonicMs, Random } from "../../../src/platform/base/index.ts";
 import type { Message, ReceivedMessage } from "../../../src/raft/index.ts";
 import { decodeMessage, encodeMessage } from "../../../src/server/peer/codec/message.ts";
-import type {
-  PeerHandler,
-  PeerQueries,
-  PeerTransport,
-  SnapshotBody,
-} from "../../../src/server/peer/index.ts";
-import {
-  snapshotResponseTimeoutMs,
-  snapshotSilenceMaxMs,
-} from "../../../src/server/peer/limits.ts";
+import type { PeerHandler, PeerQueries, PeerTransport, SnapshotBody } from "../../../src/server/peer/index.ts";
+import { snapshotResponseTimeoutMs, snapshotSilenceMaxMs } from "../../../src/server/peer/limits.ts";
 import { chance } from "./dice.ts";
 import type { Life } from "./life.ts";
 import type { Endpoint, Network } from "./network.ts";
@@ -42,11 +34,7 @@ export class SimulatedTransport implements PeerTransport {
   #isStopped = false;
   readonly queries: PeerQueries = {
     version: (id) =>
-      this.#ask(id, async (other) => ({
-        server: "3.7.4",
-        cluster: other.clusterVersion(),
-        isFlexible: true,
-      })),
+      this.#ask(id, async (other) => ({ server: "3.7.4", cluster: other.clusterVersion(), isFlexible: true })),
     renewLease: (id, leaseId) => this.#ask(id, (other) => other.renewLease(leaseId)),
     leaseTimeToLive: (id, lease) => this.#ask(id, (other) => other.leaseTimeToLive(lease)),
     promote: async (id, learnerId) => {
@@ -101,9 +89,7 @@ export class SimulatedTransport implements PeerTransport {
   activeSinceMs(id: bigint): MonotonicMs | undefined {
     const { network, clock } = this.#modules;
     const sinceMs = network.openSinceMs(this.#modules.id, id);
-    return sinceMs === undefined || !this.#known.has(id)
-      ? undefined
-      : Math.min(clock.monotonicMs(), sinceMs);
+    return sinceMs === undefined || !this.#known.has(id) ? undefined : Math.min(clock.monotonicMs(), sinceMs);
   }
 
   async stop(): Promise<void> {
@@ -144,8 +130,8 @@ export class SimulatedTransport implements PeerTransport {
   }
 
   /**
-   * A proxy accepts the whole upload, passes on at most its beginning, and never closes either connection, not even when the faults end.
-   * Each side learns of it only from its own timeout.
+   * A proxy accepts the whole upload, passes on at most its beginning, and never closes either connection, not even
+   * when the faults end. Each side learns of it only from its own timeout.
    */
   async #stall(
     message: ReceivedMessage,
@@ -185,10 +171,7 @@ export class SimulatedTransport implements PeerTransport {
   }
 
   /** As seen by a receiver: some time after this process dies the connection breaks, even between two chunks. */
-  async *#whileAlive(
-    pieces: AsyncIterable<Buffer>,
-    { life: receiver }: Endpoint,
-  ): AsyncGenerator<Buffer> {
+  async *#whileAlive(pieces: AsyncIterable<Buffer>, { life: receiver }: Endpoint): AsyncGenerator<Buffer> {
     const { life } = this.#modules;
     const iterator = pieces[Symbol.asyncIterator]();
     try {
@@ -204,10 +187,7 @@ export class SimulatedTransport implements PeerTransport {
   }
 
   /** Sends a request to the other process, which may die before it answers. */
-  async #ask<Answer>(
-    id: bigint,
-    question: (other: PeerHandler) => Promise<Answer>,
-  ): Promise<Answer> {
+  async #ask<Answer>(id: bigint, question: (other: PeerHandler) => Promise<Answer>): Promise<Answer> {
     const { network, life, id: own } = this.#modules;
     const unreachable = () => new Error(`member ${id.toString(16)} cannot be reached`);
     const thereMs = network.delayMs(own, id);

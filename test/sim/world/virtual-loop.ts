@@ -10,8 +10,8 @@ interface Event {
 const batchEvents = 128;
 
 /**
- * Time and order of all events in a simulated world: one queue, one event at a time, and time jumps from one to the next. All promises that
- * an event resolves settle before the next one.
+ * Time and order of all events in a simulated world: one queue, one event at a time, and time jumps from one to the
+ * next. All promises that an event resolves settle before the next one.
  */
 export class VirtualLoop {
   #nowMs = 0;
@@ -43,7 +43,9 @@ export class VirtualLoop {
     return new Promise((resolve) => this.after(delayMs, resolve));
   }
 
-  /** Runs until `isOver`, which is checked after each event. Rejects with an event's error, or if no events are left. */
+  /**
+   * Runs until `isOver`, which is checked after each event. Rejects with an event's error, or if no events are left.
+   */
   runUntil(isOver: () => boolean): Promise<void> {
     return new Promise((resolve, reject) => {
       let isEnding = false;

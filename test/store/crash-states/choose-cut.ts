@@ -1,4 +1,5 @@
-// Chooses when the power is cut: mostly near a change of names, lengths or durability, as errors are unlikely elsewhere.
+// Chooses when the power is cut: mostly near a change of names, lengths or durability, as errors are unlikely
+// elsewhere.
 import type { Random } from "../../../src/platform/base/index.ts";
 import type { FileOperation } from "./recorder/trace.ts";
 

@@ -22,7 +22,10 @@ const endings = [
   ["SIGTERM", 143],
 ] as const;
 
-/** @param bin folder of programs that are already built; by default those of `npm test`, or else they are built from the sources */
+/**
+ * @param bin folder of programs that are already built; by default those of `npm test`, or else they are built from the
+ * sources
+ */
 export async function openLaboratory(bin: string | undefined = builtBin): Promise<Laboratory> {
   const scratch = mkdtempSync(join(scratchParent(), "etcd-crash-states-"));
   const dispose = (): void => rmSync(scratch, { recursive: true, force: true });

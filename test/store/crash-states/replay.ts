@@ -52,8 +52,7 @@ export class Replay {
     this.goTo(Number.POSITIVE_INFINITY);
     const outcome = outcomeOf("everything", this.#files.journal, new SeededRandom(0));
     const unrecorded = differences(this.#files.afterCut(outcome), this.#path);
-    if (unrecorded.length > 0)
-      throw new Error(`The recording is incomplete for ${unrecorded.join(", ")}`);
+    if (unrecorded.length > 0) throw new Error(`The recording is incomplete for ${unrecorded.join(", ")}`);
   }
 
   /** If several directories are cut at once, the next operation of the others has not begun. */

@@ -56,10 +56,7 @@ async function runWorkload(
   const scratch = join(laboratory.scratch, name);
   mkdirSync(scratch);
   const recording = await record({ ...laboratory, scratch, random });
-  const failures = await checkStates(recording, {
-    ...{ count: states, random, scratch },
-    keep: keep && join(keep, name),
-  });
+  const failures = await checkStates(recording, { count: states, random, scratch, keep: keep && join(keep, name) });
   rmSync(scratch, { recursive: true });
   const seconds = Math.round((performance.now() - beganMs) / 1000);
   const result = failures.length === 0 ? "all right" : `${failures.length} WRONG`;

@@ -19,7 +19,9 @@ export interface Failure {
   /** For each directory: the disk mode, and the operation that the cut interrupted. */
   readonly cut: readonly string[];
   readonly complaints: readonly string[];
-  /** Where the directories are kept, if at all: as the check found them, and in `checked` as it left them, with logs. */
+  /**
+   * Where the directories are kept, if at all: as the check found them, and in `checked` as it left them, with logs.
+   */
   readonly kept: string | undefined;
 }
 
@@ -67,11 +69,7 @@ export async function checkStates(
 /** The cuts are shared out among the directories, but each one hits all of them. */
 function cutsOf(
   replays: readonly Replay[],
-  {
-    moments = [],
-    count,
-    random,
-  }: Pick<Recording, "moments"> & Pick<StatesOptions, "count" | "random">,
+  { moments = [], count, random }: Pick<Recording, "moments"> & Pick<StatesOptions, "count" | "random">,
 ): number[] {
   const used = replays.filter(({ operations }) => operations.length > 0);
   const cuts = Array.from({ length: count }, (_, state) => {

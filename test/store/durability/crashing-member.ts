@@ -40,10 +40,7 @@ export class CrashingMember {
     this.#options = options;
     const { random } = options;
     const history = this.#history;
-    this.#writers = Array.from(
-      { length: writerCount },
-      (_, number) => new Writer(number, { random, history }),
-    );
+    this.#writers = Array.from({ length: writerCount }, (_, number) => new Writer(number, { random, history }));
     this.#followers = Array.from({ length: followerCount }, () => new WatchFollower());
   }
 
@@ -92,10 +89,7 @@ export class CrashingMember {
   async check(): Promise<void> {
     const client = this.client;
     await Promise.all(this.#writers.map((writer) => writer.settle(client)));
-    const found = await client.ask(
-      Range,
-      RangeRequest.create({ key: Buffer.from(keyPrefix), countOnly: true }),
-    );
+    const found = await client.ask(Range, RangeRequest.create({ key: Buffer.from(keyPrefix), countOnly: true }));
     this.#history.checkRevision(found.header!.revision);
     await Promise.all(this.#followers.map((f) => f.caughtUp(this.#history.revision)));
     this.#history.compare(this.#followers.map((follower) => follower.take()));
@@ -105,9 +99,7 @@ export class CrashingMember {
   /** Starts all writers. */
   beginWriting(): void {
     const abort = new AbortController();
-    const ended = Promise.all(
-      this.#writers.map((writer) => writer.write(this.#client!, abort.signal)),
-    );
+    const ended = Promise.all(this.#writers.map((writer) => writer.write(this.#client!, abort.signal)));
     // A failure is reported to the caller that waits for the end; this avoids an unhandled rejection.
     ended.catch(() => undefined);
     this.#load = { stop: () => abort.abort(), ended };
@@ -185,9 +177,6 @@ export class CrashingMember {
     const revision = BigInt(this.#compactedTo - 1);
     const request = RangeRequest.create({ key: Buffer.from(keyPrefix), revision });
     const outcome = await client.call(Range, request);
-    assert.ok(
-      outcome.kind === "failed" && outcome.error.code === outOfRange,
-      `revision ${revision} is compacted`,
-    );
+    assert.ok(outcome.kind === "failed" && outcome.error.code === outOfRange, `revision ${revision} is compacted`);
   }
 }

@@ -7,13 +7,7 @@ import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.t
 import { testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
 import { raftpb, snappb } from "../../../src/wire/protobuf/index.ts";
 import { digestOfLog, type LogRecord, recordsOf, segmentsOf } from "./log-records.ts";
-import {
-  copyOf,
-  refusalOf,
-  restartTwice,
-  type StoppedMember,
-  stoppedMember,
-} from "./stopped-member.ts";
+import { copyOf, refusalOf, restartTwice, type StoppedMember, stoppedMember } from "./stopped-member.ts";
 
 const random = new SeededRandom(seed);
 console.log(`# TEST_SEED=${seed}`);
@@ -69,11 +63,7 @@ function between(from: number, to: number): number {
 }
 
 /** The member has all of `stopped`'s writes, except possibly the last, whose record was damaged. */
-function checkFound(
-  found: ReadonlyMap<string, string>,
-  { written }: StoppedMember,
-  last: "kept" | "lost",
-): void {
+function checkFound(found: ReadonlyMap<string, string>, { written }: StoppedMember, last: "kept" | "lost"): void {
   const expected = [...written].slice(0, last === "kept" ? undefined : -1);
   assert.deepEqual([...found].sort(), expected.sort());
 }
@@ -86,18 +76,9 @@ function checkRepairTold(log: string, segment: string, offset: number): void {
   assert.deepEqual({ file: told.file, offset: told.offset }, { file: segment, offset });
 }
 
-const tailDamages: readonly (readonly [
-  string,
-  (path: string, record: LogRecord) => Promise<void>,
-])[] = [
-  [
-    "truncated anywhere in its last record",
-    (path, { offset, end }) => truncate(path, between(offset + 1, end)),
-  ],
-  [
-    "with a flipped bit in its last record",
-    (path, { offset, end }) => flipBit(path, between(offset, end)),
-  ],
+const tailDamages: readonly (readonly [string, (path: string, record: LogRecord) => Promise<void>])[] = [
+  ["truncated anywhere in its last record", (path, { offset, end }) => truncate(path, between(offset + 1, end))],
+  ["with a flipped bit in its last record", (path, { offset, end }) => flipBit(path, between(offset, end))],
 ];
 
 for (const [what, damage] of tailDamages) {

@@ -3,13 +3,7 @@ import assert from "node:assert/strict";
 import { readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import {
-  copyOf,
-  refusalOf,
-  restartTwice,
-  type StoppedMember,
-  stoppedMember,
-} from "./stopped-member.ts";
+import { copyOf, refusalOf, restartTwice, type StoppedMember, stoppedMember } from "./stopped-member.ts";
 
 const writes = 40;
 const storeDir = "member/store";
@@ -49,11 +43,7 @@ for (const [what, damage] of Object.entries(damages)) {
     const { found } = await restartTwice(dataDir);
     assert.deepEqual(found, withWholeLog.written);
     const names = await readdir(join(dataDir, "member"));
-    assert.deepEqual(
-      names.sort(),
-      ["snap", "store", "wal"],
-      "the damaged one is removed at the end",
-    );
+    assert.deepEqual(names.sort(), ["snap", "store", "wal"], "the damaged one is removed at the end");
   });
 }
 

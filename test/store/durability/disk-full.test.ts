@@ -3,15 +3,7 @@ import { test } from "node:test";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { getText } from "../../support/get-text.ts";
 import type { CrashingMember } from "./crashing-member.ts";
-import {
-  becomesHealthy,
-  fillWhileWriting,
-  noSpace,
-  onSmallDisk,
-  pause,
-  places,
-  writingMs,
-} from "./full-disk.ts";
+import { becomesHealthy, fillWhileWriting, noSpace, onSmallDisk, pause, places, writingMs } from "./full-disk.ts";
 
 const { AlarmRequest, AlarmType, LeaseRevokeRequest, PutRequest, RangeRequest } = etcdserverpb;
 const { Put, Range } = services["etcdserverpb.KV"];

@@ -1,17 +1,11 @@
-// A member on a simulated disk that fails or fills up at each of its operations in turn, which real disks do not do on demand.
+// A member on a simulated disk that fails or fills up at each of its operations in turn, which real disks do not do on
+// demand.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { EtcdError } from "../../../src/platform/base/index.ts";
 import { type Member, pairOf } from "../../../src/server/core/index.ts";
 import { etcdserverpb } from "../../../src/wire/protobuf/index.ts";
-import {
-  beginLife,
-  type Death,
-  type Life,
-  Machine,
-  passTimeUntil,
-  settle,
-} from "../../sim/member-life.ts";
+import { beginLife, type Death, type Life, Machine, passTimeUntil, settle } from "../../sim/member-life.ts";
 
 const { PutRequest, RangeRequest } = etcdserverpb;
 
@@ -67,9 +61,7 @@ test("a member with one failed disk operation exits or continues, and loses noth
   let deaths = 0;
   for (let failing = 0; failing < operationsMax; failing++) {
     const machine = new Machine(failing + 1);
-    machine.disk.configure({
-      onOperation: ({ number }) => (number === failing ? "EIO" : undefined),
-    });
+    machine.disk.configure({ onOperation: ({ number }) => (number === failing ? "EIO" : undefined) });
     const life = await beginLife(machine);
     const acknowledged = isAlive(life) ? await putMany(life, "k") : [];
     if (isAlive(life) && life.isDead) {
@@ -113,9 +105,7 @@ test("a member whose log's disk is full continues when there is space, and loses
     const life = await beginLife(machine);
     assert.ok(isAlive(life));
     const acknowledged = await putMany(life, "a");
-    machine.disk.configure({
-      capacityBytes: machine.disk.usedBytes + machine.random.below(noRoomBytes),
-    });
+    machine.disk.configure({ capacityBytes: machine.disk.usedBytes + machine.random.below(noRoomBytes) });
     acknowledged.push(...(await putMany(life, "b")));
     assert.equal(life.isDead, false);
     machine.disk.configure({});

@@ -17,8 +17,7 @@ export const writingMs = 300;
 export const noSpace = { code: 8, details: "etcdserver: mvcc: database space exceeded" };
 const timedOut = { code: 14, details: "etcdserver: request timed out" };
 
-export const pause = (ms: number): Promise<void> =>
-  new Promise((resolve) => setTimeout(resolve, ms));
+export const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 interface Place {
   readonly what: string;
@@ -81,9 +80,5 @@ export async function fillWhileWriting(member: CrashingMember, disk: SmallDisk):
 
 export async function becomesHealthy(member: CrashingMember, patience?: Patience): Promise<void> {
   const url = `http://${member.process.endpoint}/health`;
-  await eventually(
-    "the member accepts writes again",
-    async () => (await getText(url))?.status === 200,
-    patience,
-  );
+  await eventually("the member accepts writes again", async () => (await getText(url))?.status === 200, patience);
 }

@@ -1,5 +1,5 @@
-// The effects of all acknowledged writes on the keys, by revision. A write whose answer was lost in a crash is added once it is
-// found to have happened.
+// The effects of all acknowledged writes on the keys, by revision. A write whose answer was lost in a crash is added
+// once it is found to have happened.
 import assert from "node:assert/strict";
 import type { Change } from "./operations.ts";
 
@@ -46,10 +46,7 @@ export class History {
 
   /** After a restart, when the outcome of every write is known: none is lost, and there are no others. */
   checkRevision(found: number): void {
-    assert.ok(
-      found >= this.#highestSeen,
-      `the revision went back to ${found} from ${this.#highestSeen}`,
-    );
+    assert.ok(found >= this.#highestSeen, `the revision went back to ${found} from ${this.#highestSeen}`);
     assert.equal(found, this.#revision, "the revision is the number of writes");
   }
 

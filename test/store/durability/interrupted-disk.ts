@@ -1,5 +1,5 @@
-// Loaded into a program before its own modules (`--import interrupted-disk.ts?at=7&by=SIGKILL`): counts the program's file
-// operations, and interrupts one of them. Writes by native code are not counted.
+// Loaded into a program before its own modules (`--import interrupted-disk.ts?at=7&by=SIGKILL`): counts the program's
+// file operations, and interrupts one of them. Writes by native code are not counted.
 //
 //   by=SIGKILL, SIGTERM   the process gets the signal instead of performing step `at`
 //   by=ENOSPC             from step `at` on every step that needs space fails, as on a full disk

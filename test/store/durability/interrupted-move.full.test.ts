@@ -1,5 +1,5 @@
-// Restore, import, export and in-place import, killed or with a full disk at any step: no incomplete directory under the final
-// name, the source unchanged, and the next run works.
+// Restore, import, export and in-place import, killed or with a full disk at any step: no incomplete directory under
+// the final name, the source unchanged, and the next run works.
 //
 // INTERRUPTED_STEPS=all tries every step; otherwise a few, chosen by TEST_SEED.
 
@@ -32,11 +32,7 @@ function interruptedAt(at: number, by: Interruption): readonly string[] {
   return ["--import", `${preload.href}?at=${at}&by=${by}`];
 }
 
-function runInterrupted(
-  args: readonly string[],
-  at: number,
-  by: Interruption,
-): Promise<CommandResult> {
+function runInterrupted(args: readonly string[], at: number, by: Interruption): Promise<CommandResult> {
   const [program, ...own] = ownCommand("etcdutl", interruptedAt(at, by));
   return runCommand(program, [...own, ...args]);
 }
@@ -78,14 +74,15 @@ async function sources(t: TestContext): Promise<Sources | undefined> {
 const commands: Readonly<Record<string, (from: Sources) => readonly string[]>> = {
   restore: ({ snapshot }) => ["snapshot", "restore", snapshot, "--skip-hash-check"],
   "restore with its log elsewhere": ({ snapshot, dir }) => [
-    ...["snapshot", "restore", snapshot, "--skip-hash-check"],
-    ...["--wal-dir", join(dir, "to", "wal")],
+    "snapshot",
+    "restore",
+    snapshot,
+    "--skip-hash-check",
+    "--wal-dir",
+    join(dir, "to", "wal"),
   ],
   import: ({ official }) => ["import", official],
-  export: ({ ours }) => [
-    ...["export", ours],
-    ...(officialMinor() < 5 ? ["--target-version", `3.${officialMinor()}`] : []),
-  ],
+  export: ({ ours }) => ["export", ours, ...(officialMinor() < 5 ? ["--target-version", `3.${officialMinor()}`] : [])],
 };
 
 for (const [name, argsOf] of Object.entries(commands)) {
@@ -118,10 +115,7 @@ for (const [name, argsOf] of Object.entries(commands)) {
         if (left.includes("wal")) {
           assert.notEqual(by, "ENOSPC", what);
           const again = await etcdutl(...args);
-          assert.match(
-            again.stderr,
-            /wal" exists; if a restore that was killed has left it, remove/,
-          );
+          assert.match(again.stderr, /wal" exists; if a restore that was killed has left it, remove/);
           await rm(join(to, "wal"), { recursive: true });
         }
         if (by !== "ENOSPC") continue;

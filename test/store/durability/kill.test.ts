@@ -9,20 +9,13 @@ import { temporaryDirectory } from "./member-process.ts";
 const rounds = Number(process.env.DURABILITY_ROUNDS ?? byTier({ gate: 6, full: 50 }));
 
 /**
- * Each start uses one of these: either snapshots and store batches are so frequent that kills hit every step of them, or so rare
- * that a restart has many entries to apply.
+ * Each start uses one of these: either snapshots and store batches are so frequent that kills hit every step of them,
+ * or so rare that a restart has many entries to apply.
  */
 const settings = [
   ["--snapshot-count", "200", "--backend-batch-limit", "50"],
   ["--snapshot-count", "50", "--backend-batch-interval", "10ms"],
-  [
-    "--snapshot-count",
-    "600",
-    "--backend-batch-interval",
-    "10m",
-    "--backend-batch-limit",
-    "1000000",
-  ],
+  ["--snapshot-count", "600", "--backend-batch-interval", "10m", "--backend-batch-limit", "1000000"],
 ] as const;
 
 const writingMsMax = 350;
@@ -47,14 +40,10 @@ test(`every acknowledged write is there after ${rounds} kills at any moment, and
     await member.start();
     for (; round < rounds; round++) await crash(member, random);
     const { requests, revision, medianStartMs } = member;
-    t.diagnostic(
-      `seed ${seed}: ${requests} requests, revision ${revision}, starts in ${Math.round(medianStartMs)} ms`,
-    );
+    t.diagnostic(`seed ${seed}: ${requests} requests, revision ${revision}, starts in ${Math.round(medianStartMs)} ms`);
   } catch (error) {
     const log = member.process.log.tail;
-    throw new Error(`TEST_SEED=${seed}, round ${round}; the member's log:\n${log}`, {
-      cause: error,
-    });
+    throw new Error(`TEST_SEED=${seed}, round ${round}; the member's log:\n${log}`, { cause: error });
   } finally {
     await member.dispose();
     await directory.remove();

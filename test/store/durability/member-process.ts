@@ -12,8 +12,7 @@ const readyWithinMs = 30_000;
 const readyPollMs = 5;
 
 /** ETCD_TEST_SUBJECT=official checks the tests themselves: upstream etcd must pass those that only need durability. */
-const command: readonly string[] =
-  process.env.ETCD_TEST_SUBJECT === "official" ? [officialEtcd] : ownCommand("etcd");
+const command: readonly string[] = process.env.ETCD_TEST_SUBJECT === "official" ? [officialEtcd] : ownCommand("etcd");
 
 export class MemberProcess extends EtcdProcess {
   /** `<host>:<port>` of the client listener. */
@@ -47,8 +46,7 @@ export class MemberProcess extends EtcdProcess {
   async ready(): Promise<void> {
     const deadline = performance.now() + readyWithinMs;
     while ((await getText(`http://${this.endpoint}/health`))?.status !== 200) {
-      if (!this.isRunning)
-        throw new Error(`The member ended before it was ready:\n${this.log.tail}`);
+      if (!this.isRunning) throw new Error(`The member ended before it was ready:\n${this.log.tail}`);
       if (performance.now() > deadline) throw new Error(`Not ready in time:\n${this.log.tail}`);
       await new Promise((resolve) => setTimeout(resolve, readyPollMs));
     }

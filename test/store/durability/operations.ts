@@ -138,8 +138,6 @@ function txnRequest(operation: Operation & { kind: "put-two" }): etcdserverpb.Tx
     result: CompareResult.EQUAL,
     modRevision: BigInt(expectedModRevision),
   });
-  const puts = keys.map((key) =>
-    RequestOp.create({ requestPut: putRequest(key, { value, lease: 0n }) }),
-  );
+  const puts = keys.map((key) => RequestOp.create({ requestPut: putRequest(key, { value, lease: 0n }) }));
   return TxnRequest.create({ compare: [unchanged], success: puts });
 }

@@ -1,6 +1,6 @@
-// Goal: SIGTERM ends a busy member cleanly, and a restart has everything it acknowledged. Method: writers without pauses and
-// watchers that never end by themselves, then the signal; the time until the exit is printed (the promise is one second),
-// and after a restart every acknowledged key is read.
+// Goal: SIGTERM ends a busy member cleanly, and a restart has everything it acknowledged. Method: writers without
+// pauses and watchers that never end by themselves, then the signal; the time until the exit is printed (the promise is
+// one second), and after a restart every acknowledged key is read.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
@@ -40,10 +40,7 @@ class Writer {
 
 async function openWatchers(client: GrpcClient): Promise<void> {
   const shape = services["etcdserverpb.Watch"].Watch;
-  const createRequest = WatchCreateRequest.create({
-    key: Buffer.from("w"),
-    rangeEnd: Buffer.from("x"),
-  });
+  const createRequest = WatchCreateRequest.create({ key: Buffer.from("w"), rangeEnd: Buffer.from("x") });
   for (let n = 0; n < watchers; n++) {
     const stream = client.stream(shape);
     stream.send(WatchRequest.create({ createRequest }));
@@ -82,14 +79,8 @@ async function checkAll(dataDir: string, all: readonly Writer[]): Promise<void> 
   const client = new GrpcClient(member.endpoint);
   for (const writer of all) {
     for (let n = 0; n < writer.acknowledged; n++) {
-      const answer: Answer = await client.call(
-        Range,
-        RangeRequest.create({ key: writer.keyOf(n) }),
-      );
-      assert.ok(
-        "message" in answer && answer.message.count !== undefined,
-        `${writer.keyOf(n)} is there`,
-      );
+      const answer: Answer = await client.call(Range, RangeRequest.create({ key: writer.keyOf(n) }));
+      assert.ok("message" in answer && answer.message.count !== undefined, `${writer.keyOf(n)} is there`);
     }
   }
   client.close();

@@ -75,13 +75,10 @@ export interface Restart {
 }
 
 /**
- * Starts a member on the directory, reads everything, writes more, kills it and checks that another start has all of what was
- * read and written.
+ * Starts a member on the directory, reads everything, writes more, kills it and checks that another start has all of
+ * what was read and written.
  */
-export async function restartTwice(
-  dataDir: string,
-  args: readonly string[] = [],
-): Promise<Restart> {
+export async function restartTwice(dataDir: string, args: readonly string[] = []): Promise<Restart> {
   const member = await MemberProcess.start(dataDir, args);
   const client = new EtcdClient(member.endpoint);
   let found: Map<string, string>;

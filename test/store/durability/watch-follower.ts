@@ -24,15 +24,8 @@ export class WatchFollower {
   /** Resumes after the last revision seen, on a member just started. */
   follow(client: EtcdClient): void {
     this.#cancel = client.watch(
-      {
-        key: Buffer.from(keyPrefix),
-        rangeEnd: Buffer.from(prefixEnd),
-        startRevision: BigInt(this.#lastRevision + 1),
-      },
-      {
-        onResponse: (response) => this.#took(response),
-        onError: (error) => this.#ended(error),
-      },
+      { key: Buffer.from(keyPrefix), rangeEnd: Buffer.from(prefixEnd), startRevision: BigInt(this.#lastRevision + 1) },
+      { onResponse: (response) => this.#took(response), onError: (error) => this.#ended(error) },
     );
   }
 

@@ -1,18 +1,11 @@
-// One client that writes its own keys, one request at a time: after a crash the outcome of at most one write is unknown, and
-// everything else about its keys is known exactly.
+// One client that writes its own keys, one request at a time: after a crash the outcome of at most one write is
+// unknown, and everything else about its keys is known exactly.
 import assert from "node:assert/strict";
 import type { Random } from "../../../src/platform/base/index.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import type { CallError, EtcdClient } from "../../support/etcd-client.ts";
 import type { History } from "./history.ts";
-import {
-  changesOf,
-  type Operation,
-  type Pair,
-  type State,
-  send,
-  stateAfter,
-} from "./operations.ts";
+import { changesOf, type Operation, type Pair, type State, send, stateAfter } from "./operations.ts";
 
 const { LeaseLeasesRequest, LeaseTimeToLiveRequest, RangeRequest } = etcdserverpb;
 const { Range } = services["etcdserverpb.KV"];
@@ -127,10 +120,7 @@ export class Writer {
 
   async #read(client: EtcdClient): Promise<State> {
     const prefix = `${keyPrefix}${this.#number}/`;
-    const range = RangeRequest.create({
-      key: Buffer.from(prefix),
-      rangeEnd: Buffer.from(`${prefix.slice(0, -1)}0`),
-    });
+    const range = RangeRequest.create({ key: Buffer.from(prefix), rangeEnd: Buffer.from(`${prefix.slice(0, -1)}0`) });
     const { kvs } = await client.ask(Range, range);
     const pairs = new Map(
       kvs.map(({ key, value, lease, createRevision, modRevision, version }): [string, Pair] => [
@@ -139,9 +129,7 @@ export class Writer {
       ]),
     );
     const { leases } = await client.ask(LeaseLeases, LeaseLeasesRequest.create());
-    const own = leases
-      .map(({ id }) => id)
-      .filter((id) => id / leaseIdsPerWriter === BigInt(this.#number + 1));
+    const own = leases.map(({ id }) => id).filter((id) => id / leaseIdsPerWriter === BigInt(this.#number + 1));
     for (const id of own) await this.#checkLease(client, { id, pairs });
     return { pairs, leases: new Set(own) };
   }
@@ -160,14 +148,10 @@ export class Writer {
 }
 
 function plain({ pairs, leases }: State): object {
-  return {
-    pairs: Object.fromEntries([...pairs].sort(([a], [b]) => (a < b ? -1 : 1))),
-    leases: [...leases].sort(),
-  };
+  return { pairs: Object.fromEntries([...pairs].sort(([a], [b]) => (a < b ? -1 : 1))), leases: [...leases].sort() };
 }
 
-const asText = (_name: string, value: unknown): unknown =>
-  typeof value === "bigint" ? value.toString() : value;
+const asText = (_name: string, value: unknown): unknown => (typeof value === "bigint" ? value.toString() : value);
 
 function areSame(a: State, b: State): boolean {
   return JSON.stringify(plain(a), asText) === JSON.stringify(plain(b), asText);

@@ -8,27 +8,21 @@ import { eventually } from "./eventually.ts";
 import { ClusterMember, type MemberKind, type MemberSpec } from "./member.ts";
 import { agreedLeader, statusOf } from "./observe.ts";
 
-const {
-  AlarmAction,
-  AlarmRequest,
-  MemberAddRequest,
-  MemberPromoteRequest,
-  MemberRemoveRequest,
-  MoveLeaderRequest,
-} = etcdserverpb;
+const { AlarmAction, AlarmRequest, MemberAddRequest, MemberPromoteRequest, MemberRemoveRequest, MoveLeaderRequest } =
+  etcdserverpb;
 const { MemberAdd, MemberPromote, MemberRemove } = services["etcdserverpb.Cluster"];
 const { Alarm, MoveLeader } = services["etcdserverpb.Maintenance"];
 
 /**
- * Temporary refusals: members connected for less than five seconds, a leader that was just elected or is just leaving, a learner that has
- * not caught up.
+ * Temporary refusals: members connected for less than five seconds, a leader that was just elected or is just leaving,
+ * a learner that has not caught up.
  */
 const passingRefusal =
   /unhealthy cluster|not enough started members|in sync with leader|leader changed|timed out|no leader|stopped/;
 
 /**
- * The default of test clusters. A leader transfers leadership when it was stalled for half an election timeout, and on a busy machine a
- * stall of some hundred milliseconds is normal.
+ * The default of test clusters. A leader transfers leadership when it was stalled for half an election timeout, and on
+ * a busy machine a stall of some hundred milliseconds is normal.
  */
 export const stableElections = ["--election-timeout", "2000"] as const;
 
@@ -49,8 +43,9 @@ export interface AddOptions {
 }
 
 /**
- * Adds an entry without effect. An upstream 3.6 that started from a snapshot counts nothing as applied before it applies an entry. If more
- * than 5,000 are left by that count, it refuses to publish itself, and serves no client until somebody writes.
+ * Adds an entry without effect. An upstream 3.6 that started from a snapshot counts nothing as applied before it
+ * applies an entry. If more than 5,000 are left by that count, it refuses to publish itself, and serves no client until
+ * somebody writes.
  */
 async function stirLog({ client }: ClusterMember): Promise<void> {
   await client.ask(Alarm, AlarmRequest.create({ action: AlarmAction.GET }));
@@ -176,20 +171,18 @@ export class Cluster {
     );
   }
 
-  /** Removes a member from the cluster, through another one if possible. Its process ends by itself, unless it hangs. */
+  /**
+   * Removes a member from the cluster, through another one if possible. Its process ends by itself, unless it hangs.
+   */
   async remove(member: ClusterMember): Promise<void> {
     const request = MemberRemoveRequest.create({ id: member.id });
-    await this.#change(
-      `member ${member.name} is removed`,
-      (client) => client.ask(MemberRemove, request),
-      member,
-    );
+    await this.#change(`member ${member.name} is removed`, (client) => client.ask(MemberRemove, request), member);
     this.#members.splice(this.#members.indexOf(member), 1);
   }
 
   /**
-   * Replaces this member with one of that kind and new data. It catches up as a learner, and the old one is removed only when the new one
-   * votes, so there are never fewer voters than before.
+   * Replaces this member with one of that kind and new data. It catches up as a learner, and the old one is removed
+   * only when the new one votes, so there are never fewer voters than before.
    */
   async replace(member: ClusterMember, kind: MemberKind): Promise<ClusterMember> {
     const successor = await this.add({ kind }, { learner: true });
@@ -210,7 +203,8 @@ export class Cluster {
   ): Promise<CommandResult> {
     const tls = this.#members.find((member) => member.tls !== undefined)?.tls;
     const env = {
-      ...{ ETCDCTL_API: "3", ETCDCTL_ENDPOINTS: endpoints.join(",") },
+      ETCDCTL_API: "3",
+      ETCDCTL_ENDPOINTS: endpoints.join(","),
       ...(tls && { ETCDCTL_CACERT: tls.caFile, ETCDCTL_CERT: tls.cert, ETCDCTL_KEY: tls.key }),
     };
     return runCommand(officialEtcdctl, args, { env });
@@ -238,10 +232,7 @@ export class Cluster {
   }
 
   /** Ends the cluster after `work`. @throws {Error} What `work` throws, with the members' logs. */
-  static async with<T>(
-    options: ClusterOptions,
-    work: (cluster: Cluster) => Promise<T>,
-  ): Promise<T> {
+  static async with<T>(options: ClusterOptions, work: (cluster: Cluster) => Promise<T>): Promise<T> {
     const cluster = await Cluster.start(options);
     let result: T;
     try {
@@ -261,8 +252,12 @@ export class Cluster {
 
   #argsTo(state: "new" | "existing"): readonly string[] {
     return [
-      ...["--initial-cluster", this.#members.map((member) => member.initialEntry).join(",")],
-      ...["--initial-cluster-state", state, "--initial-cluster-token", this.#token],
+      "--initial-cluster",
+      this.#members.map((member) => member.initialEntry).join(","),
+      "--initial-cluster-state",
+      state,
+      "--initial-cluster-token",
+      this.#token,
       ...this.#args,
     ];
   }
@@ -272,11 +267,7 @@ export class Cluster {
    *
    * @throws {Error} A member's error, unless it is temporary.
    */
-  async #change<T>(
-    what: string,
-    ask: (client: EtcdClient) => Promise<T>,
-    except?: ClusterMember,
-  ): Promise<T> {
+  async #change<T>(what: string, ask: (client: EtcdClient) => Promise<T>, except?: ClusterMember): Promise<T> {
     let asked = 0;
     const outcome = await eventually<{ answer: T } | { refusal: unknown }>(what, async () => {
       const others = this.running.filter((member) => member !== except && member.id !== 0n);

@@ -54,14 +54,10 @@ export class FailoverClient {
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
 
-  async #ask<Response>(
-    ask: (client: EtcdClient) => Promise<CallOutcome<Response>>,
-  ): Promise<CallOutcome<Response>> {
+  async #ask<Response>(ask: (client: EtcdClient) => Promise<CallOutcome<Response>>): Promise<CallOutcome<Response>> {
     const client = this.current?.client;
     const outcome: CallOutcome<Response> =
-      client === undefined
-        ? { kind: "failed", error: { code: -1, details: "no member runs" } }
-        : await ask(client);
+      client === undefined ? { kind: "failed", error: { code: -1, details: "no member runs" } } : await ask(client);
     if (outcome.kind === "failed") await this.turnAway();
     return outcome;
   }

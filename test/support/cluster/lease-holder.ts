@@ -26,10 +26,7 @@ export class LeaseHolder {
   readonly #onRecord: (record: OperationRecord) => void;
   readonly #answerWithinMs: number;
 
-  constructor(
-    targets: Targets,
-    { onRecord, answerWithinMs = answerWithinMsDefault }: LeaseHolderOptions,
-  ) {
+  constructor(targets: Targets, { onRecord, answerWithinMs = answerWithinMsDefault }: LeaseHolderOptions) {
     this.#answerWithinMs = answerWithinMs;
     this.#client = new FailoverClient(targets, 0);
     this.#onRecord = onRecord;
@@ -47,9 +44,7 @@ export class LeaseHolder {
 
   async #insist(request: UnaryRequest): Promise<void> {
     await eventually(`the lease holder's ${request.kind}`, async () => {
-      const outcome = await this.#record(request, () =>
-        asCall(request, { visit: (call) => this.#ask(call) }),
-      );
+      const outcome = await this.#record(request, () => asCall(request, { visit: (call) => this.#ask(call) }));
       return outcome.kind === "ok" || (outcome.kind === "refused" && /already/.test(outcome.error));
     });
   }

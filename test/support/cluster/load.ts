@@ -1,16 +1,11 @@
-// Clients, watchers and a lease holder that use a cluster during failures. At the end, everything that they saw is compared with what a
-// linearizable store may show.
+// Clients, watchers and a lease holder that use a cluster during failures. At the end, everything that they saw is
+// compared with what a linearizable store may show.
 import assert from "node:assert/strict";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { checkHistory } from "../history/check-history.ts";
 import { pairOf } from "../history/messages.ts";
-import type {
-  KeySpaceRecord,
-  OperationRecord,
-  RevisionRecord,
-  WatchRecord,
-} from "../history/records.ts";
+import type { KeySpaceRecord, OperationRecord, RevisionRecord, WatchRecord } from "../history/records.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Targets } from "./failover-client.ts";
 import { LeaseHolder } from "./lease-holder.ts";
@@ -96,10 +91,7 @@ export class Load {
       new LoadClient({ number, targets, random, answerWithinMs, onRecord }).run(until),
     );
     if (options.lease ?? true) {
-      const holder = new LeaseHolder(targets, {
-        onRecord,
-        answerWithinMs: options.leaseAnswerWithinMs,
-      });
+      const holder = new LeaseHolder(targets, { onRecord, answerWithinMs: options.leaseAnswerWithinMs });
       running.push(holder.run(until));
     }
     this.#clients = running;
@@ -113,10 +105,7 @@ export class Load {
   /** From now on, nobody else may write. */
   static async start(cluster: LoadedCluster, options: LoadOptions = {}): Promise<Load> {
     const leader = await cluster.leader();
-    const request = RangeRequest.create({
-      key: Buffer.from(everything.key),
-      rangeEnd: Buffer.from(everything.end),
-    });
+    const request = RangeRequest.create({ key: Buffer.from(everything.key), rangeEnd: Buffer.from(everything.end) });
     const { header, kvs } = await leader.client.ask(Range, request);
     const start = { revision: header!.revision, pairs: kvs.map(pairOf) };
     return new Load(cluster, start, options);
@@ -129,8 +118,7 @@ export class Load {
     const look = () => {
       if (this.#acknowledged >= goal) resolve();
     };
-    const late = () =>
-      reject(new Error(`${this.#acknowledged} of ${goal} writes after ${withinMs} ms`));
+    const late = () => reject(new Error(`${this.#acknowledged} of ${goal} writes after ${withinMs} ms`));
     const timer = setTimeout(late, withinMs);
     this.#wakers.add(look);
     try {
@@ -170,8 +158,7 @@ export class Load {
     const { revision } = (await leader.client.ask(Range, empty)).header!;
     const startRevision = this.#start.revision + 1;
     const tellers = this.#cluster.running.map(
-      (member, place) =>
-        new WatchLog(() => [member], { number: this.#watchers.length + place, startRevision }),
+      (member, place) => new WatchLog(() => [member], { number: this.#watchers.length + place, startRevision }),
     );
     const all = [...this.#watchers, ...tellers];
     await Promise.all(all.map((watcher) => watcher.reached(revision)));

@@ -1,14 +1,10 @@
-// One member of a cluster of processes: upstream etcd or the appliance, with a name, URLs and a data directory that outlive its process.
+// One member of a cluster of processes: upstream etcd or the appliance, with a name, URLs and a data directory that
+// outlive its process.
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { freeAddress } from "../addresses.ts";
 import { type ClientTls, EtcdClient } from "../etcd-client.ts";
-import {
-  EtcdProcess,
-  fastDataParent,
-  type ProcessExit,
-  withQuickPasswords,
-} from "../etcd-process.ts";
+import { EtcdProcess, fastDataParent, type ProcessExit, withQuickPasswords } from "../etcd-process.ts";
 import { getText } from "../get-text.ts";
 import { officialEtcd } from "../official.ts";
 import { ownCommand } from "../own-command.ts";
@@ -169,20 +165,25 @@ export class ClusterMember {
     const url = this.clientUrl;
     const program = [...this.#launcher, ...(this.isOfficial ? officialProgram : this.#program)];
     const flags = [
-      ...["--name", this.name, "--data-dir", this.dataDir],
-      ...["--listen-client-urls", url, "--advertise-client-urls", url],
-      ...["--listen-peer-urls", this.peerUrl, "--initial-advertise-peer-urls", this.peerUrl],
+      "--name",
+      this.name,
+      "--data-dir",
+      this.dataDir,
+      "--listen-client-urls",
+      url,
+      "--advertise-client-urls",
+      url,
+      "--listen-peer-urls",
+      this.peerUrl,
+      "--initial-advertise-peer-urls",
+      this.peerUrl,
       ...withQuickPasswords([...clusterArgs, ...tlsArgs(this.#tls), ...this.#args]),
     ];
     const file = this.#settingsFile;
     const command = [...program, ...(file === undefined ? flags : ["--config-file", file])];
     // Variables for tests are not settings of a member.
     const { ETCD_OFFICIAL: _, ...env } = process.env;
-    this.#process = new EtcdProcess(command, {
-      env,
-      log: this.#log,
-      hasChannel: this.#hasChannel,
-    });
+    this.#process = new EtcdProcess(command, { env, log: this.#log, hasChannel: this.#hasChannel });
   }
 
   /** Resolves when it reports to be healthy. @throws {Error} If it ends, or takes too long. */
@@ -255,7 +256,12 @@ function tlsArgs(tls: ClientTls | undefined): readonly string[] {
   if (tls === undefined) return [];
   const { caFile, cert, key } = tls;
   return ["", "peer-"].flatMap((side) => [
-    ...[`--${side}cert-file`, cert, `--${side}key-file`, key],
-    ...[`--${side}trusted-ca-file`, caFile, `--${side}client-cert-auth`],
+    `--${side}cert-file`,
+    cert,
+    `--${side}key-file`,
+    key,
+    `--${side}trusted-ca-file`,
+    caFile,
+    `--${side}client-cert-auth`,
   ]);
 }

@@ -5,15 +5,8 @@ import type { CallOptions } from "../etcd-client.ts";
 import { eventually } from "./eventually.ts";
 import type { ClusterMember } from "./member.ts";
 
-const {
-  AlarmAction,
-  AlarmRequest,
-  HashKVRequest,
-  LeaseLeasesRequest,
-  MemberListRequest,
-  RangeRequest,
-  StatusRequest,
-} = etcdserverpb;
+const { AlarmAction, AlarmRequest, HashKVRequest, LeaseLeasesRequest, MemberListRequest, RangeRequest, StatusRequest } =
+  etcdserverpb;
 const { Alarm, HashKV, Status } = services["etcdserverpb.Maintenance"];
 const { MemberList } = services["etcdserverpb.Cluster"];
 const { LeaseLeases } = services["etcdserverpb.Lease"];
@@ -22,22 +15,15 @@ const { Range } = services["etcdserverpb.KV"];
 /** A poll for the leader is repeated, so it need not wait long for a member that hangs. */
 const pollOptions: CallOptions = { withinMs: 2_000 };
 
-export async function statusOf(
-  member: ClusterMember,
-  options?: CallOptions,
-): Promise<etcdserverpb.StatusResponse> {
+export async function statusOf(member: ClusterMember, options?: CallOptions): Promise<etcdserverpb.StatusResponse> {
   return member.client.ask(Status, StatusRequest.create(), options);
 }
 
 /** The leader, if it is one of these members and all of them name it, in the same term. */
-export async function agreedLeader(
-  members: readonly ClusterMember[],
-): Promise<ClusterMember | undefined> {
+export async function agreedLeader(members: readonly ClusterMember[]): Promise<ClusterMember | undefined> {
   const statuses = await Promise.all(members.map((member) => statusOf(member, pollOptions)));
   const [first] = statuses;
-  const isAgreed = statuses.every(
-    ({ leader, raftTerm }) => leader === first!.leader && raftTerm === first!.raftTerm,
-  );
+  const isAgreed = statuses.every(({ leader, raftTerm }) => leader === first!.leader && raftTerm === first!.raftTerm);
   if (!isAgreed) return undefined;
   return members[statuses.findIndex(({ leader, header }) => leader === header!.memberId)];
 }
@@ -53,10 +39,7 @@ export interface Agreement {
 
 async function agreementAt(member: ClusterMember, revision: number): Promise<Agreement> {
   const { client } = member;
-  const { hash, compactRevision } = await client.ask(
-    HashKV,
-    HashKVRequest.create({ revision: BigInt(revision) }),
-  );
+  const { hash, compactRevision } = await client.ask(HashKV, HashKVRequest.create({ revision: BigInt(revision) }));
   const { members } = await client.ask(MemberList, MemberListRequest.create());
   const { leases } = await client.ask(LeaseLeases, LeaseLeasesRequest.create());
   const list = AlarmRequest.create({ action: AlarmAction.GET });
@@ -81,7 +64,8 @@ export async function revisionOf(member: ClusterMember): Promise<number> {
 }
 
 /**
- * Resolves with the data of all these members once it is the same: key space up to one revision, members, leases and alarms.
+ * Resolves with the data of all these members once it is the same: key space up to one revision, members, leases and
+ * alarms.
  *
  * @throws {Error} If it is not in time; its cause shows the difference.
  */
@@ -93,9 +77,7 @@ export async function agreement(members: readonly ClusterMember[]): Promise<Agre
       revisions,
       revisions.map(() => Math.max(...revisions)),
     );
-    const [first, ...others] = await Promise.all(
-      members.map((member) => agreementAt(member, revision)),
-    );
+    const [first, ...others] = await Promise.all(members.map((member) => agreementAt(member, revision)));
     for (const other of others) assert.deepEqual(other, first);
     return first;
   });

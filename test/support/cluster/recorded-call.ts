@@ -55,28 +55,16 @@ function asKeyValueCall<Result>(request: KeyValueRequest, visitor: CallVisitor<R
       return visitor.visit({
         method: KV.DeleteRange,
         message: deleteOf(request),
-        outcome: ({ header, deleted }) => ({
-          kind: "ok",
-          revision: header!.revision,
-          deleted: Number(deleted),
-        }),
+        outcome: ({ header, deleted }) => ({ kind: "ok", revision: header!.revision, deleted: Number(deleted) }),
       });
     case "range":
       return visitor.visit({
         method: KV.Range,
         message: rangeOf(request),
-        outcome: ({ header, kvs }) => ({
-          kind: "ok",
-          revision: header!.revision,
-          pairs: kvs.map(pairOf),
-        }),
+        outcome: ({ header, kvs }) => ({ kind: "ok", revision: header!.revision, pairs: kvs.map(pairOf) }),
       });
     case "txn":
-      return visitor.visit({
-        method: KV.Txn,
-        message: txnOf(request),
-        outcome: txnOutcome,
-      });
+      return visitor.visit({ method: KV.Txn, message: txnOf(request), outcome: txnOutcome });
   }
 }
 
@@ -95,11 +83,7 @@ function asLeaseCall<Result>(
   return visitor.visit({
     method: Lease.LeaseGrant,
     message: etcdserverpb.LeaseGrantRequest.create({ id, ttl: BigInt(request.ttlSeconds) }),
-    outcome: ({ header, ttl }) => ({
-      kind: "ok",
-      revision: header!.revision,
-      ttlSeconds: Number(ttl),
-    }),
+    outcome: ({ header, ttl }) => ({ kind: "ok", revision: header!.revision, ttlSeconds: Number(ttl) }),
   });
 }
 

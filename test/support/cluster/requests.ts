@@ -22,11 +22,7 @@ export async function put(
   [key, value]: readonly [key: string, value: string | Buffer],
   { lease = 0n }: PutOptions = {},
 ): Promise<number> {
-  const request = etcdserverpb.PutRequest.create({
-    key: Buffer.from(key),
-    value: Buffer.from(value),
-    lease,
-  });
+  const request = etcdserverpb.PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value), lease });
   for (let tries = 1; ; tries++) {
     const outcome = await member.client.call(KV.Put, request);
     if (outcome.kind === "answered") return outcome.response.header!.revision;
@@ -80,10 +76,7 @@ export async function swap(
 }
 
 export async function compact(member: ClusterMember, revision: number): Promise<void> {
-  const request = etcdserverpb.CompactionRequest.create({
-    revision: BigInt(revision),
-    physical: true,
-  });
+  const request = etcdserverpb.CompactionRequest.create({ revision: BigInt(revision), physical: true });
   await member.client.ask(KV.Compact, request);
 }
 
@@ -110,11 +103,7 @@ export interface LeaseFacts {
 export async function leaseFacts(member: ClusterMember, lease: bigint): Promise<LeaseFacts> {
   const request = etcdserverpb.LeaseTimeToLiveRequest.create({ id: lease, keys: true });
   const answer = await member.client.ask(Lease.LeaseTimeToLive, request);
-  return {
-    ttl: Number(answer.ttl),
-    grantedTtl: Number(answer.grantedTtl),
-    keys: answer.keys.map(String).sort(),
-  };
+  return { ttl: Number(answer.ttl), grantedTtl: Number(answer.grantedTtl), keys: answer.keys.map(String).sort() };
 }
 
 /** Resolves when the member's own copy of the key space has no such key. */

@@ -8,8 +8,8 @@ export interface Stalls {
 }
 
 /**
- * Gaps between consecutive times count if they are longer than `fromMs`. `times` need not be sorted. The gaps before the first and after
- * the last time are unknown and do not count.
+ * Gaps between consecutive times count if they are longer than `fromMs`. `times` need not be sorted. The gaps before
+ * the first and after the last time are unknown and do not count.
  */
 export function stallsOf(times: readonly number[], fromMs: number): Stalls {
   const sorted = [...times].sort((a, b) => a - b);
@@ -17,9 +17,5 @@ export function stallsOf(times: readonly number[], fromMs: number): Stalls {
     .slice(1)
     .map((time, place) => time - sorted[place]!)
     .filter((gap) => gap > fromMs);
-  return {
-    longestMs: Math.max(0, ...gaps),
-    totalMs: gaps.reduce((total, gap) => total + gap, 0),
-    count: gaps.length,
-  };
+  return { longestMs: Math.max(0, ...gaps), totalMs: gaps.reduce((total, gap) => total + gap, 0), count: gaps.length };
 }

@@ -54,14 +54,8 @@ export class StreamAttacker {
     this.#server.close();
   }
 
-  #serve(
-    response: ServerResponse,
-    { kind, reader }: { readonly kind: StreamKind; readonly reader: string },
-  ): void {
-    response.writeHead(200, {
-      "X-Server-Version": "3.5.0",
-      "X-Etcd-Cluster-ID": this.#clusterId.toString(16),
-    });
+  #serve(response: ServerResponse, { kind, reader }: { readonly kind: StreamKind; readonly reader: string }): void {
+    response.writeHead(200, { "X-Server-Version": "3.5.0", "X-Etcd-Cluster-ID": this.#clusterId.toString(16) });
     response.flushHeaders();
     if (this.#poison?.kind !== kind) return;
     response.write(this.#poison.bytes);

@@ -33,8 +33,8 @@ export async function allSay(cluster: Cluster, version: string): Promise<void> {
 }
 
 /**
- * No member joins a cluster with a later version than its own: before the first one of 3.`minor` joins, a later cluster must be downgraded,
- * one minor version at a time.
+ * No member joins a cluster with a later version than its own: before the first one of 3.`minor` joins, a later cluster
+ * must be downgraded, one minor version at a time.
  */
 export async function makeRoomFor(cluster: Cluster, minor: number): Promise<void> {
   const servers = await Promise.all(cluster.running.map(versionsOf));

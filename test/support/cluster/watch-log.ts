@@ -18,8 +18,8 @@ export class WatchLog {
   /** Only the latest attempt to watch counts; later events of earlier ones are ignored. */
   #attempts = 0;
   /**
-   * When a snapshot replaces its store, upstream etcd 3.4 repeats everything since the start of the watch to a watcher that was up to date.
-   * The appliance must not.
+   * When a snapshot replaces its store, upstream etcd 3.4 repeats everything since the start of the watch to a watcher
+   * that was up to date. The appliance must not.
    */
   #repeats = false;
   #wake = (): void => undefined;
@@ -36,12 +36,13 @@ export class WatchLog {
     this.#follow();
   }
 
-  /** Resolves once everything up to `revision` has arrived. @throws {Error} If it does not, or the watch was refused. */
+  /**
+   * Resolves once everything up to `revision` has arrived.
+   * @throws {Error} If it does not, or the watch was refused.
+   */
   async reached(revision: number, withinMs = 20_000): Promise<void> {
     const late = () => {
-      this.#failure ??= new Error(
-        `${this.#name} is at ${this.#lastRevision} of ${revision} after ${withinMs} ms`,
-      );
+      this.#failure ??= new Error(`${this.#name} is at ${this.#lastRevision} of ${revision} after ${withinMs} ms`);
       this.#wake();
     };
     const timer = setTimeout(late, withinMs);
@@ -81,10 +82,7 @@ export class WatchLog {
         rangeEnd: Buffer.from(everything.end),
         startRevision: BigInt(this.#lastRevision + 1),
       },
-      {
-        onResponse: (response) => this.#took(response, attempt),
-        onError: () => void this.#goOn(attempt),
-      },
+      { onResponse: (response) => this.#took(response, attempt), onError: () => void this.#goOn(attempt) },
       // A member without a leader ends the watch, so that another can be asked.
       { hasleader: "true" },
     );

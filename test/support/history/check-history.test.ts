@@ -1,44 +1,21 @@
-// The checker accepts histories that a linearizable store may have, and names the error in others. Random histories come from a store that
-// is correct by construction; then one error is inserted.
+// The checker accepts histories that a linearizable store may have, and names the error in others. Random histories
+// come from a store that is correct by construction; then one error is inserted.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../../../src/platform/base/testing/fast-check.ts";
 import { checkHistory } from "./check-history.ts";
 import { KeySpace } from "./key-space.ts";
-import type {
-  Change,
-  ClusterHistory,
-  OperationRecord,
-  Outcome,
-  Pair,
-  Request,
-  WatchRecord,
-} from "./records.ts";
+import type { Change, ClusterHistory, OperationRecord, Outcome, Pair, Request, WatchRecord } from "./records.ts";
 
 type When = readonly [invokedMs: number, returnedMs: number];
 
-function operation(
-  request: Request,
-  [invokedMs, returnedMs]: When,
-  outcome: Outcome,
-): OperationRecord {
+function operation(request: Request, [invokedMs, returnedMs]: When, outcome: Outcome): OperationRecord {
   return { client: "c", request, invokedMs, returnedMs, outcome };
 }
 
-const put = (key: string, value: string, lease = 0n): Request => ({
-  kind: "put",
-  key,
-  value,
-  lease,
-});
+const put = (key: string, value: string, lease = 0n): Request => ({ kind: "put", key, value, lease });
 const remove = (key: string): Request => ({ kind: "delete", key, end: "" });
-const get = (key: string, revision = 0): Request => ({
-  kind: "range",
-  key,
-  end: "",
-  revision,
-  serializable: false,
-});
+const get = (key: string, revision = 0): Request => ({ kind: "range", key, end: "", revision, serializable: false });
 const ok = (revision: number, more: object = {}): Outcome => ({ kind: "ok", revision, ...more });
 const unknown: Outcome = { kind: "unknown", error: "timeout" };
 
@@ -107,9 +84,7 @@ test("an unknown write may have happened late or never, but not twice and not be
     [open],
   );
   assert.deepEqual(rules(twice), ["nothing happens that nobody asked for"]);
-  assert.deepEqual(rules(history([[5, ["a", "1"]]], [open])), [
-    "nothing happens that nobody asked for",
-  ]);
+  assert.deepEqual(rules(history([[5, ["a", "1"]]], [open])), ["nothing happens that nobody asked for"]);
 });
 
 test("unknown deletes are assigned to identical revisions, each at most once", () => {
@@ -132,9 +107,7 @@ test("unknown deletes are assigned to identical revisions, each at most once", (
 
 test("a refused write has no effect", () => {
   const refused = operation(put("a", "1"), [0, 9], { kind: "refused", error: "no such lease" });
-  assert.deepEqual(rules(history([[5, ["a", "1"]]], [refused])), [
-    "nothing happens that nobody asked for",
-  ]);
+  assert.deepEqual(rules(history([[5, ["a", "1"]]], [refused])), ["nothing happens that nobody asked for"]);
 });
 
 test("a stale read is found, unless it was allowed to be stale", () => {
@@ -235,11 +208,7 @@ test("a lease must last from its last acknowledged renewal", () => {
       [
         operation({ kind: "grant", lease: 7n, ttlSeconds: 10 }, [0, 1], ok(1, { ttlSeconds: 10 })),
         operation(put("a", "1", 7n), [2, 9], ok(2)),
-        operation(
-          { kind: "keepAlive", lease: 7n },
-          [renewedMs, renewedMs + 1],
-          ok(2, { ttlSeconds: 10 }),
-        ),
+        operation({ kind: "keepAlive", lease: 7n }, [renewedMs, renewedMs + 1], ok(2, { ttlSeconds: 10 })),
       ],
     );
   assert.deepEqual(rules(leased(19_000, 9_000)), []);
@@ -247,25 +216,17 @@ test("a lease must last from its last acknowledged renewal", () => {
 });
 
 test("a renewal shows that a lease ended too soon, unless it was revoked", () => {
-  const grant = operation(
-    { kind: "grant", lease: 7n, ttlSeconds: 10 },
-    [0, 1],
-    ok(1, { ttlSeconds: 10 }),
-  );
-  const renewal = operation(
-    { kind: "keepAlive", lease: 7n },
-    [5_000, 5_001],
-    ok(1, { ttlSeconds: 0 }),
-  );
+  const grant = operation({ kind: "grant", lease: 7n, ttlSeconds: 10 }, [0, 1], ok(1, { ttlSeconds: 10 }));
+  const renewal = operation({ kind: "keepAlive", lease: 7n }, [5_000, 5_001], ok(1, { ttlSeconds: 0 }));
   const revoke = operation({ kind: "revoke", lease: 7n }, [4_000, 4_001], unknown);
   assert.deepEqual(rules(history([], [grant, renewal])), ["leases last"]);
   assert.deepEqual(rules(history([], [grant, revoke, renewal])), []);
 });
 
-/** A history of a store that executes one operation after another, each at one moment between its call and its return. */
-function correctHistory(
-  choices: readonly { what: number; key: number; slack: number }[],
-): ClusterHistory {
+/**
+ * A history of a store that executes one operation after another, each at one moment between its call and its return.
+ */
+function correctHistory(choices: readonly { what: number; key: number; slack: number }[]): ClusterHistory {
   const keys = new KeySpace({ revision: 1, pairs: [] });
   const operations: OperationRecord[] = [];
   const revisions: { revision: number; seenMs: number; changes: readonly Change[] }[] = [];
@@ -300,10 +261,10 @@ function correctHistory(
   return { operations, revisions, watches: [] };
 }
 
-const someChoices = fc.array(
-  fc.record({ what: fc.nat(6), key: fc.nat(3), slack: fc.integer({ min: 1, max: 300 }) }),
-  { minLength: 1, maxLength: 60 },
-);
+const someChoices = fc.array(fc.record({ what: fc.nat(6), key: fc.nat(3), slack: fc.integer({ min: 1, max: 300 }) }), {
+  minLength: 1,
+  maxLength: 60,
+});
 
 test("everything that a correct store does is accepted", () => {
   fc.assert(
@@ -317,13 +278,10 @@ test("a lost, repeated or reverted revision is always found", () => {
   fc.assert(
     fc.property(someChoices, fc.nat(), (choices, pick) => {
       const { revisions, operations } = correctHistory(choices);
-      const told = operations.filter(
-        ({ request, outcome }) => request.kind === "put" && outcome.kind === "ok",
-      );
+      const told = operations.filter(({ request, outcome }) => request.kind === "put" && outcome.kind === "ok");
       const victim = told[pick % Math.max(1, told.length)]?.outcome;
       if (victim?.kind !== "ok") return;
-      const renumber = (kept: typeof revisions) =>
-        kept.map((record, place) => ({ ...record, revision: 2 + place }));
+      const renumber = (kept: typeof revisions) => kept.map((record, place) => ({ ...record, revision: 2 + place }));
       const lost = revisions.filter(({ revision }) => revision !== victim.revision);
       const twice = revisions.flatMap((r) => (r.revision === victim.revision ? [r, r] : [r]));
       for (const tampered of [lost, twice]) {

@@ -1,6 +1,6 @@
-// Could a correct cluster have produced these records? etcd numbers its writes, so their order is known: each write has its revision, and a
-// read comes after the revision in its header. What remains to check is that everybody saw the state at that place in the order, and that
-// the order respects real time. Cost: about linear.
+// Could a correct cluster have produced these records? etcd numbers its writes, so their order is known: each write has
+// its revision, and a read comes after the revision in its header. What remains to check is that everybody saw the
+// state at that place in the order, and that the order respects real time. Cost: about linear.
 import { checkLeases } from "./check-leases.ts";
 import { checkWatches } from "./check-watches.ts";
 import { explainAnswers, leasesOf, misfit, Suspects } from "./explain-revisions.ts";
@@ -14,12 +14,13 @@ export type { Violation };
 const emptyKeySpace: KeySpaceRecord = { revision: 1, pairs: [] };
 
 /**
- * Checks a whole history. Returns what is wrong with it, [] for a history that a linearizable store may have. In detail:
+ * Checks a whole history. Returns what is wrong with it, [] for a history that a linearizable store may have. In
+ * detail:
  *
  * - every acknowledged write is in the history, at the revision in its response, and did what the response says;
  * - every other revision is the work of an unknown operation or an expired lease, each at most once;
- * - ranges found exactly the state of their revision; linearizable operations saw everything that anybody had seen before
- *   their request, and no write was seen before its request; serializable ranges may be stale, but not wrong;
+ * - ranges found exactly the state of their revision; linearizable operations saw everything that anybody had seen
+ *   before their request, and no write was seen before its request; serializable ranges may be stale, but not wrong;
  * - each watcher received every event of its range from its start to its end, once, in order;
  * - no lease ended, and no leased key was deleted, before the last acknowledged renewal expired.
  */
@@ -60,8 +61,7 @@ function replay(history: ClusterHistory, { seen, violations }: Findings) {
   look(keys, { lookers, violations });
   for (const record of revisions) {
     const writer = answered.get(record.revision);
-    const leases =
-      writer === undefined ? suspectedLeases(suspects.of(record, keys)) : leasesOf(writer);
+    const leases = writer === undefined ? suspectedLeases(suspects.of(record, keys)) : leasesOf(writer);
     if (writer !== undefined) checkWrite(writer, { record, before: keys, violations });
     keys.advance(record.changes, ({ value }) => leases.get(value ?? "") ?? 0n);
     look(keys, { lookers, violations });
@@ -127,10 +127,7 @@ const looks: ReadonlySet<string> = new Set(["put", "delete", "txn", "range", "re
 
 function look(
   keys: KeySpace,
-  {
-    lookers,
-    violations,
-  }: { readonly lookers: Map<number, OperationRecord[]>; violations: Violation[] },
+  { lookers, violations }: { readonly lookers: Map<number, OperationRecord[]>; violations: Violation[] },
 ): void {
   for (const operation of lookers.get(keys.revision) ?? []) {
     const effect = keys.effectOf(operation.request);
@@ -144,10 +141,7 @@ function look(
   lookers.delete(keys.revision);
 }
 
-function checkRealTime(
-  operations: readonly OperationRecord[],
-  { seen, violations }: Findings,
-): void {
+function checkRealTime(operations: readonly OperationRecord[], { seen, violations }: Findings): void {
   for (const operation of operations) {
     const { request, outcome, invokedMs } = operation;
     if (outcome.kind !== "ok" || !ordered.has(request.kind)) continue;

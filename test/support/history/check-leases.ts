@@ -8,10 +8,7 @@ const toleranceDefault = { share: 0.01, ms: 0 };
 /** No lease ends before the time that its client was promised. */
 export function checkLeases(
   { operations, leaseTolerance = toleranceDefault }: ClusterHistory,
-  {
-    causes,
-    violations,
-  }: { readonly causes: ReadonlyMap<RevisionRecord, Cause>; readonly violations: Violation[] },
+  { causes, violations }: { readonly causes: ReadonlyMap<RevisionRecord, Cause>; readonly violations: Violation[] },
 ): void {
   const byLease = new Map<bigint, OperationRecord[]>();
   for (const operation of operations) {
@@ -45,8 +42,7 @@ export function checkLeases(
     );
     for (const operation of own) {
       const { request, outcome, returnedMs } = operation;
-      const isGone =
-        request.kind === "keepAlive" && outcome.kind === "ok" && outcome.ttlSeconds === 0;
+      const isGone = request.kind === "keepAlive" && outcome.kind === "ok" && outcome.ttlSeconds === 0;
       if (!isGone || revokedMs < returnedMs) continue;
       const untilMs = promisedMs(lease, operation.invokedMs);
       if (returnedMs >= untilMs) continue;

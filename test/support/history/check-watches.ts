@@ -3,19 +3,13 @@ import type { ClusterHistory, RevisionRecord, WatchRecord } from "./records.ts";
 import { text, type Violation } from "./violation.ts";
 
 /** Each watcher received what the history says, nothing else, and in order. */
-export function checkWatches(
-  { watches, revisions }: ClusterHistory,
-  violations: Violation[],
-): void {
+export function checkWatches({ watches, revisions }: ClusterHistory, violations: Violation[]): void {
   for (const watch of watches) {
     const reason = compare(watch, revisions);
     if (reason === undefined) continue;
     const { client, key, end, startRevision, lastRevision } = watch;
     const name = `${client} watching ${text([key, end])} from ${startRevision} to ${lastRevision}`;
-    violations.push({
-      rule: "watches are complete, ordered and unique",
-      detail: `${name}: ${reason}`,
-    });
+    violations.push({ rule: "watches are complete, ordered and unique", detail: `${name}: ${reason}` });
   }
 }
 
@@ -29,10 +23,8 @@ function compare(watch: WatchRecord, revisions: readonly RevisionRecord[]): stri
     for (const change of record.changes) {
       if (!isInRange(change.key, watch)) continue;
       const event = events[next++];
-      const isSame =
-        event?.revision === revision && event.key === change.key && event.value === change.value;
-      if (!isSame)
-        return `it was sent ${text(event)} where ${text({ revision, ...change })} belongs`;
+      const isSame = event?.revision === revision && event.key === change.key && event.value === change.value;
+      if (!isSame) return `it was sent ${text(event)} where ${text({ revision, ...change })} belongs`;
     }
   }
   const extra = events[next];

@@ -1,5 +1,5 @@
-// Finds the operation behind each revision. A response is certain. A revision without one must be the work of an operation with an unknown
-// outcome, or of an expired lease, and each of those has an effect at most once.
+// Finds the operation behind each revision. A response is certain. A revision without one must be the work of an
+// operation with an unknown outcome, or of an expired lease, and each of those has an effect at most once.
 import { type Effect, isSameChanges, isSamePairs, type KeySpace } from "./key-space.ts";
 import type { SeenRevisions } from "./real-time.ts";
 import type { ClusterHistory, OperationRecord, RevisionRecord } from "./records.ts";
@@ -51,8 +51,7 @@ export class Suspects {
     for (const operation of operations) {
       const { request, outcome } = operation;
       if (request.kind === "grant" && outcome.kind !== "refused") leases.add(request.lease);
-      const isOpen =
-        outcome.kind === "unknown" || (request.kind === "revoke" && outcome.kind === "ok");
+      const isOpen = outcome.kind === "unknown" || (request.kind === "revoke" && outcome.kind === "ok");
       if (!isOpen) continue;
       for (const value of valuesOf(operation)) this.#byValue.set(value, operation);
       if (request.kind !== "put") this.#deleting.push(operation);
@@ -64,8 +63,7 @@ export class Suspects {
   of(record: RevisionRecord, before: KeySpace): readonly Cause[] {
     const value = record.changes.find((change) => change.value !== undefined)?.value;
     const writer = value === undefined ? undefined : this.#byValue.get(value);
-    const operations =
-      value === undefined ? this.#deleting : [writer].filter((one) => one !== undefined);
+    const operations = value === undefined ? this.#deleting : [writer].filter((one) => one !== undefined);
     const causes: Cause[] = operations.filter(
       (operation) =>
         this.#seen.before(operation.invokedMs) < record.revision &&
@@ -74,20 +72,17 @@ export class Suspects {
     for (const lease of this.#leases) {
       const keys = before.keysOf(lease);
       const changes = keys.map((key) => ({ key, value: undefined }));
-      if (keys.length > 0 && isSameChanges(changes, record.changes))
-        causes.push({ expired: lease });
+      if (keys.length > 0 && isSameChanges(changes, record.changes)) causes.push({ expired: lease });
     }
     this.#candidates.set(record, causes);
     return causes;
   }
 
   /**
-   * The best way to give each revision its own cause (a maximum matching, by augmenting paths), and the revisions without one.
+   * The best way to give each revision its own cause (a maximum matching, by augmenting paths), and the revisions
+   * without one.
    */
-  assign(): {
-    readonly causes: ReadonlyMap<RevisionRecord, Cause>;
-    readonly left: RevisionRecord[];
-  } {
+  assign(): { readonly causes: ReadonlyMap<RevisionRecord, Cause>; readonly left: RevisionRecord[] } {
     const owner = new Map<OperationRecord | bigint, RevisionRecord>();
     const causes = new Map<RevisionRecord, Cause>();
     const identity = (cause: Cause) => ("expired" in cause ? cause.expired : cause);

@@ -10,10 +10,7 @@ export interface Effect {
   readonly pairs: readonly Pair[];
 }
 
-type Step = {
-  readonly key: string;
-  readonly put?: { readonly value: string; readonly lease: bigint };
-};
+type Step = { readonly key: string; readonly put?: { readonly value: string; readonly lease: bigint } };
 
 interface Draft {
   readonly pairs: Map<string, Pair | undefined>;
@@ -22,10 +19,7 @@ interface Draft {
   deleted: number;
 }
 
-export function isInRange(
-  key: string,
-  range: { readonly key: string; readonly end: string },
-): boolean {
+export function isInRange(key: string, range: { readonly key: string; readonly end: string }): boolean {
   if (range.end === "") return key === range.key;
   return key >= range.key && (range.end === "\0" || key < range.end);
 }
@@ -145,8 +139,7 @@ function pairAfter(
 
 export function isSameChanges(a: readonly Change[], b: readonly Change[]): boolean {
   return (
-    a.length === b.length &&
-    a.every(({ key, value }, place) => key === b[place]!.key && value === b[place]!.value)
+    a.length === b.length && a.every(({ key, value }, place) => key === b[place]!.key && value === b[place]!.value)
   );
 }
 

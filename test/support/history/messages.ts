@@ -1,13 +1,6 @@
 // Converts requests of a recorded history to messages of etcd's API, and pairs back.
 import { etcdserverpb, type mvccpb } from "../../../src/wire/protobuf/index.ts";
-import type {
-  Comparison,
-  DeleteRequest,
-  Pair,
-  PutRequest,
-  RangeRequest,
-  Request,
-} from "./records.ts";
+import type { Comparison, DeleteRequest, Pair, PutRequest, RangeRequest, Request } from "./records.ts";
 
 const { Compare, CompareResult, CompareTarget, RequestOp } = etcdserverpb;
 
@@ -22,12 +15,7 @@ export function deleteOf({ key, end }: DeleteRequest): etcdserverpb.DeleteRangeR
   return etcdserverpb.DeleteRangeRequest.create({ key: bytes(key), rangeEnd: bytes(end) });
 }
 
-export function rangeOf({
-  key,
-  end,
-  revision,
-  serializable,
-}: RangeRequest): etcdserverpb.RangeRequest {
+export function rangeOf({ key, end, revision, serializable }: RangeRequest): etcdserverpb.RangeRequest {
   const range = { key: bytes(key), rangeEnd: bytes(end), revision: BigInt(revision) };
   return etcdserverpb.RangeRequest.create({ ...range, serializable });
 }
@@ -70,12 +58,5 @@ function compareOf(comparison: Comparison): etcdserverpb.Compare {
 
 export function pairOf(pair: mvccpb.KeyValue): Pair {
   const { key, value, createRevision, modRevision, version, lease } = pair;
-  return {
-    key: key.toString("latin1"),
-    value: value.toString("latin1"),
-    createRevision,
-    modRevision,
-    version,
-    lease,
-  };
+  return { key: key.toString("latin1"), value: value.toString("latin1"), createRevision, modRevision, version, lease };
 }

@@ -1,6 +1,6 @@
-// A test's records of a cluster while clients use it: plain facts, from any source (a simulation, processes in network namespaces, a
-// rolling replacement). `check-history.ts` says whether a correct cluster could have produced them. Times are milliseconds on one clock
-// that all clients share; keys and values are strings with one character per byte.
+// A test's records of a cluster while clients use it: plain facts, from any source (a simulation, processes in network
+// namespaces, a rolling replacement). `check-history.ts` says whether a correct cluster could have produced them. Times
+// are milliseconds on one clock that all clients share; keys and values are strings with one character per byte.
 
 /** One pair of the key space as a reader sees it. */
 export interface Pair {
@@ -134,8 +134,8 @@ export interface ClusterHistory {
   readonly start?: KeySpaceRecord;
   readonly operations: readonly OperationRecord[];
   /**
-   * The whole history from `start` on, without gaps, as one complete watch of all keys saw it (or from a member's store). Operations and
-   * watches are compared with it.
+   * The whole history from `start` on, without gaps, as one complete watch of all keys saw it (or from a member's
+   * store). Operations and watches are compared with it.
    */
   readonly revisions: readonly RevisionRecord[];
   readonly watches: readonly WatchRecord[];

@@ -20,13 +20,7 @@ export function text(value: unknown): string {
 }
 
 /** One line about an operation: client, request, times and outcome. */
-export function describe({
-  client,
-  request,
-  invokedMs,
-  returnedMs,
-  outcome,
-}: OperationRecord): string {
+export function describe({ client, request, invokedMs, returnedMs, outcome }: OperationRecord): string {
   const result = outcome.kind === "ok" ? `revision ${outcome.revision}` : outcome.kind;
   return `${client}: ${text(request)} at ${invokedMs}..${returnedMs}: ${result}`;
 }

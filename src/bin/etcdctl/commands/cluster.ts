@@ -14,11 +14,7 @@ export const member: Command = {
       operands: "<memberName> [options]",
       short: "Adds a member into the cluster",
       flags: [
-        {
-          name: "peer-urls",
-          kind: "string",
-          help: "comma separated peer URLs for the new member.",
-        },
+        { name: "peer-urls", kind: "string", help: "comma separated peer URLs for the new member." },
         { name: "learner", kind: "bool", help: "indicates if the new member is raft learner" },
       ],
       load: async () => (await import("../member.ts")).addMember,
@@ -33,13 +29,7 @@ export const member: Command = {
       name: "update",
       operands: "<memberID> [options]",
       short: "Updates a member in the cluster",
-      flags: [
-        {
-          name: "peer-urls",
-          kind: "string",
-          help: "comma separated peer URLs for the updated member.",
-        },
-      ],
+      flags: [{ name: "peer-urls", kind: "string", help: "comma separated peer URLs for the updated member." }],
       load: async () => (await import("../member.ts")).updateMember,
     },
     {
@@ -83,13 +73,7 @@ The items in the lists are endpoint, ID, version, db size, is leader, is learner
     {
       name: "hashkv",
       short: "Prints the KV history hash for each endpoint in --endpoints",
-      flags: [
-        {
-          name: "rev",
-          kind: "int",
-          help: "maximum revision to hash (default: all revisions)",
-        },
-      ],
+      flags: [{ name: "rev", kind: "int", help: "maximum revision to hash (default: all revisions)" }],
       load: async () => (await import("../endpoint.ts")).hashKv,
     },
   ],
@@ -100,16 +84,8 @@ export const alarm: Command = {
   operands: "<subcommand>",
   short: "Alarm related commands",
   commands: [
-    {
-      name: "disarm",
-      short: "Disarms all alarms",
-      load: async () => (await import("../alarm.ts")).disarmAlarms,
-    },
-    {
-      name: "list",
-      short: "Lists all alarms",
-      load: async () => (await import("../alarm.ts")).showAlarms,
-    },
+    { name: "disarm", short: "Disarms all alarms", load: async () => (await import("../alarm.ts")).disarmAlarms },
+    { name: "list", short: "Lists all alarms", load: async () => (await import("../alarm.ts")).showAlarms },
   ],
 };
 
@@ -215,16 +191,8 @@ ETCD_ADVERTISE_CLIENT_URLS.
 const loadChoices = ["s", "small", "m", "medium", "l", "large", "xl", "xLarge"];
 
 const afterwards: readonly Flag[] = [
-  {
-    name: "auto-compact",
-    kind: "bool",
-    help: "Compact storage with last revision after test is finished.",
-  },
-  {
-    name: "auto-defrag",
-    kind: "bool",
-    help: "Defragment storage after test is finished.",
-  },
+  { name: "auto-compact", kind: "bool", help: "Compact storage with last revision after test is finished." },
+  { name: "auto-defrag", kind: "bool", help: "Defragment storage after test is finished." },
 ];
 
 export const check: Command = {
@@ -257,8 +225,7 @@ export const check: Command = {
     {
       name: "datascale",
       operands: "[options]",
-      short:
-        "Check the memory usage of holding data for different workloads on a given server endpoint.",
+      short: "Check the memory usage of holding data for different workloads on a given server endpoint.",
       long: "If no endpoint is provided, localhost will be used. If multiple endpoints are provided, first endpoint will be used.",
       flags: [
         {
@@ -307,11 +274,7 @@ export const init: Command = {
 Without --single, --cluster, --join or --proxy it asks at the terminal. --force replaces an edited file and keeps a timestamped copy.
 `,
   flags: [
-    {
-      name: "tls",
-      kind: "bool",
-      help: "with TLS: creates certificates for members and clients, see etcdctl certs",
-    },
+    { name: "tls", kind: "bool", help: "with TLS: creates certificates for members and clients, see etcdctl certs" },
     authorityFlag,
     { name: "single", kind: "bool", help: "a single member" },
     {

@@ -5,14 +5,7 @@ export const txn: Command = {
   name: "txn",
   operands: "[options]",
   short: "Txn processes all the requests in one transaction",
-  flags: [
-    {
-      name: "interactive",
-      short: "i",
-      kind: "bool",
-      help: "Input transaction in interactive mode",
-    },
-  ],
+  flags: [{ name: "interactive", short: "i", kind: "bool", help: "Input transaction in interactive mode" }],
   load: async () => (await import("../txn.ts")).txn,
 };
 
@@ -21,11 +14,7 @@ export const compaction: Command = {
   operands: "[options] <revision>",
   short: "Compacts the event history in etcd",
   flags: [
-    {
-      name: "physical",
-      kind: "bool",
-      help: "'true' to wait for compaction to physically remove all old revisions",
-    },
+    { name: "physical", kind: "bool", help: "'true' to wait for compaction to physically remove all old revisions" },
   ],
   load: async () => (await import("../kv.ts")).compact,
 };
@@ -62,21 +51,13 @@ export const lease: Command = {
       flags: [{ name: "keys", kind: "bool", help: "Get keys attached to this lease" }],
       load: async () => (await import("../lease.ts")).timeToLive,
     },
-    {
-      name: "list",
-      short: "List all active leases",
-      load: async () => (await import("../lease.ts")).list,
-    },
+    { name: "list", short: "List all active leases", load: async () => (await import("../lease.ts")).list },
     {
       name: "keep-alive",
       operands: "[options] <leaseID>",
       short: "Keeps leases alive (renew)",
       flags: [
-        {
-          name: "once",
-          kind: "bool",
-          help: "Resets the keep-alive time to its original value and exits immediately",
-        },
+        { name: "once", kind: "bool", help: "Resets the keep-alive time to its original value and exits immediately" },
       ],
       load: async () => (await import("../lease.ts")).keepAlive,
     },
@@ -108,13 +89,7 @@ export const history: Command = {
   long: `Prints revision, change, size of the value, user and time, oldest first. User and time come from the audit logs of the
 servers (etcd --audit-log).
 `,
-  flags: [
-    {
-      name: "audit-log",
-      kind: "strings",
-      help: "Audit logs of the members; - for standard input",
-    },
-  ],
+  flags: [{ name: "audit-log", kind: "strings", help: "Audit logs of the members; - for standard input" }],
   load: async () => (await import("../history.ts")).history,
 };
 
@@ -140,11 +115,7 @@ export const tree: Command = {
   name: "tree",
   operands: "[options] [prefix]",
   short: "Prints the keys with a prefix as a tree",
-  flags: [
-    separator,
-    revision,
-    { name: "depth", kind: "uint", help: "Levels to print; 0 prints all" },
-  ],
+  flags: [separator, revision, { name: "depth", kind: "uint", help: "Levels to print; 0 prints all" }],
   load: async () => (await import("../levels.ts")).tree,
 };
 
@@ -158,12 +129,7 @@ Reads every value.
   flags: [
     separator,
     revision,
-    {
-      name: "depth",
-      kind: "uint",
-      initial: "1",
-      help: "Levels to list separately; deeper keys are added to them",
-    },
+    { name: "depth", kind: "uint", initial: "1", help: "Levels to list separately; deeper keys are added to them" },
   ],
   load: async () => (await import("../levels.ts")).du,
 };
@@ -186,21 +152,13 @@ export const makeMirror: Command = {
       kind: "string",
       help: "destination prefix to mirror a prefix to a different prefix in the destination cluster",
     },
-    {
-      name: "no-dest-prefix",
-      kind: "bool",
-      help: "mirror key-values to the root of the destination cluster",
-    },
+    { name: "no-dest-prefix", kind: "bool", help: "mirror key-values to the root of the destination cluster" },
     {
       name: "dest-cert",
       kind: "string",
       help: "Identify secure client using this TLS certificate file for the destination cluster",
     },
-    {
-      name: "dest-key",
-      kind: "string",
-      help: "Identify secure client using this TLS key file",
-    },
+    { name: "dest-key", kind: "string", help: "Identify secure client using this TLS key file" },
     {
       name: "dest-cacert",
       kind: "string",

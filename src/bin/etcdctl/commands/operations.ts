@@ -9,12 +9,7 @@ export const stepFlags: readonly Flag[] = [
   { name: "yes", kind: "bool", help: "does not ask" },
 ];
 
-const daysFlag: Flag = {
-  name: "days",
-  kind: "int",
-  initial: "365",
-  help: "how long new certificates are valid",
-};
+const daysFlag: Flag = { name: "days", kind: "int", initial: "365", help: "how long new certificates are valid" };
 
 export const authorityFlag: Flag = {
   name: "ca-dir",
@@ -36,12 +31,7 @@ within a second. Files for other machines and for clients are written to folders
 printed. Commands can be repeated. Files of other authorities are never replaced.
 `,
   sharedFlags: [
-    {
-      name: "file",
-      kind: "string",
-      initial: "/etc/etcd/etcd.conf",
-      help: "settings file of this machine's member",
-    },
+    { name: "file", kind: "string", initial: "/etc/etcd/etcd.conf", help: "settings file of this machine's member" },
     authorityFlag,
   ],
   commands: [
@@ -66,8 +56,7 @@ printed. Commands can be repeated. Files of other authorities are never replaced
         {
           name: "client",
           operands: "<name>...",
-          short:
-            "Issues certificates for clients; with authentication, the name is that of the user",
+          short: "Issues certificates for clients; with authentication, the name is that of the user",
           load: async () => (await modules.certs()).issueClients,
         },
         {
@@ -97,10 +86,7 @@ printed. Commands can be repeated. Files of other authorities are never replaced
 the old authority. After each call, copy the files to all machines and clients. The next call checks that all members have
 them.
 `,
-      flags: [
-        daysFlag,
-        { name: "force", kind: "bool", help: "does not check whether the members are ready" },
-      ],
+      flags: [daysFlag, { name: "force", kind: "bool", help: "does not check whether the members are ready" }],
       load: async () => (await modules.certs()).rotateAuthority,
     },
     {
@@ -111,12 +97,7 @@ them.
   ],
 };
 
-const waitFlag: Flag = {
-  name: "wait",
-  kind: "duration",
-  initial: "10m",
-  help: "how long to wait for one member",
-};
+const waitFlag: Flag = { name: "wait", kind: "duration", initial: "10m", help: "how long to wait for one member" };
 
 const restartCommandFlag: Flag = {
   name: "restart-command",
@@ -136,12 +117,7 @@ const machineFlags: readonly Flag[] = [
   { name: "out", kind: "string", initial: ".", help: "directory for the files, NAME.join" },
   { name: "client-port", kind: "int", initial: "2379", help: "port for clients" },
   { name: "peer-port", kind: "int", initial: "2380", help: "port for other members" },
-  {
-    name: "data-dir",
-    kind: "string",
-    initial: "/var/lib/etcd/default",
-    help: "directory for all data of the member",
-  },
+  { name: "data-dir", kind: "string", initial: "/var/lib/etcd/default", help: "directory for all data of the member" },
 ];
 
 export const cluster: Command = {
@@ -210,11 +186,7 @@ a file for "etcdctl init --from", which moves its old data aside. The lost membe
         settingsFlag,
         authorityFlag,
         ...machineFlags.filter(({ name }) => !name.endsWith("-port")),
-        {
-          name: "without",
-          kind: "strings",
-          help: "names of survivors to give up without a comparison",
-        },
+        { name: "without", kind: "strings", help: "names of survivors to give up without a comparison" },
         restartCommandFlag,
         { ...waitFlag, initial: "1h" },
       ],
@@ -232,11 +204,7 @@ With --offline, all members may have been down when their machines got other add
 the others; or run the same command on each.
 `,
       flags: [
-        {
-          name: "offline",
-          kind: "bool",
-          help: "all machines have moved, and the members cannot reach each other",
-        },
+        { name: "offline", kind: "bool", help: "all machines have moved, and the members cannot reach each other" },
         settingsFlag,
         authorityFlag,
         ...machineFlags.filter(({ name }) => name === "out"),
@@ -248,11 +216,7 @@ the others; or run the same command on each.
   ],
 };
 
-const dryRunFlag: Flag = {
-  name: "dry-run",
-  kind: "bool",
-  help: "only say what would happen",
-};
+const dryRunFlag: Flag = { name: "dry-run", kind: "bool", help: "only say what would happen" };
 
 const yesFlag: Flag = { name: "yes", kind: "bool", help: "do not ask" };
 
@@ -281,11 +245,7 @@ Run it on each machine of a cluster: those with the same data form the new clust
 others are restored to the same revision.
 `,
   flags: [
-    {
-      name: "latest",
-      kind: "bool",
-      help: "the newest backup, with everything that was recorded after it",
-    },
+    { name: "latest", kind: "bool", help: "the newest backup, with everything that was recorded after it" },
     revisionFlag,
     timeFlag,
     {
@@ -317,12 +277,7 @@ others are restored to the same revision.
       kind: "uint",
       help: "the revision after the restore, the same on all machines, so that clients with caches notice it; 0: not raised (default: the next billion above all known revisions)",
     },
-    {
-      name: "wait",
-      kind: "duration",
-      initial: "10m",
-      help: "how long to wait until the member is healthy",
-    },
+    { name: "wait", kind: "duration", initial: "10m", help: "how long to wait until the member is healthy" },
   ],
   load: async () => (await import("../../../admin/restore/restore.ts")).restore,
 };
@@ -360,11 +315,7 @@ With --user, --cert, --audit-log, or --listen for other machines, only those may
     { name: "listen", kind: "string", initial: "127.0.0.1", help: "address to listen on" },
     { name: "port", kind: "int", initial: "8080", help: "port to listen on; 0 for any free one" },
     { name: "open", kind: "bool", help: "opens the page in the browser of this machine" },
-    {
-      name: "cert-file",
-      kind: "string",
-      help: "certificate of the page, for https; needs --key-file",
-    },
+    { name: "cert-file", kind: "string", help: "certificate of the page, for https; needs --key-file" },
     { name: "key-file", kind: "string", help: "private key of this certificate" },
     {
       name: "password-file",
@@ -388,11 +339,7 @@ With --user, --cert, --audit-log, or --listen for other machines, only those may
       help: "settings file of this machine's member, whose certificates are shown",
     },
     authorityFlag,
-    {
-      name: "audit-log",
-      kind: "strings",
-      help: "audit logs of the members, to show who changed a key",
-    },
+    { name: "audit-log", kind: "strings", help: "audit logs of the members, to show who changed a key" },
   ],
   load: async () => (await import("../console/console.ts")).serveConsole,
 };

@@ -30,21 +30,13 @@ export const get: Command = {
     { name: "rev", kind: "int", help: "Specify the kv revision" },
     { name: "keys-only", kind: "bool", help: "Get only the keys" },
     { name: "count-only", kind: "bool", help: "Get only the count" },
-    {
-      name: "print-value-only",
-      kind: "bool",
-      help: 'Only write values when using the "simple" output format',
-    },
+    { name: "print-value-only", kind: "bool", help: 'Only write values when using the "simple" output format' },
     { name: "min-create-rev", kind: "int", help: "Minimum create revision" },
     { name: "max-create-rev", kind: "int", help: "Maximum create revision" },
     { name: "min-mod-rev", kind: "int", help: "Minimum modification revision" },
     { name: "max-mod-rev", kind: "int", help: "Maximum modification revision" },
     { name: "stream", kind: "bool", help: "Use the RangeStream RPC" },
-    {
-      name: "text-json",
-      kind: "bool",
-      help: "Write JSON in which keys and values are texts instead of base64",
-    },
+    { name: "text-json", kind: "bool", help: "Write JSON in which keys and values are texts instead of base64" },
   ],
   load: async () => (await import("../kv.ts")).get,
 };
@@ -73,17 +65,8 @@ $ cat file | put <key>
 will store the content of the file to <key>.
 `,
   flags: [
-    {
-      name: "lease",
-      kind: "string",
-      initial: "0",
-      help: "lease ID (in hexadecimal) to attach to the key",
-    },
-    {
-      name: "prev-kv",
-      kind: "bool",
-      help: "return the previous key-value pair before modification",
-    },
+    { name: "lease", kind: "string", initial: "0", help: "lease ID (in hexadecimal) to attach to the key" },
+    { name: "prev-kv", kind: "bool", help: "return the previous key-value pair before modification" },
     { name: "ignore-value", kind: "bool", help: "updates the key using its current value" },
     { name: "ignore-lease", kind: "bool", help: "updates the key using its current lease" },
   ],
@@ -112,14 +95,6 @@ export const watchFlags: readonly Flag[] = [
   { name: "interactive", short: "i", kind: "bool", help: "Interactive mode" },
   { name: "prefix", kind: "bool", help: "Watch on a prefix if prefix is set" },
   { name: "rev", kind: "int", help: "Revision to start watching" },
-  {
-    name: "prev-kv",
-    kind: "bool",
-    help: "get the previous key-value pair before the event happens",
-  },
-  {
-    name: "progress-notify",
-    kind: "bool",
-    help: "get periodic watch progress notification from server",
-  },
+  { name: "prev-kv", kind: "bool", help: "get the previous key-value pair before the event happens" },
+  { name: "progress-notify", kind: "bool", help: "get periodic watch progress notification from server" },
 ];

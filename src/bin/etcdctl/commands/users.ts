@@ -5,16 +5,8 @@ export const auth: Command = {
   operands: "<enable or disable>",
   short: "Enable or disable authentication",
   commands: [
-    {
-      name: "enable",
-      short: "Enables authentication",
-      load: async () => (await import("../auth.ts")).enableAuth,
-    },
-    {
-      name: "disable",
-      short: "Disables authentication",
-      load: async () => (await import("../auth.ts")).disableAuth,
-    },
+    { name: "enable", short: "Enables authentication", load: async () => (await import("../auth.ts")).enableAuth },
+    { name: "disable", short: "Disables authentication", load: async () => (await import("../auth.ts")).disableAuth },
     {
       name: "status",
       short: "Returns authentication status",
@@ -39,16 +31,8 @@ export const user: Command = {
           initial: "true",
           help: "Read password from stdin instead of interactive terminal",
         },
-        {
-          name: "new-user-password",
-          kind: "string",
-          help: "Supply password from the command line flag",
-        },
-        {
-          name: "no-password",
-          kind: "bool",
-          help: "Create a user without password (CN based auth only)",
-        },
+        { name: "new-user-password", kind: "string", help: "Supply password from the command line flag" },
+        { name: "no-password", kind: "bool", help: "Create a user without password (CN based auth only)" },
       ],
       load: async () => (await import("../user.ts")).addUser,
     },
@@ -62,20 +46,10 @@ export const user: Command = {
       name: "get",
       operands: "<user name> [options]",
       short: "Gets detailed information of a user",
-      flags: [
-        {
-          name: "detail",
-          kind: "bool",
-          help: "Show permissions of roles granted to the user",
-        },
-      ],
+      flags: [{ name: "detail", kind: "bool", help: "Show permissions of roles granted to the user" }],
       load: async () => (await import("../user.ts")).getUser,
     },
-    {
-      name: "list",
-      short: "Lists all users",
-      load: async () => (await import("../user.ts")).listUsers,
-    },
+    { name: "list", short: "Lists all users", load: async () => (await import("../user.ts")).listUsers },
     {
       name: "passwd",
       operands: "<user name> [options]",
@@ -128,11 +102,7 @@ export const role: Command = {
       short: "Gets detailed information of a role",
       load: async () => (await import("../role.ts")).getRole,
     },
-    {
-      name: "list",
-      short: "Lists all roles",
-      load: async () => (await import("../role.ts")).listRoles,
-    },
+    { name: "list", short: "Lists all roles", load: async () => (await import("../role.ts")).listRoles },
     {
       name: "grant-permission",
       operands: "[options] <role name> <permission type> <key> [endkey]",

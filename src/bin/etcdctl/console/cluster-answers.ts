@@ -78,10 +78,7 @@ export class ClusterAnswers implements ConsoleAnswers {
   }
 
   async certificates({ token }: Visitor): Promise<ConsoleCertificates> {
-    const [endpoints, withIssued] = await Promise.all([
-      this.#endpoints(token),
-      this.#maySeeMachine(token),
-    ]);
+    const [endpoints, withIssued] = await Promise.all([this.#endpoints(token), this.#maySeeMachine(token)]);
     return findCertificates({ ...this.#modules, endpoints, withIssued });
   }
 
@@ -105,8 +102,9 @@ export class ClusterAnswers implements ConsoleAnswers {
   }
 
   /**
-   * The files of this machine are read with the permissions of etcdctl's user. They are shown to visitors who gave the console's password,
-   * and otherwise to those whom the cluster accepts as administrators: only they may list its users.
+   * The files of this machine are read with the permissions of etcdctl's user. They are shown to visitors who gave the
+   * console's password, and otherwise to those whom the cluster accepts as administrators: only they may list its
+   * users.
    * @throws {StatusError} the cluster's error, also if it cannot be reached
    */
   async #admitToMachine(token: string | undefined): Promise<void> {
@@ -153,8 +151,15 @@ export class ClusterAnswers implements ConsoleAnswers {
 
 /** Flags that decide which cluster is reached, and as whom. */
 const connecting = [
-  ...["endpoints", "discovery-srv", "discovery-srv-name", "insecure-discovery"],
-  ...["cacert", "cert", "key", "insecure-transport", "insecure-skip-tls-verify"],
+  "endpoints",
+  "discovery-srv",
+  "discovery-srv-name",
+  "insecure-discovery",
+  "cacert",
+  "cert",
+  "key",
+  "insecure-transport",
+  "insecure-skip-tls-verify",
 ];
 
 /** The beginning of a command for the same cluster, without the password. */
@@ -171,8 +176,8 @@ function quoted(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
 
-// The state of every member, asked at the endpoints of the command line where possible: those may lead through a tunnel or another network
-// than the advertised ones.
+// The state of every member, asked at the endpoints of the command line where possible: those may lead through a tunnel
+// or another network than the advertised ones.
 
 const { MemberList } = services["etcdserverpb.Cluster"];
 const { Status } = services["etcdserverpb.Maintenance"];
@@ -267,10 +272,7 @@ async function findCertificates(looking: Looking): Promise<ConsoleCertificates> 
   const found = await Promise.all([
     ...endpoints.map((endpoint) => shownBy(endpoint, looking).catch(noting(endpoint))),
     (withIssued ? certificatesHere(invocation) : Promise.resolve([])).then(
-      (issued) =>
-        issued.map(({ name, ...one }) =>
-          shownCertificate({ ...one, holder: name }, world.date().getTime()),
-        ),
+      (issued) => issued.map(({ name, ...one }) => shownCertificate({ ...one, holder: name }, world.date().getTime())),
       noting("this machine"),
     ),
   ]);
@@ -278,10 +280,7 @@ async function findCertificates(looking: Looking): Promise<ConsoleCertificates> 
 }
 
 /** The certificate that a member presents; none without TLS. */
-async function shownBy(
-  endpoint: string,
-  { setting, invocation }: Looking,
-): Promise<ConsoleCertificate[]> {
+async function shownBy(endpoint: string, { setting, invocation }: Looking): Promise<ConsoleCertificate[]> {
   const options = { ...setting.clientOptions, endpoints: [endpoint] };
   const { certificate } = await askHttp(options, { path: "/version", timeoutMs: answerMs });
   if (certificate === undefined) return [];

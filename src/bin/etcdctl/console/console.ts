@@ -4,19 +4,8 @@ import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { createServer as createSecureServer } from "node:tls";
 import { ClusterGateway, serveCluster } from "../../../console/backend/cluster/index.ts";
-import {
-  badArguments,
-  CliError,
-  type CliInvocation,
-  exitCodes,
-  type FlagValues,
-} from "../../../platform/cli/index.ts";
-import {
-  listenUrlOf,
-  openListener,
-  parseListenUrl,
-  RealClock,
-} from "../../../platform/host/index.ts";
+import { badArguments, CliError, type CliInvocation, exitCodes, type FlagValues } from "../../../platform/cli/index.ts";
+import { listenUrlOf, openListener, parseListenUrl, RealClock } from "../../../platform/host/index.ts";
 import { checkCredentials, type Setting, settingOf } from "../connection.ts";
 import { logWarning } from "../log-line.ts";
 import { ClusterAnswers } from "./cluster-answers.ts";
@@ -38,20 +27,15 @@ export async function serveConsole(invocation: CliInvocation): Promise<void> {
   const gateway = new ClusterGateway(setting.clientOptions, { clock, logger });
   // Connections wait for the server, which has to know the port.
   const { promise: served, resolve: serve } = Promise.withResolvers<Server>();
-  const accept = (socket: Socket) =>
-    void served.then((server) => server.emit("connection", socket));
+  const accept = (socket: Socket) => void served.then((server) => server.emit("connection", socket));
   const onConnection = acceptWith(door, accept);
-  const listener = await orCliError(() =>
-    openListener(door.url, { setting: "--listen, --port", onConnection }),
-  );
+  const listener = await orCliError(() => openListener(door.url, { setting: "--listen, --port", onConnection }));
   const { port } = listener;
   const { password } = door;
   const hasPassword = password !== undefined;
   const answers = new ClusterAnswers({ invocation, setting, gateway, hasPassword });
   const hostNames = flags.list("host-names").map((name) => name.toLowerCase());
-  const server = await orCliError(() =>
-    serveCluster({ answers, gateway, hostNames, password, port, clock, logger }),
-  );
+  const server = await orCliError(() => serveCluster({ answers, gateway, hostNames, password, port, clock, logger }));
   serve(server);
   // Only a generated password is printed.
   const shown = flags.text("password-file") === "" ? password : undefined;
@@ -98,8 +82,7 @@ async function doorOf(flags: FlagValues, { clientOptions }: Setting): Promise<Do
   }
   const { credentials, tls } = clientOptions;
   // Other users of this machine may lack these permissions, so a password is required even on loopback.
-  const hasRights =
-    credentials !== undefined || (tls?.certFile ?? "") !== "" || flags.list("audit-log").length > 0;
+  const hasRights = credentials !== undefined || (tls?.certFile ?? "") !== "" || flags.list("audit-log").length > 0;
   const needsPassword = !isLocal || hasRights || passwordFile !== "";
   return {
     url,
@@ -132,10 +115,7 @@ async function read(file: string, setting: string): Promise<Buffer> {
 }
 
 /** @throws {CliError} */
-function acceptWith(
-  { certificate }: Door,
-  accept: (socket: Socket) => void,
-): (socket: Socket) => void {
+function acceptWith({ certificate }: Door, accept: (socket: Socket) => void): (socket: Socket) => void {
   if (certificate === undefined) return accept;
   try {
     const secure = createSecureServer({ ...certificate, ALPNProtocols: ["http/1.1"] }, accept);
@@ -149,10 +129,7 @@ function acceptWith(
 /** A console that listens on all addresses has no address of its own. */
 function linkOf(
   url: string,
-  {
-    password,
-    name = "localhost",
-  }: { readonly password?: string | undefined; name?: string | undefined },
+  { password, name = "localhost" }: { readonly password?: string | undefined; name?: string | undefined },
 ): string {
   const reachable = url.replace(/\/\/(0\.0\.0\.0|\[::\]):/, `//${name}:`);
   const query = password === undefined ? "" : `?password=${encodeURIComponent(password)}`;

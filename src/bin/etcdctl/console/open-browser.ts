@@ -1,4 +1,5 @@
-// Opens the console's link in a browser without revealing its password: every user of the machine can read a command line.
+// Opens the console's link in a browser without revealing its password: every user of the machine can read a command
+// line.
 import { spawn } from "node:child_process";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -10,10 +11,7 @@ import type { CliWorld } from "../../../platform/cli/index.ts";
  * A failure is only reported, since the user still has the printed link.
  * @returns a function that removes the file with the link
  */
-export async function openBrowser(
-  link: string,
-  { stderr }: Pick<CliWorld, "stderr">,
-): Promise<() => Promise<void>> {
+export async function openBrowser(link: string, { stderr }: Pick<CliWorld, "stderr">): Promise<() => Promise<void>> {
   const report = ({ message }: Error): void => stderr.write(`cannot open a browser: ${message}\n`);
   const open = (url: string): void => {
     spawn("xdg-open", [url], { stdio: "ignore", detached: true }).on("error", report).unref();

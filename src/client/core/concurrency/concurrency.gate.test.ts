@@ -13,8 +13,7 @@ import { openSession, type Session } from "./session.ts";
 
 const { DeleteRange, Range } = services["etcdserverpb.KV"];
 const { LeaseRevoke, LeaseTimeToLive } = services["etcdserverpb.Lease"];
-const { DeleteRangeRequest, LeaseRevokeRequest, LeaseTimeToLiveRequest, RangeRequest } =
-  etcdserverpb;
+const { DeleteRangeRequest, LeaseRevokeRequest, LeaseTimeToLiveRequest, RangeRequest } = etcdserverpb;
 const soon = { timeoutMs: 10_000 };
 
 interface Place {
@@ -70,11 +69,7 @@ for (const kind of ["official", "ours"] as const) {
     if (place === undefined) return;
     const { client } = place;
     const sessions = [await place.session(), await place.session(), await place.session()];
-    const [first, second, third] = sessions.map((session) => new Mutex(session, "lock")) as [
-      Mutex,
-      Mutex,
-      Mutex,
-    ];
+    const [first, second, third] = sessions.map((session) => new Mutex(session, "lock")) as [Mutex, Mutex, Mutex];
     await first.lock();
     await first.lock();
     assert.equal(first.key, `lock/${sessions[0]!.leaseId.toString(16)}`);
@@ -125,10 +120,7 @@ for (const kind of ["official", "ours"] as const) {
     const place = await setUp(t, kind);
     if (place === undefined) return;
     const { client } = place;
-    const [one, two] = [
-      new Election(await place.session(), "vote"),
-      new Election(await place.session(), "vote"),
-    ];
+    const [one, two] = [new Election(await place.session(), "vote"), new Election(await place.session(), "vote")];
     await assert.rejects(one.leader(), ElectionError);
     await assert.rejects(one.proclaim(Buffer.from("x")), /^ElectionError: election: not leader$/);
     const abort = new AbortController();

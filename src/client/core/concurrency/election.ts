@@ -1,5 +1,5 @@
-// An election by the recipe of etcd's Go client (client/v3/concurrency/election.go): each candidate has a key under "<name>/", whose
-// value is its proclamation; the oldest key wins.
+// An election by the recipe of etcd's Go client (client/v3/concurrency/election.go): each candidate has a key under
+// "<name>/", whose value is its proclamation; the oldest key wins.
 import { etcdserverpb, mvccpb, services } from "../../../wire/protobuf/index.ts";
 import { type CallOptions, ClientError, prefixRange } from "../../light/index.ts";
 import { streamLimits } from "../limits.ts";
@@ -29,9 +29,7 @@ export class ElectionError extends Error {
   }
 }
 
-type Standing =
-  | { readonly kind: "none" }
-  | { readonly kind: "candidate"; readonly revision: number };
+type Standing = { readonly kind: "none" } | { readonly kind: "candidate"; readonly revision: number };
 
 export class Election {
   readonly #place: Place;
@@ -58,14 +56,16 @@ export class Election {
     return this.#header;
   }
 
-  /** Stands for election and waits until it is won. Cancelling the wait withdraws the candidacy. @throws {ClientError} */
+  /**
+   * Stands for election and waits until it is won. Cancelling the wait withdraws the candidacy.
+   * @throws {ClientError}
+   */
   async campaign(value: Buffer, time: CallTime = {}): Promise<void> {
     const { session, prefix } = this.#place;
     const claimed = await claim(this.#place, value, time);
     this.#standing = { kind: "candidate", revision: claimed.revision };
     try {
-      if (claimed.value !== undefined && !claimed.value.equals(value))
-        await this.proclaim(value, time);
+      if (claimed.value !== undefined && !claimed.value.equals(value)) await this.proclaim(value, time);
       const createdUpTo = claimed.revision - 1;
       await waitDeletes(session.client, { prefix, createdUpTo, signal: time.signal });
     } catch (error) {
@@ -146,10 +146,7 @@ export class Election {
   }
 
   /** The leader's later proclamations, until its key is deleted. */
-  async *#proclamations(
-    { key, revision }: Elected,
-    { signal }: CallTime,
-  ): AsyncGenerator<etcdserverpb.RangeResponse> {
+  async *#proclamations({ key, revision }: Elected, { signal }: CallTime): AsyncGenerator<etcdserverpb.RangeResponse> {
     const { client } = this.#place.session;
     const watch = client.watch({ key, startRevision: revision + 1, signal });
     for await (const { events, header } of watch) {
@@ -169,9 +166,5 @@ interface Elected {
 }
 
 function electedOf(kv: mvccpb.KeyValue, header: etcdserverpb.ResponseHeader | undefined): Elected {
-  return {
-    key: kv.key,
-    revision: kv.modRevision,
-    answer: RangeResponse.create({ header, kvs: [kv] }),
-  };
+  return { key: kv.key, revision: kv.modRevision, answer: RangeResponse.create({ header, kvs: [kv] }) };
 }

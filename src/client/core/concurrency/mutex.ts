@@ -1,5 +1,5 @@
-// A lock by the recipe of etcd's Go client (client/v3/concurrency/mutex.go), so that both respect each other's locks: under "<name>/"
-// each session has a key "<name>/<its lease in hex>", and the oldest of them holds the lock.
+// A lock by the recipe of etcd's Go client (client/v3/concurrency/mutex.go), so that both respect each other's locks:
+// under "<name>/" each session has a key "<name>/<its lease in hex>", and the oldest of them holds the lock.
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import type { CallOptions } from "../../light/index.ts";
 import { streamLimits } from "../limits.ts";
@@ -47,8 +47,9 @@ export class Mutex {
   }
 
   /**
-   * Waits until this session has the lock; returns at once if it already has. If it fails, the session leaves the queue, unless it is
-   * unknown whether the request to join was executed: then it may keep its place until it is closed.
+   * Waits until this session has the lock; returns at once if it already has. If it fails, the session leaves the
+   * queue, unless it is unknown whether the request to join was executed: then it may keep its place until it is
+   * closed.
    * @throws {ClientError} @throws {SessionExpired}
    */
   async lock(time: CallTime = {}): Promise<void> {
@@ -100,10 +101,6 @@ export class Mutex {
   }> {
     const { header, revision, oldestRevision } = await claim(this.#place, nothing, time);
     this.#revision = revision;
-    return {
-      header,
-      revision,
-      isFirst: oldestRevision === undefined || oldestRevision === revision,
-    };
+    return { header, revision, isFirst: oldestRevision === undefined || oldestRevision === revision };
   }
 }

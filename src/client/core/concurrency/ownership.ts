@@ -68,11 +68,7 @@ interface Claim {
 }
 
 /** Creates the session's key unless it exists, and returns the owner. @throws {ClientError} */
-export async function claim(
-  { session, prefix, key }: Place,
-  value: Buffer,
-  { signal }: CallTime,
-): Promise<Claim> {
+export async function claim({ session, prefix, key }: Place, value: Buffer, { signal }: CallTime): Promise<Claim> {
   const requestPut = PutRequest.create({ key, value, lease: session.leaseId });
   const oldest = RequestOp.create({ requestRange: oldestUnder(prefix) });
   const request = TxnRequest.create({
@@ -96,10 +92,7 @@ export function ifOwner(
   operation: etcdserverpb.RequestOp,
   time: CallOptions = {},
 ): Promise<etcdserverpb.TxnResponse> {
-  const request = TxnRequest.create({
-    compare: [wasCreatedAt(key, revision)],
-    success: [operation],
-  });
+  const request = TxnRequest.create({ compare: [wasCreatedAt(key, revision)], success: [operation] });
   return session.client.unary(Txn, request, time);
 }
 

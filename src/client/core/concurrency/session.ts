@@ -8,11 +8,17 @@ const { LeaseGrantRequest, LeaseRevokeRequest } = etcdserverpb;
 export const defaultTtlSeconds = 60;
 
 interface SessionOptions {
-  /** How long the session's keys outlive it, in seconds. @default 60, also for less than 1 (etcd: concurrency.WithTTL) */
+  /**
+   * How long the session's keys outlive it, in seconds.
+   * @default 60, also for less than 1 (etcd: concurrency.WithTTL)
+   */
   readonly ttlSeconds?: number;
   /** An existing lease. @default a new one */
   readonly leaseId?: bigint;
-  /** Cancels opening. An open session continues until it is orphaned or closed: its holder may have work to finish first. */
+  /**
+   * Cancels opening. An open session continues until it is orphaned or closed: its holder may have work to finish
+   * first.
+   */
   readonly signal?: AbortSignal | undefined;
   /** For opening. @default none */
   readonly timeoutMs?: number | undefined;
@@ -28,23 +34,22 @@ export interface Session {
   readonly lost: AbortSignal;
   /** Stops keeping the lease alive; attached keys stay until it expires. */
   orphan(): Promise<void>;
-  /** Revokes the lease, which deletes all attached keys. @default timeoutMs: as long as the lease lives @throws {ClientError} */
+  /**
+   * Revokes the lease, which deletes all attached keys.
+   * @default timeoutMs: as long as the lease lives
+   * @throws {ClientError}
+   */
   close(options?: Pick<CallOptions, "timeoutMs">): Promise<void>;
 }
 
 /** @throws {ClientError} */
 export async function openSession(client: Client, options: SessionOptions = {}): Promise<Session> {
   const { signal, timeoutMs, ttlSeconds: wantedSeconds = 0 } = options;
-  const wanted = {
-    leaseId: options.leaseId,
-    ttlSeconds: wantedSeconds > 0 ? wantedSeconds : defaultTtlSeconds,
-  };
+  const wanted = { leaseId: options.leaseId, ttlSeconds: wantedSeconds > 0 ? wantedSeconds : defaultTtlSeconds };
   const { endsMs, leaseId, ttlSeconds } = await leaseOf(client, wanted, { signal, timeoutMs });
   const lost = new AbortController();
   const stopped = new AbortController();
-  const kept = keep(client, leaseId, { endsMs, signal: stopped.signal }).finally(() =>
-    lost.abort(),
-  );
+  const kept = keep(client, leaseId, { endsMs, signal: stopped.signal }).finally(() => lost.abort());
   const orphan = () => {
     stopped.abort();
     return kept;
@@ -81,11 +86,7 @@ async function leaseOf(
   const request = LeaseGrantRequest.create({ ttl: BigInt(ttlSeconds) });
   const granted = await client.unary(LeaseGrant, request, options);
   const grantedSeconds = Number(granted.ttl);
-  return {
-    leaseId: granted.id,
-    ttlSeconds: grantedSeconds,
-    endsMs: sentMs + grantedSeconds * 1_000,
-  };
+  return { leaseId: granted.id, ttlSeconds: grantedSeconds, endsMs: sentMs + grantedSeconds * 1_000 };
 }
 
 /** Runs until the lease is gone for any reason; `lost` informs the session's holder. */

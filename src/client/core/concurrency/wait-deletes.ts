@@ -14,8 +14,8 @@ interface Waiting {
 }
 
 /**
- * Waits until no older key is left under the prefix. Always watches the newest of the older keys, so that each deletion wakes only one
- * waiter (etcd: client/v3/concurrency/key.go).
+ * Waits until no older key is left under the prefix. Always watches the newest of the older keys, so that each deletion
+ * wakes only one waiter (etcd: client/v3/concurrency/key.go).
  * @throws {ClientError}
  */
 export async function waitDeletes(client: Client, waiting: Waiting): Promise<void> {
@@ -45,9 +45,5 @@ async function waitDelete(
   for await (const { events } of client.watch(watch)) {
     if (events.some(({ type }) => type === EventType.DELETE)) return;
   }
-  throw new ClientError({
-    code: Status.cancelled,
-    message: "context canceled",
-    cause: watch.signal?.reason,
-  });
+  throw new ClientError({ code: Status.cancelled, message: "context canceled", cause: watch.signal?.reason });
 }

@@ -1,6 +1,6 @@
-// Keeps leases alive on one stream: each is renewed when a third of its time has passed. If there is no answer for another third, the
-// stream is reopened over another connection, as connections may be lost silently. A lease whose time passes without an answer is
-// given up.
+// Keeps leases alive on one stream: each is renewed when a third of its time has passed. If there is no answer for
+// another third, the stream is reopened over another connection, as connections may be lost silently. A lease whose
+// time passes without an answer is given up.
 import type { Timer } from "../../../platform/base/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { ClientError, type ClientWorld, Status } from "../../light/index.ts";
@@ -148,8 +148,7 @@ export class LeaseKeeper {
     let nextMs = Number.POSITIVE_INFINITY;
     for (const renewal of this.#renewals.values()) {
       nextMs = Math.min(nextMs, renewal.deadlineMs);
-      if (this.#stream !== undefined)
-        nextMs = Math.min(nextMs, renewal.dueMs, silentFromMs(renewal));
+      if (this.#stream !== undefined) nextMs = Math.min(nextMs, renewal.dueMs, silentFromMs(renewal));
     }
     if (nextMs === Number.POSITIVE_INFINITY) return;
     const { world } = this.#servers;

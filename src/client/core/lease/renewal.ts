@@ -4,7 +4,9 @@ import { streamLimits } from "../limits.ts";
 
 type Answer = etcdserverpb.LeaseKeepAliveResponse;
 
-/** The responses for one reader of a lease that is kept alive. A slow reader loses the oldest responses, not the lease. */
+/**
+ * The responses for one reader of a lease that is kept alive. A slow reader loses the oldest responses, not the lease.
+ */
 export class RenewalReader {
   readonly #answers: Answer[] = [];
   #end: { readonly error: Error | undefined } | undefined;
@@ -46,8 +48,8 @@ export interface Renewal {
   sentMs: number | undefined;
   ttlMs: number;
   /**
-   * When it is lost unless the server answers before. Counted from the last answered request, not from its answer: the server may have
-   * renewed the lease right after the request was sent.
+   * When it is lost unless the server answers before. Counted from the last answered request, not from its answer: the
+   * server may have renewed the lease right after the request was sent.
    */
   deadlineMs: number;
 }

@@ -45,36 +45,23 @@ export class TestAuthority {
   }
 
   /** For these names and addresses, as a server and as a client. */
-  async issue(
-    name: string,
-    { dns = [], ip = [], validity = aroundNow }: IssuedNames,
-  ): Promise<CertificateFiles> {
+  async issue(name: string, { dns = [], ip = [], validity = aroundNow }: IssuedNames): Promise<CertificateFiles> {
     const keys = newKeys();
     const certificate = this.#unsigned(name, keys.public, validity);
     certificate.setIssuer(this.#certificate.subject.attributes);
-    const altNames = [
-      ...dns.map((value) => ({ type: 2, value })),
-      ...ip.map((address) => ({ type: 7, ip: address })),
-    ];
+    const altNames = [...dns.map((value) => ({ type: 2, value })), ...ip.map((address) => ({ type: 7, ip: address }))];
     certificate.setExtensions([
       { name: "extKeyUsage", serverAuth: true, clientAuth: true },
       { name: "subjectAltName", altNames },
     ]);
     certificate.sign(this.#keys.private, forge.md.sha256.create());
-    const files = {
-      cert: join(this.#folder, `${name}.crt`),
-      key: join(this.#folder, `${name}.key`),
-    };
+    const files = { cert: join(this.#folder, `${name}.crt`), key: join(this.#folder, `${name}.key`) };
     await writeFile(files.cert, forge.pki.certificateToPem(certificate));
     await writeFile(files.key, keys.pem);
     return files;
   }
 
-  #unsigned(
-    name: string,
-    publicKey: forge.pki.PublicKey,
-    { fromSeconds, toSeconds }: Validity,
-  ): forge.pki.Certificate {
+  #unsigned(name: string, publicKey: forge.pki.PublicKey, { fromSeconds, toSeconds }: Validity): forge.pki.Certificate {
     const certificate = forge.pki.createCertificate();
     certificate.publicKey = publicKey;
     certificate.serialNumber = String(this.#serial).padStart(2, "0");

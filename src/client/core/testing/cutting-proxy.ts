@@ -19,10 +19,7 @@ export class CuttingProxy {
   /** Target of new connections; may be changed to another server with the same data. */
   target: string;
 
-  private constructor(
-    target: string,
-    { bytesMax = Number.POSITIVE_INFINITY }: CuttingProxyOptions,
-  ) {
+  private constructor(target: string, { bytesMax = Number.POSITIVE_INFINITY }: CuttingProxyOptions) {
     this.target = target;
     this.#server = createServer((inner) => {
       if (this.refuses) {
@@ -48,11 +45,7 @@ export class CuttingProxy {
     });
   }
 
-  static async start(
-    t: TestContext,
-    target: string,
-    options: CuttingProxyOptions = {},
-  ): Promise<CuttingProxy> {
+  static async start(t: TestContext, target: string, options: CuttingProxyOptions = {}): Promise<CuttingProxy> {
     const proxy = new CuttingProxy(target, options);
     proxy.#server.listen(0, "127.0.0.1");
     await once(proxy.#server, "listening");

@@ -10,10 +10,7 @@ const kinds = {
 };
 
 /** Runs a test with each client: both must behave the same. */
-export function testEachCaller(
-  name: string,
-  run: (t: TestContext, make: MakeCaller) => Promise<void>,
-): void {
+export function testEachCaller(name: string, run: (t: TestContext, make: MakeCaller) => Promise<void>): void {
   for (const [kind, construct] of Object.entries(kinds)) {
     test(`${kind}: ${name}`, (t) =>
       run(t, (options) => {

@@ -59,10 +59,7 @@ export function putEvent(modRevision: number, value: Buffer): mvccpb.Event {
 
 export class FakeWatches {
   readonly #streams = new ServedStreams<Request, Answer>();
-  readonly method: FakeMethod = streaming(
-    services["etcdserverpb.Watch"].Watch,
-    this.#streams.serve,
-  );
+  readonly method: FakeMethod = streaming(services["etcdserverpb.Watch"].Watch, this.#streams.serve);
 
   async next(): Promise<ServedWatches> {
     return new ServedWatches(await this.#streams.next());

@@ -1,13 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 import type { TestContext } from "node:test";
-import {
-  Flag,
-  FrameReader,
-  FrameType,
-  type HeaderPair,
-  HpackEncoder,
-} from "../../../wire/http2/index.ts";
+import { Flag, FrameReader, FrameType, type HeaderPair, HpackEncoder } from "../../../wire/http2/index.ts";
 import { frame, uint32Bytes } from "../../../wire/http2/testing/raw-client.ts";
 
 export { uint32Bytes };
@@ -15,12 +9,7 @@ export { uint32Bytes };
 const prefaceBytes = 24;
 const settingsFrame = frameBytes(FrameType.settings, 0, 0);
 
-export function frameBytes(
-  type: number,
-  flags: number,
-  streamId: number,
-  payload: Buffer = Buffer.alloc(0),
-): Buffer {
+export function frameBytes(type: number, flags: number, streamId: number, payload: Buffer = Buffer.alloc(0)): Buffer {
   return frame(type, flags, streamId, payload);
 }
 

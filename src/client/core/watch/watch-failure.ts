@@ -24,8 +24,5 @@ export function failureOfWatch(answer: etcdserverpb.WatchResponse): WatchCancele
 
 /** Whether the server would accept the watch with a new token. */
 export function isStaleToken(reason: string): boolean {
-  return (
-    reason.includes(etcdErrors.InvalidAuthToken.message) ||
-    reason.includes(etcdErrors.AuthOldRevision.message)
-  );
+  return reason.includes(etcdErrors.InvalidAuthToken.message) || reason.includes(etcdErrors.AuthOldRevision.message);
 }

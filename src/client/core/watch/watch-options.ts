@@ -26,10 +26,7 @@ export interface WatchOptions {
 }
 
 /** The request for a watch with `options`, from `nextRevision` on. */
-export function createRequest(
-  options: WatchOptions,
-  nextRevision: number,
-): etcdserverpb.WatchRequest {
+export function createRequest(options: WatchOptions, nextRevision: number): etcdserverpb.WatchRequest {
   const filters: etcdserverpb.FilterType[] = [];
   if (options.noPut === true) filters.push(FilterType.NOPUT);
   if (options.noDelete === true) filters.push(FilterType.NODELETE);

@@ -7,8 +7,9 @@ import type { WatchOptions } from "./watch-options.ts";
 type WatchResponse = etcdserverpb.WatchResponse;
 
 /**
- * waiting: to be requested on the next stream or the current one. creating: requested. active: created at the server. paused: cancelled
- * because its reader is slow; resumes at `nextRevision` when everything is read. ended: no more events.
+ * waiting: to be requested on the next stream or the current one. creating: requested. active: created at the server.
+ * paused: cancelled because its reader is slow; resumes at `nextRevision` when everything is read. ended: no more
+ * events.
  */
 type WatchState =
   | { readonly kind: "waiting" }
@@ -22,8 +23,8 @@ export class WatchSubscription {
   readonly options: WatchOptions;
   state: WatchState = { kind: "waiting" };
   /**
-   * Where it resumes after the stream broke: everything before was delivered or does not concern this watch. 0 until the server has
-   * told the revision for "from now on".
+   * Where it resumes after the stream broke: everything before was delivered or does not concern this watch. 0 until
+   * the server has told the revision for "from now on".
    */
   nextRevision: number;
   readonly #onDrained: () => void;
@@ -44,7 +45,10 @@ export class WatchSubscription {
     return this.#queueBytes > watchQueueBytes || this.#queue.length >= watchQueueAnswers;
   }
 
-  /** The server has created it. The revision in that response is the last one that does not concern a watch "from now on". */
+  /**
+   * The server has created it. The revision in that response is the last one that does not concern a watch "from now
+   * on".
+   */
   created(answer: WatchResponse): void {
     this.state = { kind: "active", watchId: answer.watchId };
     if (this.nextRevision === 0) this.nextRevision = (answer.header?.revision ?? 0) + 1;
@@ -59,7 +63,10 @@ export class WatchSubscription {
     this.#push(answer);
   }
 
-  /** The response to a progress request. Changes no position: servers before 3.4.25 sent it before events that it claims to cover. */
+  /**
+   * The response to a progress request. Changes no position: servers before 3.4.25 sent it before events that it claims
+   * to cover.
+   */
   deliverProgress(answer: WatchResponse): void {
     this.#push(answer);
   }

@@ -1,6 +1,6 @@
-// All watches of a client on one stream. When the stream breaks, another one is opened and each watch resumes at the revision after
-// the last one delivered, so that no event is lost or duplicated. A watch with a slow reader leaves the stream and returns in the
-// same way, so that it does not delay the others.
+// All watches of a client on one stream. When the stream breaks, another one is opened and each watch resumes at the
+// revision after the last one delivered, so that no event is lost or duplicated. A watch with a slow reader leaves the
+// stream and returns in the same way, so that it does not delay the others.
 import { assert } from "../../../platform/base/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { ClientError, type ClientWorld, Status } from "../../light/index.ts";

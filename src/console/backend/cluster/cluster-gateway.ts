@@ -27,8 +27,8 @@ interface Asking {
 }
 
 /**
- * A cluster's API as JSON. Calls go to members over gRPC, so their own gateways, which differ by version, are not needed. Calls without a
- * visitor's token run as the user in the options.
+ * A cluster's API as JSON. Calls go to members over gRPC, so their own gateways, which differ by version, are not
+ * needed. Calls without a visitor's token run as the user in the options.
  */
 export class ClusterGateway {
   readonly #options: ClientOptions;
@@ -76,10 +76,7 @@ export class ClusterGateway {
     const known = this.#connected.get(id);
     if (known !== undefined) return known;
     const options = hasUser ? { ...anonymous, credentials } : anonymous;
-    const cluster = new Cluster(
-      { ...options, endpoints },
-      { ...this.#modules, givesReasons: true },
-    );
+    const cluster = new Cluster({ ...options, endpoints }, { ...this.#modules, givesReasons: true });
     const connected = { cluster, handler: this.#gatewayTo(cluster) };
     this.#connected.set(id, connected);
     return connected;

@@ -1,12 +1,7 @@
 // The console of any cluster, as `etcdctl console` serves it: the page and, as the cluster may have none, the gateway.
 import type { Server } from "node:http";
 import type { Clock, Logger } from "../../../platform/base/index.ts";
-import {
-  type HttpAnswer,
-  type HttpHandler,
-  http1Server,
-  notFound,
-} from "../../../wire/http/index.ts";
+import { type HttpAnswer, type HttpHandler, http1Server, notFound } from "../../../wire/http/index.ts";
 import {
   type ConsoleAnswers,
   consoleHandler,
@@ -47,10 +42,7 @@ export async function serveCluster(options: ServeOptions): Promise<Server> {
     // A websocket was already authorized at the upgrade.
     if (isWebsocket) return cluster(request);
     if (!isKnownHost(host, hostNames)) {
-      return {
-        ...refused(`the host ${JSON.stringify(host)} is unknown: add it to --host-names`),
-        status: 421,
-      };
+      return { ...refused(`the host ${JSON.stringify(host)} is unknown: add it to --host-names`), status: 421 };
     }
     if (path === "/") return toTheConsole;
     if (path === "/console") return console(request);

@@ -1,4 +1,5 @@
-// Access control for the console of an etcdctl with its own credentials. Visitors need its password, typed or from the printed link.
+// Access control for the console of an etcdctl with its own credentials. Visitors need its password, typed or from the
+// printed link.
 import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
 import type { Clock } from "../../../platform/base/index.ts";
 import type { HttpAnswer, HttpRequest } from "../../../wire/http/index.ts";
@@ -27,7 +28,9 @@ export class Visitors {
     this.#options = options;
   }
 
-  /** A request with the password in its URL always logs in again, so that the password is removed from the address bar. */
+  /**
+   * A request with the password in its URL always logs in again, so that the password is removed from the address bar.
+   */
   isKnown({ headers, query }: HttpRequest): boolean {
     if (query.has("password")) return false;
     const cookies = (headers.get("cookie") ?? "").split(/;\s*/);
@@ -56,7 +59,8 @@ export class Visitors {
     if (!query.has("from-file")) {
       return { status: 303, headers: { ...headers, Location: "./" }, body: "" };
     }
-    // A redirect would continue the navigation from the local file, for which browsers do not send a SameSite=Strict cookie.
+    // A redirect would continue the navigation from the local file, for which browsers do not send a SameSite=Strict
+    // cookie.
     return {
       status: 200,
       headers: { ...headers, "Cache-Control": "no-store", "Content-Type": "text/html" },
@@ -67,8 +71,7 @@ export class Visitors {
   async #delay(): Promise<boolean> {
     if (this.#waiting >= waitingMax) return false;
     this.#waiting += 1;
-    const pause = () =>
-      new Promise<void>((resolve) => void this.#options.clock.after(wrongPauseMs, resolve));
+    const pause = () => new Promise<void>((resolve) => void this.#options.clock.after(wrongPauseMs, resolve));
     this.#lastWrong = this.#lastWrong.then(pause);
     await this.#lastWrong;
     this.#waiting -= 1;
@@ -102,10 +105,7 @@ const unknownVisitor: HttpAnswer = {
 };
 
 function form(status: number, text: string): HttpAnswer {
-  const policy = pageHeaders["Content-Security-Policy"].replace(
-    "form-action 'none'",
-    "form-action 'self'",
-  );
+  const policy = pageHeaders["Content-Security-Policy"].replace("form-action 'none'", "form-action 'self'");
   return {
     status,
     headers: {

@@ -47,12 +47,8 @@ export function AccessView() {
           <Roles context={context} onChange={setPending} />
         </>
       )}
-      {pending !== undefined && "action" in pending && (
-        <ActionDialog action={pending.action} {...dialog} />
-      )}
-      {pending !== undefined && "form" in pending && (
-        <AccountForm kind={pending.form} context={context!} {...dialog} />
-      )}
+      {pending !== undefined && "action" in pending && <ActionDialog action={pending.action} {...dialog} />}
+      {pending !== undefined && "form" in pending && <AccountForm kind={pending.form} context={context!} {...dialog} />}
     </div>
   );
 }
@@ -213,9 +209,7 @@ function RoleRow({ role, context, onChange }: TableProps & { readonly role: Role
               {!accounts.isOwnOnly && (
                 <Withdraw
                   label={t.revokePermissionTitle(name, describePermission(t, permission))}
-                  onClick={() =>
-                    onChange({ action: revokePermission({ role: name, permission }, context) })
-                  }
+                  onClick={() => onChange({ action: revokePermission({ role: name, permission }, context) })}
                 />
               )}
             </li>
@@ -225,10 +219,7 @@ function RoleRow({ role, context, onChange }: TableProps & { readonly role: Role
       {!accounts.isOwnOnly && (
         <td class="row-actions">
           {name !== "root" && (
-            <Button
-              kind="quiet"
-              onClick={() => onChange({ form: { kind: "grantPermission", role } })}
-            >
+            <Button kind="quiet" onClick={() => onChange({ form: { kind: "grantPermission", role } })}>
               {t.grantPermissionDots}
             </Button>
           )}

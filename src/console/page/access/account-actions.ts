@@ -1,4 +1,5 @@
-// User, role and authentication changes: the API calls and equivalent commands. Commands never contain passwords; etcdctl prompts for them.
+// User, role and authentication changes: the API calls and equivalent commands. Commands never contain passwords;
+// etcdctl prompts for them.
 import { type ByteText, toBase64 } from "../model/bytes.ts";
 import type { KeyRange } from "../model/kv.ts";
 import { extentOf, type Permission } from "../model/permissions.ts";
@@ -25,10 +26,7 @@ interface Step {
   readonly flag?: string | undefined;
 }
 
-function commandOf(
-  { words, operands = [], flag }: Step,
-  { command }: AccountContext,
-): string | undefined {
+function commandOf({ words, operands = [], flag }: Step, { command }: AccountContext): string | undefined {
   if (operands.includes(undefined)) return undefined;
   // After "--", an operand that starts with a dash is not parsed as a flag.
   const end = operands.some((operand) => operand!.startsWith("-")) ? ["--"] : [];
@@ -98,12 +96,7 @@ export function setPassword(
 
 export function deleteUser(name: string, context: AccountContext): Action {
   const { t } = context;
-  const step: Step = {
-    path: "user/delete",
-    request: { name },
-    words: "user delete",
-    operands: [quoted(name)],
-  };
+  const step: Step = { path: "user/delete", request: { name }, words: "user delete", operands: [quoted(name)] };
   const described: Described = {
     title: t.deleteUserTitle(name),
     explanation: t.deleteUserHint,
@@ -161,12 +154,7 @@ export function revokeRole({ user, role }: RoleGrant, context: AccountContext): 
 
 export function createRole(name: string, context: AccountContext): Action {
   const { t } = context;
-  const step: Step = {
-    path: "role/add",
-    request: { name },
-    words: "role add",
-    operands: [quoted(name || "NAME")],
-  };
+  const step: Step = { path: "role/add", request: { name }, words: "role add", operands: [quoted(name || "NAME")] };
   const described = { title: t.newRole, explanation: t.newRoleHint, label: t.create };
   return actionOf([step], described, context);
 }
@@ -179,12 +167,7 @@ function holders(role: string, { t, accounts }: AccountContext): string {
 
 export function deleteRole(name: string, context: AccountContext): Action {
   const { t } = context;
-  const step: Step = {
-    path: "role/delete",
-    request: { role: name },
-    words: "role delete",
-    operands: [quoted(name)],
-  };
+  const step: Step = { path: "role/delete", request: { role: name }, words: "role delete", operands: [quoted(name)] };
   const described: Described = {
     title: t.deleteRoleTitle(name),
     explanation: `${t.deleteRoleHint} ${holders(name, context)}`,
@@ -215,10 +198,7 @@ interface RolePermission {
   readonly permission: Permission;
 }
 
-export function grantPermission(
-  { role, permission }: RolePermission,
-  context: AccountContext,
-): Action {
+export function grantPermission({ role, permission }: RolePermission, context: AccountContext): Action {
   const { t, accounts } = context;
   const { access, range } = permission;
   const { keys, flag } = rangeWords(range);
@@ -241,10 +221,7 @@ export function grantPermission(
   return actionOf([step], described, context);
 }
 
-export function revokePermission(
-  { role, permission }: RolePermission,
-  context: AccountContext,
-): Action {
+export function revokePermission({ role, permission }: RolePermission, context: AccountContext): Action {
   const { t } = context;
   const { keys, flag } = rangeWords(permission.range);
   const step: Step = {
@@ -286,11 +263,6 @@ export function enableAuth(password: string, context: AccountContext): Action {
 export function disableAuth(context: AccountContext): Action {
   const { t } = context;
   const step: Step = { path: "disable", request: {}, words: "auth disable" };
-  const described = {
-    title: t.disableAuth,
-    explanation: t.disableAuthHint,
-    label: t.disable,
-    isDangerous: true,
-  };
+  const described = { title: t.disableAuth, explanation: t.disableAuthHint, label: t.disable, isDangerous: true };
   return actionOf([step], described, context);
 }

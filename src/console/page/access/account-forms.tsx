@@ -26,10 +26,7 @@ interface AccountFormProps {
   readonly onDone: () => void;
 }
 
-export function AccountForm({
-  kind: form,
-  ...props
-}: AccountFormProps & { readonly kind: AccountFormKind }) {
+export function AccountForm({ kind: form, ...props }: AccountFormProps & { readonly kind: AccountFormKind }) {
   switch (form.kind) {
     case "enableAuth":
       return <EnableAuthForm {...props} />;
@@ -54,13 +51,7 @@ function useNewPassword({ t }: AccountContext, hasFocus = false) {
   const common = { type: "password", autoComplete: "new-password" } as const;
   const fields = (
     <>
-      <Field
-        label={t.newPassword}
-        value={password}
-        onInput={setPassword}
-        hasFocus={hasFocus}
-        {...common}
-      />
+      <Field label={t.newPassword} value={password} onInput={setPassword} hasFocus={hasFocus} {...common} />
       <Field
         label={t.passwordAgain}
         value={again}
@@ -78,11 +69,7 @@ function EnableAuthForm({ context, ...dialog }: AccountFormProps) {
   const { password, isReady, fields } = useNewPassword(context, true);
   const missing = missingForAuth(accounts);
   return (
-    <ActionDialog
-      action={enableAuth(password, context)}
-      isReady={missing !== "rootUser" || isReady}
-      {...dialog}
-    >
+    <ActionDialog action={enableAuth(password, context)} isReady={missing !== "rootUser" || isReady} {...dialog}>
       {missing === "rootUser" && <p>{t.rootUserFirst}</p>}
       {missing === "rootUser" && fields}
       {missing === "rootRole" && <p>{t.rootRoleFirst}</p>}
@@ -127,11 +114,7 @@ function NewUserForm({ context, ...dialog }: AccountFormProps) {
   );
 }
 
-function SetPasswordForm({
-  context,
-  user: { name },
-  ...dialog
-}: AccountFormProps & { readonly user: User }) {
+function SetPasswordForm({ context, user: { name }, ...dialog }: AccountFormProps & { readonly user: User }) {
   const { password, isReady, fields } = useNewPassword(context, true);
   const action = setPassword({ name, password }, context);
   return (
@@ -153,13 +136,7 @@ function GrantRoleForm({ context, user, ...dialog }: AccountFormProps & { readon
   const [role, setRole] = useState(names[0]!);
   return (
     <ActionDialog action={grantRole({ user: user.name, role }, context)} {...dialog}>
-      <Select
-        label={t.role}
-        value={role}
-        onChange={setRole}
-        options={names.map((name) => [name, name])}
-        hasFocus
-      />
+      <Select label={t.role} value={role} onChange={setRole} options={names.map((name) => [name, name])} hasFocus />
     </ActionDialog>
   );
 }
@@ -170,13 +147,7 @@ function NewRoleForm({ context, ...dialog }: AccountFormProps) {
   const isTaken = accounts.roles.some((role) => role.name === name);
   return (
     <ActionDialog action={createRole(name, context)} isReady={name !== "" && !isTaken} {...dialog}>
-      <Field
-        label={t.roleName}
-        value={name}
-        onInput={setName}
-        mistake={isTaken ? t.nameTaken : undefined}
-        hasFocus
-      />
+      <Field label={t.roleName} value={name} onInput={setName} mistake={isTaken ? t.nameTaken : undefined} hasFocus />
     </ActionDialog>
   );
 }

@@ -34,8 +34,7 @@ export function PermissionText({ permission }: { readonly permission: Permission
   const isKey = ["key", "prefix"].includes(extentOf(permission.range));
   return (
     <span>
-      {accessName(t, permission)}{" "}
-      <span class={isKey ? "code" : ""}>{describeRange(t, permission.range)}</span>
+      {accessName(t, permission)} <span class={isKey ? "code" : ""}>{describeRange(t, permission.range)}</span>
     </span>
   );
 }

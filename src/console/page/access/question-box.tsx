@@ -18,10 +18,7 @@ export function QuestionBox({ accounts }: { readonly accounts: Accounts }) {
   const parsed = parseBytes(text);
   const key = parsed.kind === "bytes" ? parsed.bytes : undefined;
   const isReady = key !== undefined && (key !== "" || extent === "prefix");
-  const range = {
-    key: key || ("\0" as ByteText),
-    end: extent === "prefix" ? prefixEnd(key!) : undefined,
-  };
+  const range = { key: key || ("\0" as ByteText), end: extent === "prefix" ? prefixEnd(key!) : undefined };
   return (
     <section class="card question" aria-label={t.questionTitle}>
       <h2>{t.questionTitle}</h2>
@@ -67,9 +64,7 @@ export function QuestionBox({ accounts }: { readonly accounts: Accounts }) {
           isCode
         />
       </div>
-      <div role="status">
-        {isReady && <Answer verdict={judge({ user, access, range }, accounts)} />}
-      </div>
+      <div role="status">{isReady && <Answer verdict={judge({ user, access, range }, accounts)} />}</div>
     </section>
   );
 }

@@ -128,10 +128,7 @@ interface EventRowsProps {
 function EventRows({ event: { kind, entry, previous }, time, isOpen, onToggle }: EventRowsProps) {
   const { t, format } = useApp();
   const isNew = previous === undefined;
-  const shownFormat = formatsOf(
-    (kind === "put" ? entry : previous)?.value ?? noBytes,
-    entry.key,
-  )[0]!;
+  const shownFormat = formatsOf((kind === "put" ? entry : previous)?.value ?? noBytes, entry.key)[0]!;
   const text = (value: ByteText | undefined) => comparableText(value ?? noBytes, shownFormat);
   return (
     <>

@@ -29,10 +29,7 @@ export function memberName({ name, id }: Pick<ConsoleMember, "name" | "id">): st
 /** The command for this member alone. */
 function commandAt(command: string, { clientUrls }: ConsoleMember): string {
   const endpoints = `--endpoints=${quoted(clientUrls.join(","))}`;
-  const bare = command.replace(
-    / --(endpoints|discovery-srv|discovery-srv-name)=('[^']*'|\S)+/g,
-    "",
-  );
+  const bare = command.replace(/ --(endpoints|discovery-srv|discovery-srv-name)=('[^']*'|\S)+/g, "");
   return `${bare} ${endpoints}`;
 }
 
@@ -50,9 +47,7 @@ export function moveLeader(member: ConsoleMember, { t, command, members }: Actio
     command: `${leader === undefined ? command : commandAt(command, leader)} move-leader ${memberHex(member.id)}`,
     isDangerous: false,
     run: (gateway) =>
-      gateway.askHost(`member/${leader?.id ?? member.id}/maintenance/transfer-leadership`, {
-        targetID: member.id,
-      }),
+      gateway.askHost(`member/${leader?.id ?? member.id}/maintenance/transfer-leadership`, { targetID: member.id }),
   };
 }
 
@@ -123,9 +118,8 @@ export async function addMember(gateway: Gateway, member: NewMember): Promise<vo
 }
 
 export async function readAlarms(gateway: Gateway): Promise<readonly Alarm[]> {
-  const { alarms = [] } = await gateway.call<{ alarms?: { memberID: string; alarm: string }[] }>(
-    "maintenance/alarm",
-    { action: "GET" },
-  );
+  const { alarms = [] } = await gateway.call<{ alarms?: { memberID: string; alarm: string }[] }>("maintenance/alarm", {
+    action: "GET",
+  });
   return alarms.map(({ memberID, alarm }) => ({ memberId: memberID, name: alarm }));
 }

@@ -43,13 +43,7 @@ export function AddMemberDialog({ onClose, onDone }: AddMemberDialogProps) {
             if (isValid && peerUrls.length > 0) run();
           }}
         >
-          <Field
-            label={t.memberName}
-            value={name}
-            onInput={setName}
-            hint={t.memberNameHint}
-            hasFocus
-          />
+          <Field label={t.memberName} value={name} onInput={setName} hint={t.memberNameHint} hasFocus />
           <Field
             label={t.peerUrls}
             value={urls}

@@ -32,10 +32,7 @@ function useRefresh(reload: () => void): void {
 
 export function ClusterView() {
   const { gateway, t, host } = useApp();
-  const members = useLoad(
-    (signal) => gateway.askHost<ConsoleMembers>("members", undefined, { signal }),
-    [],
-  );
+  const members = useLoad((signal) => gateway.askHost<ConsoleMembers>("members", undefined, { signal }), []);
   const alarms = useLoad(() => readAlarms(gateway), []);
   const [action, setAction] = useState<Action>();
   const [isAdding, setAdding] = useState(false);
@@ -48,8 +45,7 @@ export function ClusterView() {
     memberName(a).localeCompare(memberName(b), undefined, { numeric: true }),
   );
   const context: ActionContext = { t, command: host.command, members: list };
-  const nameOf = (id: string) =>
-    memberName(list.find((member) => member.id === id) ?? { id, name: "" });
+  const nameOf = (id: string) => memberName(list.find((member) => member.id === id) ?? { id, name: "" });
   const dialog = { onClose: () => setAction(undefined), onDone: reload };
   return (
     <div class="page">
@@ -139,9 +135,7 @@ function MemberRow({ member, context, onAction }: MemberRowProps) {
       <td>{status?.version}</td>
       <td class="number">{status !== undefined && <StoreSize status={status} />}</td>
       <td class="number">{status !== undefined && format.number(BigInt(status.revision))}</td>
-      <td class="number">
-        {status?.lagEntries !== undefined && t.entries(format.number(status.lagEntries))}
-      </td>
+      <td class="number">{status?.lagEntries !== undefined && t.entries(format.number(status.lagEntries))}</td>
       <td class="row-actions">
         {isLearner && button(t.promoteDots, promote)}
         {!isLearner && canAsk && !status.isLeader && button(t.moveLeaderDots, moveLeader)}

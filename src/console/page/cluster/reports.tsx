@@ -43,9 +43,7 @@ function Report({ title, question, loaded, children }: ReportProps) {
       </div>
       {reason === undefined && missing === undefined && <Failure error={loaded.error} />}
       {(reason ?? missing) !== undefined && <p class="faint">{reason ?? missing}</p>}
-      {reason === undefined && loaded.isLoading && loaded.value === undefined && (
-        <p class="faint">{t.loading}</p>
-      )}
+      {reason === undefined && loaded.isLoading && loaded.value === undefined && <p class="faint">{t.loading}</p>}
       {children}
     </section>
   );
@@ -72,9 +70,7 @@ export function Findings() {
   const fine = findings.filter((finding) => !isComplaint(finding));
   return (
     <Report title={t.findings} question="doctor" loaded={loaded}>
-      {loaded.value !== undefined && !findings.some(isComplaint) && (
-        <Note kind="good">{t.allWell}</Note>
-      )}
+      {loaded.value !== undefined && !findings.some(isComplaint) && <Note kind="good">{t.allWell}</Note>}
       <ul class="plain">
         {findings.filter(isComplaint).map(({ severity, about, text, remedy }, at) => (
           <li key={at}>
@@ -158,8 +154,7 @@ export function Backups() {
     <Report title={t.backups} question="backups" loaded={loaded}>
       {loaded.value !== undefined && (
         <p class="small faint">
-          {backups.length === 0 ? t.noBackups : t.backupsIn}{" "}
-          <span class="code">{loaded.value.place}</span>
+          {backups.length === 0 ? t.noBackups : t.backupsIn} <span class="code">{loaded.value.place}</span>
         </p>
       )}
       {backups.length > 0 && (

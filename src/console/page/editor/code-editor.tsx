@@ -9,8 +9,8 @@ interface CodeEditorProps extends EditorOptions {
 }
 
 /**
- * Loads the editor's code when the first value is shown. An editable editor owns its text, and `text` is only the initial value: feeding a
- * stale value back would undo recent typing.
+ * Loads the editor's code when the first value is shown. An editable editor owns its text, and `text` is only the
+ * initial value: feeding a stale value back would undo recent typing.
  */
 export function CodeEditor(props: CodeEditorProps) {
   const { text, label, language, isReadOnly } = props;

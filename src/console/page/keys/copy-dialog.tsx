@@ -56,19 +56,13 @@ export function CopyDialog({ range, from, isMove, onClose, onChange }: CopyDialo
         onChange={(isWhole) => {
           onChange();
           // After a partial copy, the report stays open.
-          if (isWhole && to !== undefined)
-            goTo("keys", { kind: isPrefix ? "prefix" : "key", bytes: to });
+          if (isWhole && to !== undefined) goTo("keys", { kind: isPrefix ? "prefix" : "key", bytes: to });
         }}
       >
         <p>
           {isPrefix ? t.fromPrefix : t.fromKey} <b class="code">{showBytes(from)}</b>
         </p>
-        <KeyField
-          label={isPrefix ? t.newPrefix : t.newName}
-          text={text}
-          onInput={setText}
-          hasFocus
-        />
+        <KeyField label={isPrefix ? t.newPrefix : t.newName} text={text} onInput={setText} hasFocus />
         {isInside && to !== from && <Note kind="warning">{t.moveInside}</Note>}
         {!isMove && <p class="faint small">{t.copyLeaseHint}</p>}
       </TransferForm>

@@ -20,11 +20,7 @@ async function undoDeletion(
   const pages = copyOf(gateway, { range, from: range.key, to: range.key, revision: revision - 1n });
   const { signal } = new AbortController();
   let written = 0;
-  for await (const progress of applyTransfer(gateway, pages, {
-    signal,
-    revision,
-    overwrites: false,
-  })) {
+  for await (const progress of applyTransfer(gateway, pages, { signal, revision, overwrites: false })) {
     written = progress.written;
     if (written > 0) notify({ text: t.haveRestored(written, format.number(written)) });
   }
@@ -39,10 +35,7 @@ export function DeleteDialog({ range, onClose, onChange }: DeleteDialogProps) {
     value,
     error: loadError,
     reload,
-  } = useLoad(
-    (signal) => readRange(gateway, { ...range, limit: examplesMax, keysOnly: true, signal }),
-    [],
-  );
+  } = useLoad((signal) => readRange(gateway, { ...range, limit: examplesMax, keysOnly: true, signal }), []);
   const remove = async (seenRevision: bigint) => {
     setDeleting(true);
     setError(undefined);
@@ -58,10 +51,7 @@ export function DeleteDialog({ range, onClose, onChange }: DeleteDialogProps) {
         undoDeletion(app, { range, revision })
           .catch(() => notify({ text: t.undoFailed }))
           .finally(onChange);
-      notify({
-        text: t.haveDeleted(deleted, format.number(deleted)),
-        action: { label: t.undo, run: undo },
-      });
+      notify({ text: t.haveDeleted(deleted, format.number(deleted)), action: { label: t.undo, run: undo } });
       onClose();
       onChange();
     } catch (error) {

@@ -5,12 +5,7 @@ import { type ByteText, noBytes } from "../model/bytes.ts";
 import { showBytes } from "../model/escapes.ts";
 import { comparableText, formatsOf } from "../model/formats.ts";
 import type { Gateway } from "../model/gateway.ts";
-import {
-  findEarlierVersions,
-  readVersions,
-  type Version,
-  type Versions,
-} from "../model/history.ts";
+import { findEarlierVersions, readVersions, type Version, type Versions } from "../model/history.ts";
 import { change } from "../model/transactions.ts";
 import { useApp, useLoad } from "../ui/app.ts";
 import { DiffView } from "../ui/diff-view.tsx";
@@ -92,13 +87,7 @@ function useWriters(versions: readonly Version[]) {
 
 export function HistoryPane({ name, current, onSaved }: HistoryPaneProps) {
   const { t, format } = useApp();
-  const {
-    value: history,
-    error,
-    isLoading,
-    reload,
-    more,
-  } = useHistory(name, current.revision + 1n);
+  const { value: history, error, isLoading, reload, more } = useHistory(name, current.revision + 1n);
   const [chosen, setChosen] = useState<bigint>();
   const { writers, failure, command } = useWriters(history?.versions ?? []);
   const versions = history?.versions ?? [];
@@ -137,21 +126,13 @@ export function HistoryPane({ name, current, onSaved }: HistoryPaneProps) {
         )}
       </div>
       {version !== undefined && (
-        <VersionPane
-          {...{ name, version, current, onSaved }}
-          previous={versions[at + 1]}
-          isNewest={at === 0}
-        />
+        <VersionPane {...{ name, version, current, onSaved }} previous={versions[at + 1]} isNewest={at === 0} />
       )}
     </div>
   );
 }
 
-function WriterLine({
-  writer,
-}: {
-  readonly writer: ConsoleWriters["writers"][string] | undefined;
-}) {
+function WriterLine({ writer }: { readonly writer: ConsoleWriters["writers"][string] | undefined }) {
   const { format } = useApp();
   if (writer === undefined) return null;
   const name = writer.user ?? writer.certificate ?? writer.remote;
@@ -162,23 +143,13 @@ function WriterLine({
   );
 }
 
-function HistoryEnd({
-  history,
-  onMore,
-}: {
-  readonly history: History;
-  readonly onMore: () => void;
-}) {
+function HistoryEnd({ history, onMore }: { readonly history: History; readonly onMore: () => void }) {
   const { t } = useApp();
   if (history.before === "compacted") return <p class="faint small pad">{t.olderCompacted}</p>;
   if (history.isWhole) {
-    return (
-      <p class="faint small pad">{history.versions.length === 0 ? t.noHistory : t.wholeHistory}</p>
-    );
+    return <p class="faint small pad">{history.versions.length === 0 ? t.noHistory : t.wholeHistory}</p>;
   }
-  return (
-    <Button onClick={onMore}>{history.before === "more" ? t.showOlder : t.findEarlier}</Button>
-  );
+  return <Button onClick={onMore}>{history.before === "more" ? t.showOlder : t.findEarlier}</Button>;
 }
 
 interface VersionPaneProps extends HistoryPaneProps {
@@ -199,9 +170,7 @@ function VersionPane({ name, version, previous, current, isNewest, onSaved }: Ve
     setError(undefined);
     try {
       const seenRevision = current.entry?.modRevision ?? 0n;
-      const outcome = await change(gateway, [
-        { kind: "put", key: name, value: value ?? noBytes, seenRevision },
-      ]);
+      const outcome = await change(gateway, [{ kind: "put", key: name, value: value ?? noBytes, seenRevision }]);
       notify({ text: outcome.kind === "done" ? t.restored : t.notSavedChanged });
       onSaved(current.entry === undefined);
     } catch (error) {

@@ -81,9 +81,7 @@ export function KeyPane({ name, onChange }: KeyPaneProps) {
           onChange={onChange}
         />
       )}
-      {dialog === "delete" && (
-        <DeleteDialog range={range} onClose={() => setDialog(undefined)} onChange={onChange} />
-      )}
+      {dialog === "delete" && <DeleteDialog range={range} onClose={() => setDialog(undefined)} onChange={onChange} />}
     </article>
   );
 }

@@ -16,9 +16,7 @@ interface KeyTreeViewProps {
 }
 
 function targetOf(child: Child): Target {
-  return child.kind === "key"
-    ? { kind: "key", bytes: child.key }
-    : { kind: "prefix", bytes: child.range.key };
+  return child.kind === "key" ? { kind: "key", bytes: child.key } : { kind: "prefix", bytes: child.range.key };
 }
 
 function isSelected(row: Row, selected: Target | undefined): boolean {
@@ -27,7 +25,10 @@ function isSelected(row: Row, selected: Target | undefined): boolean {
   return target.kind === selected.kind && target.bytes === selected.bytes;
 }
 
-/** Checks the previous index first, as scanning a million rows would block the page. If the row is gone, the index is kept. */
+/**
+ * Checks the previous index first, as scanning a million rows would block the page. If the row is gone, the index is
+ * kept.
+ */
 function useActiveRow(rows: readonly Row[], isActive: (row: Row) => boolean): number {
   const last = useRef(0);
   const known = rows[last.current];

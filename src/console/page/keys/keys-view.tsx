@@ -88,28 +88,18 @@ export function KeysView({ target }: { readonly target: Target | undefined }) {
               ↻
             </Button>
             <div class="separator">
-              <Field
-                label={t.separator}
-                value={separatorText}
-                onInput={setSeparatorText}
-                placeholder={t.flat}
-                isCode
-              />
+              <Field label={t.separator} value={separatorText} onInput={setSeparatorText} placeholder={t.flat} isCode />
             </div>
           </div>
         </div>
         <Failure error={roots.error} onRetry={roots.reload} />
         {roots.value?.top === undefined && roots.value !== undefined && (
-          <p class="faint small pad">
-            {roots.value.places.length === 0 ? t.mayReadNothing : t.mayReadOnly}
-          </p>
+          <p class="faint small pad">{roots.value.places.length === 0 ? t.mayReadNothing : t.mayReadOnly}</p>
         )}
         {sought !== "" ? (
           <SearchPane text={sought} roots={roots.value} selected={target} onSelect={select} />
         ) : (
-          tree !== undefined && (
-            <KeyTreeView tree={tree} label={t.keys} selected={target} onSelect={select} />
-          )
+          tree !== undefined && <KeyTreeView tree={tree} label={t.keys} selected={target} onSelect={select} />
         )}
       </section>
       <section class="pane" aria-label={t.openKey}>
@@ -119,18 +109,11 @@ export function KeysView({ target }: { readonly target: Target | undefined }) {
           </div>
         )}
         {target === undefined && <Welcome />}
-        {target?.kind === "key" && (
-          <KeyPane key={target.bytes} name={target.bytes} onChange={refresh} />
-        )}
-        {target?.kind === "prefix" && (
-          <PrefixPane key={target.bytes} prefix={target.bytes} onChange={refresh} />
-        )}
+        {target?.kind === "key" && <KeyPane key={target.bytes} name={target.bytes} onChange={refresh} />}
+        {target?.kind === "prefix" && <PrefixPane key={target.bytes} prefix={target.bytes} onChange={refresh} />}
       </section>
       {isCreating && (
-        <NewKeyDialog
-          prefix={target?.kind === "prefix" ? target.bytes : noBytes}
-          onClose={() => setCreating(false)}
-        />
+        <NewKeyDialog prefix={target?.kind === "prefix" ? target.bytes : noBytes} onClose={() => setCreating(false)} />
       )}
     </div>
   );

@@ -39,9 +39,7 @@ export function PrefixPane({ prefix, onChange }: PrefixPaneProps) {
         <h2 class="code">{prefix === "" ? t.allKeys : showBytes(prefix)}</h2>
       </header>
       <Failure error={error} onRetry={reload} />
-      <p class="facts">
-        {value === undefined ? t.loading : t.keysBelow(value.count, format.number(value.count))}
-      </p>
+      <p class="facts">{value === undefined ? t.loading : t.keysBelow(value.count, format.number(value.count))}</p>
       <div class="tools">
         <Button kind="main" onClick={() => setDialog("new")}>
           {t.newKeyHere}
@@ -71,11 +69,7 @@ export function PrefixPane({ prefix, onChange }: PrefixPaneProps) {
 
 function ExportButton({ prefix }: { readonly prefix: ByteText }) {
   const { gateway, t, format } = useApp();
-  const [progress, setProgress] = useState<{
-    done: number;
-    total: number;
-    stop: AbortController;
-  }>();
+  const [progress, setProgress] = useState<{ done: number; total: number; stop: AbortController }>();
   const [error, setError] = useState<unknown>();
   const run = async () => {
     const stop = new AbortController();
@@ -86,11 +80,7 @@ function ExportButton({ prefix }: { readonly prefix: ByteText }) {
       const parts = [exportHead(prefix, revision)];
       let done = 0;
       for await (const { entries } of readPages(gateway, { ...range, revision })) {
-        parts.push(
-          entries
-            .map((entry, at) => `${done + at === 0 ? "\n" : ",\n"}${exportLine(entry)}`)
-            .join(""),
-        );
+        parts.push(entries.map((entry, at) => `${done + at === 0 ? "\n" : ",\n"}${exportLine(entry)}`).join(""));
         done += entries.length;
         setProgress({ done, total, stop });
       }

@@ -1,4 +1,5 @@
-// Search results. Prefix matches appear immediately. Substring search in keys and values runs only on request, as it reads everything.
+// Search results. Prefix matches appear immediately. Substring search in keys and values runs only on request, as it
+// reads everything.
 import { useEffect, useMemo, useReducer, useRef, useState } from "preact/hooks";
 import { type ByteText, fromText, keyAfter, noBytes, prefixEnd } from "../model/bytes.ts";
 import type { Folder } from "../model/children.ts";
@@ -47,11 +48,7 @@ export function SearchPane({ text, roots, selected, onSelect }: SearchPaneProps)
   const prefix = parsed.kind === "bytes" ? parsed.bytes : fromText(text);
 
   const prefixTree = useMemo(() => {
-    const folder: Folder = {
-      kind: "folder",
-      prefix: noBytes,
-      range: { key: prefix, end: prefixEnd(prefix) },
-    };
+    const folder: Folder = { kind: "folder", prefix: noBytes, range: { key: prefix, end: prefixEnd(prefix) } };
     const options = { roots: { top: folder, places: [] }, separator: noBytes };
     return new KeyTree(gateway, { ...options, onChange: () => render(undefined) });
   }, [gateway, prefix]);
@@ -94,8 +91,7 @@ export function SearchPane({ text, roots, selected, onSelect }: SearchPaneProps)
     setState((state) => state && { ...state, end: "stopped" });
   };
   const isRunning = state !== undefined && state.end === undefined && state.error === undefined;
-  const progress =
-    state && t.searchProgress(format.number(state.searched), format.number(state.total));
+  const progress = state && t.searchProgress(format.number(state.searched), format.number(state.total));
 
   return (
     <div class="search-pane">

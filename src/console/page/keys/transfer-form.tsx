@@ -2,13 +2,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { showBytes } from "../model/escapes.ts";
-import {
-  applyTransfer,
-  type Preview,
-  type Progress,
-  previewTransfer,
-  type WantedPages,
-} from "../model/transfer.ts";
+import { applyTransfer, type Preview, type Progress, previewTransfer, type WantedPages } from "../model/transfer.ts";
 import { useApp } from "../ui/app.ts";
 import { Button, Check, Failure, Note, ProgressBar } from "../ui/widgets.tsx";
 
@@ -91,9 +85,7 @@ export function TransferForm(props: TransferFormProps) {
 
   /** A transfer interrupted after its last write still needs `finish`. */
   const hasWork = ({ created, overwritten, same }: Preview) =>
-    created > 0 ||
-    (overwritten > 0 && overwrites) ||
-    (overwritten === 0 && same > 0 && props.finish !== undefined);
+    created > 0 || (overwritten > 0 && overwrites) || (overwritten === 0 && same > 0 && props.finish !== undefined);
   const isBusy = step.kind === "looking" || step.kind === "writing";
   const stopButton = <Button onClick={() => running.current.abort()}>{t.stop}</Button>;
   return (
@@ -111,8 +103,7 @@ export function TransferForm(props: TransferFormProps) {
         {step.kind === "looking" && (
           <p class="faint">
             {t.comparing}{" "}
-            {step.preview &&
-              format.number(step.preview.created + step.preview.overwritten + step.preview.same)}
+            {step.preview && format.number(step.preview.created + step.preview.overwritten + step.preview.same)}
           </p>
         )}
         {step.kind === "preview" && <PreviewNote preview={step.preview} />}
@@ -139,11 +130,7 @@ export function TransferForm(props: TransferFormProps) {
           </Button>
         )}
         {step.kind === "preview" && (
-          <Button
-            kind="main"
-            disabled={!hasWork(step.preview)}
-            onClick={() => write(step.preview, step.pages)}
-          >
+          <Button kind="main" disabled={!hasWork(step.preview)} onClick={() => write(step.preview, step.pages)}>
             {props.actionLabel}
           </Button>
         )}
@@ -168,9 +155,7 @@ function PreviewNote({ preview }: { readonly preview: Preview }) {
     <div class="preview">
       <ul>
         {created > 0 && <li>{t.willCreate(created, format.number(created))}</li>}
-        {overwritten > 0 && (
-          <li class="warning-text">{t.wouldOverwrite(overwritten, format.number(overwritten))}</li>
-        )}
+        {overwritten > 0 && <li class="warning-text">{t.wouldOverwrite(overwritten, format.number(overwritten))}</li>}
         {same > 0 && <li>{t.areSame(same, format.number(same))}</li>}
       </ul>
       <ul class="examples code">
@@ -186,13 +171,7 @@ function PreviewNote({ preview }: { readonly preview: Preview }) {
   );
 }
 
-function Report({
-  progress,
-  note,
-}: {
-  readonly progress: Progress;
-  readonly note?: string | undefined;
-}) {
+function Report({ progress, note }: { readonly progress: Progress; readonly note?: string | undefined }) {
   const { t, format } = useApp();
   const { written, kept, conflicts } = progress;
   return (

@@ -21,13 +21,7 @@ interface ValuePaneProps {
   readonly onSaved: (isListChanged: boolean) => void;
 }
 
-const languages = {
-  text: "plain",
-  json: "json",
-  yaml: "yaml",
-  hex: "plain",
-  kubernetes: "yaml",
-} as const;
+const languages = { text: "plain", json: "json", yaml: "yaml", hex: "plain", kubernetes: "yaml" } as const;
 
 export function ValuePane({ name, state: { entry }, onSaved }: ValuePaneProps) {
   const { t } = useApp();
@@ -204,9 +198,7 @@ function Review({ name, draft, value, onDraft, onSaved, onBack }: ReviewProps) {
   const undo = async (revision: bigint) => {
     const seen = { key: name, seenRevision: revision };
     const outcome = await change(gateway, [
-      base === undefined
-        ? { kind: "delete", ...seen }
-        : { kind: "put", value: base.value, ...seen },
+      base === undefined ? { kind: "delete", ...seen } : { kind: "put", value: base.value, ...seen },
     ]);
     notify({ text: outcome.kind === "done" ? t.undone : t.undoTooLate });
     onSaved(base === undefined);
@@ -227,10 +219,7 @@ function Review({ name, draft, value, onDraft, onSaved, onBack }: ReviewProps) {
       onDraft(undefined);
       notify({
         text: t.saved,
-        action: {
-          label: t.undo,
-          run: () => undo(revision).catch(() => notify({ text: t.undoFailed })),
-        },
+        action: { label: t.undo, run: () => undo(revision).catch(() => notify({ text: t.undoFailed })) },
       });
       onSaved(base === undefined);
     } catch (error) {

@@ -12,9 +12,7 @@ function readJson<T>(path: string): T {
 const table = readJson<FieldTable>("./generated/fields.json");
 
 /** Encoded by Kubernetes' own serializer, version 0.37.4, with what its YAML library writes for the same object. */
-const samples = readJson<{ name: string; stored: string; yaml: string }[]>(
-  "./testdata/stored-objects.json",
-);
+const samples = readJson<{ name: string; stored: string; yaml: string }[]>("./testdata/stored-objects.json");
 
 /** Kubernetes' YAML has some values that nobody set, and leaves out others that are stored. */
 function withoutUnset(value: unknown): unknown {

@@ -1,4 +1,5 @@
-// Objects as a Kubernetes API server stores them: "k8s\0", then the message runtime.Unknown {1: {1: apiVersion, 2: kind}, 2: the object}.
+// Objects as a Kubernetes API server stores them: "k8s\0", then the message runtime.Unknown {1: {1: apiVersion, 2:
+// kind}, 2: the object}.
 import { type Field, type FieldTable, fieldsOf } from "./field-table.ts";
 import { readFields, type WireField, type WireValue } from "./protobuf-fields.ts";
 
@@ -30,8 +31,7 @@ export function decodeObject(stored: Uint8Array, table: FieldTable): StoredObjec
   const kind = lenientUtf8.decode(bytesOf(typeMeta, 2));
   const object = bytesOf(unknown, 2);
   const type = table.kinds[`${apiVersion} ${kind}`];
-  const fields =
-    type === undefined ? guessMessage(object, 0) : new Decoder(table).content(object, type, 0);
+  const fields = type === undefined ? guessMessage(object, 0) : new Decoder(table).content(object, type, 0);
   const content = new Map<string, Plain>([["apiVersion", apiVersion], ["kind", kind], ...fields]);
   return { apiVersion, kind, isKnown: type !== undefined, content };
 }
@@ -152,9 +152,7 @@ function unwrap(special: string, content: ReadonlyMap<string, Plain>): Plain {
     case "Quantity":
       return content.get("string") ?? "0";
     case "IntOrString":
-      return content.get("type") === 1
-        ? (content.get("strVal") ?? "")
-        : (content.get("intVal") ?? 0);
+      return content.get("type") === 1 ? (content.get("strVal") ?? "") : (content.get("intVal") ?? 0);
     case "JSONSchemaPropsOrBool":
       return content.get("schema") ?? content.get("allows") ?? false;
     case "JSONSchemaPropsOrArray":

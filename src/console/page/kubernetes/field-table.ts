@@ -8,9 +8,9 @@ export interface FieldTable {
   /** Messages that YAML shows as something else than their fields, by index. */
   readonly special: Readonly<Record<string, SpecialType>>;
   /**
-   * The fields of each message as `1name:s,2spec:*17`: number, name, and the type, which is a letter (s string, b bytes, i integer, t truth
-   * value, d double) or the index of a message. A `*` before it stands for a list, a `%` for a map from strings, a `!`
-   * for a message whose fields stand in its place.
+   * The fields of each message as `1name:s,2spec:*17`: number, name, and the type, which is a letter (s string, b
+   * bytes, i integer, t truth value, d double) or the index of a message. A `*` before it stands for a list, a `%` for
+   * a map from strings, a `!` for a message whose fields stand in its place.
    */
   readonly types: readonly string[];
 }

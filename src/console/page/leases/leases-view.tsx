@@ -38,11 +38,7 @@ async function readAll<T, R>(items: readonly T[], read: (item: T) => Promise<R>)
   return results;
 }
 
-async function readLeases(
-  gateway: Gateway,
-  wanted: number,
-  signal: AbortSignal,
-): Promise<LeaseList> {
+async function readLeases(gateway: Gateway, wanted: number, signal: AbortSignal): Promise<LeaseList> {
   const ids = await listLeases(gateway);
   const found = await readAll(ids.slice(0, wanted), (id) => readLease(gateway, id, signal));
   const leases = found.filter((lease) => lease !== undefined);
@@ -119,9 +115,7 @@ export function LeasesView() {
                 {value.leases.map((lease) => (
                   <tr key={lease.id}>
                     <td class="code">{leaseHex(lease.id)}</td>
-                    <td class="number nowrap">
-                      {format.seconds(lease.secondsLeft - (now - value.readAt) / 1000)}
-                    </td>
+                    <td class="number nowrap">{format.seconds(lease.secondsLeft - (now - value.readAt) / 1000)}</td>
                     <td class="number nowrap">{format.seconds(lease.grantedSeconds)}</td>
                     <td>
                       <LeasedKeys keys={lease.keys} />
@@ -176,9 +170,7 @@ function ContestCard({ contest: { prefix, entries } }: { readonly contest: Conte
       <a class="code" href={addressOf("keys", { kind: "key", bytes: entry.key })}>
         {leaseHex(entry.lease)}
       </a>
-      {entry.value !== "" && (
-        <span class="code value-line">{showBytes(entry.value).slice(0, 80)}</span>
-      )}
+      {entry.value !== "" && <span class="code value-line">{showBytes(entry.value).slice(0, 80)}</span>}
     </>
   );
   return (

@@ -1,16 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../../../platform/base/testing/fast-check.ts";
-import {
-  type ByteText,
-  fromArray,
-  fromHex,
-  fromText,
-  prefixEnd,
-  toArray,
-  toHex,
-  toText,
-} from "./bytes.ts";
+import { type ByteText, fromArray, fromHex, fromText, prefixEnd, toArray, toHex, toText } from "./bytes.ts";
 import { parseBytes, showBytes } from "./escapes.ts";
 
 const anyBytes = fc.uint8Array({ maxLength: 40 }).map(fromArray);

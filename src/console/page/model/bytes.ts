@@ -1,5 +1,5 @@
-// Keys and values are bytes. A ByteText has one character from \0 to \xff for each byte: it compares, splits and serves as a map's key
-// like any string, and orders as etcd orders keys.
+// Keys and values are bytes. A ByteText has one character from \0 to \xff for each byte: it compares, splits and serves
+// as a map's key like any string, and orders as etcd orders keys.
 
 export type ByteText = string & { readonly byteText: true };
 
@@ -64,9 +64,7 @@ export function keyAfter(key: ByteText): ByteText {
 export function fromHex(text: string): ByteText | undefined {
   const digits = text.replace(/\s+/g, "");
   if (digits.length % 2 !== 0 || /[^0-9a-f]/i.test(digits)) return undefined;
-  return digits.replace(/../g, (pair) =>
-    String.fromCharCode(Number.parseInt(pair, 16)),
-  ) as ByteText;
+  return digits.replace(/../g, (pair) => String.fromCharCode(Number.parseInt(pair, 16))) as ByteText;
 }
 
 const bytesPerHexLine = 16;

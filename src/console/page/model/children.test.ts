@@ -14,11 +14,7 @@ async function list(store: MemoryStore, prefix: string, separator = "/"): Promis
   const folder = folderOf(prefix as ByteText);
   for (let from: ByteText | undefined = folder.range.key; from !== undefined; ) {
     const options = { separator: separator as ByteText, from, wanted: 7 };
-    const step: Awaited<ReturnType<typeof readChildren>> = await readChildren(
-      store.gateway,
-      folder,
-      options,
-    );
+    const step: Awaited<ReturnType<typeof readChildren>> = await readChildren(store.gateway, folder, options);
     names.push(...step.children.map(nameOf));
     from = step.next;
   }
@@ -41,11 +37,7 @@ test("a folder of a million keys in ten subfolders costs some ten small answers"
 test("a long list of keys comes in few answers", async () => {
   const store = new MemoryStore(Array.from({ length: 10_000 }, (_, n) => `/flat/${n}`));
   const options = { separator: "/" as ByteText, from: "/flat/" as ByteText, wanted: 1000 };
-  const { children, next } = await readChildren(
-    store.gateway,
-    folderOf("/flat/" as ByteText),
-    options,
-  );
+  const { children, next } = await readChildren(store.gateway, folderOf("/flat/" as ByteText), options);
   assert.ok(children.length >= 1000 && next !== undefined);
   assert.ok(store.requests <= 6, `${store.requests} requests`);
 });
@@ -61,10 +53,7 @@ test("whatever the keys, each folder lists each child once, in order", async () 
         const names = await list(store, prefix);
         assert.equal(new Set(names).size, names.length, "a child is listed twice");
         for (const name of names) {
-          if (
-            keys.includes(name) &&
-            !(name.endsWith("/") && name !== prefix && names.length === 0)
-          ) {
+          if (keys.includes(name) && !(name.endsWith("/") && name !== prefix && names.length === 0)) {
             seen.push(name);
           }
         }

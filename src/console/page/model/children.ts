@@ -1,5 +1,5 @@
-// Lists a folder's children with a skip scan: after a key inside a subfolder, the next request starts past that subfolder. A million keys
-// in ten subfolders take about ten small responses.
+// Lists a folder's children with a skip scan: after a key inside a subfolder, the next request starts past that
+// subfolder. A million keys in ten subfolders take about ten small responses.
 import { type ByteText, keyAfter, prefixEnd } from "./bytes.ts";
 import type { CallOptions, Gateway } from "./gateway.ts";
 import { type KeyRange, readRange } from "./kv.ts";
@@ -23,15 +23,15 @@ export function folderOf(prefix: ByteText): Folder {
   return { kind: "folder", prefix, range: { key: prefix, end: prefixEnd(prefix) } };
 }
 
-/** The part of a key that names a child: up to the next separator, but a separator at the beginning belongs to the name. */
+/**
+ * The part of a key that names a child: up to the next separator, but a separator at the beginning belongs to the name.
+ */
 export function childPrefix(
   key: ByteText,
   { prefix, separator }: { prefix: ByteText; separator: ByteText },
 ): ByteText | undefined {
   if (separator === "") return undefined;
-  const nameAt = key.startsWith(separator, prefix.length)
-    ? prefix.length + separator.length
-    : prefix.length;
+  const nameAt = key.startsWith(separator, prefix.length) ? prefix.length + separator.length : prefix.length;
   const at = key.indexOf(separator, nameAt);
   return at === -1 ? undefined : (key.slice(0, at + separator.length) as ByteText);
 }
@@ -77,9 +77,7 @@ export async function readChildren(
     if (!hasMore) return { children, next: undefined };
     next = inside === undefined ? keyAfter(entries.at(-1)!.key) : prefixEnd(inside);
     const isMostlyChildren = (children.length - before) * 2 >= entries.length;
-    pageKeys = isMostlyChildren
-      ? Math.min(pageKeys * 4, pageKeysMax)
-      : Math.max(pageKeys >> 2, pageKeysMin);
+    pageKeys = isMostlyChildren ? Math.min(pageKeys * 4, pageKeysMax) : Math.max(pageKeys >> 2, pageKeysMin);
   }
   return { children, next };
 }

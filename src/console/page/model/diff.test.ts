@@ -3,14 +3,10 @@ import { test } from "node:test";
 import { fc } from "../../../platform/base/testing/fast-check.ts";
 import { diffLines, foldDiff } from "./diff.ts";
 
-const texts = fc
-  .array(fc.constantFrom("a", "b", "c", ""), { maxLength: 12 })
-  .map((l) => l.join("\n"));
+const texts = fc.array(fc.constantFrom("a", "b", "c", ""), { maxLength: 12 }).map((l) => l.join("\n"));
 
 function side(before: string, after: string, kind: "removed" | "added"): string {
-  const lines = diffLines(before, after).filter(
-    (line) => line.kind === kind || line.kind === "same",
-  );
+  const lines = diffLines(before, after).filter((line) => line.kind === kind || line.kind === "same");
   return lines.map(({ text }) => text).join("\n");
 }
 
@@ -24,15 +20,12 @@ test("a difference contains both texts whole", () => {
 });
 
 test("a difference is as small as it can be", () => {
-  const changed = diffLines("a\nb\nc\na\nb\nb\na", "c\nb\na\nb\na\nc").filter(
-    ({ kind }) => kind !== "same",
-  );
+  const changed = diffLines("a\nb\nc\na\nb\nb\na", "c\nb\na\nb\na\nc").filter(({ kind }) => kind !== "same");
   assert.equal(changed.length, 5);
 });
 
 test("texts without a line in common are replaced, also large ones, without delay", () => {
-  const lines = (word: string) =>
-    Array.from({ length: 20_000 }, (_, n) => `${word}${n}`).join("\n");
+  const lines = (word: string) => Array.from({ length: 20_000 }, (_, n) => `${word}${n}`).join("\n");
   assert.equal(diffLines(lines("a"), lines("b")).length, 40_000);
 });
 

@@ -64,11 +64,7 @@ function findPath(old: readonly string[], young: readonly string[]): Int32Array[
   return undefined;
 }
 
-function walkBack(
-  old: readonly string[],
-  young: readonly string[],
-  trace: readonly Int32Array[],
-): DiffLine[] {
+function walkBack(old: readonly string[], young: readonly string[], trace: readonly Int32Array[]): DiffLine[] {
   const lines: DiffLine[] = [];
   let x = old.length;
   let y = young.length;

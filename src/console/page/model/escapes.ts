@@ -1,17 +1,12 @@
-// Keys as people read and type them: UTF-8, in which a backslash begins an escape for a byte or character that would not be seen. What is
-// shown can be typed again and gives the same bytes.
+// Keys as people read and type them: UTF-8, in which a backslash begins an escape for a byte or character that would
+// not be seen. What is shown can be typed again and gives the same bytes.
 import { type ByteText, fromText, toText } from "./bytes.ts";
 
 /** Invisible characters, and those that affect how others render. Private-use characters count as invisible. */
 const unseen = /[\p{C}\p{Zl}\p{Zp}\u00a0\u2000-\u200a\u202f\u205f\u3000\ufffd]/u;
 const plainAscii = /^[ -[\]-~]*$/;
 
-const shortEscapes: Readonly<Record<string, string>> = {
-  "\\": "\\\\",
-  "\n": "\\n",
-  "\r": "\\r",
-  "\t": "\\t",
-};
+const shortEscapes: Readonly<Record<string, string>> = { "\\": "\\\\", "\n": "\\n", "\r": "\\r", "\t": "\\t" };
 
 function escapeCharacter(character: string): string {
   const short = shortEscapes[character];
@@ -48,8 +43,7 @@ export function showBytes(bytes: ByteText): string {
   return shown;
 }
 
-const escapeOrText =
-  /\\(?:x([0-9a-f]{2})|u([0-9a-f]{4})|u\{([0-9a-f]{1,6})\}|([\\nrt]))|([^\\]+)/giy;
+const escapeOrText = /\\(?:x([0-9a-f]{2})|u([0-9a-f]{4})|u\{([0-9a-f]{1,6})\}|([\\nrt]))|([^\\]+)/giy;
 const shortMeanings: Readonly<Record<string, string>> = { "\\": "\\", n: "\n", r: "\r", t: "\t" };
 
 type ParsedBytes =

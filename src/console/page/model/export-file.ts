@@ -50,9 +50,7 @@ export function parseImport(text: string): ImportFile {
   } catch (error) {
     return { kind: "mistake", mistake: { kind: "noJson", reason: (error as Error).message } };
   }
-  const file = (typeof json === "object" && json !== null ? json : {}) as {
-    readonly [name: string]: unknown;
-  };
+  const file = (typeof json === "object" && json !== null ? json : {}) as { readonly [name: string]: unknown };
   const isOfEtcdctl = Array.isArray(file.kvs);
   const list = isOfEtcdctl ? file.kvs : file.keys;
   if (!Array.isArray(list)) return { kind: "mistake", mistake: { kind: "noKeys" } };
@@ -74,12 +72,8 @@ export function parseImport(text: string): ImportFile {
 function readEntry(entry: unknown, isOfEtcdctl: boolean): Wanted | undefined {
   if (typeof entry !== "object" || entry === null) return undefined;
   const fields = entry as { readonly [name: string]: unknown };
-  const key = isOfEtcdctl
-    ? readBytes(undefined, fields.key)
-    : readBytes(fields.key, fields.keyBase64);
-  const value = isOfEtcdctl
-    ? readBytes(undefined, fields.value ?? "")
-    : readBytes(fields.value, fields.valueBase64);
+  const key = isOfEtcdctl ? readBytes(undefined, fields.key) : readBytes(fields.key, fields.keyBase64);
+  const value = isOfEtcdctl ? readBytes(undefined, fields.value ?? "") : readBytes(fields.value, fields.valueBase64);
   return key === undefined || key === "" || value === undefined ? undefined : { key, value };
 }
 

@@ -18,15 +18,7 @@ test("JSON keeps every token when it is spread and packed", () => {
 });
 
 test("a value that nobody edits is saved as it was, in every format", () => {
-  const values = [
-    '{"a":[1,2]}',
-    '{ "a": 1 }',
-    "a: 1\r\nb: 2\r\n",
-    "mixed\r\nends\n",
-    "\ufeffmark",
-    "",
-    "plain",
-  ];
+  const values = ['{"a":[1,2]}', '{ "a": 1 }', "a: 1\r\nb: 2\r\n", "mixed\r\nends\n", "\ufeffmark", "", "plain"];
   for (const stored of values.map(fromText)) {
     for (const format of formatsOf(stored, "key")) {
       const { text, toValue } = editedForm(stored, format);

@@ -1,5 +1,5 @@
-// Display and edit formats for values. Every format saves what was typed, and only adds highlighting and validation. JSON stored without
-// white space is pretty-printed for reading and compacted again on saving.
+// Display and edit formats for values. Every format saves what was typed, and only adds highlighting and validation.
+// JSON stored without white space is pretty-printed for reading and compacted again on saving.
 import { type ByteText, fromHex, fromText, toHex, toText } from "./bytes.ts";
 import { jsonMistake, packJson, spreadJson } from "./json-layout.ts";
 
@@ -14,14 +14,12 @@ const guessedBytesMax = 4 * 1024 * 1024;
 export function formatsOf(value: ByteText, key: string): readonly Format[] {
   if (value.startsWith(kubernetesMark)) return ["kubernetes", "hex"];
   const text = toText(value);
-  if (text === undefined || hasControls(text))
-    return text === undefined ? ["hex"] : ["hex", "text"];
+  if (text === undefined || hasControls(text)) return text === undefined ? ["hex"] : ["hex", "text"];
   if (/\.ya?ml$/i.test(key)) return ["yaml", "text", "json", "hex"];
   if (/^\s*[[{]/.test(text) && text.length <= guessedBytesMax && jsonMistake(text) === undefined) {
     return ["json", "text", "yaml", "hex"];
   }
-  if (/^(---|[\w.-]+:)(\s|$)/.test(text) && text.includes("\n"))
-    return ["yaml", "text", "json", "hex"];
+  if (/^(---|[\w.-]+:)(\s|$)/.test(text) && text.includes("\n")) return ["yaml", "text", "json", "hex"];
   return ["text", "json", "yaml", "hex"];
 }
 
@@ -53,10 +51,7 @@ export function editedForm(value: ByteText, format: Format): EditedForm {
     }
   }
   if (!isWindowsText(stored)) return { text: stored, toValue: fromText };
-  return {
-    text: stored.replace(/\r\n/g, "\n"),
-    toValue: (text) => fromText(text.replace(/\n/g, "\r\n")),
-  };
+  return { text: stored.replace(/\r\n/g, "\n"), toValue: (text) => fromText(text.replace(/\n/g, "\r\n")) };
 }
 
 /** The most readable form of the value, for diffs. */

@@ -16,8 +16,7 @@ function gatewayWith(answer: Answer, askForLogin: () => Promise<string | undefin
   });
 }
 
-const refusal = (status: number, code: number, message: string) =>
-  Response.json({ code, message }, { status });
+const refusal = (status: number, code: number, message: string) => Response.json({ code, message }, { status });
 
 test("a call without a valid token waits for the login, and goes on; two calls ask once", async () => {
   let logins = 0;

@@ -1,5 +1,5 @@
-// Client for the server that served the page: JSON calls and websocket watches. Tracks whether the server is reachable. If a call needs a
-// login, prompts for one and retries.
+// Client for the server that served the page: JSON calls and websocket watches. Tracks whether the server is reachable.
+// If a call needs a login, prompts for one and retries.
 import { type ConsoleError, consoleHeader } from "../../contract.ts";
 
 /** gRPC's codes that the page tells apart. */
@@ -46,10 +46,7 @@ const retryPauseMs = 1000;
 
 function isLoginMissing(error: RefusedError): boolean {
   if (error.isVisitorUnknown) return false;
-  return (
-    error.code === code.unauthenticated ||
-    /user name is empty|revision of auth store is old/.test(error.message)
-  );
+  return error.code === code.unauthenticated || /user name is empty|revision of auth store is old/.test(error.message);
 }
 
 async function refusalOf(response: Response): Promise<RefusedError> {
@@ -144,11 +141,7 @@ export class Gateway {
     return token !== undefined;
   }
 
-  async #askOnce<Answer>(
-    path: string,
-    request: object | undefined,
-    { signal }: CallOptions,
-  ): Promise<Answer> {
+  async #askOnce<Answer>(path: string, request: object | undefined, { signal }: CallOptions): Promise<Answer> {
     const headers: Record<string, string> = { [consoleHeader]: "page" };
     if (this.#token !== undefined) headers.Authorization = this.#token;
     if (request !== undefined) headers["Content-Type"] = "application/json";
@@ -192,11 +185,9 @@ export class Gateway {
   /** Any response except "unavailable", even "permission denied", shows that the cluster is back. */
   #tryAgain(): void {
     if (this.#lostBecause === undefined) return;
-    this.#askOnce("../v3/kv/range", { key: btoa("\0"), limit: 1, keys_only: true }, {}).catch(
-      () => {
-        if (this.#lostBecause !== undefined) setTimeout(() => this.#tryAgain(), retryPauseMs);
-      },
-    );
+    this.#askOnce("../v3/kv/range", { key: btoa("\0"), limit: 1, keys_only: true }, {}).catch(() => {
+      if (this.#lostBecause !== undefined) setTimeout(() => this.#tryAgain(), retryPauseMs);
+    });
   }
 
   #tell(): void {

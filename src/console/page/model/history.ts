@@ -1,5 +1,5 @@
-// A key's retained versions, newest first. Each is found by reading the key just before the next version's revision. This cannot cross a
-// deletion, so earlier versions are found by scanning the changes since the last compaction.
+// A key's retained versions, newest first. Each is found by reading the key just before the next version's revision.
+// This cannot cross a deletion, so earlier versions are found by scanning the changes since the last compaction.
 import type { ByteText } from "./bytes.ts";
 import { code, type Gateway, RefusedError } from "./gateway.ts";
 import { type Entry, type KeyRange, readKey } from "./kv.ts";
@@ -106,7 +106,10 @@ interface Replay extends KeyRange {
   readonly signal: AbortSignal;
 }
 
-/** Upstream etcd 3.4.23 reports progress before it has sent all events, so wait for this many reports with no event in between. */
+/**
+ * Upstream etcd 3.4.23 reports progress before it has sent all events, so wait for this many reports with no event in
+ * between.
+ */
 const quietAnswersWanted = 3;
 
 /** Goes through all changes since the last compaction. */

@@ -1,4 +1,5 @@
-// Changes the white space of JSON and nothing else: numbers of any length, duplicate names and escapes stay as they are.
+// Changes the white space of JSON and nothing else: numbers of any length, duplicate names and escapes stay as they
+// are.
 
 const tokens = /"(?:[^"\\]|\\.)*"|[[\]{}:,]|[^\s[\]{}:,"]+/g;
 

@@ -102,10 +102,7 @@ const pageKeysMax = 5000;
 const pageBytesWanted = 1024 * 1024;
 
 /** All entries of a range, in pages of about a mebibyte. */
-export async function* readPages(
-  gateway: Gateway,
-  query: RangeQuery,
-): AsyncGenerator<RangeAnswer, void> {
+export async function* readPages(gateway: Gateway, query: RangeQuery): AsyncGenerator<RangeAnswer, void> {
   let key = query.key;
   let limit = query.keysOnly ? pageKeysMax : 64;
   for (;;) {

@@ -1,5 +1,6 @@
-// Leases, their keys, and the locks and elections built on them. Both etcd recipes write a key PREFIX/LEASE, with the lease ID in hex. The
-// oldest key under a prefix is the holder and the others wait, so all can be found from the leases without a scan.
+// Leases, their keys, and the locks and elections built on them. Both etcd recipes write a key PREFIX/LEASE, with the
+// lease ID in hex. The oldest key under a prefix is the holder and the others wait, so all can be found from the leases
+// without a scan.
 import { type ByteText, fromBase64, fromText } from "./bytes.ts";
 import { code, type Gateway, RefusedError } from "./gateway.ts";
 import { type Entry, readRange } from "./kv.ts";
@@ -24,11 +25,7 @@ export async function listLeases(gateway: Gateway): Promise<readonly string[]> {
 }
 
 /** Undefined if the lease no longer exists. */
-export async function readLease(
-  gateway: Gateway,
-  id: string,
-  signal?: AbortSignal,
-): Promise<Lease | undefined> {
+export async function readLease(gateway: Gateway, id: string, signal?: AbortSignal): Promise<Lease | undefined> {
   try {
     const answer = await gateway.call<{ TTL?: string; grantedTTL?: string; keys?: string[] }>(
       "lease/timetolive",
@@ -54,16 +51,10 @@ export interface Contest {
 /** The prefix of a lock or an election, if the key belongs to one. */
 export function contestPrefix(key: ByteText, lease: string): ByteText | undefined {
   const ending = fromText(`/${leaseHex(lease)}`);
-  return key.endsWith(ending)
-    ? (key.slice(0, key.length - ending.length + 1) as ByteText)
-    : undefined;
+  return key.endsWith(ending) ? (key.slice(0, key.length - ending.length + 1) as ByteText) : undefined;
 }
 
-export async function readContest(
-  gateway: Gateway,
-  prefix: ByteText,
-  signal?: AbortSignal,
-): Promise<Contest> {
+export async function readContest(gateway: Gateway, prefix: ByteText, signal?: AbortSignal): Promise<Contest> {
   const end = `${prefix.slice(0, -1)}0` as ByteText;
   const { entries } = await readRange(gateway, { key: prefix, end, signal });
   return {

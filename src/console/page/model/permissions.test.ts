@@ -29,10 +29,7 @@ function ask(question: AccessQuestion, isAuthEnabled = true) {
 test("the ranges of several roles count together", () => {
   const answer = ask({ user: "both", access: "read", range: range("/a/", "/a0") });
   assert.equal(answer.kind, "allowed");
-  assert.deepEqual(answer.kind === "allowed" && answer.grants.map(({ role }) => role), [
-    "lower",
-    "upper",
-  ]);
+  assert.deepEqual(answer.kind === "allowed" && answer.grants.map(({ role }) => role), ["lower", "upper"]);
 });
 
 test("a refusal names the first key that no role covers, and what covers a part", () => {
@@ -58,16 +55,10 @@ test("a reader's places are the ranges of his roles, without those inside others
     { key: "/a/", end: "/a/m" },
     { key: "/a/m", end: "/a0" },
   ]);
-  const inner = {
-    name: "inner",
-    permissions: [permission("read", "/a/b"), permission("read", "k")],
-  };
+  const inner = { name: "inner", permissions: [permission("read", "/a/b"), permission("read", "k")] };
   assert.deepEqual(readableRanges([inner, roles[0]!]), [
     { key: "/a/", end: "/a/m" },
     { key: "k", end: "k\0" },
   ]);
-  assert.equal(
-    readableRanges([{ name: "all", permissions: [permission("read", "\0", "\0")] }]),
-    undefined,
-  );
+  assert.equal(readableRanges([{ name: "all", permissions: [permission("read", "\0", "\0")] }]), undefined);
 });

@@ -1,5 +1,5 @@
-// "May this user do that to these keys?", answered with the reason. The same rules as in the server: the ranges of all roles of a user count
-// together, and the role root may do everything.
+// "May this user do that to these keys?", answered with the reason. The same rules as in the server: the ranges of all
+// roles of a user count together, and the role root may do everything.
 import { type ByteText, keyAfter, noBytes, prefixEnd } from "./bytes.ts";
 import type { KeyRange } from "./kv.ts";
 
@@ -62,11 +62,7 @@ function isBefore(key: ByteText, end: ByteText | undefined): boolean {
 
 export function judge(
   { user: name, access, range }: AccessQuestion,
-  state: {
-    readonly isAuthEnabled: boolean;
-    readonly users: readonly User[];
-    readonly roles: readonly Role[];
-  },
+  state: { readonly isAuthEnabled: boolean; readonly users: readonly User[]; readonly roles: readonly Role[] },
 ): Verdict {
   if (!state.isAuthEnabled) return { kind: "everybody" };
   const user = state.users.find((user) => user.name === name);
@@ -82,8 +78,7 @@ export function judge(
   let firstDenied: ByteText | undefined = range.key;
   for (const grant of granted) {
     const grantEnd = endOf(grant.permission.range);
-    const isInside: boolean =
-      isBefore(grant.permission.range.key, end) && isBefore(range.key, grantEnd);
+    const isInside: boolean = isBefore(grant.permission.range.key, end) && isBefore(range.key, grantEnd);
     if (isInside) grants.push(grant);
     if (firstDenied === undefined || grant.permission.range.key > firstDenied) continue;
     if (isBefore(firstDenied, grantEnd)) firstDenied = grantEnd;

@@ -1,4 +1,5 @@
-// Search for a text in all keys of a range, and in their values if wanted. It reads everything, page by page, and can be stopped.
+// Search for a text in all keys of a range, and in their values if wanted. It reads everything, page by page, and can
+// be stopped.
 import { type ByteText, fromText } from "./bytes.ts";
 import type { Gateway } from "./gateway.ts";
 import { type KeyRange, readPages, readRange } from "./kv.ts";

@@ -1,14 +1,7 @@
 // Transactions that change keys only if they are as they were when the user saw them.
 import { type ByteText, toBase64 } from "./bytes.ts";
 import type { Gateway } from "./gateway.ts";
-import {
-  type Entry,
-  type JsonEntry,
-  type JsonHeader,
-  type KeyRange,
-  toEntry,
-  toJsonRange,
-} from "./kv.ts";
+import { type Entry, type JsonEntry, type JsonHeader, type KeyRange, toEntry, toJsonRange } from "./kv.ts";
 
 export type Change =
   | {
@@ -66,11 +59,7 @@ type RangeOutcome =
   | { readonly kind: "conflict" };
 
 /** Deletes all keys of a range at once, if none was changed or created after `seenRevision`. */
-export async function deleteRange(
-  gateway: Gateway,
-  range: KeyRange,
-  seenRevision: bigint,
-): Promise<RangeOutcome> {
+export async function deleteRange(gateway: Gateway, range: KeyRange, seenRevision: bigint): Promise<RangeOutcome> {
   const json = toJsonRange(range);
   const unchanged = { target: "MOD", result: "LESS", mod_revision: String(seenRevision + 1n) };
   const answer = await gateway.call<JsonTxnAnswer>("kv/txn", {

@@ -1,15 +1,9 @@
-// Bulk writes: copy, move, restore and import. A transfer is previewed, then written in batches of one transaction each. Keys modified
-// after the preview are skipped and reported. A rerun after an interruption skips the keys already written.
+// Bulk writes: copy, move, restore and import. A transfer is previewed, then written in batches of one transaction
+// each. Keys modified after the preview are skipped and reported. A rerun after an interruption skips the keys already
+// written.
 import { type ByteText, toBase64 } from "./bytes.ts";
 import type { Gateway } from "./gateway.ts";
-import {
-  type Entry,
-  type JsonEntry,
-  type JsonHeader,
-  type KeyRange,
-  readPages,
-  toEntry,
-} from "./kv.ts";
+import { type Entry, type JsonEntry, type JsonHeader, type KeyRange, readPages, toEntry } from "./kv.ts";
 import { type Change, change } from "./transactions.ts";
 
 export interface Wanted {
@@ -73,24 +67,13 @@ interface CurrentEntries {
   readonly entries: ReadonlyMap<ByteText, Entry>;
 }
 
-async function readCurrent(
-  gateway: Gateway,
-  keys: readonly ByteText[],
-  signal?: AbortSignal,
-): Promise<CurrentEntries> {
+async function readCurrent(gateway: Gateway, keys: readonly ByteText[], signal?: AbortSignal): Promise<CurrentEntries> {
   const answer = await gateway.call<{
     readonly header: JsonHeader;
     readonly responses?: readonly { response_range?: { kvs?: readonly JsonEntry[] } }[];
-  }>(
-    "kv/txn",
-    { success: keys.map((key) => ({ request_range: { key: toBase64(key) } })) },
-    { signal },
-  );
+  }>("kv/txn", { success: keys.map((key) => ({ request_range: { key: toBase64(key) } })) }, { signal });
   const found = (answer.responses ?? []).flatMap((r) => r.response_range?.kvs ?? []).map(toEntry);
-  return {
-    revision: BigInt(answer.header.revision ?? 0),
-    entries: new Map(found.map((entry) => [entry.key, entry])),
-  };
+  return { revision: BigInt(answer.header.revision ?? 0), entries: new Map(found.map((entry) => [entry.key, entry])) };
 }
 
 /** Yields the preview so far after each part. */
@@ -119,13 +102,7 @@ export async function* previewTransfer(
       if (examples.length < examplesMax) examples.push({ key, isNew: current === undefined });
     }
     // Keep the first revision: the preview may have missed changes made while later batches were compared.
-    preview = {
-      created,
-      overwritten,
-      same,
-      examples,
-      revision: preview.revision === 0n ? revision : preview.revision,
-    };
+    preview = { created, overwritten, same, examples, revision: preview.revision === 0n ? revision : preview.revision };
     yield preview;
   }
   if (preview.revision === 0n) yield preview;
@@ -221,10 +198,7 @@ export function copyOf(gateway: Gateway, options: CopyOptions): WantedPages {
 const movedAtOnceMax = 50;
 
 /** A move that is one transaction, if the keys are few enough; undefined if they are not. */
-export async function planMove(
-  gateway: Gateway,
-  options: CopyOptions,
-): Promise<readonly Change[] | undefined> {
+export async function planMove(gateway: Gateway, options: CopyOptions): Promise<readonly Change[] | undefined> {
   const changes: Change[] = [];
   let bytes = 0;
   for await (const { entries, hasMore } of readPages(gateway, options.range)) {

@@ -13,12 +13,7 @@ export type Row =
     }
   /** There is more to read in this folder: the row asks for it when it comes into view. */
   | { readonly kind: "more"; readonly folder: Folder; readonly depth: number }
-  | {
-      readonly kind: "failure";
-      readonly folder: Folder;
-      readonly depth: number;
-      readonly error: unknown;
-    }
+  | { readonly kind: "failure"; readonly folder: Folder; readonly depth: number; readonly error: unknown }
   | { readonly kind: "empty"; readonly folder: Folder; readonly depth: number };
 
 interface Level {
@@ -58,10 +53,7 @@ export class KeyTree {
   readonly #open = new Set<string>();
   #rows: readonly Row[] | undefined;
 
-  constructor(
-    gateway: Gateway,
-    options: { roots: TreeRoots; separator: ByteText; onChange: () => void },
-  ) {
+  constructor(gateway: Gateway, options: { roots: TreeRoots; separator: ByteText; onChange: () => void }) {
     this.#gateway = gateway;
     this.roots = options.roots;
     this.#separator = options.separator;
@@ -84,10 +76,8 @@ export class KeyTree {
   #addLevel(rows: Row[], folder: Folder, depth: number): void {
     const level = this.#levels.get(folderId(folder));
     for (const child of level?.children ?? []) this.#addChild(rows, child, folder, depth);
-    if (level?.error !== undefined)
-      rows.push({ kind: "failure", folder, depth, error: level.error });
-    else if (level === undefined || level.next !== undefined)
-      rows.push({ kind: "more", folder, depth });
+    if (level?.error !== undefined) rows.push({ kind: "failure", folder, depth, error: level.error });
+    else if (level === undefined || level.next !== undefined) rows.push({ kind: "more", folder, depth });
     else if (level.children.length === 0) rows.push({ kind: "empty", folder, depth });
   }
 

@@ -19,10 +19,7 @@ interface JsonPermission {
 
 function toPermission({ permType = "READ", key, range_end }: JsonPermission): Permission {
   const end = range_end === undefined ? undefined : fromBase64(range_end);
-  return {
-    access: permType.toLowerCase() as Permission["access"],
-    range: { key: fromBase64(key), end },
-  };
+  return { access: permType.toLowerCase() as Permission["access"], range: { key: fromBase64(key), end } };
 }
 
 async function readUser(gateway: Gateway, name: string): Promise<User> {
@@ -31,9 +28,7 @@ async function readUser(gateway: Gateway, name: string): Promise<User> {
 }
 
 async function readRole(gateway: Gateway, name: string): Promise<Role> {
-  const { perm = [] } = await gateway.call<{ perm?: JsonPermission[] }>("auth/role/get", {
-    role: name,
-  });
+  const { perm = [] } = await gateway.call<{ perm?: JsonPermission[] }>("auth/role/get", { role: name });
   return { name, permissions: perm.map(toPermission) };
 }
 

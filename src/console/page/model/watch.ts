@@ -1,14 +1,6 @@
 // Watches. A watch resumes after a reconnect without gaps or duplicates.
 import { type Gateway, RefusedError } from "./gateway.ts";
-import {
-  type Entry,
-  type JsonEntry,
-  type JsonHeader,
-  type KeyRange,
-  readRange,
-  toEntry,
-  toJsonRange,
-} from "./kv.ts";
+import { type Entry, type JsonEntry, type JsonHeader, type KeyRange, readRange, toEntry, toJsonRange } from "./kv.ts";
 
 export interface KeyEvent {
   readonly kind: "put" | "delete";
@@ -40,11 +32,7 @@ interface JsonWatchAnswer {
     readonly canceled?: boolean;
     readonly cancel_reason?: string;
     readonly compact_revision?: string;
-    readonly events?: readonly {
-      readonly type?: "DELETE";
-      readonly kv: JsonEntry;
-      readonly prev_kv?: JsonEntry;
-    }[];
+    readonly events?: readonly { readonly type?: "DELETE"; readonly kv: JsonEntry; readonly prev_kv?: JsonEntry }[];
   };
   readonly error?: { readonly code?: number; readonly message?: string };
 }
@@ -94,7 +82,10 @@ class RunningWatch {
     };
   }
 
-  /** A read of the same keys reveals why the watch ended, prompts for a login if needed, and waits while the server is unreachable. */
+  /**
+   * A read of the same keys reveals why the watch ended, prompts for a login if needed, and waits while the server is
+   * unreachable.
+   */
   #comeBack(): void {
     clearTimeout(this.#timer);
     if (this.#isClosed) return;
@@ -124,8 +115,7 @@ class RunningWatch {
     if (this.#isClosed) return;
     if (result === undefined) {
       // The socket closes after an error, and `#comeBack` finds the reason.
-      if (error?.code === 7)
-        this.#refuse(new RefusedError({ code: 7, message: error.message ?? "" }));
+      if (error?.code === 7) this.#refuse(new RefusedError({ code: 7, message: error.message ?? "" }));
       return;
     }
     if (result.canceled) {
@@ -169,11 +159,7 @@ class RunningWatch {
   }
 }
 
-function toEvent(event: {
-  readonly type?: "DELETE";
-  readonly kv: JsonEntry;
-  readonly prev_kv?: JsonEntry;
-}): KeyEvent {
+function toEvent(event: { readonly type?: "DELETE"; readonly kv: JsonEntry; readonly prev_kv?: JsonEntry }): KeyEvent {
   return {
     kind: event.type === "DELETE" ? "delete" : "put",
     entry: toEntry(event.kv),

@@ -3,14 +3,7 @@ import type { Texts } from "./english.ts";
 
 export const chinese: Texts = {
   // The frame
-  views: {
-    label: "视图",
-    keys: "键",
-    changes: "变更",
-    leases: "租约与锁",
-    access: "用户",
-    cluster: "集群",
-  },
+  views: { label: "视图", keys: "键", changes: "变更", leases: "租约与锁", access: "用户", cluster: "集群" },
   themes: { auto: "跟随系统", light: "浅色", dark: "深色" },
   colours: "配色",
   connectionLost: "连接已断开。页面会自动恢复，您输入的内容会保留。",
@@ -180,8 +173,7 @@ export const chinese: Texts = {
   wouldOverwrite: (_count, shown) => `${shown} 个键已存在且值不同`,
   areSame: (_count, shown) => `${shown} 个键已经相同`,
   overwriteKeys: (_count, shown) => `覆盖 ${shown} 个键`,
-  writtenKeys: (done, total) =>
-    `${done} / ${total} 个键，分批写入。如果中途停止，重新开始即可写入其余部分。`,
+  writtenKeys: (done, total) => `${done} / ${total} 个键，分批写入。如果中途停止，重新开始即可写入其余部分。`,
   haveWritten: (_count, shown) => `已写入 ${shown} 个键。`,
   haveKept: (_count, shown) => `${shown} 个键未覆盖。`,
   conflicts: (_count, shown) => `${shown} 个键在预览后被他人更改，未作处理：`,
@@ -203,8 +195,7 @@ export const chinese: Texts = {
   keysInFile: (_count, shown) => `文件中有 ${shown} 个键`,
   importNoJson: (reason) => `文件不是 JSON：${reason}`,
   importNoKeys: "文件中没有“keys”或“kvs”列表。",
-  importBadEntry: (number) =>
-    `第 ${number} 项无法使用：应有文本形式的“key”和“value”，或“keyBase64”和“valueBase64”。`,
+  importBadEntry: (number) => `第 ${number} 项无法使用：应有文本形式的“key”和“value”，或“keyBase64”和“valueBase64”。`,
   importDoubleKey: (key) => `文件中的键 ${key} 出现了两次。`,
   restoreTitle: "回到过去",
   restore: "恢复",
@@ -248,8 +239,7 @@ export const chinese: Texts = {
   revokeTitle: "撤销租约",
   revoke: "撤销租约",
   revoked: "租约已撤销。",
-  revokeHint: (count, shown) =>
-    count === 0 ? "没有键依附于此租约。" : `${shown} 个键将随之删除：`,
+  revokeHint: (count, shown) => (count === 0 ? "没有键依附于此租约。" : `${shown} 个键将随之删除：`),
 
   // Users
   accessTitle: "用户与角色",
@@ -288,10 +278,8 @@ export const chinese: Texts = {
   enableDots: "启用…",
   enableAuth: "启用认证",
   enableAuthHint: "此后每个请求都需要用户，没有用户的程序会被拒绝。本页面会要求输入 root 的密码。",
-  rootUserFirst:
-    "认证需要一个拥有 root 角色的用户“root”，它可以执行所有操作。将以此密码创建该用户：",
-  rootRoleFirst:
-    "认证需要一个拥有 root 角色的用户“root”，它可以执行所有操作。将先为该用户授予此角色。",
+  rootUserFirst: "认证需要一个拥有 root 角色的用户“root”，它可以执行所有操作。将以此密码创建该用户：",
+  rootRoleFirst: "认证需要一个拥有 root 角色的用户“root”，它可以执行所有操作。将先为该用户授予此角色。",
   disableDots: "停用…",
   disableAuth: "停用认证",
   disableAuthHint: "此后任何能访问集群的人都可以执行所有操作。用户和角色会保留。",
@@ -316,8 +304,7 @@ export const chinese: Texts = {
   grantRoleDots: "授予角色…",
   grantRoleTitle: (user) => `为 ${user} 授予角色`,
   roleAllowsAll: "此角色允许所有操作，包括更改用户和成员。",
-  roleAllowsThese: (permissions) =>
-    permissions === "" ? "此角色目前没有任何权限。" : `此角色允许：${permissions}。`,
+  roleAllowsThese: (permissions) => (permissions === "" ? "此角色目前没有任何权限。" : `此角色允许：${permissions}。`),
   revokeRoleTitle: (role, user) => `撤销 ${user} 的角色 ${role}`,
   revokeRoleHint: (user) => `${user} 将失去其他角色不允许的权限。`,
   newRoleDots: "新建角色…",
@@ -399,13 +386,7 @@ export const chinese: Texts = {
   certificates: "证书",
   noCertificates: "此集群不使用证书。",
   certificateOf: "证书持有者",
-  certificateKinds: {
-    server: "服务器",
-    peer: "对等",
-    client: "客户端",
-    authority: "签发机构",
-    member: "成员",
-  },
+  certificateKinds: { server: "服务器", peer: "对等", client: "客户端", authority: "签发机构", member: "成员" },
   daysLeft: "剩余天数",
   isRevoked: "已吊销",
   backups: "备份",

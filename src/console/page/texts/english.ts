@@ -1,4 +1,5 @@
-// All texts of the page. Each other language is a table of the same type. A count is given as a number, for the grammar, and as it is shown.
+// All texts of the page. Each other language is a table of the same type. A count is given as a number, for the
+// grammar, and as it is shown.
 
 const keys = (count: number, shown: string) => `${shown} ${count === 1 ? "key" : "keys"}`;
 
@@ -14,8 +15,7 @@ export const english = {
   },
   themes: { auto: "System colours", light: "Light", dark: "Dark" },
   colours: "Colours",
-  connectionLost:
-    "The connection is lost. The page comes back by itself; what you typed stays here.",
+  connectionLost: "The connection is lost. The page comes back by itself; what you typed stays here.",
   loading: "Loading …",
   refresh: "Refresh",
   tryAgain: "Try again",
@@ -29,11 +29,9 @@ export const english = {
   copyText: "Copy to the clipboard",
   sameCommand: "The same in a terminal",
   noCommand: "etcdctl cannot be given these names or keys.",
-  errorUnreachable:
-    "No answer came. Look whether the change was made before you repeat it; what you typed stays here.",
+  errorUnreachable: "No answer came. Look whether the change was made before you repeat it; what you typed stays here.",
   errorDenied: "Your account may not do this. The view “Users” tells what it may.",
-  errorVisitor:
-    "The console wants its own password again. Copy what you typed, then reload the page.",
+  errorVisitor: "The console wants its own password again. Copy what you typed, then reload the page.",
   errorRefused: (reason: string) => `The server refuses: ${reason}`,
 
   // Login
@@ -60,8 +58,7 @@ export const english = {
   mayReadNothing: "Your account may read no keys. An administrator can grant you a role.",
   hasLease: "ends with a lease",
   nothingOpen: "No key is open",
-  nothingOpenHint:
-    "Choose a key on the left to see its value and its history, or a folder to work on all keys in it.",
+  nothingOpenHint: "Choose a key on the left to see its value and its history, or a folder to work on all keys in it.",
   workOnAll: "Work on all keys",
   openKey: "What is open",
   shortcutMove: "move in the tree, open and close folders",
@@ -78,8 +75,7 @@ export const english = {
     }.`,
   keyName: "Name of the key",
   keyHint: "Bytes that cannot be typed: \\x00, \\n, \\u{e9}; a backslash: \\\\",
-  keyMistake:
-    "Want an escape such as \\x00, \\n or \\u{e9} after a backslash, or two backslashes for one",
+  keyMistake: "Want an escape such as \\x00, \\n or \\u{e9} after a backslash, or two backslashes for one",
   writeValue: "Write its value",
 
   // One key
@@ -108,17 +104,14 @@ export const english = {
   hexMistake: "Want pairs of the digits 0 to 9 and a to f",
   formatMistake: (reason: string) => `Can be saved, but: ${reason}`,
   notSavedChanged: "Nothing was written: somebody has changed the key since.",
-  changedMeanwhile:
-    "Somebody changed this key while you were editing. Nothing is overwritten until you decide.",
+  changedMeanwhile: "Somebody changed this key while you were editing. Nothing is overwritten until you decide.",
   deletedMeanwhile: "Somebody deleted this key while you were editing. Your text is still here.",
   theirChange: "What they changed",
   yourTextInstead: "What your text would change now",
   editOnTop: "Go on with my text",
   takeTheirs: "Discard my text",
-  kubernetesHint:
-    "Decoded from protobuf. To change it, ask Kubernetes, which checks what it stores.",
-  kubernetesUnknown:
-    "An object of a kind that the console does not know: its fields have numbers for names.",
+  kubernetesHint: "Decoded from protobuf. To change it, ask Kubernetes, which checks what it stores.",
+  kubernetesUnknown: "An object of a kind that the console does not know: its fields have numbers for names.",
   noDifference: "No difference.",
   equalLines: (count: string) => `${count} equal lines`,
   moreLines: (count: string) => `${count} more lines`,
@@ -163,8 +156,7 @@ export const english = {
   moveInside: "Keys cannot move below themselves. Copy them, or choose another beginning.",
   copyLeaseHint: "Copies of keys that end with a lease stay.",
   notAllMoved: "The old keys stay, as not all have arrived.",
-  oldKeysStay:
-    "Somebody changed the old keys meanwhile, so they were not deleted. Look at both before you go on.",
+  oldKeysStay: "Somebody changed the old keys meanwhile, so they were not deleted. Look at both before you go on.",
   preview: "Preview",
   comparing: "Comparing with the present keys …",
   nothingToWrite: "There are no keys to write.",
@@ -172,8 +164,7 @@ export const english = {
   willCreate: (count: number, shown: string) => `${keys(count, shown)} will be created`,
   wouldOverwrite: (count: number, shown: string) =>
     `${keys(count, shown)} there ${count === 1 ? "has another value" : "have other values"}`,
-  areSame: (count: number, shown: string) =>
-    `${keys(count, shown)} ${count === 1 ? "is" : "are"} the same already`,
+  areSame: (count: number, shown: string) => `${keys(count, shown)} ${count === 1 ? "is" : "are"} the same already`,
   overwriteKeys: (count: number, shown: string) => `Overwrite ${keys(count, shown)}`,
   writtenKeys: (done: string, total: string) =>
     `${done} of ${total} keys, in parts. If you stop, begin again to write the rest.`,
@@ -210,8 +201,7 @@ export const english = {
   wantRevision: "Want a number from 1",
   lastDeletions: "Before one of the last deletions",
   noDeletions: "Nothing was deleted here since the last compaction.",
-  deletionAt: (revision: string, count: number, shown: string) =>
-    `revision ${revision}, ${keys(count, shown)}:`,
+  deletionAt: (revision: string, count: number, shown: string) => `revision ${revision}, ${keys(count, shown)}:`,
 
   // Changes
   changes: "Changes",
@@ -253,8 +243,7 @@ export const english = {
   accessTitle: "Users and roles",
   authDisabled: "Authentication is off: everybody who reaches the cluster may do everything.",
   authEnabled: "Authentication is on: every request needs a user who may make it.",
-  ownAccountOnly:
-    "Your account sees only itself and its roles. Users with the role root may change them.",
+  ownAccountOnly: "Your account sees only itself and its roles. Users with the role root may change them.",
   questionTitle: "May somebody do something?",
   user: "User",
   mayDo: "may",
@@ -294,10 +283,8 @@ export const english = {
     "Authentication needs a user “root” with the role root, which may do everything. The user is granted the role first.",
   disableDots: "Disable …",
   disableAuth: "Disable authentication",
-  disableAuthHint:
-    "From then on everybody who reaches the cluster may do everything. Users and roles are kept.",
-  rootMustStay:
-    "Authentication needs the user root with the role root. Disable it before you change that.",
+  disableAuthHint: "From then on everybody who reaches the cluster may do everything. Users and roles are kept.",
+  rootMustStay: "Authentication needs the user root with the role root. Disable it before you change that.",
   newUserDots: "New user …",
   newUser: "New user",
   newUserHint: "The user may read and write no keys before it gets a role.",
@@ -340,8 +327,7 @@ export const english = {
   endKey: "End",
   endKeyHint: "The first key that does not belong to them; empty: up to the last key",
   wantLaterEnd: "Want an end behind the first key",
-  revokePermissionTitle: (role: string, permission: string) =>
-    `Revoke from the role ${role}: ${permission}`,
+  revokePermissionTitle: (role: string, permission: string) => `Revoke from the role ${role}: ${permission}`,
   revokePermissionHint: "Other permissions stay, also if they contain the same keys.",
   rangeFrom: (key: string) => `${key} and all after it`,
   rangeBetween: (from: string, to: string) => `${from} up to ${to}`,
@@ -385,8 +371,7 @@ export const english = {
   disarmDots: "Disarm …",
   disarm: "Disarm",
   disarmTitle: "Disarm the alarms",
-  disarmHint:
-    "Remove the cause first, or the alarm comes back: for NOSPACE, compact, defragment or raise the limit.",
+  disarmHint: "Remove the cause first, or the alarm comes back: for NOSPACE, compact, defragment or raise the limit.",
   addMemberDots: "Add a member …",
   addMember: "Add a member",
   memberName: "Name",
@@ -397,8 +382,7 @@ export const english = {
   add: "Add",
   memberAdded: "Added. Start the new member with --initial-cluster-state=existing.",
   findings: "Findings",
-  fineChecks: (count: number, shown: string) =>
-    count === 1 ? "One check is fine" : `${shown} checks are fine`,
+  fineChecks: (count: number, shown: string) => (count === 1 ? "One check is fine" : `${shown} checks are fine`),
   allWell: "etcdctl doctor finds nothing to complain about.",
   /** What etcdctl doctor says comes in English. */
   finding: (text: string): string => text,
@@ -406,13 +390,7 @@ export const english = {
   certificates: "Certificates",
   noCertificates: "The cluster uses none.",
   certificateOf: "Certificate of",
-  certificateKinds: {
-    server: "server",
-    peer: "peer",
-    client: "client",
-    authority: "authority",
-    member: "member",
-  },
+  certificateKinds: { server: "server", peer: "peer", client: "client", authority: "authority", member: "member" },
   daysLeft: "Days left",
   isRevoked: "revoked",
   backups: "Backups",

@@ -39,10 +39,7 @@ export interface Loaded<T> {
 }
 
 /** Loads on mount, when an input changes, and after a reconnect. */
-export function useLoad<T>(
-  load: (signal: AbortSignal) => Promise<T>,
-  inputs: readonly unknown[],
-): Loaded<T> {
+export function useLoad<T>(load: (signal: AbortSignal) => Promise<T>, inputs: readonly unknown[]): Loaded<T> {
   const { epoch } = useApp();
   const [turn, setTurn] = useState(0);
   const [state, setState] = useState<Omit<Loaded<T>, "reload">>({

@@ -14,13 +14,7 @@ interface ButtonProps {
   readonly isPressed?: boolean;
 }
 
-export function Button({
-  children,
-  onClick,
-  kind = "plain",
-  type = "button",
-  ...rest
-}: ButtonProps) {
+export function Button({ children, onClick, kind = "plain", type = "button", ...rest }: ButtonProps) {
   const { disabled, label, isPressed } = rest;
   return (
     <button
@@ -177,12 +171,7 @@ export function Select<Value extends string>(props: SelectProps<Value>) {
   return (
     <div class="field">
       <label for={id}>{label}</label>
-      <select
-        ref={select}
-        id={id}
-        value={value}
-        onChange={(event) => onChange(event.currentTarget.value as Value)}
-      >
+      <select ref={select} id={id} value={value} onChange={(event) => onChange(event.currentTarget.value as Value)}>
         {options.map(([option, text]) => (
           <option key={option} value={option}>
             {text}
@@ -210,12 +199,7 @@ export function Choice<Value extends string>(props: ChoiceProps<Value>) {
       <legend class={isLabelHidden ? "unseen" : ""}>{label}</legend>
       {options.map(([option, text]) => (
         <label key={option} class={option === value ? "chosen" : ""}>
-          <input
-            type="radio"
-            name={name}
-            checked={option === value}
-            onChange={() => onChange(option)}
-          />
+          <input type="radio" name={name} checked={option === value} onChange={() => onChange(option)} />
           {text}
         </label>
       ))}
@@ -232,11 +216,7 @@ interface CheckProps {
 export function Check({ label, isOn, onChange }: CheckProps) {
   return (
     <label class="check">
-      <input
-        type="checkbox"
-        checked={isOn}
-        onChange={(event) => onChange(event.currentTarget.checked)}
-      />
+      <input type="checkbox" checked={isOn} onChange={(event) => onChange(event.currentTarget.checked)} />
       {label}
     </label>
   );
@@ -272,14 +252,7 @@ export function CopyButton({ text, label }: { readonly text: string; readonly la
 
 function CopyIcon() {
   return (
-    <svg
-      width={14}
-      height={14}
-      viewBox="0 0 14 14"
-      fill="none"
-      stroke="currentColor"
-      aria-hidden="true"
-    >
+    <svg width={14} height={14} viewBox="0 0 14 14" fill="none" stroke="currentColor" aria-hidden="true">
       <rect x={4.5} y={4.5} width={8} height={8} rx={1.5} />
       <path d="M9.5 2.5v-1h-8v8h1" />
     </svg>
@@ -297,15 +270,7 @@ async function copyText(text: string): Promise<void> {
   area.remove();
 }
 
-export function ProgressBar({
-  done,
-  total,
-  label,
-}: {
-  done: number;
-  total: number;
-  label: string;
-}) {
+export function ProgressBar({ done, total, label }: { done: number; total: number; label: string }) {
   return (
     <div class="progress">
       <progress value={done} max={Math.max(total, 1)} aria-label={label} />

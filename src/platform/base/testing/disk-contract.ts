@@ -10,13 +10,9 @@ interface DiskUnderTest {
   readonly dir: string;
 }
 
-const hasCode = (code: string) => (error: unknown) =>
-  error instanceof Error && "code" in error && error.code === code;
+const hasCode = (code: string) => (error: unknown) => error instanceof Error && "code" in error && error.code === code;
 
-export function testDiskContract(
-  name: string,
-  make: (context: TestContext) => Promise<DiskUnderTest>,
-): void {
+export function testDiskContract(name: string, make: (context: TestContext) => Promise<DiskUnderTest>): void {
   test(`${name}: plain and durable writes are read back, and holes are zeros`, async (t) => {
     const { disk, dir } = await make(t);
     const file = await disk.open(`${dir}/file`, "create");

@@ -1,4 +1,5 @@
-// fast-check, seeded with TEST_SEED. Without a seed it would choose a new one in every run, so the linter forbids importing it directly.
+// fast-check, seeded with TEST_SEED. Without a seed it would choose a new one in every run, so the linter forbids
+// importing it directly.
 import fc from "fast-check";
 import { testSeed } from "./test-run.ts";
 

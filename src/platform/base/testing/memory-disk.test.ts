@@ -170,10 +170,7 @@ test("a truncation that was not synced is undone by a crash", async () => {
   const file = await syncedFile(disk, 6000);
   await file.truncate(100);
   await file.truncate(6000);
-  assert.deepEqual(
-    await disk.crashed({ unsynced: "lost" }).readFile("/file"),
-    Buffer.alloc(6000, 1),
-  );
+  assert.deepEqual(await disk.crashed({ unsynced: "lost" }).readFile("/file"), Buffer.alloc(6000, 1));
   await file.sync();
   const bytes = await disk.crashed({ unsynced: "lost" }).readFile("/file");
   assert.ok(bytes.subarray(100).every((byte) => byte === 0));

@@ -1,5 +1,5 @@
-// A disk in memory that crashes on request, fails on request, fills up and can be slow: the Disk port for tests and simulations.
-// Paths are absolute, with forward slashes.
+// A disk in memory that crashes on request, fails on request, fills up and can be slow: the Disk port for tests and
+// simulations. Paths are absolute, with forward slashes.
 import { dirname } from "node:path/posix";
 import { assert } from "../assert.ts";
 import type { Disk, DiskEntry, DiskFile, OpenMode, Random } from "../ports.ts";
@@ -30,9 +30,9 @@ export interface DiskOperation {
 }
 
 /**
- * The outcome of an operation: undefined lets it succeed, an errno such as "EIO" fails it (a write may leave half of its bytes, a
- * sync loses the data it should have written), "power-cut" stops the disk in the middle of it: this and every later operation
- * fail with code EPOWER, and `crashed` returns the disk after the restart.
+ * The outcome of an operation: undefined lets it succeed, an errno such as "EIO" fails it (a write may leave half of
+ * its bytes, a sync loses the data it should have written), "power-cut" stops the disk in the middle of it: this and
+ * every later operation fail with code EPOWER, and `crashed` returns the disk after the restart.
  */
 export type DiskFate = "power-cut" | string | undefined;
 
@@ -46,11 +46,13 @@ export interface MemoryDiskOptions {
 export type CrashOptions =
   /** A power cut that loses everything not synced. */
   | { readonly unsynced: "lost" }
-  /** The end of the process, not of the machine. Everything is kept, but a later power cut may lose what was not synced. */
+  /**
+   * The end of the process, not of the machine. Everything is kept, but a later power cut may lose what was not synced.
+   */
   | { readonly unsynced: "kept" }
   /**
-   * A power cut that loses some of what was not synced: single sectors of a file, in some files more than in others; and all
-   * changes of names after some point, as journaling file systems do, or with `names: "any"` single ones.
+   * A power cut that loses some of what was not synced: single sectors of a file, in some files more than in others;
+   * and all changes of names after some point, as journaling file systems do, or with `names: "any"` single ones.
    */
   | { readonly unsynced: "torn"; readonly random: Random; readonly names?: "any" };
 
@@ -113,8 +115,7 @@ export class MemoryDisk implements Disk {
   /** The disk as it would be after a crash now and a restart. This one does not change. */
   crashed(crash: CrashOptions, options: MemoryDiskOptions = {}): MemoryDisk {
     const left = new MemoryDisk(options);
-    left.#names =
-      crash.unsynced === "kept" ? this.#names.handedOver() : this.#names.crashed(powerCut(crash));
+    left.#names = crash.unsynced === "kept" ? this.#names.handedOver() : this.#names.crashed(powerCut(crash));
     return left;
   }
 
@@ -180,7 +181,10 @@ export class MemoryDisk implements Disk {
     this.#names.rename(from, to);
   }
 
-  /** Gives a file a second name, which the Disk port does not offer: LevelDB's tables are sent to other members like this. */
+  /**
+   * Gives a file a second name, which the Disk port does not offer: LevelDB's tables are sent to other members like
+   * this.
+   */
   async link(from: string, to: string): Promise<void> {
     await this.#begin("link", from);
     const file = this.#node(from);
@@ -192,8 +196,7 @@ export class MemoryDisk implements Disk {
 
   async remove(path: string): Promise<void> {
     await this.#begin("remove", path);
-    if (this.#node(path) === "directory" && this.#names.names(path).length > 0)
-      throw systemError("ENOTEMPTY", path);
+    if (this.#node(path) === "directory" && this.#names.names(path).length > 0) throw systemError("ENOTEMPTY", path);
     this.#names.remove(path);
   }
 
@@ -214,11 +217,7 @@ export class MemoryDisk implements Disk {
   }
 
   /** Lets the operation succeed, or throws its error. `spoil` is what a failing operation still does. */
-  async #begin(
-    kind: DiskOperationKind,
-    path: string,
-    spoil?: (fate: DiskFate) => void,
-  ): Promise<void> {
+  async #begin(kind: DiskOperationKind, path: string, spoil?: (fate: DiskFate) => void): Promise<void> {
     if (this.#powerCut) throw systemError("EPOWER", path);
     const number = this.#operations++;
     const fate = await this.#options.onOperation?.({ kind, path, number });

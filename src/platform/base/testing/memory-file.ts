@@ -1,6 +1,6 @@
-// The content of a simulated file, twice: as programs see it, and as it is on the medium. A write changes the first; a sync copies
-// the sectors it covers to the second; a crash leaves the second, with a random selection of the other sectors. Pages of zeros
-// share one buffer, so a large preallocated file costs little.
+// The content of a simulated file, twice: as programs see it, and as it is on the medium. A write changes the first; a
+// sync copies the sectors it covers to the second; a crash leaves the second, with a random selection of the other
+// sectors. Pages of zeros share one buffer, so a large preallocated file costs little.
 
 const pageBytes = 4096;
 const sectorBytes = 512;
@@ -17,8 +17,7 @@ class Pages {
   clone(): Pages {
     const copy = new Pages();
     copy.size = this.size;
-    for (const [number, page] of this.#pages)
-      copy.#pages.set(number, page === zeroPage ? page : Buffer.from(page));
+    for (const [number, page] of this.#pages) copy.#pages.set(number, page === zeroPage ? page : Buffer.from(page));
     return copy;
   }
 
@@ -58,11 +57,9 @@ class Pages {
 
   /** Frees everything after `size`, and clears the rest of its last page. */
   truncate(size: number): void {
-    for (const number of this.#pages.keys())
-      if (number * pageBytes >= size) this.#pages.delete(number);
+    for (const number of this.#pages.keys()) if (number * pageBytes >= size) this.#pages.delete(number);
     const rest = size % pageBytes;
-    if (rest !== 0 && this.has(Math.floor(size / pageBytes)))
-      this.put(size, Buffer.alloc(pageBytes - rest));
+    if (rest !== 0 && this.has(Math.floor(size / pageBytes))) this.put(size, Buffer.alloc(pageBytes - rest));
     this.size = size;
   }
 }
@@ -129,8 +126,7 @@ export class MemoryFile {
 
   /** Makes only these bytes durable, and the file as long as necessary. */
   syncRange(position: number, length: number): void {
-    for (const sector of sectorsOf(position, length))
-      if (this.#dirtySectors.delete(sector)) this.#carry(sector);
+    for (const sector of sectorsOf(position, length)) if (this.#dirtySectors.delete(sector)) this.#carry(sector);
     this.#medium.size = Math.max(this.#medium.size, position + length);
   }
 
@@ -140,8 +136,8 @@ export class MemoryFile {
   }
 
   /**
-   * The file after the end of the process, as a copy: it has all writes, and unsynced ones are still not synced. What a failed sync
-   * did not write is lost.
+   * The file after the end of the process, as a copy: it has all writes, and unsynced ones are still not synced. What a
+   * failed sync did not write is lost.
    */
   handedOver(): MemoryFile {
     const left = new MemoryFile();

@@ -1,5 +1,5 @@
-// The names of a simulated file system, and which of their changes a power cut may undo: those whose directory was not synced
-// since. A synced change is never undone; but the content of a directory is lost with the directory's own name.
+// The names of a simulated file system, and which of their changes a power cut may undo: those whose directory was not
+// synced since. A synced change is never undone; but the content of a directory is lost with the directory's own name.
 import { dirname } from "node:path/posix";
 import type { MemoryFile, Survival } from "./memory-file.ts";
 

@@ -1,7 +1,8 @@
 // Ports for programs that must be told their port before they start, and for addresses that must refuse connections.
 //
-// A port that was free a moment ago can be given to any socket by the kernel, or to another test. So these ports are below the kernel's
-// ephemeral range, and each has a lock among test processes: an abstract Unix socket, which the kernel releases when the process ends.
+// A port that was free a moment ago can be given to any socket by the kernel, or to another test. So these ports are
+// below the kernel's ephemeral range, and each has a lock among test processes: an abstract Unix socket, which the
+// kernel releases when the process ends.
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer, type ListenOptions, type Server } from "node:net";
@@ -26,7 +27,10 @@ async function tryListen(options: ListenOptions): Promise<Server | undefined> {
   }
 }
 
-/** A TCP port that is free on every address, and that neither the kernel nor another test assigns until this process ends. */
+/**
+ * A TCP port that is free on every address, and that neither the kernel nor another test assigns until this process
+ * ends.
+ */
 export async function reservePort(): Promise<number> {
   for (let left = portCount; left > 0; left--) {
     const port = firstPort + (attempts++ % portCount);

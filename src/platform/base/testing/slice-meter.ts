@@ -5,8 +5,8 @@ import { ManualClock } from "./manual-clock.ts";
 const readingMs = 1_000;
 
 /**
- * A clock that counts the work between yields. Every reading ends the current time slice, so sliced work yields wherever it can, and
- * `workMax` is the largest piece that cannot be interrupted.
+ * A clock that counts the work between yields. Every reading ends the current time slice, so sliced work yields
+ * wherever it can, and `workMax` is the largest piece that cannot be interrupted.
  */
 export class SliceMeter extends ManualClock {
   yields = 0;

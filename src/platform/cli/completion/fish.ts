@@ -41,9 +41,7 @@ function flagOptions(flag: Flag): string {
   const short = flag.short === undefined ? "" : ` -s ${flag.short}`;
   const name = `-l ${flag.name}${short}`;
   if (valueWhenBare(flag) !== undefined) return name;
-  return flag.choices === undefined
-    ? `${name} -r -F`
-    : `${name} -x -a ${quoted(flag.choices.join(" "))}`;
+  return flag.choices === undefined ? `${name} -r -F` : `${name} -x -a ${quoted(flag.choices.join(" "))}`;
 }
 
 function quoted(text: string): string {

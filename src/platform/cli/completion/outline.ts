@@ -33,7 +33,10 @@ interface Completed {
   /** Name of the shell's function. */
   readonly name: string;
   readonly valued: readonly ValuedFlag[];
-  /** Positions of flags with values, as a pattern of command and word: `*" --write-out"|*" -w"|"etcdctl make-mirror --prefix"`. */
+  /**
+   * Positions of flags with values, as a pattern of command and word: `*" --write-out"|*" -w"|"etcdctl make-mirror
+   * --prefix"`.
+   */
   readonly valuedPattern: string;
   /** All commands except the program itself, as a pattern. */
   readonly paths: string;
@@ -68,9 +71,7 @@ export function flagsWithValues(outlines: readonly Outline[]): ValuedFlag[] {
   return [...byName.values()].flatMap((same): ValuedFlag[] => {
     const valued = same.filter(({ flag }) => valueWhenBare(flag) === undefined);
     const kinds = new Set(same.map(({ flag }) => `${valueWhenBare(flag)} ${flag.choices}`));
-    return kinds.size > 1
-      ? valued
-      : valued.slice(0, 1).map(({ flag }) => ({ flag, path: undefined }));
+    return kinds.size > 1 ? valued : valued.slice(0, 1).map(({ flag }) => ({ flag, path: undefined }));
   });
 }
 

@@ -12,10 +12,7 @@ test("the first line that is not ambiguous determines the style", () => {
 
 test("both styles are read, whatever the name of the file", async () => {
   for (const text of ["name: m1\n", "ETCD_NAME=m1\n"]) {
-    const { settings } = await runIn({
-      argv: ["--config-file=x.cfg"],
-      file: { path: "x.cfg", text },
-    });
+    const { settings } = await runIn({ argv: ["--config-file=x.cfg"], file: { path: "x.cfg", text } });
     assert.equal(settings.name, "m1");
   }
 });

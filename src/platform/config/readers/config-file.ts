@@ -10,8 +10,8 @@ export const configFileBytesMax = 1024 * 1024;
 export type ReadFile = (path: string) => Promise<Uint8Array>;
 
 /**
- * Determines the style by the first line that only one of them can have: an assignment for environment style, a key or mark of YAML for the
- * other. Other lines are ignored, as by systemd. The file's name does not matter.
+ * Determines the style by the first line that only one of them can have: an assignment for environment style, a key or
+ * mark of YAML for the other. Other lines are ignored, as by systemd. The file's name does not matter.
  */
 export function configFileStyle(text: string): "yaml" | "environment" {
   for (const line of text.split("\n")) {
@@ -23,8 +23,8 @@ export function configFileStyle(text: string): "yaml" | "environment" {
 }
 
 /**
- * Reads the file in the setting config-file, in either style. The packages that parse it are loaded only here, so that a start without a
- * file does not pay for them.
+ * Reads the file in the setting config-file, in either style. The packages that parse it are loaded only here, so that
+ * a start without a file does not pay for them.
  * @throws {ConfigError} If the file cannot be read or is invalid.
  */
 export async function readConfigFile(named: Given, readFile: ReadFile): Promise<Reading> {

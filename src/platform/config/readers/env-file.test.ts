@@ -11,9 +11,7 @@ test("every setting but version is read from a line of its variable", () => {
       const variable = variableOf(flag);
       const { givens } = readEnvironmentFile(`# c\n${variable}='a b'\n`, "etcd.conf");
       const source = { kind: "file", style: "environment", path: "etcd.conf", line: 2 } as const;
-      assert.deepEqual(givens, [
-        { setting: name, flag, text: "a b", source: { ...source, key: variable } },
-      ]);
+      assert.deepEqual(givens, [{ setting: name, flag, text: "a b", source: { ...source, key: variable } }]);
     }
   }
 });

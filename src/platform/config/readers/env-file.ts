@@ -1,8 +1,8 @@
 // A configuration file in environment style: the same lines that systemd reads through EnvironmentFile=.
 //
-// The ini package and systemd have different rules for quotes (JSON), comments at the end of a line, continued lines, sections and lists.
-// So the text is first parsed by systemd's rules. Then each assignment goes through ini in the one form that means the same to both:
-// NAME="JSON string in ASCII", on a separate line.
+// The ini package and systemd have different rules for quotes (JSON), comments at the end of a line, continued lines,
+// sections and lists. So the text is first parsed by systemd's rules. Then each assignment goes through ini in the one
+// form that means the same to both: NAME="JSON string in ASCII", on a separate line.
 import { parse as parseIni } from "ini";
 import type { ConfigWarning, Reading } from "./reading.ts";
 import { type Assignment, scanAssignments } from "./systemd-assignments.ts";
@@ -16,14 +16,10 @@ const byteOrderMark = "\ufeff";
 export type LineReader = "systemd" | "etcd";
 
 /**
- * Any text can be read; ignored lines cause a warning. In files that a shell reads as well, `export` may precede a name: systemd ignores
- * such a line, but here it counts.
+ * Any text can be read; ignored lines cause a warning. In files that a shell reads as well, `export` may precede a
+ * name: systemd ignores such a line, but here it counts.
  */
-export function readEnvironmentFile(
-  text: string,
-  path: string,
-  reader: LineReader = "etcd",
-): Reading {
+export function readEnvironmentFile(text: string, path: string, reader: LineReader = "etcd"): Reading {
   const variables: Variable[] = [];
   const warnings: ConfigWarning[] = [];
   for (const assignment of scanAssignments(text)) {

@@ -1,5 +1,5 @@
-// Settings files as editors save them: UTF-8 or UTF-16, with or without a byte-order mark, and with any line ends. Comments may have any
-// encoding with ASCII's line ends, such as Latin-1 or GBK; values must be UTF-8.
+// Settings files as editors save them: UTF-8 or UTF-16, with or without a byte-order mark, and with any line ends.
+// Comments may have any encoding with ASCII's line ends, such as Latin-1 or GBK; values must be UTF-8.
 
 export interface FileText {
   /** Lines end with "\n". Invalid UTF-8 becomes U+FFFD. */

@@ -1,5 +1,6 @@
-// The command line, by the rules of Go's flag package: -name and --name are the same, a value follows after "=" or as the next argument, a
-// switch takes a value only after "=", and flags end at "--" or at the first argument without a dash.
+// The command line, by the rules of Go's flag package: -name and --name are the same, a value follows after "=" or as
+// the next argument, a switch takes a value only after "=", and flags end at "--" or at the first argument without a
+// dash.
 import { shownValue } from "../../base/index.ts";
 import { ConfigError, type ConfigErrorFacts } from "../config-error.ts";
 import { nearestName } from "../nearest-name.ts";
@@ -80,12 +81,7 @@ function unknownFlag(flag: string, given: string): ConfigError {
 }
 
 function missingValue(flag: string, allowed: string): ConfigError {
-  return commandLineError({
-    setting: flag,
-    given: "",
-    reason: `flag needs an argument: -${flag}`,
-    allowed,
-  });
+  return commandLineError({ setting: flag, given: "", reason: `flag needs an argument: -${flag}`, allowed });
 }
 
 function leftoverWord(word: string): ConfigError {

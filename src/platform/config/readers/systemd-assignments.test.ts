@@ -1,5 +1,5 @@
-// The expected values come from systemd 252 through its environment.d generator, which shares this grammar with EnvironmentFile=, except
-// for cases that say so and those with a dollar sign, which only the generator expands.
+// The expected values come from systemd 252 through its environment.d generator, which shares this grammar with
+// EnvironmentFile=, except for cases that say so and those with a dollar sign, which only the generator expands.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../../base/testing/fast-check.ts";
@@ -28,10 +28,7 @@ test("a backslash keeps the next character and joins lines", () => {
 });
 
 test("a backslash at the end of a line adds the next line, whatever it is", () => {
-  assert.deepEqual(valuesOf('C3=x\\\nC4="unterminated\nC5=5\n'), {
-    C3: 'xC4="unterminated',
-    C5: "5",
-  });
+  assert.deepEqual(valuesOf('C3=x\\\nC4="unterminated\nC5=5\n'), { C3: 'xC4="unterminated', C5: "5" });
 });
 
 test("single quotes keep everything unchanged, newlines too", () => {
@@ -50,17 +47,14 @@ test("double quotes know four escapes and joined lines", () => {
 });
 
 test("quoted pieces are joined, and a quote inside an unquoted piece is a quote", () => {
-  assert.deepEqual(
-    valuesOf('A="a\\"b c" d\nB=a"b"c\nC="a"\'b\'c "d"\nD=\'multi\nsingle\'"dq"\nE=""\nF=\n'),
-    {
-      A: 'a"b cd',
-      B: 'a"b"c',
-      C: 'abc "d"',
-      D: "multi\nsingledq",
-      E: "",
-      F: "",
-    },
-  );
+  assert.deepEqual(valuesOf('A="a\\"b c" d\nB=a"b"c\nC="a"\'b\'c "d"\nD=\'multi\nsingle\'"dq"\nE=""\nF=\n'), {
+    A: 'a"b cd',
+    B: 'a"b"c',
+    C: 'abc "d"',
+    D: "multi\nsingledq",
+    E: "",
+    F: "",
+  });
 });
 
 test("comments, empty lines and lines without an equals sign are ignored", () => {
@@ -74,9 +68,7 @@ test("a comment ends with its line even after a backslash", () => {
 
 // systemd accepts such a value silently.
 test("a quote that is never closed includes the rest of the file, and is reported", () => {
-  assert.deepEqual(scanAssignments('A="x\nB=1\n'), [
-    { name: "A", value: "x\nB=1\n", line: 1, closed: false },
-  ]);
+  assert.deepEqual(scanAssignments('A="x\nB=1\n'), [{ name: "A", value: "x\nB=1\n", line: 1, closed: false }]);
 });
 
 test("lines may end as on Windows", () => {
@@ -84,10 +76,7 @@ test("lines may end as on Windows", () => {
 });
 
 test("each assignment knows its line", () => {
-  const lines = scanAssignments("\n# x\nA='1\n2'\nB=1\\\n2\nC=3").map(({ name, line }) => [
-    name,
-    line,
-  ]);
+  const lines = scanAssignments("\n# x\nA='1\n2'\nB=1\\\n2\nC=3").map(({ name, line }) => [name, line]);
   assert.deepEqual(lines, [
     ["A", 3],
     ["B", 5],

@@ -1,4 +1,5 @@
-// The grammar of systemd's EnvironmentFile= (systemd.exec(5), behaviour of version 254 and later), a character at a time:
+// The grammar of systemd's EnvironmentFile= (systemd.exec(5), behaviour of version 254 and later), a character at a
+// time:
 //
 //   NAME = value          spaces around name and value are ignored, and so are lines without "="
 //   # text, ; text        comment, only as the first thing in a line and only to its end
@@ -49,8 +50,7 @@ class Scanner {
     "before-value": (char) => this.#beforeValue(char),
     value: (char) => this.#inValue(char),
     "value-escape": (char) => (isNewline(char) ? "value" : this.#append(char, "value")),
-    "single-quoted": (char) =>
-      char === "'" ? "before-value" : this.#append(char, "single-quoted"),
+    "single-quoted": (char) => (char === "'" ? "before-value" : this.#append(char, "single-quoted")),
     "double-quoted": (char) => this.#inDoubleQuotes(char),
     "double-quoted-escape": (char) => this.#escapedInDoubleQuotes(char),
   };

@@ -11,7 +11,10 @@ export interface Variable {
   readonly source: Source;
 }
 
-/** Variables that upstream etcd reads elsewhere, and names of flags that cannot be set by variables; neither is a mistake. */
+/**
+ * Variables that upstream etcd reads elsewhere, and names of flags that cannot be set by variables; neither is a
+ * mistake.
+ */
 const withoutEffect: ReadonlySet<string> = new Set([
   "ETCD_UNSUPPORTED_ARCH",
   "ETCD_VERSION",
@@ -46,12 +49,6 @@ export function readVariables(variables: Iterable<Variable>): Reading {
 export function readEnvironment(env: Readonly<Record<string, string | undefined>>): Reading {
   const variables = Object.keys(env)
     .sort()
-    .map(
-      (name): Variable => ({
-        name,
-        value: env[name] ?? "",
-        source: { kind: "environment", variable: name },
-      }),
-    );
+    .map((name): Variable => ({ name, value: env[name] ?? "", source: { kind: "environment", variable: name } }));
   return readVariables(variables);
 }

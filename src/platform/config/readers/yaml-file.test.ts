@@ -22,13 +22,7 @@ test("every setting is read from its key, at any depth", () => {
     const given = givens[0]!;
     assert.deepEqual([given.setting, given.flag, given.text], [named.name, named.flag, "v"]);
     const depth = yamlPath.split(".").length;
-    assert.deepEqual(given.source, {
-      kind: "file",
-      style: "yaml",
-      path: "etcd.yml",
-      line: depth,
-      key: yamlPath,
-    });
+    assert.deepEqual(given.source, { kind: "file", style: "yaml", path: "etcd.yml", line: depth, key: yamlPath });
   }
 });
 
@@ -57,14 +51,11 @@ test("lists may be YAML lists", () => {
 });
 
 test("a bare number is nanoseconds for a duration and itself for everything else", () => {
-  assert.deepEqual(
-    textsOf("backend-batch-interval: 1000000\ngrpc-keepalive-timeout: 5s\nheartbeat-interval: 100"),
-    {
-      "backend-batch-interval": "1000000ns",
-      "grpc-keepalive-timeout": "5s",
-      "heartbeat-interval": "100",
-    },
-  );
+  assert.deepEqual(textsOf("backend-batch-interval: 1000000\ngrpc-keepalive-timeout: 5s\nheartbeat-interval: 100"), {
+    "backend-batch-interval": "1000000ns",
+    "grpc-keepalive-timeout": "5s",
+    "heartbeat-interval": "100",
+  });
 });
 
 test("switches accept the words of YAML 1.1", () => {
@@ -95,8 +86,7 @@ test("keys may be in capitals, as in upstream etcd", () => {
 });
 
 test("tabs and the non-breaking spaces of web pages are spaces", () => {
-  const text =
-    "name:\u00a0a\nclient-transport-security:\n\tauto-tls: false\n\u00a0 cert-file:\tx\n";
+  const text = "name:\u00a0a\nclient-transport-security:\n\tauto-tls: false\n\u00a0 cert-file:\tx\n";
   assert.deepEqual(textsOf(text), { name: "a", "auto-tls": "false", "cert-file": "x" });
 });
 
@@ -105,10 +95,7 @@ test("an empty list of URLs counts as not given", () => {
 });
 
 test("aliases and repeated keys are followed", () => {
-  assert.deepEqual(textsOf("name: &n m1\ninitial-cluster-token: *n\n"), {
-    name: "m1",
-    "initial-cluster-token": "m1",
-  });
+  assert.deepEqual(textsOf("name: &n m1\ninitial-cluster-token: *n\n"), { name: "m1", "initial-cluster-token": "m1" });
   assert.equal(readYamlFile("name: a\nname: b\n", "f").givens.length, 2);
 });
 
@@ -117,11 +104,7 @@ test("an unknown key causes a warning with its line and the nearest key", () => 
   assert.deepEqual(warnings, [
     {
       message: "unrecognized key in the configuration file",
-      fields: {
-        file: "f:3",
-        key: "peer-transport-security.cert-fiel",
-        nearest: "peer-transport-security.cert-file",
-      },
+      fields: { file: "f:3", key: "peer-transport-security.cert-fiel", nearest: "peer-transport-security.cert-file" },
     },
   ]);
   assert.equal(readYamlFile("frobnicate: {a: 1}", "f").warnings.length, 1);
@@ -183,9 +166,22 @@ test("any tree of values is read or refused with a ConfigError", () => {
 
 test("a mistake beside a password does not show it", () => {
   const values = [
-    ...['"Sesame', "'Sesame", '"Sesame" Sesame', "[Sesame", "{Sesame", "@Sesame", "`Sesame"],
-    ...["*Sesame", "%Sesame", "Sesame: Sesame", "|x Sesame", "\tSesame: x", '"\\qSesame"'],
-    ...["\n  - Sesame\n  Sesame", "Sesame\n Sesame: b", "\n  Sesame\n Sesame: 1\n- Sesame"],
+    '"Sesame',
+    "'Sesame",
+    '"Sesame" Sesame',
+    "[Sesame",
+    "{Sesame",
+    "@Sesame",
+    "`Sesame",
+    "*Sesame",
+    "%Sesame",
+    "Sesame: Sesame",
+    "|x Sesame",
+    "\tSesame: x",
+    '"\\qSesame"',
+    "\n  - Sesame\n  Sesame",
+    "Sesame\n Sesame: b",
+    "\n  Sesame\n Sesame: 1\n- Sesame",
   ];
   const files = values.flatMap((value) => [
     `discovery-config:\n  client:\n    auth:\n      password: ${value}\nname: m1\n`,

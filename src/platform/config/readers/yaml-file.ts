@@ -1,6 +1,7 @@
-// A configuration file in YAML with upstream etcd's keys: settings by their flag names, TLS and a few others in separate maps. Scalars are
-// used as written and parsed like any other value, so that large numbers stay exact and "off" is a word. Lists may be YAML lists or
-// comma-separated; durations may be whole nanoseconds; null means not given.
+// A configuration file in YAML with upstream etcd's keys: settings by their flag names, TLS and a few others in
+// separate maps. Scalars are used as written and parsed like any other value, so that large numbers stay exact and
+// "off" is a word. Lists may be YAML lists or comma-separated; durations may be whole nanoseconds; null means not
+// given.
 import {
   type Document,
   isAlias,
@@ -25,13 +26,17 @@ const namesSecret = /(?:user(?:name)?|password)["']?\s*[:=]/i;
 const aliasHopsMax = 10;
 
 /**
- * @throws {ConfigError} If the text is not YAML, its top is not a map, or the value of a setting is not a scalar or list.
+ * @throws {ConfigError} If the text is not YAML, its top is not a map, or the value of a setting is not a scalar or
+ * list.
  */
 export function readYamlFile(text: string, path: string): Reading {
   return new YamlReader(withPlainSpaces(text), path).read();
 }
 
-/** Replaces tabs in indentation, which YAML forbids, and non-breaking spaces pasted from web pages, which YAML treats as text. */
+/**
+ * Replaces tabs in indentation, which YAML forbids, and non-breaking spaces pasted from web pages, which YAML treats as
+ * text.
+ */
 function withPlainSpaces(text: string): string {
   return text
     .replace(/^[ \t\u00a0]+/gm, (indent) => indent.replaceAll("\t", "  ").replaceAll("\u00a0", " "))
@@ -54,8 +59,7 @@ class YamlReader {
     const document = this.#parse();
     const top = this.#resolved(document.contents, document);
     if (top !== null) {
-      if (!isMap(top))
-        throw this.#refused("the file is no map of settings", { line: 1, given: "" });
+      if (!isMap(top)) throw this.#refused("the file is no map of settings", { line: 1, given: "" });
       this.#readMap(top, { prefix: "", document });
     }
     return { givens: this.#givens, warnings: this.#warnings };
@@ -94,8 +98,7 @@ class YamlReader {
       const line = this.#lineOf(pair.key);
       const node = this.#resolved(pair.value, at.document);
       if (node === null) continue;
-      const named =
-        settingByYamlPath.get(yamlPath) ?? settingByYamlPath.get(yamlPath.toLowerCase());
+      const named = settingByYamlPath.get(yamlPath) ?? settingByYamlPath.get(yamlPath.toLowerCase());
       if (named !== undefined) {
         this.#addGiven({ named, node, yamlPath, line, document: at.document });
       } else if (isMap(node) && hasKeysBelow(yamlPath)) {
@@ -108,13 +111,7 @@ class YamlReader {
     }
   }
 
-  #addGiven(found: {
-    named: NamedSetting;
-    node: Node;
-    yamlPath: string;
-    line: number;
-    document: Document;
-  }): void {
+  #addGiven(found: { named: NamedSetting; node: Node; yamlPath: string; line: number; document: Document }): void {
     const { named, node, yamlPath, line } = found;
     const source = { kind: "file", style: "yaml", path: this.#path, line, key: yamlPath } as const;
     const text = this.#textOf(node, found.document);
@@ -131,12 +128,7 @@ class YamlReader {
     }
     // In this case upstream etcd keeps its default, as for a key without a value.
     if (text === "" && rowOf(named.name).kind.name === "URL list") return;
-    this.#givens.push({
-      setting: named.name,
-      flag: named.flag,
-      text: asWrittenElsewhere(text, named, node),
-      source,
-    });
+    this.#givens.push({ setting: named.name, flag: named.flag, text: asWrittenElsewhere(text, named, node), source });
   }
 
   /** The text of a scalar or of a list of scalars; undefined for anything deeper. */
@@ -202,12 +194,7 @@ function hasKeysBelow(yamlPath: string): boolean {
   return false;
 }
 
-const yamlSwitches: Readonly<Record<string, string>> = {
-  yes: "true",
-  on: "true",
-  no: "false",
-  off: "false",
-};
+const yamlSwitches: Readonly<Record<string, string>> = { yes: "true", on: "true", no: "false", off: "false" };
 
 /** Upstream etcd reads YAML 1.1, where yes and on mean true, and stores durations as nanoseconds. */
 function asWrittenElsewhere(text: string, named: NamedSetting, node: Node): string {

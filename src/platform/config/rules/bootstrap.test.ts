@@ -49,13 +49,7 @@ test("the advertised peer URLs must be those of this member's entry", async () =
 
 test("names with the same address are equal", async () => {
   const entry = "--initial-cluster=default=http://node1:1";
-  assert.equal(
-    await messageFor(entry, "--initial-advertise-peer-urls=http://10.0.0.1:1"),
-    undefined,
-  );
+  assert.equal(await messageFor(entry, "--initial-advertise-peer-urls=http://10.0.0.1:1"), undefined);
   assert.equal(await messageFor(entry, "--initial-advertise-peer-urls=http://alias1:1"), undefined);
-  assert.notEqual(
-    await messageFor(entry, "--initial-advertise-peer-urls=http://gone:1"),
-    undefined,
-  );
+  assert.notEqual(await messageFor(entry, "--initial-advertise-peer-urls=http://gone:1"), undefined);
 });

@@ -7,14 +7,11 @@ import { breach, type Resolved } from "./rule.ts";
 export type LookupHost = (host: string) => Promise<readonly string[]>;
 
 /**
- * The first reason why this member cannot bootstrap, or undefined. For a data directory without a member, with the initial cluster that
- * discovery has found, if any. Advertised URLs may be written differently than in initial-cluster if `lookup` shows that their hosts are
- * the same machine.
+ * The first reason why this member cannot bootstrap, or undefined. For a data directory without a member, with the
+ * initial cluster that discovery has found, if any. Advertised URLs may be written differently than in initial-cluster
+ * if `lookup` shows that their hosts are the same machine.
  */
-export async function bootstrapError(
-  resolved: Resolved,
-  lookup: LookupHost,
-): Promise<ConfigError | undefined> {
+export async function bootstrapError(resolved: Resolved, lookup: LookupHost): Promise<ConfigError | undefined> {
   const { settings } = resolved;
   const { name, initialCluster } = settings;
   if (initialCluster.length === 0) {

@@ -2,12 +2,7 @@
 import type { SettingName } from "../table/settings-table.ts";
 import { breach, isSet, type Rule } from "./rule.ts";
 
-const bootstrapNames = [
-  "initialCluster",
-  "discovery",
-  "discoverySrv",
-  "discoveryEndpoints",
-] as const;
+const bootstrapNames = ["initialCluster", "discovery", "discoverySrv", "discoveryEndpoints"] as const;
 
 const oneWayToBootstrap: Rule = (resolved) => {
   const chosen = bootstrapNames.filter((name) => isSet(resolved, name) && isFilled(resolved, name));
@@ -19,10 +14,7 @@ const oneWayToBootstrap: Rule = (resolved) => {
   return [breach(resolved, names, { reason, allowed: `one of ${flags}` })];
 };
 
-function isFilled(
-  { settings }: Parameters<Rule>[0],
-  name: (typeof bootstrapNames)[number],
-): boolean {
+function isFilled({ settings }: Parameters<Rule>[0], name: (typeof bootstrapNames)[number]): boolean {
   return settings[name].length > 0;
 }
 
@@ -52,9 +44,7 @@ const existingWithoutDiscovery: Rule = (resolved) => {
 };
 
 const distinctPeerUrls: Rule = (resolved) => {
-  const hrefs = resolved.settings.initialCluster.flatMap(({ peerUrls }) =>
-    peerUrls.map((url) => url.href),
-  );
+  const hrefs = resolved.settings.initialCluster.flatMap(({ peerUrls }) => peerUrls.map((url) => url.href));
   if (new Set(hrefs).size === hrefs.length) return [];
   const list = resolved.settings.initialCluster
     .flatMap(({ name, peerUrls }) => peerUrls.map((url) => `${name}=${url.href}`))
@@ -66,8 +56,7 @@ const distinctPeerUrls: Rule = (resolved) => {
 const checkpointPersist: Rule = (resolved) => {
   const { enableLeaseCheckpoint, enableLeaseCheckpointPersist } = resolved.settings;
   if (!enableLeaseCheckpointPersist || enableLeaseCheckpoint) return [];
-  const reason =
-    "setting experimental-enable-lease-checkpoint-persist requires experimental-enable-lease-checkpoint";
+  const reason = "setting experimental-enable-lease-checkpoint-persist requires experimental-enable-lease-checkpoint";
   const allowed = "false, or true with experimental-enable-lease-checkpoint";
   return [breach(resolved, ["enableLeaseCheckpointPersist"], { reason, allowed })];
 };

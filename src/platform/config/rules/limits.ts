@@ -32,9 +32,7 @@ const compactHashCheckTime: Rule = (resolved) => {
   const period = resolved.settings.compactHashCheckTimeMs;
   if (period > 0) return [];
   const reason = `--${resolved.provenance.compactHashCheckTimeMs.flag} must be >0 (set to ${formatGoDuration(period)})`;
-  return [
-    breach(resolved, ["compactHashCheckTimeMs"], { reason, allowed: "a duration longer than 0" }),
-  ];
+  return [breach(resolved, ["compactHashCheckTimeMs"], { reason, allowed: "a duration longer than 0" })];
 };
 
 const tracingSamples: Rule = (resolved) => {

@@ -9,7 +9,9 @@ export interface Resolved {
   readonly provenance: Provenance;
 }
 
-/** A rule about several settings, or about one value that its kind cannot check. Returns one error for each violation. */
+/**
+ * A rule about several settings, or about one value that its kind cannot check. Returns one error for each violation.
+ */
 export type Rule = (resolved: Resolved) => ConfigError[];
 
 export function isSet(resolved: Resolved, name: SettingName): boolean {
@@ -22,7 +24,8 @@ interface Breach {
 }
 
 /**
- * The error of a rule. It names the first of its settings that was given, as a default is not what the operator has to change.
+ * The error of a rule. It names the first of its settings that was given, as a default is not what the operator has to
+ * change.
  */
 export function breach(
   resolved: Resolved,
@@ -43,10 +46,7 @@ export function breach(
 }
 
 /** The odd value may belong to another setting than the one that is named. */
-function leftoverAmong(
-  { provenance }: Resolved,
-  names: readonly SettingName[],
-): string | undefined {
+function leftoverAmong({ provenance }: Resolved, names: readonly SettingName[]): string | undefined {
   for (const name of names) {
     const hint = leftoverIn(provenance[name].given);
     if (hint !== undefined) return `in --${provenance[name].flag} ${hint}`;

@@ -18,20 +18,13 @@ const auditLogPlace: Rule = (resolved) => {
 };
 
 /** Outputs that are not files and so cannot be rotated. */
-const unrotatedOutputs: ReadonlySet<string> = new Set([
-  "default",
-  "stdout",
-  "stderr",
-  "systemd/journal",
-  "/dev/null",
-]);
+const unrotatedOutputs: ReadonlySet<string> = new Set(["default", "stdout", "stderr", "systemd/journal", "/dev/null"]);
 
 const rotatedFile: Rule = (resolved) => {
   const { enableLogRotation, logOutputs } = resolved.settings;
   const files = logOutputs.filter((output) => !unrotatedOutputs.has(output));
   if (!enableLogRotation || files.length === 1) return [];
-  const reason =
-    "--log-outputs requires a single file path when --log-rotate-config-json is defined";
+  const reason = "--log-outputs requires a single file path when --log-rotate-config-json is defined";
   const allowed = "exactly one path of a file, when enable-log-rotation is true";
   return [breach(resolved, ["logOutputs", "enableLogRotation"], { reason, allowed })];
 };
@@ -48,9 +41,7 @@ const rotationConfig: Rule = (resolved) => {
   if (!resolved.settings.enableLogRotation) return [];
   const given = resolved.settings.logRotationConfigJson;
   const allowed = `a JSON object with ${Object.keys(rotationFields).join(", ")}`;
-  const refused = (reason: string) => [
-    breach(resolved, ["logRotationConfigJson"], { reason, allowed }),
-  ];
+  const refused = (reason: string) => [breach(resolved, ["logRotationConfigJson"], { reason, allowed })];
   let config: unknown;
   try {
     config = JSON.parse(given);
@@ -66,16 +57,9 @@ const rotationConfig: Rule = (resolved) => {
     if (wanted === undefined) continue;
     const isNatural = wanted === "number" && Number.isSafeInteger(value) && Number(value) >= 0;
     if (isNatural || (wanted === "boolean" && typeof value === "boolean")) continue;
-    return refused(
-      `invalid log rotation config: ${field} is no ${wanted === "number" ? "whole number" : "bool"}`,
-    );
+    return refused(`invalid log rotation config: ${field} is no ${wanted === "number" ? "whole number" : "bool"}`);
   }
   return [];
 };
 
-export const textRules: readonly Rule[] = [
-  authTokenKind,
-  auditLogPlace,
-  rotatedFile,
-  rotationConfig,
-];
+export const textRules: readonly Rule[] = [authTokenKind, auditLogPlace, rotatedFile, rotationConfig];

@@ -50,8 +50,7 @@ const clientCertificate: Rule = (resolved) => {
   if (hasClientCertificate(resolved)) return [];
   const forClients = (url: EtcdUrl) =>
     `TLS key/cert (--cert-file, --key-file) must be provided for client url ${url.href} with HTTPS scheme`;
-  const forMetrics = () =>
-    "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url";
+  const forMetrics = () => "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url";
   return [
     ...withoutCertificate(resolved, "listenClientUrls", forClients),
     ...withoutCertificate(resolved, "listenClientHttpUrls", forClients),
@@ -92,9 +91,7 @@ const versions: Rule = (resolved) => {
   }
   if (min === "TLS1.3" && cipherSuites.length > 0) {
     const reason = "cipher suites cannot be configured when only TLS1.3 is enabled";
-    return [
-      breach(resolved, ["cipherSuites"], { reason, allowed: '"" or tls-min-version TLS1.2' }),
-    ];
+    return [breach(resolved, ["cipherSuites"], { reason, allowed: '"" or tls-min-version TLS1.2' })];
   }
   return [];
 };

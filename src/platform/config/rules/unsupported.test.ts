@@ -9,9 +9,7 @@ test("asking for the default of a later setting is fine", async () => {
 });
 
 test("unsupported discovery is refused only if a cluster must be found", async () => {
-  const asked: [string, RegExp][] = [
-    ["--discovery-proxy=http://proxy:3128", /discovery through a proxy/],
-  ];
+  const asked: [string, RegExp][] = [["--discovery-proxy=http://proxy:3128", /discovery through a proxy/]];
   for (const [argument, feature] of asked) {
     const mistakes = unsupported(await runIn({ argv: [argument] }), "discovery");
     assert.match(mistakes[0]?.message ?? "", feature);
@@ -39,9 +37,16 @@ for (const [argument, consequence] of idle) {
 
 test("settings that are fine for upstream etcd and mean nothing here cause no warning", async () => {
   const silent = [
-    ...["--socket-reuse-port", "--metrics=", "--metrics=Basic", "--initial-cluster-state="],
-    ...["--auto-compaction-retention=", "--auto-compaction-mode=", "--tls-min-version="],
-    ...["--v2-deprecation=", "--enable-v2", "--discovery-fallback=proxy"],
+    "--socket-reuse-port",
+    "--metrics=",
+    "--metrics=Basic",
+    "--initial-cluster-state=",
+    "--auto-compaction-retention=",
+    "--auto-compaction-mode=",
+    "--tls-min-version=",
+    "--v2-deprecation=",
+    "--enable-v2",
+    "--discovery-fallback=proxy",
   ];
   for (const argument of silent) {
     assert.deepEqual((await runIn({ argv: [argument] })).warnings, [], argument);

@@ -8,10 +8,7 @@ import type { Resolved } from "./rule.ts";
  * One error for each setting that requests something this version does not support yet.
  * @param use - Where the settings are needed: at every start, or to find the cluster of a member without data.
  */
-export function unsupported(
-  resolved: Resolved,
-  use: "start" | "discovery" = "start",
-): ConfigError[] {
+export function unsupported(resolved: Resolved, use: "start" | "discovery" = "start"): ConfigError[] {
   return settingNames.flatMap((name) => {
     if ((rowOf(name).later?.onlyFor ?? "start") !== use) return [];
     const error = refusalOf(resolved, name);

@@ -4,12 +4,7 @@ import type { SettingName } from "../table/settings-table.ts";
 import type { EtcdUrl } from "../values/etcd-url.ts";
 import { breach, isSet, type Rule } from "./rule.ts";
 
-const listenNames = [
-  "listenPeerUrls",
-  "listenClientUrls",
-  "listenClientHttpUrls",
-  "listenMetricsUrls",
-] as const;
+const listenNames = ["listenPeerUrls", "listenClientUrls", "listenClientHttpUrls", "listenMetricsUrls"] as const;
 
 function canBind(url: EtcdUrl): boolean {
   return url.kind === "unix" || url.host === "localhost" || isIP(url.host) !== 0;
@@ -40,8 +35,7 @@ const advertisedWithHost: Rule = (resolved) =>
 /** Upstream etcd does not require this for URLs in a YAML file, and many such files rely on it. */
 const advertiseRequired: Rule = (resolved) => {
   const { source } = resolved.provenance.listenClientUrls;
-  const isExplicit =
-    source.kind !== "default" && !(source.kind === "file" && source.style === "yaml");
+  const isExplicit = source.kind !== "default" && !(source.kind === "file" && source.style === "yaml");
   if (!isExplicit || isSet(resolved, "advertiseClientUrls")) return [];
   if (resolved.settings.proxy !== "off") return [];
   const reason = "--advertise-client-urls is required when --listen-client-urls is set explicitly";
@@ -65,9 +59,4 @@ const clientUrlsApart: Rule = (resolved) => {
     });
 };
 
-export const urlRules: readonly Rule[] = [
-  bindable,
-  advertisedWithHost,
-  advertiseRequired,
-  clientUrlsApart,
-];
+export const urlRules: readonly Rule[] = [bindable, advertisedWithHost, advertiseRequired, clientUrlsApart];

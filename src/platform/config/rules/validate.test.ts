@@ -41,11 +41,7 @@ const breaches: [string, string, string][] = [
     "listen-client-urls",
     "expected IP in URL for binding (http://:1)",
   ],
-  [
-    "--listen-metrics-urls=http://m:1",
-    "listen-metrics-urls",
-    "expected IP in URL for binding (http://m:1)",
-  ],
+  ["--listen-metrics-urls=http://m:1", "listen-metrics-urls", "expected IP in URL for binding (http://m:1)"],
   [
     "--initial-advertise-peer-urls=http://:1",
     "initial-advertise-peer-urls",
@@ -81,16 +77,8 @@ const breaches: [string, string, string][] = [
     "discovery-srv",
     "multiple discovery or bootstrap flags are set.",
   ],
-  [
-    "--discovery-token=t",
-    "discovery-token",
-    "both --discovery-token and --discovery-endpoints must be set",
-  ],
-  [
-    "--discovery-endpoints=e",
-    "discovery-endpoints",
-    "both --discovery-token and --discovery-endpoints must be set",
-  ],
+  ["--discovery-token=t", "discovery-token", "both --discovery-token and --discovery-endpoints must be set"],
+  ["--discovery-endpoints=e", "discovery-endpoints", "both --discovery-token and --discovery-endpoints must be set"],
   [
     "--discovery-token=t --discovery-endpoints=e --discovery-fallback=proxy",
     "discovery-fallback",
@@ -117,11 +105,7 @@ const breaches: [string, string, string][] = [
     "experimental-enable-lease-checkpoint-persist",
     "setting experimental-enable-lease-checkpoint-persist requires experimental-enable-lease-checkpoint",
   ],
-  [
-    "--auto-compaction-mode=sometimes",
-    "auto-compaction-mode",
-    'unknown auto-compaction-mode "sometimes"',
-  ],
+  ["--auto-compaction-mode=sometimes", "auto-compaction-mode", 'unknown auto-compaction-mode "sometimes"'],
   [
     "--auto-compaction-retention=x",
     "auto-compaction-retention",
@@ -154,11 +138,7 @@ const breaches: [string, string, string][] = [
     "cipher-suites",
     "cipher suites cannot be configured when only TLS1.3 is enabled",
   ],
-  [
-    "--tls-max-version=TLS1.1",
-    "tls-max-version",
-    'unexpected TLS version "TLS1.1" (must be one of: TLS1.2, TLS1.3)',
-  ],
+  ["--tls-max-version=TLS1.1", "tls-max-version", 'unexpected TLS version "TLS1.1" (must be one of: TLS1.2, TLS1.3)'],
   ["--cipher-suites=x", "cipher-suites", 'unexpected TLS cipher suite "x"'],
   [
     "--auto-tls --self-signed-cert-validity=0",
@@ -214,10 +194,7 @@ test("a YAML file may set the client URLs without advertised ones, other sources
   await runIn({ argv, file: { path: "f", text: `listen-client-urls: ${url}\n` } });
   const text = `ETCD_LISTEN_CLIENT_URLS=${url}\n`;
   assert.match((await refusalIn({ argv, file: { path: "f", text } })).message, /is required when/);
-  assert.match(
-    (await refusalIn({ env: { ETCD_LISTEN_CLIENT_URLS: url } })).message,
-    /is required when/,
-  );
+  assert.match((await refusalIn({ env: { ETCD_LISTEN_CLIENT_URLS: url } })).message, /is required when/);
 });
 
 test("addresses, localhost and sockets may be listened on", async () => {

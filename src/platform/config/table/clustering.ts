@@ -33,9 +33,7 @@ export const clusteringSettings = {
   }),
   initialClusterState: setting({
     flag: "initial-cluster-state",
-    kind: choice(["new", "existing"], {
-      unknown: (given) => `unexpected clusterState ${JSON.stringify(given)}`,
-    }),
+    kind: choice(["new", "existing"], { unknown: (given) => `unexpected clusterState ${JSON.stringify(given)}` }),
     default: "new",
     emptyIsDefault: true,
     group: "clustering",
@@ -110,10 +108,9 @@ export const clusteringSettings = {
   ),
   v2Deprecation: setting({
     flag: "v2-deprecation",
-    kind: choice(
-      ["not-yet", "write-only", "write-only-skip-check", "write-only-drop-data", "gone"],
-      { otherwise: "not-yet" },
-    ),
+    kind: choice(["not-yet", "write-only", "write-only-skip-check", "write-only-drop-data", "gone"], {
+      otherwise: "not-yet",
+    }),
     default: "not-yet",
     group: "clustering",
     help: "Stage of the removal of the v2 store in etcd 3.5; without effect, as it stays here",
@@ -126,8 +123,7 @@ export const clusteringSettings = {
     help: "Feature gates of etcd 3.6, as Name=true or Name=false",
     idle: {
       part: "SetMemberLocalAddr",
-      consequence:
-        "SetMemberLocalAddr is not supported, so the system chooses the local address of peer connections",
+      consequence: "SetMemberLocalAddr is not supported, so the system chooses the local address of peer connections",
       asks: (gates) => gates.SetMemberLocalAddr ?? gates.AllAlpha ?? false,
     },
   }),

@@ -67,12 +67,7 @@ export const memberSettings = {
     kind: uint,
     default: "5000",
     group: "member",
-    aliases: [
-      {
-        flag: "experimental-snapshot-catchup-entries",
-        yaml: "experimental-snapshot-catch-up-entries",
-      },
-    ],
+    aliases: [{ flag: "experimental-snapshot-catchup-entries", yaml: "experimental-snapshot-catch-up-entries" }],
     help: "Log entries kept after a raft snapshot for followers that are behind",
   }),
   heartbeatIntervalMs: setting({

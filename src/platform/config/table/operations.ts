@@ -8,9 +8,7 @@ const loggingSettings = {
   logger: idle(
     setting({
       flag: "logger",
-      kind: choice(["zap", "capnslog"], {
-        unknown: (given) => `unknown logger option ${JSON.stringify(given)}`,
-      }),
+      kind: choice(["zap", "capnslog"], { unknown: (given) => `unknown logger option ${JSON.stringify(given)}` }),
       default: "zap",
       group: "logging",
       help: "Format of the log, whose lines are always structured",
@@ -39,9 +37,7 @@ const loggingSettings = {
   }),
   logFormat: setting({
     flag: "log-format",
-    kind: choice(["json", "console"], {
-      unknown: (given) => `unknown log format: ${JSON.stringify(given)}`,
-    }),
+    kind: choice(["json", "console"], { unknown: (given) => `unknown log format: ${JSON.stringify(given)}` }),
     default: "json",
     emptyIsDefault: true,
     group: "logging",
@@ -57,8 +53,7 @@ const loggingSettings = {
   logRotationConfigJson: setting({
     flag: "log-rotation-config-json",
     kind: text,
-    default:
-      '{"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}',
+    default: '{"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}',
     group: "logging",
     help: "When log files are rotated (megabytes, days) and how many are kept",
   }),

@@ -20,9 +20,11 @@ interface FlagFact {
   readonly yaml: string | null;
 }
 
-const facts = JSON.parse(
-  readFileSync(new URL("../testdata/flags.json", import.meta.url), "utf8"),
-) as { flags: FlagFact[]; ignored: string[]; featureGates: { name: string; oldFlag?: string }[] };
+const facts = JSON.parse(readFileSync(new URL("../testdata/flags.json", import.meta.url), "utf8")) as {
+  flags: FlagFact[];
+  ignored: string[];
+  featureGates: { name: string; oldFlag?: string }[];
+};
 
 test("every flag of etcd 3.4, 3.5 and 3.6 is in the table", () => {
   const missing = facts.flags.filter((fact) => !settingByFlag.has(fact.name));
@@ -31,13 +33,10 @@ test("every flag of etcd 3.4, 3.5 and 3.6 is in the table", () => {
 });
 
 /**
- * Upstream etcd does not import another program's data, checks its settings only when it starts, has no console, no audit log and no limits,
- * and its v2 proxy knows members by their peer URLs only.
+ * Upstream etcd does not import another program's data, checks its settings only when it starts, has no console, no
+ * audit log and no limits, and its v2 proxy knows members by their peer URLs only.
  */
-const ownFlags = [
-  ...["audit-log", "check-config", "console", "import-official-data", "limits-file"],
-  "proxy-endpoints",
-];
+const ownFlags = ["audit-log", "check-config", "console", "import-official-data", "limits-file", "proxy-endpoints"];
 
 test("the table has no flag that etcd lacks, except for the appliance's own", () => {
   const known = new Set([...facts.flags.map((fact) => fact.name), ...ownFlags]);

@@ -33,7 +33,8 @@ export function rowOf(name: SettingName): Setting<unknown> {
 }
 
 /**
- * Flags from before etcd 2 that old unit files still pass. Accepted with any value, as switches, with a warning that they have no effect.
+ * Flags from before etcd 2 that old unit files still pass. Accepted with any value, as switches, with a warning that
+ * they have no effect.
  */
 export const ignoredFlags: readonly string[] = [
   "cluster-active-size",
@@ -75,8 +76,8 @@ function index(keysOf: (name: SettingName) => readonly (readonly [string, string
 }
 
 /**
- * Settings lost `experimental-` in different versions, and some never had it in builds of distributions. So a name means the same with or
- * without it.
+ * Settings lost `experimental-` in different versions, and some never had it in builds of distributions. So a name
+ * means the same with or without it.
  */
 function twinOf(key: string): string {
   const [, variable = "", experimental, rest] = /^(ETCD_)?(experimental[-_])?(.*)$/i.exec(key)!;
@@ -93,9 +94,7 @@ export function flagsOf(name: SettingName): readonly string[] {
 export const settingByFlag = index((name) => flagsOf(name).map((flag) => [flag, flag]));
 
 export const settingByVariable = index((name) =>
-  rowOf(name).environment === false
-    ? []
-    : flagsOf(name).map((flag) => [variableOf(flag), flag] as const),
+  rowOf(name).environment === false ? [] : flagsOf(name).map((flag) => [variableOf(flag), flag] as const),
 );
 
 /** By dotted path in a YAML file. */

@@ -1,5 +1,5 @@
-// How much history automatic compaction keeps. The meaning of the text depends on the mode: hours or a duration in periodic mode, a number
-// of revisions in revision mode.
+// How much history automatic compaction keeps. The meaning of the text depends on the mode: hours or a duration in
+// periodic mode, a number of revisions in revision mode.
 import { parseGoDuration } from "../../base/index.ts";
 import { ValueError } from "./kind.ts";
 

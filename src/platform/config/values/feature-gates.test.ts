@@ -4,9 +4,9 @@ import { test } from "node:test";
 import { featureGateNames, featureGates, featureSwitch } from "./feature-gates.ts";
 
 test("every feature gate of etcd 3.6 is known", () => {
-  const facts = JSON.parse(
-    readFileSync(new URL("../testdata/flags.json", import.meta.url), "utf8"),
-  ) as { featureGates: { name: string }[] };
+  const facts = JSON.parse(readFileSync(new URL("../testdata/flags.json", import.meta.url), "utf8")) as {
+    featureGates: { name: string }[];
+  };
   const names = facts.featureGates.map((gate) => gate.name);
   assert.deepEqual([...featureGateNames].sort(), names.sort());
 });

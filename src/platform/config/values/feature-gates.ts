@@ -1,4 +1,5 @@
-// The feature gates of etcd 3.6: "Name=true,Name=false". Each but SetMemberLocalAddr is an older setting under another name.
+// The feature gates of etcd 3.6: "Name=true,Name=false". Each but SetMemberLocalAddr is an older setting under another
+// name.
 import { type Kind, ValueError } from "./kind.ts";
 import { bool } from "./texts.ts";
 

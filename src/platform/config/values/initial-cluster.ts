@@ -35,6 +35,5 @@ export const initialCluster: Kind<readonly InitialMember[]> = {
   name: "member list",
   allowed: "a comma-separated list of name=URL, such as m1=http://10.0.0.1:2380",
   parse: parseInitialCluster,
-  format: (members) =>
-    members.flatMap(({ name, peerUrls }) => peerUrls.map((url) => `${name}=${url.href}`)).join(","),
+  format: (members) => members.flatMap(({ name, peerUrls }) => peerUrls.map((url) => `${name}=${url.href}`)).join(","),
 };

@@ -1,6 +1,6 @@
 /**
- * The syntax of one kind of value: from text to a typed value, and back. Flags, environment and files all use the same `parse`, so a value
- * means the same everywhere.
+ * The syntax of one kind of value: from text to a typed value, and back. Flags, environment and files all use the same
+ * `parse`, so a value means the same everywhere.
  */
 export interface Kind<T> {
   /** For help and docs: "duration", "URL list". */

@@ -1,8 +1,7 @@
 // Whole numbers as Go's flag package reads them: decimal, 0x, 0o, 0b, a leading 0 for octal, and _ between digits.
 import { type Kind, ValueError } from "./kind.ts";
 
-const literal =
-  /^([-+]?)(0[xX](?:_?[0-9a-fA-F])+|0[bB](?:_?[01])+|0[oO](?:_?[0-7])+|0(?:_?[0-7])*|[1-9](?:_?[0-9])*)$/;
+const literal = /^([-+]?)(0[xX](?:_?[0-9a-fA-F])+|0[bB](?:_?[01])+|0[oO](?:_?[0-7])+|0(?:_?[0-7])*|[1-9](?:_?[0-9])*)$/;
 
 interface Range {
   readonly min: bigint;
@@ -25,8 +24,8 @@ function parseWhole(text: string, range: Range): number {
 }
 
 /**
- * 64-bit settings are limits and counts. A limit above 2^53 has no effect any more, so such values become the largest exact number instead
- * of being refused or rounded.
+ * 64-bit settings are limits and counts. A limit above 2^53 has no effect any more, so such values become the largest
+ * exact number instead of being refused or rounded.
  */
 function saturated(value: bigint): number {
   const max = BigInt(Number.MAX_SAFE_INTEGER);
@@ -41,10 +40,7 @@ function whole(name: string, allowed: string, range: Range): Kind<number> {
 const uint64Max = 2n ** 64n - 1n;
 const int64Max = 2n ** 63n - 1n;
 
-export const uint: Kind<number> = whole("whole number", "a whole number from 0", {
-  min: 0n,
-  max: uint64Max,
-});
+export const uint: Kind<number> = whole("whole number", "a whole number from 0", { min: 0n, max: uint64Max });
 
 export const uint32: Kind<number> = whole("whole number", "a whole number from 0 to 4294967295", {
   min: 0n,
@@ -57,15 +53,13 @@ export const int: Kind<number> = whole("signed number", "a whole number, also ne
 });
 
 /** A number of milliseconds without a unit, as in etcd's oldest settings. */
-export const milliseconds: Kind<number> = whole(
-  "milliseconds",
-  "a whole number of milliseconds from 1",
-  { min: 0n, max: uint64Max },
-);
+export const milliseconds: Kind<number> = whole("milliseconds", "a whole number of milliseconds from 1", {
+  min: 0n,
+  max: uint64Max,
+});
 
 /** Like `milliseconds`, but 0 means off. */
-export const millisecondsOrOff: Kind<number> = whole(
-  "milliseconds",
-  "a whole number of milliseconds, 0 for off",
-  { min: 0n, max: uint64Max },
-);
+export const millisecondsOrOff: Kind<number> = whole("milliseconds", "a whole number of milliseconds, 0 for off", {
+  min: 0n,
+  max: uint64Max,
+});

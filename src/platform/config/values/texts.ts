@@ -47,17 +47,13 @@ interface ChoiceOptions<T> {
 }
 
 /** One of a few words, exactly as written. */
-export function choice<const T extends string>(
-  words: readonly T[],
-  options: ChoiceOptions<T> = {},
-): Kind<T> {
+export function choice<const T extends string>(words: readonly T[], options: ChoiceOptions<T> = {}): Kind<T> {
   return {
     name: "choice",
     allowed: `one of ${words.map((word) => (word === "" ? '""' : word)).join(", ")}`,
     parse(given) {
       const word = words.find(
-        (candidate) =>
-          candidate === given || (options.anyCase && candidate === given.toLowerCase()),
+        (candidate) => candidate === given || (options.anyCase && candidate === given.toLowerCase()),
       );
       if (word !== undefined) return word;
       if (options.otherwise !== undefined) return options.otherwise;

@@ -2,12 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { GrpcMetrics } from "./grpc-metrics.ts";
 
-const put = {
-  service: "etcdserverpb.KV",
-  name: "Put",
-  requestStream: false,
-  responseStream: false,
-};
+const put = { service: "etcdserverpb.KV", name: "Put", requestStream: false, responseStream: false };
 
 test("a method shows every status code at 0 before its first call", () => {
   const metrics = new GrpcMetrics(false);

@@ -1,7 +1,10 @@
-// Counters, gauges and histograms as plain numbers, cheap enough for every request. They are turned into text only when /metrics is
-// requested.
+// Counters, gauges and histograms as plain numbers, cheap enough for every request. They are turned into text only when
+// /metrics is requested.
 
-/** Maximum number of label sets per family. More are counted but not kept: labels such as client-api-version come from clients. */
+/**
+ * Maximum number of label sets per family. More are counted but not kept: labels such as client-api-version come from
+ * clients.
+ */
 export const seriesMax = 2_000;
 
 /** A total that only grows. */

@@ -15,7 +15,10 @@ interface InternalErrorDeps {
 
 type Report = (error: unknown, path?: string) => void;
 
-/** Counts and logs unexpected exceptions. A client can repeat one at will, so each source location is logged once per interval. */
+/**
+ * Counts and logs unexpected exceptions. A client can repeat one at will, so each source location is logged once per
+ * interval.
+ */
 export function internalErrorReporter({ clock, logger, metrics }: InternalErrorDeps): Report {
   const guard = new RepeatGuard(clock);
   return (error, path) => {
@@ -33,8 +36,8 @@ export function internalErrorReporter({ clock, logger, metrics }: InternalErrorD
 }
 
 /**
- * The last resort of a proxy, which has no state that an exception could damage. A member must not use it: there an uncaught exception may
- * come from raft or from applying an entry.
+ * The last resort of a proxy, which has no state that an exception could damage. A member must not use it: there an
+ * uncaught exception may come from raft or from applying an entry.
  */
 export function surviveUncaughtErrors(report: Report): void {
   process.on("uncaughtException", (error) => report(error));

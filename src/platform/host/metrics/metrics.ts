@@ -20,10 +20,7 @@ const etcdMetrics = {
 
 /** The page counts its own scrapes, as Go's handler does. */
 const pageMetrics = {
-  promhttp_metric_handler_requests_in_flight: {
-    type: "gauge",
-    help: "Scrapes being answered.",
-  },
+  promhttp_metric_handler_requests_in_flight: { type: "gauge", help: "Scrapes being answered." },
   promhttp_metric_handler_requests_total: {
     type: "counter",
     help: "Scrapes answered, by HTTP status.",

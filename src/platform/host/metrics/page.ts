@@ -1,5 +1,5 @@
-// The text of /metrics: prom-client's registry formats it (escaping, content type), with values from the appliance's instruments,
-// which cost less per request than its own. Loaded at the first scrape: that takes 30 ms.
+// The text of /metrics: prom-client's registry formats it (escaping, content type), with values from the appliance's
+// instruments, which cost less per request than its own. Loaded at the first scrape: that takes 30 ms.
 import {
   type Metric,
   Counter as PrintedCounter,
@@ -19,7 +19,9 @@ interface Sample {
   readonly value: number;
 }
 
-/** Numbers in labels as Go's client formats them, so that series of appliance and upstream members are the same: 1e+06. */
+/**
+ * Numbers in labels as Go's client formats them, so that series of appliance and upstream members are the same: 1e+06.
+ */
 export function goNumber(value: number): string {
   const exponent = value === 0 ? 0 : Math.floor(Math.log10(Math.abs(value)));
   if (exponent >= -4 && exponent < 6) return String(value);
@@ -27,11 +29,7 @@ export function goNumber(value: number): string {
   return `${digits}e${power[0]}${power.slice(1).padStart(2, "0")}`;
 }
 
-function histogramSamples(
-  name: string,
-  labels: Record<string, string>,
-  histogram: Histogram,
-): Sample[] {
+function histogramSamples(name: string, labels: Record<string, string>, histogram: Histogram): Sample[] {
   const samples: Sample[] = [];
   let below = 0;
   for (const [i, bound] of histogram.bounds.entries()) {
@@ -55,9 +53,7 @@ function samplesOf(name: string, entry: PageEntry): Sample[] {
         })
       : [{ labels: {}, child: entry }];
   return children.flatMap(({ labels, child }) =>
-    child instanceof Histogram
-      ? histogramSamples(name, labels, child)
-      : [{ labels, value: child.value }],
+    child instanceof Histogram ? histogramSamples(name, labels, child) : [{ labels, value: child.value }],
   );
 }
 

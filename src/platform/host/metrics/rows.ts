@@ -1,4 +1,5 @@
-// Rows of the metric tables. A metric's name is its property, so that a name seen on a dashboard can be searched in the code:
+// Rows of the metric tables. A metric's name is its property, so that a name seen on a dashboard can be searched in the
+// code:
 //
 //     metrics.etcd_mvcc_put_total.inc();
 //     metrics.etcd_network_peer_sent_bytes_total.labels("8e9e05c52164694d").inc(bytes);
@@ -22,9 +23,7 @@ interface SingleOf {
 }
 
 /** The instrument for a row, or a family of instruments if it has labels. */
-type InstrumentOf<Row extends MetricRow> = Row extends {
-  readonly labels: infer Labels extends readonly string[];
-}
+type InstrumentOf<Row extends MetricRow> = Row extends { readonly labels: infer Labels extends readonly string[] }
   ? Family<Labels, SingleOf[Row["type"]]>
   : SingleOf[Row["type"]];
 

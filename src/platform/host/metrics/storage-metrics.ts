@@ -64,25 +64,12 @@ export const storageMetrics = {
     help: "Whole db compaction time.",
     buckets: exponential(100, 2, 14),
   },
-  etcd_debugging_mvcc_db_compaction_last: {
-    type: "gauge",
-    help: "Unix seconds of last compaction, 0 after start.",
-  },
-  etcd_debugging_mvcc_db_compaction_keys_total: {
-    type: "counter",
-    help: "Revisions removed by compaction.",
-  },
+  etcd_debugging_mvcc_db_compaction_last: { type: "gauge", help: "Unix seconds of last compaction, 0 after start." },
+  etcd_debugging_mvcc_db_compaction_keys_total: { type: "counter", help: "Revisions removed by compaction." },
   etcd_mvcc_db_total_size_in_bytes: { type: "gauge", help: "Db file size allocated." },
-  etcd_mvcc_db_total_size_in_use_in_bytes: {
-    type: "gauge",
-    help: "Db bytes in use (without free pages).",
-  },
+  etcd_mvcc_db_total_size_in_use_in_bytes: { type: "gauge", help: "Db bytes in use (without free pages)." },
   etcd_mvcc_db_open_read_transactions: { type: "gauge", help: "Open db read transactions." },
-  etcd_mvcc_hash_duration_seconds: {
-    type: "histogram",
-    help: "Full db hash time.",
-    buckets: exponential(0.01, 2, 15),
-  },
+  etcd_mvcc_hash_duration_seconds: { type: "histogram", help: "Full db hash time.", buckets: exponential(0.01, 2, 15) },
   etcd_mvcc_hash_rev_duration_seconds: {
     type: "histogram",
     help: "Hash-by-revision time.",
@@ -90,10 +77,7 @@ export const storageMetrics = {
   },
   etcd_debugging_mvcc_current_revision: { type: "gauge", help: "Current store revision." },
   etcd_debugging_mvcc_compact_revision: { type: "gauge", help: "Last compacted revision." },
-  etcd_debugging_mvcc_total_put_size_in_bytes: {
-    type: "gauge",
-    help: "Bytes of key-value pairs written by put.",
-  },
+  etcd_debugging_mvcc_total_put_size_in_bytes: { type: "gauge", help: "Bytes of key-value pairs written by put." },
   etcd_disk_backend_commit_duration_seconds: {
     type: "histogram",
     help: "Db commit time.",
@@ -126,13 +110,7 @@ export const storageMetrics = {
   },
   etcd_disk_defrag_inflight: { type: "gauge", help: "1 while defragmenting." },
   etcd_debugging_mvcc_put_total: { type: "counter", help: "Duplicate of etcd_mvcc_put_total." },
-  etcd_debugging_mvcc_delete_total: {
-    type: "counter",
-    help: "Duplicate of etcd_mvcc_delete_total.",
-  },
+  etcd_debugging_mvcc_delete_total: { type: "counter", help: "Duplicate of etcd_mvcc_delete_total." },
   etcd_debugging_mvcc_txn_total: { type: "counter", help: "Duplicate of etcd_mvcc_txn_total." },
-  etcd_debugging_mvcc_db_total_size_in_bytes: {
-    type: "gauge",
-    help: "Duplicate of etcd_mvcc_db_total_size_in_bytes.",
-  },
+  etcd_debugging_mvcc_db_total_size_in_bytes: { type: "gauge", help: "Duplicate of etcd_mvcc_db_total_size_in_bytes." },
 } as const satisfies MetricTable;

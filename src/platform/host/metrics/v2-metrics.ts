@@ -2,11 +2,7 @@
 import { exponential, type MetricTable } from "./rows.ts";
 
 export const v2Metrics = {
-  etcd_http_received_total: {
-    type: "counter",
-    help: "V2 key requests accepted.",
-    labels: ["method"],
-  },
+  etcd_http_received_total: { type: "counter", help: "V2 key requests accepted.", labels: ["method"] },
   etcd_http_failed_total: {
     type: "counter",
     help: "V2 key requests failed, by HTTP code.",
@@ -18,26 +14,10 @@ export const v2Metrics = {
     labels: ["method"],
     buckets: exponential(0.0005, 2, 13),
   },
-  etcd_debugging_store_reads_total: {
-    type: "counter",
-    help: "V2 store reads by action.",
-    labels: ["action"],
-  },
-  etcd_debugging_store_writes_total: {
-    type: "counter",
-    help: "V2 store writes by action.",
-    labels: ["action"],
-  },
-  etcd_debugging_store_reads_failed_total: {
-    type: "counter",
-    help: "V2 store failed reads.",
-    labels: ["action"],
-  },
-  etcd_debugging_store_writes_failed_total: {
-    type: "counter",
-    help: "V2 store failed writes.",
-    labels: ["action"],
-  },
+  etcd_debugging_store_reads_total: { type: "counter", help: "V2 store reads by action.", labels: ["action"] },
+  etcd_debugging_store_writes_total: { type: "counter", help: "V2 store writes by action.", labels: ["action"] },
+  etcd_debugging_store_reads_failed_total: { type: "counter", help: "V2 store failed reads.", labels: ["action"] },
+  etcd_debugging_store_writes_failed_total: { type: "counter", help: "V2 store failed writes.", labels: ["action"] },
   etcd_debugging_store_expires_total: { type: "counter", help: "V2 keys expired." },
   etcd_debugging_store_watch_requests_total: { type: "counter", help: "V2 watches started." },
   etcd_debugging_store_watchers: { type: "gauge", help: "V2 watchers active." },

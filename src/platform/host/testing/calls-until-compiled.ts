@@ -1,5 +1,5 @@
-// Prints after how many calls V8's compilers have compiled a function, before and after `compileSooner`, as JSON. Needs its own
-// process: compiling on other threads takes unpredictable time, and can only be disabled at the start.
+// Prints after how many calls V8's compilers have compiled a function, before and after `compileSooner`, as JSON. Needs
+// its own process: compiling on other threads takes unpredictable time, and can only be disabled at the start.
 import { runInThisContext } from "node:vm";
 import { compileSooner } from "../compile-sooner.ts";
 

@@ -1,5 +1,5 @@
-// What would remain of a folder after a power cut, strictly by POSIX: of a file the bytes at its last sync, of a directory the
-// names. Files removed since may be gone all the same; renamed ones have their old or their new name.
+// What would remain of a folder after a power cut, strictly by POSIX: of a file the bytes at its last sync, of a
+// directory the names. Files removed since may be gone all the same; renamed ones have their old or their new name.
 //
 // It intercepts node:fs/promises, which the tools and the Disk port use to rename, move and sync.
 import { lstatSync, mkdirSync, promises, readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -11,7 +11,10 @@ import type { TestContext } from "node:test";
 export type Left = Readonly<Record<string, string>>;
 
 interface Entry {
-  /** Identifies a file or directory independently of its name. Inode numbers are reused, so the time of creation is part of it. */
+  /**
+   * Identifies a file or directory independently of its name. Inode numbers are reused, so the time of creation is part
+   * of it.
+   */
   readonly id: string;
   readonly isDirectory: boolean;
 }

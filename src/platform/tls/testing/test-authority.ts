@@ -4,11 +4,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import {
-  type CertificateIssuer,
-  type CertificateRequest,
-  issueCertificate,
-} from "../issue-certificate.ts";
+import { type CertificateIssuer, type CertificateRequest, issueCertificate } from "../issue-certificate.ts";
 
 export interface IssuedFiles {
   readonly cert: string;

@@ -2,10 +2,7 @@ import { issueRevocationList } from "../issue-revocation-list.ts";
 import { aroundNow, type TestAuthority } from "./test-authority.ts";
 
 /** A certificate revocation list as DER, with these serial numbers in hexadecimal. */
-export function revocationList(
-  { certificate, issuer }: TestAuthority,
-  serialNumbers: readonly string[],
-): Buffer {
+export function revocationList({ certificate, issuer }: TestAuthority, serialNumbers: readonly string[]): Buffer {
   const { from, to: nextUpdate } = aroundNow();
   const revoked = serialNumbers.map((serialNumber) => ({ serialNumber, at: from }));
   const authority = { certificate, privateKey: issuer.privateKey };

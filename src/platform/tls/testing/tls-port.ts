@@ -40,11 +40,7 @@ const protocol = protocolOptions({ minVersion: "TLS1.2", maxVersion: "", cipherS
 export async function openKeeper(
   t: TestContext,
   paths: { readonly [name in keyof TlsFiles]: string },
-  options: {
-    readonly asksForCertificate?: boolean;
-    readonly logger?: Logger;
-    readonly clock?: Clock;
-  } = {},
+  options: { readonly asksForCertificate?: boolean; readonly logger?: Logger; readonly clock?: Clock } = {},
 ): Promise<CredentialsKeeper> {
   const files = Object.entries(paths).map(([name, path]) => [name, { setting: `--${name}`, path }]);
   const keeper = await CredentialsKeeper.open({
@@ -107,12 +103,7 @@ export async function openTlsPort(
     listener.close();
     for (const socket of accepted) socket.destroy();
   });
-  return {
-    port: (listener.address() as AddressInfo).port,
-    log,
-    accepted,
-    connections: () => connections,
-  };
+  return { port: (listener.address() as AddressInfo).port, log, accepted, connections: () => connections };
 }
 
 /** What a client receives: `hello`, the error code, or `nothing` if the connection just ends. */

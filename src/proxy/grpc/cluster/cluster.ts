@@ -19,7 +19,10 @@ const { Range } = services["etcdserverpb.KV"];
 interface ClusterModules {
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Report why no member is reachable to the caller instead of the log. Upstream clients would not retry on such an error. */
+  /**
+   * Report why no member is reachable to the caller instead of the log. Upstream clients would not retry on such an
+   * error.
+   */
   readonly givesReasons?: boolean;
   /** Members must not treat the CN of this process's certificate as the user of a call. */
   readonly hidesCertificate?: boolean;
@@ -87,7 +90,10 @@ export class Cluster {
     closeUnused(old);
   }
 
-  /** Sends an encoded request and returns the encoded answer. It is repeated at other members if that is safe. @throws {StatusError} */
+  /**
+   * Sends an encoded request and returns the encoded answer. It is repeated at other members if that is safe.
+   * @throws {StatusError}
+   */
   async forward(path: string, message: Buffer, options: CallOptions = {}): Promise<Buffer> {
     const { sendBytesMax = Number.POSITIVE_INFINITY } = this.#options;
     if (message.length > sendBytesMax) {
@@ -98,21 +104,17 @@ export class Cluster {
     const { light } = connections;
     connections.calls += 1;
     try {
-      const answer = await light.call(
-        path,
-        this.callOptions(options),
-        async (connection, metadata, limit) => {
-          const answered = connection.send({ path, message, metadata }, limit);
-          if (slowMethods.has(path)) return answered;
-          const avoid = () => light.avoid(connection);
-          const impatience = this.#modules.clock.after(proxyLimits.slowMemberMs, avoid);
-          try {
-            return await answered;
-          } finally {
-            impatience.cancel();
-          }
-        },
-      );
+      const answer = await light.call(path, this.callOptions(options), async (connection, metadata, limit) => {
+        const answered = connection.send({ path, message, metadata }, limit);
+        if (slowMethods.has(path)) return answered;
+        const avoid = () => light.avoid(connection);
+        const impatience = this.#modules.clock.after(proxyLimits.slowMemberMs, avoid);
+        try {
+          return await answered;
+        } finally {
+          impatience.cancel();
+        }
+      });
       this.latest.noteRevision(revisionIn(answer));
       return answer;
     } catch (error) {
@@ -170,7 +172,10 @@ export class Cluster {
     await client.unary(Range, request).catch(() => {});
   }
 
-  /** The error returned to the client. Upstream clients retry even a write if the message says that the request was not sent. */
+  /**
+   * The error returned to the client. Upstream clients retry even a write if the message says that the request was not
+   * sent.
+   */
   statusOf(error: unknown): unknown {
     if (!(error instanceof ClientError)) return error;
     if (!error.isUnsent) return new StatusError(error.code as StatusCode, error.message);

@@ -29,7 +29,9 @@ export function callerOf(metadata: Metadata): Caller {
 export function optionsOf(call: ServerCall, nowMs: number): CallOptions {
   const { metadata, requiresLeader } = callerOf(call.metadata);
   return {
-    ...{ metadata, requiresLeader, signal: call.signal() },
+    metadata,
+    requiresLeader,
+    signal: call.signal(),
     ...(call.deadlineMs !== undefined && { timeoutMs: call.deadlineMs - nowMs }),
   };
 }

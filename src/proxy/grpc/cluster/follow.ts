@@ -17,11 +17,7 @@ interface FollowModules {
 }
 
 /** Connects again when one of the TLS files has changed. */
-export function followFiles(
-  cluster: Cluster,
-  tls: TlsOptions | undefined,
-  { clock, logger }: FollowModules,
-): void {
+export function followFiles(cluster: Cluster, tls: TlsOptions | undefined, { clock, logger }: FollowModules): void {
   const files = [tls?.caFile, tls?.certFile, tls?.keyFile].filter((file) => file !== undefined);
   if (files.length === 0) return;
   // A file is missing for a moment while it is replaced.
@@ -42,11 +38,7 @@ export function followFiles(
 }
 
 /** Connects again with the current TLS files, or logs why not. @param certFile - empty if there is none */
-export async function reloadFiles(
-  cluster: Cluster,
-  certFile: string,
-  logger: Logger,
-): Promise<boolean> {
+export async function reloadFiles(cluster: Cluster, certFile: string, logger: Logger): Promise<boolean> {
   try {
     await refuseNamedCertificate(certFile);
     cluster.reconnect();
@@ -59,7 +51,9 @@ export async function reloadFiles(
   }
 }
 
-/** Connects to the members that the cluster has, instead of those given at the start. An interval of 0 changes nothing. */
+/**
+ * Connects to the members that the cluster has, instead of those given at the start. An interval of 0 changes nothing.
+ */
 export function followMembers(
   cluster: Cluster,
   intervalMs: number,
@@ -70,9 +64,7 @@ export function followMembers(
     try {
       const request = etcdserverpb.MemberListRequest.create({ linearizable: true });
       const { members } = await own.ask(MemberList, request, { timeoutMs: intervalMs + 5_000 });
-      const endpoints = members.flatMap(({ isLearner, clientUrls }) =>
-        isLearner ? [] : clientUrls,
-      );
+      const endpoints = members.flatMap(({ isLearner, clientUrls }) => (isLearner ? [] : clientUrls));
       const isSame = String(endpoints.toSorted()) === String([...cluster.endpoints].sort());
       if (endpoints.length > 0 && !isSame) {
         cluster.reconnect(endpoints);
@@ -90,8 +82,8 @@ export function followMembers(
 }
 
 /**
- * Members treat a certificate's CN as a user. The proxy tells them to ignore its own, but a certificate that is a user's credential still
- * does not belong here, and upstream's proxy rejects it too.
+ * Members treat a certificate's CN as a user. The proxy tells them to ignore its own, but a certificate that is a
+ * user's credential still does not belong here, and upstream's proxy rejects it too.
  * @throws {Error}
  * @param file - empty if there is none
  */

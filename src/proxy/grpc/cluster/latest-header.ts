@@ -38,8 +38,7 @@ export class LatestHeader {
   }
 
   noteRevision(revision: number): void {
-    if (revision > this.revision)
-      this.#header = ResponseHeader.create({ ...this.#header, revision });
+    if (revision > this.revision) this.#header = ResponseHeader.create({ ...this.#header, revision });
   }
 
   noteHeader(header: etcdserverpb.ResponseHeader | undefined): void {

@@ -9,7 +9,9 @@ const { Authenticate } = services["etcdserverpb.Auth"];
 
 type Credentials = NonNullable<ClientOptions["credentials"]>;
 
-/** The proxy's calls on its own behalf, as the user given with --user. Calls of clients never have this user's rights. */
+/**
+ * The proxy's calls on its own behalf, as the user given with --user. Calls of clients never have this user's rights.
+ */
 export class OwnCalls {
   readonly #cluster: Cluster;
   readonly #credentials: Credentials | undefined;

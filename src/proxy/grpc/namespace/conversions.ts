@@ -28,10 +28,7 @@ export function conversionsTo(namespace: Namespace): ReadonlyMap<string, Convers
   const { Lock, Unlock } = services["v3lockpb.Lock"];
   const { Campaign, Proclaim, Leader, Observe, Resign } = services["v3electionpb.Election"];
   const keys = new Keys(namespace);
-  const led = (message: v3electionpb.LeaderResponse) => ({
-    ...message,
-    kv: keys.shown(message.kv),
-  });
+  const led = (message: v3electionpb.LeaderResponse) => ({ ...message, kv: keys.shown(message.kv) });
   const named = <Message extends { readonly name: Buffer }>(message: Message): Message => {
     return { ...message, name: namespace.key(message.name) };
   };
@@ -45,10 +42,7 @@ export function conversionsTo(namespace: Namespace): ReadonlyMap<string, Convers
       }),
     }),
     entry(Put, { request: keys.put, response: keys.wasPut }),
-    entry(DeleteRange, {
-      request: (message) => namespace.range(message),
-      response: keys.wasDeleted,
-    }),
+    entry(DeleteRange, { request: (message) => namespace.range(message), response: keys.wasDeleted }),
     entry(Txn, { request: keys.txn, response: keys.didTxn }),
     entry(LeaseTimeToLive, {
       response: (message) => ({
@@ -56,20 +50,13 @@ export function conversionsTo(namespace: Namespace): ReadonlyMap<string, Convers
         keys: message.keys.filter((key) => namespace.has(key)).map((key) => namespace.shown(key)),
       }),
     }),
-    entry(Lock, {
-      request: named,
-      response: (message) => ({ ...message, key: namespace.shown(message.key) }),
-    }),
+    entry(Lock, { request: named, response: (message) => ({ ...message, key: namespace.shown(message.key) }) }),
     entry(Unlock, { request: (message) => ({ ...message, key: namespace.key(message.key) }) }),
     entry(Campaign, {
       request: named,
       response: ({ leader, ...message }) => ({
         ...message,
-        leader: leader && {
-          ...leader,
-          name: namespace.shown(leader.name),
-          key: namespace.shown(leader.key),
-        },
+        leader: leader && { ...leader, name: namespace.shown(leader.name), key: namespace.shown(leader.key) },
       }),
     }),
     entry(Proclaim, { request: keys.asLeader }),
@@ -105,9 +92,7 @@ class Keys {
     prevKv: this.shown(message.prevKv),
   });
 
-  readonly wasDeleted = (
-    message: etcdserverpb.DeleteRangeResponse,
-  ): etcdserverpb.DeleteRangeResponse => ({
+  readonly wasDeleted = (message: etcdserverpb.DeleteRangeResponse): etcdserverpb.DeleteRangeResponse => ({
     ...message,
     prevKvs: message.prevKvs.map((kv) => this.shown(kv)!),
   });
@@ -121,15 +106,13 @@ class Keys {
 
   readonly didTxn = (message: TxnResponse): TxnResponse => ({
     ...message,
-    responses: message.responses.map(
-      ({ responseRange, responsePut, responseDeleteRange, responseTxn, ...rest }) => ({
-        ...rest,
-        responseRange: responseRange && this.ranged(responseRange),
-        responsePut: responsePut && this.wasPut(responsePut),
-        responseDeleteRange: responseDeleteRange && this.wasDeleted(responseDeleteRange),
-        responseTxn: responseTxn && this.didTxn(responseTxn),
-      }),
-    ),
+    responses: message.responses.map(({ responseRange, responsePut, responseDeleteRange, responseTxn, ...rest }) => ({
+      ...rest,
+      responseRange: responseRange && this.ranged(responseRange),
+      responsePut: responsePut && this.wasPut(responsePut),
+      responseDeleteRange: responseDeleteRange && this.wasDeleted(responseDeleteRange),
+      responseTxn: responseTxn && this.didTxn(responseTxn),
+    })),
   });
 
   readonly asLeader = <Message extends { readonly leader: v3electionpb.LeaderKey | undefined }>(
@@ -157,10 +140,7 @@ class Keys {
 
 function entry<Request, Response>(
   { path, request, response }: MethodDescriptor<Request, Response>,
-  change: {
-    readonly request?: (message: Request) => Request;
-    readonly response?: (message: Response) => Response;
-  },
+  change: { readonly request?: (message: Request) => Request; readonly response?: (message: Response) => Response },
 ): [string, Conversion] {
   const same = (bytes: Buffer): Buffer => bytes;
   const { request: toCluster, response: toClient } = change;

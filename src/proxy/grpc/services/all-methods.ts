@@ -58,11 +58,7 @@ export function allMethods(modules: ServiceModules): ServerMethod[] {
   } = metrics.etcd;
   const keyValue = new KeyValue({
     ...modules,
-    metrics: {
-      hit: () => hits.inc(),
-      missed: () => misses.inc(),
-      holds: (entries) => held.set(entries),
-    },
+    metrics: { hit: () => hits.inc(), missed: () => misses.inc(), holds: (entries) => held.set(entries) },
   });
   const hubs = new WatchHubs({
     ...modules,
@@ -72,14 +68,9 @@ export function allMethods(modules: ServiceModules): ServerMethod[] {
   const conversions = conversionsTo(namespace);
   const named = converting(keyValue.forward, conversions);
   const forward =
-    leasing === undefined
-      ? named
-      : respectingOwners(leasing.prefix, { clock, forward: named, owned: leasing.owned });
+    leasing === undefined ? named : respectingOwners(leasing.prefix, { clock, forward: named, owned: leasing.owned });
   const special = new Map<string, ServerMethod>([
-    [
-      LeaseKeepAlive.path,
-      keepAliveMethod(new LeaseRenewals(modules), messages?.of(LeaseKeepAlive)),
-    ],
+    [LeaseKeepAlive.path, keepAliveMethod(new LeaseRenewals(modules), messages?.of(LeaseKeepAlive))],
     [MemberList.path, memberList(keyValue.forward)],
     [Watch.path, watchMethod({ ...modules, hubs, log: watchLog })],
   ]);

@@ -29,10 +29,7 @@ export const encoded: MessageCodec<Buffer> = {
 };
 
 /** Converts requests to the cluster, and their responses. */
-export function converting(
-  forward: Forward,
-  conversions: ReadonlyMap<string, Conversion>,
-): Forward {
+export function converting(forward: Forward, conversions: ReadonlyMap<string, Conversion>): Forward {
   if (conversions.size === 0) return forward;
   return async (path, message, call) => {
     const conversion = conversions.get(path);
@@ -41,11 +38,7 @@ export function converting(
   };
 }
 
-export function forwarded(
-  { path }: MethodDescriptor,
-  forward: Forward,
-  log?: MethodLog,
-): ServerMethod {
+export function forwarded({ path }: MethodDescriptor, forward: Forward, log?: MethodLog): ServerMethod {
   const shape = { path, request: encoded, response: encoded };
   if (log === undefined) return unary(shape, (message, call) => forward(path, message, call));
   return unary(shape, async (message, call) => {
@@ -101,10 +94,7 @@ export function relayed(
 }
 
 /** For a method of the client library whose messages stay encoded. */
-const opaqueCodec = {
-  encode: (message: Buffer) => message,
-  decode: (bytes: Buffer) => bytes,
-};
+const opaqueCodec = { encode: (message: Buffer) => message, decode: (bytes: Buffer) => bytes };
 
 /** @throws {StatusError} in grpc-go's words, if the client's message cannot be read */
 function converted(message: Buffer, conversion: Conversion): Buffer {

@@ -1,13 +1,9 @@
-// Key-value calls. Serializable reads may be served from the cache. Any change that the proxy sees invalidates the affected entries.
+// Key-value calls. Serializable reads may be served from the cache. Any change that the proxy sees invalidates the
+// affected entries.
 
 import type { CallOptions } from "../../../client/light/index.ts";
 import type { Clock } from "../../../platform/base/index.ts";
-import {
-  etcdserverpb,
-  type mvccpb,
-  ProtobufError,
-  services,
-} from "../../../wire/protobuf/index.ts";
+import { etcdserverpb, type mvccpb, ProtobufError, services } from "../../../wire/protobuf/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { optionsOf } from "../cluster/credentials.ts";
 import { revisionIn } from "../cluster/latest-header.ts";
@@ -113,8 +109,13 @@ export class KeyValue {
 /** Requests that change keys, or who may read them. */
 const changing: ReadonlySet<string> = new Set(
   [
-    ...[Put, DeleteRange, Txn, Compact, services["etcdserverpb.Lease"].LeaseRevoke],
-    ...[services["etcdserverpb.Auth"].AuthEnable, services["etcdserverpb.Auth"].AuthDisable],
+    Put,
+    DeleteRange,
+    Txn,
+    Compact,
+    services["etcdserverpb.Lease"].LeaseRevoke,
+    services["etcdserverpb.Auth"].AuthEnable,
+    services["etcdserverpb.Auth"].AuthDisable,
   ].map(({ path }) => path),
 );
 
@@ -144,10 +145,7 @@ function changesIn({ success, failure }: TxnRequest): Exclude<Change, "all"> {
 }
 
 /** undefined for a message that the cluster will refuse */
-export function decoded<Message>(
-  bytes: Buffer,
-  decode: (bytes: Buffer) => Message,
-): Message | undefined {
+export function decoded<Message>(bytes: Buffer, decode: (bytes: Buffer) => Message): Message | undefined {
   try {
     return decode(bytes);
   } catch (error) {

@@ -26,8 +26,8 @@ interface Lease {
 }
 
 /**
- * Renews leases for all clients with the same credentials together. Each answer is to a renewal that began after the request, so a lease that
- * has been revoked is never reported as alive.
+ * Renews leases for all clients with the same credentials together. Each answer is to a renewal that began after the
+ * request, so a lease that has been revoked is never reported as alive.
  */
 export class LeaseRenewals {
   readonly #modules: RenewalModules;
@@ -40,11 +40,7 @@ export class LeaseRenewals {
   /** The encoded answer. @throws {StatusError} */
   renew(leaseId: bigint, caller: Caller): Promise<Buffer> {
     const id = `${leaseId} ${caller.requiresLeader} ${caller.key}`;
-    const lease = this.#leases.get(id) ?? {
-      sentMs: Number.NEGATIVE_INFINITY,
-      running: undefined,
-      next: undefined,
-    };
+    const lease = this.#leases.get(id) ?? { sentMs: Number.NEGATIVE_INFINITY, running: undefined, next: undefined };
     this.#leases.set(id, lease);
     const begin = (): Promise<Buffer> => this.#begin(id, lease, { leaseId, caller });
     if (lease.next !== undefined) return lease.next;

@@ -1,5 +1,5 @@
-// --experimental-leasing-prefix: proxies with this prefix own keys and serve reads of them locally. A write first revokes the ownership of
-// its keys.
+// --experimental-leasing-prefix: proxies with this prefix own keys and serve reads of them locally. A write first
+// revokes the ownership of its keys.
 import type { Clock } from "../../../platform/base/index.ts";
 import { etcdserverpb, type mvccpb, services } from "../../../wire/protobuf/index.ts";
 import { proxyLimits } from "../limits.ts";
@@ -9,16 +9,8 @@ import { decoded } from "./key-value.ts";
 import { type OwnedKeys, revocation } from "./owned-keys.ts";
 
 const { Range, Put, DeleteRange, Txn } = services["etcdserverpb.KV"];
-const {
-  Compare,
-  CompareResult,
-  CompareTarget,
-  PutRequest,
-  RangeRequest,
-  RequestOp,
-  TxnRequest,
-  TxnResponse,
-} = etcdserverpb;
+const { Compare, CompareResult, CompareTarget, PutRequest, RangeRequest, RequestOp, TxnRequest, TxnResponse } =
+  etcdserverpb;
 type RequestOp = etcdserverpb.RequestOp;
 type Call = Parameters<Forward>[2];
 
@@ -52,9 +44,7 @@ export function respectingOwners(prefix: string, modules: LeasedKeysModules): Fo
       TxnRequest.create({
         compare: ranges.map((keys) => nobodyOwns(keys)),
         success: [operation],
-        failure: ranges.map((keys) =>
-          RequestOp.create({ requestRange: RangeRequest.create(keys) }),
-        ),
+        failure: ranges.map((keys) => RequestOp.create({ requestRange: RangeRequest.create(keys) })),
       }),
     );
     for (;;) {
@@ -71,9 +61,7 @@ export function respectingOwners(prefix: string, modules: LeasedKeysModules): Fo
 function operationOf(path: string, message: Buffer): RequestOp | undefined {
   const fields = {
     ...(path === Put.path && { requestPut: decoded(message, Put.request.decode) }),
-    ...(path === DeleteRange.path && {
-      requestDeleteRange: decoded(message, DeleteRange.request.decode),
-    }),
+    ...(path === DeleteRange.path && { requestDeleteRange: decoded(message, DeleteRange.request.decode) }),
     ...(path === Txn.path && { requestTxn: decoded(message, TxnRequest.decode) }),
   };
   const operation = RequestOp.create(fields);
@@ -112,14 +100,13 @@ async function takeFrom(
   call: Call,
 ): Promise<void> {
   const isOwned = Compare.create({
-    ...{ key, target: CompareTarget.CREATE, result: CompareResult.EQUAL },
+    key,
+    target: CompareTarget.CREATE,
+    result: CompareResult.EQUAL,
     createRevision: BigInt(createRevision),
   });
   const requestPut = PutRequest.create({ key, value: revocation, ignoreLease: true });
-  const request = TxnRequest.create({
-    compare: [isOwned],
-    success: [RequestOp.create({ requestPut })],
-  });
+  const request = TxnRequest.create({ compare: [isOwned], success: [RequestOp.create({ requestPut })] });
   const answer = TxnResponse.decode(await forward(Txn.path, TxnRequest.encode(request), call));
   if (!answer.succeeded) return;
   const look = Range.request.encode(RangeRequest.create({ key }));

@@ -1,10 +1,6 @@
 import type { Logger } from "../../../platform/base/index.ts";
 import { writeMessage } from "../../../wire/json/index.ts";
-import {
-  type AnyCodec,
-  type MethodDescriptor,
-  ProtobufError,
-} from "../../../wire/protobuf/index.ts";
+import { type AnyCodec, type MethodDescriptor, ProtobufError } from "../../../wire/protobuf/index.ts";
 
 /** Longer messages are cut. */
 const textCharsMax = 4_096;
@@ -25,10 +21,7 @@ export class MessageLog {
       const content = secretServices.has(method.service) ? "not shown" : textOf(codec, bytes);
       this.#logger.info(message, { method: method.path, bytes: bytes.length, content });
     };
-    return {
-      request: log("client request", method.request),
-      answer: log("answer to client", method.response),
-    };
+    return { request: log("client request", method.request), answer: log("answer to client", method.response) };
   }
 }
 

@@ -1,5 +1,6 @@
-// The other half of --experimental-leasing-prefix. The proxy that creates <prefix>k with its lease owns key k. Nobody else writes k, so the
-// owner can serve reads locally. A writer puts REVOKE into <prefix>k, then waits until the owner deletes it or its lease expires.
+// The other half of --experimental-leasing-prefix. The proxy that creates <prefix>k with its lease owns key k. Nobody
+// else writes k, so the owner can serve reads locally. A writer puts REVOKE into <prefix>k, then waits until the owner
+// deletes it or its lease expires.
 import type { Clock, Logger, MonotonicMs } from "../../../platform/base/index.ts";
 import { etcdserverpb, type mvccpb, services } from "../../../wire/protobuf/index.ts";
 import type { Cluster, Hold } from "../cluster/cluster.ts";
@@ -83,7 +84,9 @@ export class OwnedKeys {
       const ttl = BigInt(proxyLimits.ownerTtlSeconds);
       const { id, header } = await cluster.ask(LeaseGrant, LeaseGrantRequest.create({ ttl }));
       const session = {
-        ...{ leaseId: id, hold: cluster.hold(), ended: new AbortController() },
+        leaseId: id,
+        hold: cluster.hold(),
+        ended: new AbortController(),
         validUntilMs: sentMs + ownedMs,
       };
       this.#session = session;
@@ -123,8 +126,7 @@ export class OwnedKeys {
   /** To be called before keys are written. */
   async giveUp({ key, rangeEnd }: Pick<RangeRequest, "key" | "rangeEnd">): Promise<void> {
     const first = idOf(key);
-    const isWithin = (id: string): boolean =>
-      id >= first && (rangeEnd.equals(openEnd) || id < idOf(rangeEnd));
+    const isWithin = (id: string): boolean => id >= first && (rangeEnd.equals(openEnd) || id < idOf(rangeEnd));
     const ids = rangeEnd.length === 0 ? [first] : [...this.#keys.keys()].filter(isWithin);
     await Promise.all(
       ids.map((id) => {
@@ -140,11 +142,7 @@ export class OwnedKeys {
     this.#taking.set(id, false);
     try {
       const options = optionsOf(call, clock.monotonicMs());
-      const { header, responses, succeeded } = await cluster.ask(
-        Txn,
-        this.#takeRequest(key, session),
-        options,
-      );
+      const { header, responses, succeeded } = await cluster.ask(Txn, this.#takeRequest(key, session), options);
       cluster.latest.noteHeader(header);
       const [read = [], owner = []] = responses.map(({ responseRange }) => responseRange?.kvs);
       const kvs = read.map((kv) => ({ ...kv, key }));
@@ -161,7 +159,10 @@ export class OwnedKeys {
     }
   }
 
-  /** Acquires only existing keys without a lease: lock and election keys are created and deleted without revoking ownership. */
+  /**
+   * Acquires only existing keys without a lease: lock and election keys are created and deleted without revoking
+   * ownership.
+   */
   #takeRequest(clientKey: Buffer, { leaseId: lease }: Session): etcdserverpb.TxnRequest {
     const place = this.#placeOf(idOf(clientKey));
     const key = this.#modules.namespace.key(clientKey);
@@ -308,10 +309,7 @@ function isCreatedAt(key: Buffer, revision: number): etcdserverpb.Compare {
   return Compare.create({ ...facts, key, createRevision: BigInt(revision) });
 }
 
-function answerWith(
-  header: etcdserverpb.ResponseHeader | undefined,
-  kvs: readonly KeyValue[],
-): Buffer {
+function answerWith(header: etcdserverpb.ResponseHeader | undefined, kvs: readonly KeyValue[]): Buffer {
   const answer = { header, kvs: [...kvs], count: kvs.length };
   return RangeResponse.encode(RangeResponse.create(answer));
 }

@@ -19,21 +19,18 @@ interface PlainModules {
   readonly clock: Clock;
 }
 
-/** The services of a cluster without a cache, a namespace or metrics: for programs that show them in another protocol. */
+/**
+ * The services of a cluster without a cache, a namespace or metrics: for programs that show them in another protocol.
+ */
 export function plainMethods(modules: PlainModules): ServerMethod[] {
   const { cluster, clock } = modules;
   const forward: Forward = (path, message, call) =>
     cluster.forward(path, message, optionsOf(call, clock.monotonicMs()));
   const namespace = new Namespace("");
   const metrics = { shared() {}, repeated() {} };
-  const hubs = new WatchHubs({
-    ...{ cluster, clock, namespace, metrics },
-    world: worldOf(clock),
-    onEvents() {},
-  });
+  const hubs = new WatchHubs({ cluster, clock, namespace, metrics, world: worldOf(clock), onEvents() {} });
   return servedMethods.map((method) => {
-    if (method.path === Watch.path)
-      return watchMethod({ cluster, namespace, hubs, log: undefined });
+    if (method.path === Watch.path) return watchMethod({ cluster, namespace, hubs, log: undefined });
     if (method.path === LeaseKeepAlive.path) return keepAliveMethod(new LeaseRenewals(modules));
     if (!method.responseStream) return forwarded(method, forward);
     return relayed(method, { cluster, clock, conversion: undefined, log: undefined });

@@ -21,8 +21,8 @@ interface Keys {
 const openEnd = "\0";
 
 /**
- * Answers to serializable reads. An entry is dropped when the proxy sees a change of one of its keys, and after some seconds, as it does not
- * see all of them.
+ * Answers to serializable reads. An entry is dropped when the proxy sees a change of one of its keys, and after some
+ * seconds, as it does not see all of them.
  */
 export class RangeCache {
   readonly #clock: Clock;
@@ -61,7 +61,8 @@ export class RangeCache {
     const known = this.#entries.get(id);
     if (known !== undefined) this.#drop(known);
     const entry: Entry = {
-      ...{ id, key: key.toString("latin1") },
+      id,
+      key: key.toString("latin1"),
       end: rangeEnd.length === 0 ? undefined : rangeEnd.toString("latin1"),
       // The answer may be a small part of a large buffer.
       answer: Buffer.from(answer),

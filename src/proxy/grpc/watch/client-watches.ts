@@ -29,9 +29,7 @@ interface ClientWatchesOptions {
   /** The header for responses that the proxy builds itself. */
   readonly header: () => etcdserverpb.ResponseHeader;
   /** Receives encoded messages. */
-  readonly log:
-    | { readonly request: (bytes: Buffer) => void; readonly answer: (bytes: Buffer) => void }
-    | undefined;
+  readonly log: { readonly request: (bytes: Buffer) => void; readonly answer: (bytes: Buffer) => void } | undefined;
 }
 
 /** One Watch call of a client, with its watchers. */
@@ -39,7 +37,9 @@ export class ClientWatches {
   readonly #call: Call;
   readonly #options: ClientWatchesOptions;
   readonly #watchers = new Map<bigint, ClientWatcher>();
-  /** Unconfirmed watches, with any responses already received. Kept in request order, which is the order clients expect. */
+  /**
+   * Unconfirmed watches, with any responses already received. Kept in request order, which is the order clients expect.
+   */
   readonly #creating: Creating[] = [];
   /** Watchers removed from the hub because the client is slow. */
   readonly #parked = new Set<ClientWatcher>();
@@ -76,9 +76,7 @@ export class ClientWatches {
       this.#isFull ||
       this.#parked.size > 0 ||
       this.#creating.length > 0 ||
-      [...this.#watchers.values()].some(
-        (watcher) => watcher.startRevision > revision || watcher.hub !== hub,
-      );
+      [...this.#watchers.values()].some((watcher) => watcher.startRevision > revision || watcher.hub !== hub);
     if (!isBehind) this.send(answer);
   }
 

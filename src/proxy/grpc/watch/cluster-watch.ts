@@ -16,7 +16,10 @@ export interface WatchedRange {
 /** A watch of a client. The hub changes `nextRevision` and `source`. */
 export interface Watcher {
   readonly range: WatchedRange;
-  /** The first revision that the client has not received. 0 for a watch from now on, until the cluster reports its revision. */
+  /**
+   * The first revision that the client has not received. 0 for a watch from now on, until the cluster reports its
+   * revision.
+   */
   nextRevision: number;
   /** The watch at the cluster that it shares. */
   source: ClusterWatch | undefined;
@@ -37,7 +40,10 @@ type State =
   | { readonly kind: "waiting" | "creating" | "ended" }
   | { readonly kind: "active"; readonly watchId: bigint };
 
-/** One watch at the cluster, and the clients' watchers that get its events. Until it is active it has only the first one. */
+/**
+ * One watch at the cluster, and the clients' watchers that get its events. Until it is active it has only the first
+ * one.
+ */
 export class ClusterWatch {
   readonly range: WatchedRange;
   readonly watchers: Set<Watcher>;

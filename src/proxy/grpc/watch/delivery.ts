@@ -23,8 +23,8 @@ export class Delivery {
   }
 
   /**
-   * The responses for one watcher: the events from `nextRevision` on, in several parts if it allows that and they are large. None if it has
-   * them all.
+   * The responses for one watcher: the events from `nextRevision` on, in several parts if it allows that and they are
+   * large. None if it has them all.
    */
   responsesFor(watcher: {
     readonly idField: Buffer;
@@ -34,20 +34,13 @@ export class Delivery {
     const { nextRevision, idField, allowsFragments } = watcher;
     if (nextRevision > this.lastRevision) return [];
     const isWhole = nextRevision <= this.#firstRevision;
-    const events = isWhole
-      ? this.#events
-      : this.#events.filter((event) => revisionOf(event) >= nextRevision);
+    const events = isWhole ? this.#events : this.#events.filter((event) => revisionOf(event) >= nextRevision);
     const encoded = isWhole ? this.#encodedWhole() : encodeEvents(events);
     if (!allowsFragments || encoded.length < proxyLimits.fragmentBytes || events.length < 2) {
       return [[this.#header, idField, encoded]];
     }
     const parts = inParts(events);
-    return parts.map((part, n) => [
-      this.#header,
-      idField,
-      n < parts.length - 1 ? fragmentField : nothing,
-      part,
-    ]);
+    return parts.map((part, n) => [this.#header, idField, n < parts.length - 1 ? fragmentField : nothing, part]);
   }
 
   #encodedWhole(): Buffer {

@@ -1,13 +1,8 @@
-// Multiplexes the watches of all clients with the same credentials on one stream to the cluster. Each watch starts as the client requested
-// it. Watches on the same range are merged once one has caught up with the other. When the stream breaks, watches resume on another member
-// at the revision after the last one delivered.
+// Multiplexes the watches of all clients with the same credentials on one stream to the cluster. Each watch starts as
+// the client requested it. Watches on the same range are merged once one has caught up with the other. When the stream
+// breaks, watches resume on another member at the revision after the last one delivered.
 
-import {
-  type ClientStream,
-  isHalting,
-  isStaleToken,
-  StreamLoop,
-} from "../../../client/core/index.ts";
+import { type ClientStream, isHalting, isStaleToken, StreamLoop } from "../../../client/core/index.ts";
 import type { ClientError, ClientWorld } from "../../../client/light/index.ts";
 import { assert, type Clock, etcdErrors, type Timer } from "../../../platform/base/index.ts";
 import { StatusCode, StatusError } from "../../../wire/grpc/index.ts";
@@ -75,7 +70,9 @@ export class WatchHub {
   #hold: Hold | undefined;
   #open: OpenStream | undefined;
   #pauseMs: number = pauseMs.first;
-  /** The token was renewed since the last accepted watch. Prevents endless retries if a member refuses every new token. */
+  /**
+   * The token was renewed since the last accepted watch. Prevents endless retries if a member refuses every new token.
+   */
   #isTokenNew = false;
   /** Members without a leader that were asked in a row. */
   #leaderless = 0;
@@ -239,7 +236,10 @@ export class WatchHub {
     return true;
   }
 
-  /** If a resumed watch is refused, the client must recreate it: its token may have been valid for the first stream only. */
+  /**
+   * If a resumed watch is refused, the client must recreate it: its token may have been valid for the first stream
+   * only.
+   */
   #onRefused(watch: ClusterWatch, answer: WatchResponse): void {
     const wasAccepted = watch.joinableFrom !== Number.POSITIVE_INFINITY;
     if (wasAccepted && answer.compactRevision === 0) {
@@ -383,7 +383,10 @@ function createRequest(range: WatchedRange, nextRevision: number): etcdserverpb.
   const { key, rangeEnd, filters, prevKv } = range;
   return WatchRequest.create({
     createRequest: WatchCreateRequest.create({
-      ...{ key, rangeEnd, filters, prevKv },
+      key,
+      rangeEnd,
+      filters,
+      prevKv,
       startRevision: BigInt(nextRevision),
       progressNotify: true,
     }),

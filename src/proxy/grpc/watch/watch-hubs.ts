@@ -16,11 +16,7 @@ export class WatchHubs {
     const shown = (events: readonly Event[]): readonly Event[] =>
       namespace.isWhole
         ? events
-        : events.map((event) => ({
-            ...event,
-            kv: shownKey(event.kv),
-            prevKv: shownKey(event.prevKv),
-          }));
+        : events.map((event) => ({ ...event, kv: shownKey(event.kv), prevKv: shownKey(event.prevKv) }));
     this.#modules = { ...modules, shown };
   }
 

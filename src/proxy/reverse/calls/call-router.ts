@@ -11,13 +11,7 @@ import type {
 import type { ClientSession } from "../members/member-pool.ts";
 import { methodAt, type ProxiedMethod } from "../methods.ts";
 import { loopText } from "../upstream/upstream.ts";
-import {
-  type CallRequest,
-  type CallStart,
-  type CallWorld,
-  endCall,
-  readonlyText,
-} from "./call-world.ts";
+import { type CallRequest, type CallStart, type CallWorld, endCall, readonlyText } from "./call-world.ts";
 import { ForwardedCall } from "./forwarded-call.ts";
 import { type HeaderForwarder, viaField } from "./headers.ts";
 import { ReadCheck } from "./read-check.ts";
@@ -94,7 +88,8 @@ export class CallRouter implements RequestHandler {
       return { kind: "refused", code: StatusCode.failedPrecondition, message: loopText };
     }
     if (head.method !== "POST") {
-      // In grpc-go's words. Members reset such streams, and close a connection with too many resets, which other clients share.
+      // In grpc-go's words. Members reset such streams, and close a connection with too many resets, which other
+      // clients share.
       const message = `http2Server.operateHeaders parsed a :method field: ${head.method} which should be POST`;
       return { kind: "refused", code: StatusCode.internal, message };
     }

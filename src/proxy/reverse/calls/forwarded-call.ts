@@ -8,8 +8,8 @@ import { responseHeaders, withTimeout } from "./headers.ts";
 import { MemberStay, Relay } from "./relay.ts";
 
 /**
- * A call of any kind, streamed in both directions. The request is buffered until a member responds. It is retried only if it is a read, or
- * if no member can have executed it.
+ * A call of any kind, streamed in both directions. The request is buffered until a member responds. It is retried only
+ * if it is a read, or if no member can have executed it.
  */
 export class ForwardedCall extends Relay<Attempt> {
   /** The request so far; undefined once it cannot be sent again. */

@@ -43,8 +43,8 @@ const common = new CommonHeaders();
 export const viaField = "via";
 
 /**
- * With authentication enabled, members identify a client without a token by its certificate, which here is the proxy's. This field prevents
- * that. etcd's JSON gateway sets it for the same reason.
+ * With authentication enabled, members identify a client without a token by its certificate, which here is the proxy's.
+ * This field prevents that. etcd's JSON gateway sets it for the same reason.
  */
 const certificateIsNoUser: HeaderPair = ["grpcgateway-accept", "application/grpc"];
 
@@ -113,9 +113,7 @@ function read({ status, fields }: ResponseHead): OutgoingHeaders {
   addFields(pairs, fields);
   const isCommon = fields.every(
     ({ name, value }) =>
-      commonNames.has(name) ||
-      (name === "grpc-status" && value === "0") ||
-      (name === "grpc-message" && value === ""),
+      commonNames.has(name) || (name === "grpc-status" && value === "0") || (name === "grpc-message" && value === ""),
   );
   return isCommon ? common.of(pairs) : pairs;
 }

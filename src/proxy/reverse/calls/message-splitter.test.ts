@@ -31,15 +31,11 @@ function split(body: Buffer, cuts: readonly number[]): { all: Buffer; messages: 
 
 test("messages come out whole, however the body was cut", () => {
   fc.assert(
-    fc.property(
-      fc.array(fc.nat(300), { maxLength: 8 }),
-      fc.array(fc.nat(3000), { maxLength: 12 }),
-      (lengths, cuts) => {
-        const messages = lengths.map(framed);
-        const body = Buffer.concat(messages);
-        assert.deepEqual(split(body, cuts), { all: body, messages });
-      },
-    ),
+    fc.property(fc.array(fc.nat(300), { maxLength: 8 }), fc.array(fc.nat(3000), { maxLength: 12 }), (lengths, cuts) => {
+      const messages = lengths.map(framed);
+      const body = Buffer.concat(messages);
+      assert.deepEqual(split(body, cuts), { all: body, messages });
+    }),
   );
 });
 

@@ -55,9 +55,7 @@ export class ReadCheck implements StreamReceiver {
   #isRead(body: Buffer): boolean {
     // Exactly one uncompressed message: bytes after it would be decoded here, but not by the member.
     const isOneMessage =
-      body.length >= prefixBytes &&
-      body[0] === 0 &&
-      body.readUInt32BE(1) === body.length - prefixBytes;
+      body.length >= prefixBytes && body[0] === 0 && body.readUInt32BE(1) === body.length - prefixBytes;
     try {
       return isOneMessage && this.#start.request.method.isRead!(body.subarray(prefixBytes));
     } catch (error) {

@@ -25,9 +25,7 @@ import { responseHeaders } from "./headers.ts";
 import { RequestBuffer, type RequestSink } from "./request-buffer.ts";
 
 /** A client's request, which may be sent to several members in turn. */
-export abstract class Relay<Stay extends MemberStay<ClientSide>>
-  implements StreamReceiver, RequestSink
-{
+export abstract class Relay<Stay extends MemberStay<ClientSide>> implements StreamReceiver, RequestSink {
   protected readonly start: CallStart;
   protected readonly client: Http2Stream;
   protected readonly world: CallWorld;

@@ -3,7 +3,10 @@ import type { CallStart, CallWorld } from "./call-world.ts";
 import { prefixBytes } from "./message-splitter.ts";
 import { type StreamFollower, StreamRelay } from "./stream-relay.ts";
 
-/** Members answer lease renewals in order, and a renewal may be repeated: those without an answer are sent to the next member. */
+/**
+ * Members answer lease renewals in order, and a renewal may be repeated: those without an answer are sent to the next
+ * member.
+ */
 class Renewals implements StreamFollower {
   #unanswered: Buffer[] = [];
   #isFollowed = true;

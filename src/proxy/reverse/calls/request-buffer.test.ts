@@ -23,27 +23,18 @@ function setUp({ isSingle }: { readonly isSingle: boolean }) {
   };
   const pieces: Buffer[] = [];
   const sink = {
-    onRequestData: (bytes: Buffer, start: number, end: number) =>
-      void pieces.push(bytes.subarray(start, end)),
+    onRequestData: (bytes: Buffer, start: number, end: number) => void pieces.push(bytes.subarray(start, end)),
     onTooManyUnfinished: () => assert.fail("there is no limit"),
   };
   const buffer = new RequestBuffer(client as Http2Stream, sink, { isSingle });
   return { buffer, account, passed: () => Buffer.concat(pieces) };
 }
 
-const body = Buffer.concat([
-  prefix(3),
-  Buffer.from("abc"),
-  prefix(0),
-  prefix(300),
-  Buffer.alloc(300, 7),
-]);
+const body = Buffer.concat([prefix(3), Buffer.from("abc"), prefix(0), prefix(300), Buffer.alloc(300, 7)]);
 const messageEnds = [0, 8, 13, body.length];
 
 for (const isSingle of [false, true]) {
-  const rule = isSingle
-    ? "a single request is passed on at its end"
-    : "only complete messages are passed on";
+  const rule = isSingle ? "a single request is passed on at its end" : "only complete messages are passed on";
   test(`${rule}, however the body is split, and the window is returned once`, () => {
     for (let step = 1; step <= body.length; step++) {
       const { buffer, account, passed } = setUp({ isSingle });

@@ -12,29 +12,30 @@ export interface RequestSink {
 const noBytes = Buffer.alloc(0);
 
 /**
- * Holds back request messages until they are complete, and a method's only request until its body ends. A member limits unfinished requests
- * per connection, and clients of a proxy share one. Here they count against the limit of the client's own connection.
+ * Holds back request messages until they are complete, and a method's only request until its body ends. A member limits
+ * unfinished requests per connection, and clients of a proxy share one. Here they count against the limit of the
+ * client's own connection.
  */
 export class RequestBuffer {
   readonly #client: Http2Stream;
   readonly #sink: RequestSink;
   readonly #isSingle: boolean;
-  /** `#buffer[0..#filled)` is held back. It is a copy, because a view would keep a whole chunk of the socket in memory. */
+  /**
+   * `#buffer[0..#filled)` is held back. It is a copy, because a view would keep a whole chunk of the socket in memory.
+   */
   #buffer: Buffer = noBytes;
   #filled = 0;
   /** Passed on, and already returned to the client's window. They count as held until the sink consumes them. */
   #prepaidBytes = 0;
-  /** Progress in the current message: bytes of its prefix that were seen, and the length in it, then the bytes to come. */
+  /**
+   * Progress in the current message: bytes of its prefix that were seen, and the length in it, then the bytes to come.
+   */
   #prefixSeen = 0;
   #leftBytes = 0;
   #state: "buffering" | "passing" | "rejected" = "buffering";
 
   /** `isSingle`: the method takes one request, not a stream of them. */
-  constructor(
-    client: Http2Stream,
-    sink: RequestSink,
-    { isSingle }: { readonly isSingle: boolean },
-  ) {
+  constructor(client: Http2Stream, sink: RequestSink, { isSingle }: { readonly isSingle: boolean }) {
     this.#client = client;
     this.#sink = sink;
     this.#isSingle = isSingle;
@@ -42,8 +43,7 @@ export class RequestBuffer {
 
   push(bytes: Buffer, start: number, end: number, isLast: boolean): void {
     if (this.#state === "rejected") return;
-    const completeEnd =
-      isLast || this.#state === "passing" ? end : this.#findCompleteEnd(bytes, start, end);
+    const completeEnd = isLast || this.#state === "passing" ? end : this.#findCompleteEnd(bytes, start, end);
     if (isLast || completeEnd > start) {
       this.#flush();
       this.#sink.onRequestData(bytes, start, completeEnd, isLast);

@@ -12,7 +12,10 @@ import { MemberStay, Relay } from "./relay.ts";
 export interface StreamFollower {
   /** Called for each message from the client. */
   asked(bytes: Buffer, start: number, end: number): void;
-  /** Called for each message from the member. "drop": do not forward it. "broken": the stream cannot continue on this member. */
+  /**
+   * Called for each message from the member. "drop": do not forward it. "broken": the stream cannot continue on this
+   * member.
+   */
   answered(bytes: Buffer, start: number, end: number): "pass" | "drop" | "broken";
   /** Part of a message that is too long to be followed. */
   missed(): void;

@@ -1,5 +1,6 @@
-// What the proxy reads of a watch stream's messages: https://github.com/etcd-io/etcd/blob/main/api/etcdserverpb/rpc.proto, WatchRequest and
-// WatchResponse. Events are not decoded, except for the revision of the last one.
+// What the proxy reads of a watch stream's messages:
+// https://github.com/etcd-io/etcd/blob/main/api/etcdserverpb/rpc.proto, WatchRequest and WatchResponse. Events are not
+// decoded, except for the revision of the last one.
 import { Reader, sizeVarint, writeVarint } from "../../../wire/protobuf/index.ts";
 
 type WatchQuestion =
@@ -72,10 +73,7 @@ function numberIn(message: Buffer, number: number): number {
 /** @throws {ProtobufError} */
 export function readWatchAnswer(bytes: Buffer, start: number, end: number): WatchAnswer {
   const reader = new Reader(bytes, start, end);
-  const answer = {
-    ...{ revision: 0, watchId: 0, lastRevision: 0 },
-    ...{ isCreated: false, isCanceled: false, isFragment: false },
-  };
+  const answer = { revision: 0, watchId: 0, lastRevision: 0, isCreated: false, isCanceled: false, isFragment: false };
   let lastEventAt = -1;
   while (reader.at < reader.end) {
     const at = reader.at;

@@ -4,8 +4,7 @@ import { etcdserverpb, mvccpb } from "../../../wire/protobuf/index.ts";
 import { prefixBytes } from "./message-splitter.ts";
 import { Watchers } from "./watch-relay.ts";
 
-const { ResponseHeader, WatchCancelRequest, WatchCreateRequest, WatchProgressRequest } =
-  etcdserverpb;
+const { ResponseHeader, WatchCancelRequest, WatchCreateRequest, WatchProgressRequest } = etcdserverpb;
 const { WatchRequest, WatchResponse } = etcdserverpb;
 const { Event, KeyValue } = mvccpb;
 
@@ -30,9 +29,7 @@ class Stream {
 
   /** What another member is asked; undefined: the stream cannot go on. */
   restored(): etcdserverpb.WatchRequest[] | undefined {
-    return this.watchers
-      .restore()
-      ?.map((framed) => WatchRequest.decode(framed.subarray(prefixBytes)));
+    return this.watchers.restore()?.map((framed) => WatchRequest.decode(framed.subarray(prefixBytes)));
   }
 }
 
@@ -47,14 +44,8 @@ test("a watcher goes on after its last event, with its options and its ID", () =
   assert.equal(stream.answer({ created: true, watchId: 1n }), "pass");
   assert.equal(stream.answer({ watchId: 1n, events: [eventAt(7), eventAt(8)] }), "pass");
   const [first, second] = stream.restored()!.map(({ createRequest }) => createRequest!);
-  assert.deepEqual(
-    [first!.watchId, first!.startRevision, first!.prevKv, first!.key.toString()],
-    [0n, 11n, true, "k"],
-  );
-  assert.deepEqual(
-    [second!.watchId, second!.startRevision, second!.key.toString()],
-    [1n, 9n, "other"],
-  );
+  assert.deepEqual([first!.watchId, first!.startRevision, first!.prevKv, first!.key.toString()], [0n, 11n, true, "k"]);
+  assert.deepEqual([second!.watchId, second!.startRevision, second!.key.toString()], [1n, 9n, "other"]);
 });
 
 test("the client does not hear that its watchers were created again", () => {

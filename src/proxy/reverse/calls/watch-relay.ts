@@ -121,15 +121,15 @@ export class Watchers implements StreamFollower {
   }
 
   /**
-   * Handles a stream-wide progress notification. Some upstream etcd releases send it too early, so only the previous notification's
-   * revision is trusted. Without progress, an idle watcher would have to resume at a revision compacted long ago.
+   * Handles a stream-wide progress notification. Some upstream etcd releases send it too early, so only the previous
+   * notification's revision is trusted. Without progress, an idle watcher would have to resume at a revision compacted
+   * long ago.
    */
   #progressed(revision: number): "pass" | "drop" {
     const before = this.#progressRevision;
     this.#progressRevision = revision;
     for (const watcher of this.#watchers.values()) {
-      if (watcher.hasSeenProgress)
-        watcher.nextRevision = Math.max(watcher.nextRevision, before + 1);
+      if (watcher.hasSeenProgress) watcher.nextRevision = Math.max(watcher.nextRevision, before + 1);
       watcher.hasSeenProgress = true;
     }
     if (this.#progressAsked > 0) this.#progressAsked--;

@@ -20,9 +20,7 @@ const hopFields = new Set([
 export function passedFields(fields: Iterable<readonly [string, string]>): Map<string, string[]> {
   const all = [...fields];
   const connection = all.filter(([name]) => name.toLowerCase() === "connection");
-  const named = connection.flatMap(([, value]) =>
-    value.split(",").map((name) => name.trim().toLowerCase()),
-  );
+  const named = connection.flatMap(([, value]) => value.split(",").map((name) => name.trim().toLowerCase()));
   const passed = new Map<string, string[]>();
   for (const [name, value] of all) {
     const lower = name.toLowerCase();
@@ -34,7 +32,9 @@ export function passedFields(fields: Iterable<readonly [string, string]>): Map<s
   return passed;
 }
 
-/** The headers of a request for a member, with the client's address, as etcd's v2 proxy adds it, and this proxy's mark. */
+/**
+ * The headers of a request for a member, with the client's address, as etcd's v2 proxy adds it, and this proxy's mark.
+ */
 export function requestFields(
   fields: Iterable<readonly [string, string]>,
   { via, address, host }: { readonly via: string; readonly address: string; readonly host: string },

@@ -38,11 +38,16 @@ async function serve(t: TestContext, ...members: RequestListener[]): Promise<num
   const agent = new Agent({ keepAlive: true });
   t.after(() => agent.destroy());
   const proxy = new PlainProxy({
-    ...{ pool, headers: new HeaderForwarder("test"), isReadonly: false, answered() {} },
+    pool,
+    headers: new HeaderForwarder("test"),
+    isReadonly: false,
+    answered() {},
     access: { hosts: ["*"], corsOrigins: undefined },
     metrics: async () => "",
     forwarder: new HttpForwarder({
-      ...{ pool, clock: new ManualClock(), readTimeoutMs: 0 },
+      pool,
+      clock: new ManualClock(),
+      readTimeoutMs: 0,
       wayTo: () => ({ agent, host: undefined }),
     }),
   });
@@ -73,10 +78,7 @@ test("a body is never read as another request", async (t) => {
   const chunked = `Transfer-Encoding: chunked\r\n\r\n${inner.length.toString(16)}\r\n${inner}\r\n0\r\n\r\n`;
   for (const method of ["GET", "DELETE", "POST", "PUT"]) {
     await exchange(port, `${method} /a HTTP/1.1\r\n${rest}${chunked}`);
-    await exchange(
-      port,
-      `${method} /b HTTP/1.1\r\n${rest}Content-Length: ${inner.length}\r\n\r\n${inner}`,
-    );
+    await exchange(port, `${method} /b HTTP/1.1\r\n${rest}Content-Length: ${inner.length}\r\n\r\n${inner}`);
   }
   const expected = ["GET", "DELETE", "POST", "PUT"].flatMap((method) => [
     `${method} /a ${inner}`,
@@ -100,10 +102,7 @@ test("reads go to another member if the first one breaks off, writes do not", as
 });
 
 test("a request shows where it came from", async (t) => {
-  const port = await serve(
-    t,
-    ({ headers }, outgoing) => void outgoing.end(JSON.stringify(headers)),
-  );
+  const port = await serve(t, ({ headers }, outgoing) => void outgoing.end(JSON.stringify(headers)));
   const request = "GET / HTTP/1.1\r\nHost: me\r\nConnection: close, X-Hop\r\nX-Hop: 1\r\n\r\n";
   const [, body = ""] = (await exchange(port, request)).split("\r\n\r\n");
   const headers = JSON.parse(/\{.*\}/.exec(body)![0]) as Record<string, string>;

@@ -92,9 +92,13 @@ export class HttpForwarder {
       : { host: url.hostname.replace(/^\[|\]$/g, ""), port: url.port };
     const { agent, host } = this.#options.wayTo(url);
     const outgoing = openRequest({
-      ...{ ...place, method, path: target, agent, setHost: false },
+      ...place,
+      method,
+      path: target,
+      agent,
+      setHost: false,
       headers: host === undefined ? headers : { ...headers, host },
-      ...{ protocol: isSecure ? "https:" : "http:" },
+      protocol: isSecure ? "https:" : "http:",
     });
     // A member that hangs does not close connections.
     const lose = (reason: string): void => void outgoing.destroy(new Error(reason));
@@ -148,8 +152,8 @@ export class HttpForwarder {
 }
 
 /**
- * Node would send the body of a DELETE or GET without its length, and the member would read it as another request. So the length is always
- * given here, whatever the client wrote.
+ * Node would send the body of a DELETE or GET without its length, and the member would read it as another request. So
+ * the length is always given here, whatever the client wrote.
  */
 function framingOf(bodyBytes: number | undefined): OutgoingHttpHeaders {
   if (bodyBytes === undefined) return { "transfer-encoding": "chunked" };
@@ -162,13 +166,7 @@ async function readWhole(body: Readable): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-const dialFailures = new Set([
-  "ECONNREFUSED",
-  "EHOSTUNREACH",
-  "ENETUNREACH",
-  "ENOENT",
-  "ENOTFOUND",
-]);
+const dialFailures = new Set(["ECONNREFUSED", "EHOSTUNREACH", "ENETUNREACH", "ENOENT", "ENOTFOUND"]);
 
 /** Nothing was sent. */
 function isDialFailure(error: unknown): boolean {

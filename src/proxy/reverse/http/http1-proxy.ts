@@ -1,12 +1,6 @@
 import { type IncomingMessage, Server, type ServerResponse, STATUS_CODES } from "node:http";
 import type { Duplex } from "node:stream";
-import {
-  type HttpAnswer,
-  isWebsocket,
-  onClientGone,
-  oneAtATime,
-  parseTarget,
-} from "../../../wire/http/index.ts";
+import { type HttpAnswer, isWebsocket, onClientGone, oneAtATime, parseTarget } from "../../../wire/http/index.ts";
 import type { OnInternalError } from "../../../wire/http2/index.ts";
 import type { ClientSession } from "../members/member-pool.ts";
 import { pairsOf } from "./forwarded-headers.ts";
@@ -17,7 +11,9 @@ const headTimeoutMs = 10_000;
 const idleTimeoutMs = 60_000;
 const checkMs = 2_000;
 
-/** Serves HTTP/1.1 on sockets that are handed over by its "connection" event. Bodies and websockets pass as they are. */
+/**
+ * Serves HTTP/1.1 on sockets that are handed over by its "connection" event. Bodies and websockets pass as they are.
+ */
 export class Http1Proxy extends Server {
   readonly #proxy: PlainProxy;
   readonly #sessions = new WeakMap<Duplex, ClientSession>();
@@ -61,10 +57,7 @@ export class Http1Proxy extends Server {
   }
 
   async #serve(incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
-    const answer = await this.#proxy.answer({
-      ...this.#request(incoming),
-      onGone: onClientGone(incoming, outgoing),
-    });
+    const answer = await this.#proxy.answer({ ...this.#request(incoming), onGone: onClientGone(incoming, outgoing) });
     if (answer.kind === "own") {
       sendOwn(outgoing, answer.answer);
       incoming.resume();

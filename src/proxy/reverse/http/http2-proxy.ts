@@ -10,10 +10,7 @@ import {
 import type { PlainProxy } from "./plain-proxy.ts";
 
 /** Handles HTTP/2 requests that are not gRPC. Members get them over HTTP/1.1, which all of them serve. */
-export function http2Proxy(
-  proxy: PlainProxy,
-  onInternalError: OnInternalError,
-): RequestHandler["onRequest"] {
+export function http2Proxy(proxy: PlainProxy, onInternalError: OnInternalError): RequestHandler["onRequest"] {
   return (stream, head, isLast) => {
     const body = new Http2Body(stream, isLast);
     const outlet = new Http2Outlet(stream);
@@ -22,8 +19,7 @@ export function http2Proxy(
       stream.reset(ErrorCode.internalError);
     });
     return {
-      onData: (bytes, start, end, isLastData) =>
-        body.accept(bytes.subarray(start, end), { isLast: isLastData }),
+      onData: (bytes, start, end, isLastData) => body.accept(bytes.subarray(start, end), { isLast: isLastData }),
       onTrailers: () => body.accept(undefined, { isLast: true }),
       onReset() {
         outlet.lose();
@@ -62,9 +58,7 @@ async function serve({ proxy, stream, head, isLast, body, outlet }: Exchange): P
     return;
   }
   const { response } = answer;
-  const fields = [...answer.fields].flatMap(([name, values]) =>
-    values.map((value): HeaderPair => [name, value]),
-  );
+  const fields = [...answer.fields].flatMap(([name, values]) => values.map((value): HeaderPair => [name, value]));
   outlet.begin(response.statusCode ?? 502, fields);
   try {
     for await (const piece of response) {
@@ -80,9 +74,7 @@ async function serve({ proxy, stream, head, isLast, body, outlet }: Exchange): P
 }
 
 function sendOwn(outlet: Http2Outlet, { status, headers, body }: HttpAnswer): void {
-  const fields = Object.entries(headers).map(
-    ([name, value]): HeaderPair => [name.toLowerCase(), value],
-  );
+  const fields = Object.entries(headers).map(([name, value]): HeaderPair => [name.toLowerCase(), value]);
   outlet.begin(status, fields);
   void outlet.write(Buffer.from(typeof body === "string" || Buffer.isBuffer(body) ? body : ""));
   outlet.finish();

@@ -64,7 +64,5 @@ const endpoints = {
 function troubleOf(pool: MemberPool, isSerializable: boolean): string {
   const states = pool.upstreams.map(({ fitness }) => fitness);
   if (states.every((fitness) => fitness === "unfit")) return "NO MEMBER CAN BE REACHED";
-  return isSerializable || states.some((fitness) => fitness === "fit" || fitness === "behind")
-    ? ""
-    : "RAFT NO LEADER";
+  return isSerializable || states.some((fitness) => fitness === "fit" || fitness === "behind") ? "" : "RAFT NO LEADER";
 }

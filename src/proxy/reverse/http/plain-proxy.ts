@@ -78,7 +78,8 @@ export class PlainProxy {
     if (refusal !== undefined) return refusal;
     const upstream = pool.upstreamFor(request.session);
     if (upstream === undefined) return { status: 503, headers: {}, body: "" };
-    // No body is forwarded. A member that expected one would take it from the next client's request on the same connection.
+    // No body is forwarded. A member that expected one would take it from the next client's request on the same
+    // connection.
     const { "content-length": _, ...passed } = this.#headers(request);
     const headers = { ...passed, connection: "Upgrade", upgrade: "websocket" };
     return forwarder.open(upstream, { method: "GET", target: request.target.originForm, headers });

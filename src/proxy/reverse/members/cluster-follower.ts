@@ -29,8 +29,8 @@ interface FollowerWorld {
 const searchMs = 1_000;
 
 /**
- * Keeps the pool in sync with the cluster's membership. The first response binds the proxy to that cluster permanently: members of other
- * clusters are never used, whatever settings, name servers or members report later.
+ * Keeps the pool in sync with the cluster's membership. The first response binds the proxy to that cluster permanently:
+ * members of other clusters are never used, whatever settings, name servers or members report later.
  */
 export class ClusterFollower {
   readonly #world: FollowerWorld;
@@ -109,11 +109,7 @@ export class ClusterFollower {
       if (connection === undefined) continue;
       const question = { ...this.#world, authority: new URL(upstream.url).host };
       try {
-        const answer = await ask(connection, {
-          ...question,
-          method: MemberList,
-          request: MemberListRequest.create(),
-        });
+        const answer = await ask(connection, { ...question, method: MemberList, request: MemberListRequest.create() });
         const clusterId = answer.header?.clusterId ?? 0n;
         if (answer.members.length > 0 && this.accepts(clusterId)) {
           return { clusterId, members: answer.members };

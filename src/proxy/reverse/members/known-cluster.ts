@@ -50,10 +50,7 @@ export function decodeKnownCluster(text: string): KnownCluster {
 
 function urls(object: object, name: string): readonly string[] {
   const value: unknown = Reflect.get(object, name) ?? [];
-  if (
-    !Array.isArray(value) ||
-    !value.every((url) => typeof url === "string" && URL.canParse(url))
-  ) {
+  if (!Array.isArray(value) || !value.every((url) => typeof url === "string" && URL.canParse(url))) {
     throw new Error(`${name} is no list of URLs`);
   }
   return value;

@@ -1,7 +1,10 @@
 import { choose } from "../upstream/judge.ts";
 import { Upstream, type UpstreamWorld } from "../upstream/upstream.ts";
 
-/** Which member serves a client's connection. It stays the same as long as that member can serve, as if the client were connected to it. */
+/**
+ * Which member serves a client's connection. It stays the same as long as that member can serve, as if the client were
+ * connected to it.
+ */
 export interface ClientSession {
   upstream: Upstream | undefined;
 }
@@ -44,7 +47,9 @@ export class MemberPool {
     return this.#waiting.size;
   }
 
-  /** Uses these members, each with its client URLs, from now on. Connections to others end when their requests are done. */
+  /**
+   * Uses these members, each with its client URLs, from now on. Connections to others end when their requests are done.
+   */
   use(members: readonly (readonly string[])[]): void {
     const wanted = new Map(members.map((urls) => [urls.join(","), urls]));
     const kept = this.#upstreams.filter(({ urls }) => wanted.delete(urls.join(",")));
@@ -89,7 +94,10 @@ export class MemberPool {
     });
   }
 
-  /** Uses an index from an earlier round: members are probed at about the same time, and may not have this round's highest yet. */
+  /**
+   * Uses an index from an earlier round: members are probed at about the same time, and may not have this round's
+   * highest yet.
+   */
   #expectedIndex(): number {
     const nowMs = this.#options.clock.monotonicMs();
     if (nowMs - this.#roundStartMs >= roundMs) {

@@ -1,10 +1,6 @@
 // Unary calls of the proxy itself, over the connection that it shares among clients.
 import type { Clock } from "../../../platform/base/index.ts";
-import {
-  ErrorCode,
-  type Http2ClientConnection,
-  type ResponseHead,
-} from "../../../wire/http2/index.ts";
+import { ErrorCode, type Http2ClientConnection, type ResponseHead } from "../../../wire/http2/index.ts";
 import type { Codec, MethodDescriptor } from "../../../wire/protobuf/index.ts";
 import { upstreamLimits } from "../limits.ts";
 
@@ -44,9 +40,7 @@ export function ask<Request, Response>(
       stream.reset(ErrorCode.cancel);
       reject(new Error(reason));
     };
-    const timer = clock.after(upstreamLimits.answerMs, () =>
-      giveUp(`no answer within ${upstreamLimits.answerMs} ms`),
-    );
+    const timer = clock.after(upstreamLimits.answerMs, () => giveUp(`no answer within ${upstreamLimits.answerMs} ms`));
     const finish = (head: ResponseHead): void => {
       timer.cancel();
       const code = Number(head.get("grpc-status") ?? 2);

@@ -13,8 +13,8 @@ interface MemberReport {
 }
 
 /**
- * "fit": serves everything. "behind" and "leaderless": used only as a fallback. "unfit": cannot serve clients. A member that does not
- * report its status is "fit".
+ * "fit": serves everything. "behind" and "leaderless": used only as a fallback. "unfit": cannot serve clients. A member
+ * that does not report its status is "fit".
  */
 export type Fitness = "fit" | "behind" | "leaderless" | "unfit";
 

@@ -17,8 +17,13 @@ function setUp(dialled?: Duplex) {
   const upstream = new Upstream(
     ["http://a:1", "http://b:1"],
     {
-      ...{ clock, logger, via: "test", dialTimeoutMs: 1_000, failureWaitMs: 5_000 },
-      ...{ readTimeoutMs: 0, writeTimeoutMs: 0 },
+      clock,
+      logger,
+      via: "test",
+      dialTimeoutMs: 1_000,
+      failureWaitMs: 5_000,
+      readTimeoutMs: 0,
+      writeTimeoutMs: 0,
       async dial(url) {
         dials.push(clock.monotonicMs());
         if (dialled !== undefined) return dialled;
@@ -80,8 +85,7 @@ test("every open stream refreshes its position once in thirty probes, and not al
   const { progressProbes, probeMs } = upstreamLimits;
   const refreshed: number[] = [];
   const streams = Array.from({ length: 2 * progressProbes }, (_, n) => n);
-  for (const n of streams)
-    upstream.movables.add({ move() {}, keepUp: () => void refreshed.push(n) });
+  for (const n of streams) upstream.movables.add({ move() {}, keepUp: () => void refreshed.push(n) });
   for (let probe = 1; probe <= 3 * progressProbes; probe++) {
     await clock.advance(probeMs);
     assert.equal(refreshed.length, 2 * probe);

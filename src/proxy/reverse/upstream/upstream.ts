@@ -1,11 +1,5 @@
 import type { Duplex } from "node:stream";
-import {
-  type Clock,
-  type Logger,
-  type MonotonicMs,
-  StatusCode,
-  type Timer,
-} from "../../../platform/base/index.ts";
+import { type Clock, type Logger, type MonotonicMs, StatusCode, type Timer } from "../../../platform/base/index.ts";
 import { Http2ClientConnection, type OnInternalError } from "../../../wire/http2/index.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import { memberHttp2Limits, upstreamLimits } from "../limits.ts";
@@ -182,8 +176,7 @@ export class Upstream {
         if (attempt.isOver || this.#isStopped) socket.on("error", () => undefined).destroy();
         else this.#greet(socket, attempt);
       },
-      (error: unknown) =>
-        this.#dialFailed(attempt, error instanceof Error ? error.message : String(error)),
+      (error: unknown) => this.#dialFailed(attempt, error instanceof Error ? error.message : String(error)),
     );
   }
 

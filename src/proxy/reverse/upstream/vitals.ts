@@ -9,17 +9,17 @@ interface Patience {
   readonly readTimeoutMs: number;
 }
 
-/** Whether the other end of a connection is still there: a network that drops packets silently keeps it open for many minutes. */
+/**
+ * Whether the other end of a connection is still there: a network that drops packets silently keeps it open for many
+ * minutes.
+ */
 export class Vitals {
   readonly #connection: Pick<Http2ClientConnection, "receivedChunks" | "acceptedBytes">;
   readonly #patience: Patience;
   #received = { chunks: -1, sinceMs: 0 };
   #accepted: { readonly bytes: number; readonly sinceMs: MonotonicMs } | undefined;
 
-  constructor(
-    connection: Pick<Http2ClientConnection, "receivedChunks" | "acceptedBytes">,
-    patience: Patience,
-  ) {
+  constructor(connection: Pick<Http2ClientConnection, "receivedChunks" | "acceptedBytes">, patience: Patience) {
     this.#connection = connection;
     this.#patience = patience;
   }
@@ -33,9 +33,7 @@ export class Vitals {
     else if (bytes !== this.#accepted?.bytes) this.#accepted = { bytes, sinceMs: nowMs };
     const silentMs = nowMs - this.#received.sinceMs;
     const silentMsMax =
-      readTimeoutMs > 0
-        ? Math.max(readTimeoutMs, 2 * upstreamLimits.probeMs)
-        : upstreamLimits.silenceMs;
+      readTimeoutMs > 0 ? Math.max(readTimeoutMs, 2 * upstreamLimits.probeMs) : upstreamLimits.silenceMs;
     if (silentMs > silentMsMax) return `it has sent nothing for ${Math.round(silentMs)} ms`;
     const stuckMs = nowMs - (this.#accepted?.sinceMs ?? nowMs);
     if (writeTimeoutMs === 0 || stuckMs <= writeTimeoutMs) return undefined;

@@ -73,14 +73,8 @@ test("/health answers as etcd does", async () => {
   const alarm = { activeAlarms: () => [{ memberId: 1n, alarm: 1, unknown: undefined }] as const };
   assert.deepEqual(await ask({}), [200, '{"health":"true","reason":""}']);
   assert.deepEqual(await ask(alarm), [503, '{"health":"false","reason":"ALARM NOSPACE"}\n']);
-  assert.deepEqual(await ask(alarm, "/health?exclude=NOSPACE"), [
-    200,
-    '{"health":"true","reason":""}',
-  ]);
-  assert.deepEqual(await ask({ hasLeader: () => false }), [
-    503,
-    '{"health":"false","reason":"RAFT NO LEADER"}\n',
-  ]);
+  assert.deepEqual(await ask(alarm, "/health?exclude=NOSPACE"), [200, '{"health":"true","reason":""}']);
+  assert.deepEqual(await ask({ hasLeader: () => false }), [503, '{"health":"false","reason":"RAFT NO LEADER"}\n']);
   const broken = {
     checkRead: async () => {
       throw new Error("etcdserver: request timed out");
@@ -98,19 +92,13 @@ test("/readyz lists its checks, and each has its own path", async () => {
     String((await clientEndpoints(source(health), openRules).answer(get(url))).body);
   assert.equal(await ask("/readyz"), "ok\n");
   assert.match(await ask("/readyz?verbose"), /^\[\+\]data_corruption ok\n[\s\S]*\nok\n$/);
-  assert.match(
-    await ask("/readyz", trouble),
-    /\[-\]disk_writable failed: no space left on device\n/,
-  );
+  assert.match(await ask("/readyz", trouble), /\[-\]disk_writable failed: no space left on device\n/);
   assert.equal(await ask("/readyz?exclude=disk_writable", trouble), "ok\n");
   assert.equal(await ask("/livez", trouble), "ok\n");
   assert.equal(await ask("/livez/serializable_read"), "ok\n");
   const slow = { slowness: () => "a write to the log takes 612 ms" };
   assert.equal(await ask("/livez", slow), "ok\n");
-  assert.match(
-    await ask("/livez?verbose", slow),
-    /^\[!\]fit_to_lead degraded: a write to the log takes 612 ms\n/,
-  );
+  assert.match(await ask("/livez?verbose", slow), /^\[!\]fit_to_lead degraded: a write to the log takes 612 ms\n/);
   assert.equal(await ask("/livez/unheard_of"), "404 page not found\n");
 });
 
@@ -132,9 +120,7 @@ test("a host that is not listed is refused on plain HTTP only", async () => {
 test("a listed origin is echoed, another one gets no header", async () => {
   const rules = { corsOrigins: ["https://a.example"], hosts: ["*"] };
   const ask = (origin: string) =>
-    clientEndpoints(source(), rules).answer(
-      get("/version", { headers: new Map([["origin", origin]]) }),
-    );
+    clientEndpoints(source(), rules).answer(get("/version", { headers: new Map([["origin", origin]]) }));
   const header = "Access-Control-Allow-Origin";
   assert.equal((await ask("https://a.example")).headers[header], "https://a.example");
   assert.equal((await ask("https://b.example")).headers[header], undefined);

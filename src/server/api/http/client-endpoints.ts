@@ -36,8 +36,8 @@ export interface EndpointSource {
 const metricsContentType = "text/plain; version=0.0.4; charset=utf-8";
 
 /**
- * The plain HTTP endpoints of the client port: `/version`, `/health`, `/livez`, `/readyz`, `/metrics`, `/debug/vars`, the JSON gateway
- * below `/v3/`, 404 for the rest.
+ * The plain HTTP endpoints of the client port: `/version`, `/health`, `/livez`, `/readyz`, `/metrics`, `/debug/vars`,
+ * the JSON gateway below `/v3/`, 404 for the rest.
  */
 export function clientEndpoints(source: EndpointSource, rules: AccessRules): HttpEndpoints {
   const { console, gateway, profiles, v2 } = source;
@@ -54,8 +54,7 @@ export function clientEndpoints(source: EndpointSource, rules: AccessRules): Htt
           })
         : methodNotAllowed("GET"),
   });
-  const isForGateway = ({ path }: HttpRequest): boolean =>
-    gateway !== undefined && path.startsWith("/v3/");
+  const isForGateway = ({ path }: HttpRequest): boolean => gateway !== undefined && path.startsWith("/v3/");
   const routed: HttpHandler = (request) => {
     if (v2 !== undefined && request.path.startsWith("/v2/")) return v2(request);
     const path = tidyPath(request.path);
@@ -71,16 +70,13 @@ export function clientEndpoints(source: EndpointSource, rules: AccessRules): Htt
       if (console === undefined || !/^\/console(\/|$)/.test(request.path)) return open(request);
       return hostRefusal(rules, request) ?? console(request);
     },
-    takesWebsocket: (request) =>
-      hostRefusal(rules, request) === undefined && isForGateway(withPathOfToday(request)),
+    takesWebsocket: (request) => hostRefusal(rules, request) === undefined && isForGateway(withPathOfToday(request)),
   };
 }
 
 /** One variable a line, as Go's expvar prints them. */
 function variables(values: Record<string, unknown>): HttpAnswer {
-  const lines = Object.entries(values).map(
-    ([name, value]) => `${JSON.stringify(name)}: ${JSON.stringify(value)}`,
-  );
+  const lines = Object.entries(values).map(([name, value]) => `${JSON.stringify(name)}: ${JSON.stringify(value)}`);
   return {
     status: 200,
     headers: { "Content-Type": "application/json; charset=utf-8" },
@@ -111,7 +107,9 @@ function redirect({ method, query }: HttpRequest, path: string): HttpAnswer {
   };
 }
 
-/** The endpoints of `--listen-metrics-urls`: metrics and health, without access rules, as only operators can reach them. */
+/**
+ * The endpoints of `--listen-metrics-urls`: metrics and health, without access rules, as only operators can reach them.
+ */
 export function metricsEndpoints(source: MonitoringSource): HttpEndpoints {
   return { answer: route(monitoringRoutes(source)), takesWebsocket: () => false };
 }
@@ -122,11 +120,7 @@ function monitoringRoutes(source: MonitoringSource): Record<string, HttpHandler>
   return {
     "/metrics": async (request) =>
       request.method === "GET" || request.method === "HEAD"
-        ? {
-            status: 200,
-            headers: { "Content-Type": metricsContentType },
-            body: await source.metrics(),
-          }
+        ? { status: 200, headers: { "Content-Type": metricsContentType }, body: await source.metrics() }
         : methodNotAllowed("GET"),
     "/health": healthHandler(source.health),
     "/livez": checksHandler("livez", source.health),

@@ -82,8 +82,8 @@ class Degraded extends Error {
 }
 
 /**
- * A disk that refuses writes makes a member not ready, but it stays alive, as a restart would not help. Nor would it help with a slow disk:
- * the check then reports, with status 200, that the member leaves leading to others.
+ * A disk that refuses writes makes a member not ready, but it stays alive, as a restart would not help. Nor would it
+ * help with a slow disk: the check then reports, with status 200, that the member leaves leading to others.
  */
 const checks = {
   livez: {
@@ -127,11 +127,7 @@ export function checksHandler(type: "livez" | "readyz", source: HealthSource): H
 
 async function runChecks(
   request: HttpRequest,
-  {
-    type,
-    names,
-    source,
-  }: { type: "livez" | "readyz"; names: readonly string[]; source: HealthSource },
+  { type, names, source }: { type: "livez" | "readyz"; names: readonly string[]; source: HealthSource },
 ): Promise<HttpAnswer> {
   const all: Readonly<Record<string, Check>> = checks[type];
   let lines = "";

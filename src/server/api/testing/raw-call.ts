@@ -3,13 +3,7 @@
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { Metrics } from "../../../platform/host/index.ts";
 import { createGrpcServer } from "../../../wire/grpc/index.ts";
-import {
-  Flag,
-  FrameType,
-  frame,
-  RawClient,
-  uint32Bytes,
-} from "../../../wire/http2/testing/raw-client.ts";
+import { Flag, FrameType, frame, RawClient, uint32Bytes } from "../../../wire/http2/testing/raw-client.ts";
 import type { Member } from "../../core/index.ts";
 import { Gate } from "../gate.ts";
 import { grpcMethods } from "../grpc-methods.ts";
@@ -19,11 +13,7 @@ const silent = { debug() {}, info() {}, warn() {}, error() {} };
 
 /** Lets everything pass, like a voter with a leader. */
 export function openGate(): Gate {
-  const member = {
-    isLearner: false,
-    raft: { leader: 7n },
-    users: { areAsked: false },
-  } as unknown as Member;
+  const member = { isLearner: false, raft: { leader: 7n }, users: { areAsked: false } } as unknown as Member;
   return new Gate({ member, metrics: new Metrics().etcd });
 }
 
@@ -44,12 +34,7 @@ export function callOnce(make: (clock: ManualClock) => Method, request: Buffer =
       ["content-type", "application/grpc"],
       ["te", "trailers"],
     ]),
-    frame(
-      FrameType.data,
-      Flag.endStream,
-      1,
-      Buffer.concat([Buffer.from([0]), uint32Bytes(request.length), request]),
-    ),
+    frame(FrameType.data, Flag.endStream, 1, Buffer.concat([Buffer.from([0]), uint32Bytes(request.length), request])),
   );
   return { clock, client };
 }
@@ -63,9 +48,7 @@ export function openWindows(client: RawClient): void {
 
 /** The trailers with the status of the call. */
 export async function statusOf(client: RawClient): Promise<string[]> {
-  await client.frameWhere(
-    (seen) => seen.type === FrameType.headers && (seen.flags & Flag.endStream) !== 0,
-  );
+  await client.frameWhere((seen) => seen.type === FrameType.headers && (seen.flags & Flag.endStream) !== 0);
   const heads = client.received.filter((seen) => seen.type === FrameType.headers);
   return heads.flatMap((seen) => client.fieldsOf(seen)).filter((line) => line.startsWith("grpc-"));
 }

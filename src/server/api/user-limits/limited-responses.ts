@@ -2,7 +2,9 @@ import { largeAnswerBytes } from "../answer-source.ts";
 import type { Caller, Method, Responses } from "../method.ts";
 import { limitExceeded, type User } from "./user-load.ts";
 
-/** The room to leave for a stream's next response: a part of a range that ends with a value of the default maximum size. */
+/**
+ * The room to leave for a stream's next response: a part of a range that ends with a value of the default maximum size.
+ */
 const nextResponseBytes = 2 * 1024 * 1024;
 
 interface LimitedStream {
@@ -12,8 +14,8 @@ interface LimitedStream {
 }
 
 /**
- * Counts a stream's unread responses as bytes in flight while they exceed `largeAnswerBytes`. The handler is told to wait when the next
- * response might not fit. A response that does not fit aborts the call.
+ * Counts a stream's unread responses as bytes in flight while they exceed `largeAnswerBytes`. The handler is told to
+ * wait when the next response might not fit. A response that does not fit aborts the call.
  */
 export function limitResponses(
   responses: Responses<unknown>,
@@ -28,16 +30,14 @@ export function limitResponses(
   let onDrain: (() => void) | undefined;
 
   /** The user's bytes in flight if this stream had so many unread ones. */
-  const loadWith = (bytes: number): number =>
-    user.load.bytesInFlight - countedBytes + countable(bytes);
+  const loadWith = (bytes: number): number => user.load.bytesInFlight - countedBytes + countable(bytes);
   const countable = (bytes: number): number => (bytes > largeAnswerBytes && !isClosed ? bytes : 0);
   const recount = (bytes: number): void => {
     user.load.bytesInFlight = loadWith(bytes);
     countedBytes = countable(bytes);
     unreadBytes = bytes;
   };
-  const fits = (more: number): boolean =>
-    countable(unreadBytes + more) === 0 || loadWith(unreadBytes + more) <= max;
+  const fits = (more: number): boolean => countable(unreadBytes + more) === 0 || loadWith(unreadBytes + more) <= max;
   const send = (bytes: number, sendIt: () => boolean): boolean => {
     if (!fits(bytes)) {
       caller.abort(limitExceeded(user.name, "bytes-in-flight", max));

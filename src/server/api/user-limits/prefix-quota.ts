@@ -18,7 +18,10 @@ interface Reservation {
   readonly puts: ReadonlyMap<string, number>;
 }
 
-/** The size of a prefix, including the puts that were admitted and are not applied yet, so that concurrent requests see each other. */
+/**
+ * The size of a prefix, including the puts that were admitted and are not applied yet, so that concurrent requests see
+ * each other.
+ */
 export class PrefixQuota {
   readonly #shownPrefix: string;
   readonly #size: PrefixSize;
@@ -32,7 +35,8 @@ export class PrefixQuota {
   }
 
   /**
-   * Reserves room for what the puts add. A put that shrinks a value frees nothing, because it may be in a branch that does not run.
+   * Reserves room for what the puts add. A put that shrinks a value frees nothing, because it may be in a branch that
+   * does not run.
    * @returns a function to call once, when the puts are applied or have failed
    * @throws {StatusError}
    */
@@ -57,10 +61,7 @@ export class PrefixQuota {
     }
     if (growth.length > 0) {
       const wanted = (this.#size.bytes ?? 0) + this.#pendingBytes + bytes;
-      checkLimit(
-        { name },
-        { limit: `bytes below ${this.#shownPrefix}`, max: limits.bytes, wanted },
-      );
+      checkLimit({ name }, { limit: `bytes below ${this.#shownPrefix}`, max: limits.bytes, wanted });
     }
     for (const put of growth) this.#change(put.key, (pending) => pending.add(put));
     return () => {

@@ -13,7 +13,9 @@ const KV = services["etcdserverpb.KV"];
 const Lease = services["etcdserverpb.Lease"];
 
 const none: Limits = {
-  ...{ requestsPerSecond: undefined, bytesInFlight: undefined, watches: undefined },
+  requestsPerSecond: undefined,
+  bytesInFlight: undefined,
+  watches: undefined,
   prefixes: new Map(),
 };
 
@@ -48,9 +50,7 @@ function setUp(limits: Partial<Limits>, stored: ReadonlyMap<string, number> = ne
     }: Asked = {},
   ): Promise<unknown> => {
     const response = { size: () => 1, writeBefore: () => 0 };
-    const method = userLimits.over(
-      unary({ ...(shape as typeof KV.Range), response }, () => answer as never),
-    );
+    const method = userLimits.over(unary({ ...(shape as typeof KV.Range), response }, () => answer as never));
     assert.equal(method.kind, "unary");
     try {
       return await (method.kind === "unary" && method.handle(request, caller));

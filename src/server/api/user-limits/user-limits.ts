@@ -9,24 +9,25 @@ import { commonNameOf, shownBy } from "../shown-identity.ts";
 import { limitResponses } from "./limited-responses.ts";
 import type { Limits, LimitsTable } from "./limits-table.ts";
 import { PrefixQuota } from "./prefix-quota.ts";
-import {
-  checkWatches,
-  countRequest,
-  holdBytes,
-  holdWatch,
-  type User,
-  UserLoad,
-} from "./user-load.ts";
+import { checkWatches, countRequest, holdBytes, holdWatch, type User, UserLoad } from "./user-load.ts";
 
 const { Compact } = services["etcdserverpb.KV"];
 const { LeaseGrant, LeaseRevoke, LeaseKeepAlive } = services["etcdserverpb.Lease"];
 const { Authenticate, AuthStatus } = services["etcdserverpb.Auth"];
 const { Observe } = services["v3electionpb.Election"];
 
-/** Methods without limits. A lease that cannot be renewed would expire, and its keys with it. Before a login there is no user. */
+/**
+ * Methods without limits. A lease that cannot be renewed would expire, and its keys with it. Before a login there is no
+ * user.
+ */
 const exemptMethods: ReadonlySet<string> = new Set(
   [
-    ...[Compact, Authenticate, AuthStatus, LeaseGrant, LeaseRevoke, LeaseKeepAlive],
+    Compact,
+    Authenticate,
+    AuthStatus,
+    LeaseGrant,
+    LeaseRevoke,
+    LeaseKeepAlive,
     ...Object.values(services["grpc.health.v1.Health"]),
   ].map(({ path }) => path),
 );
@@ -42,13 +43,14 @@ const unlimited: Limits = {
 const usersMin = 1_000;
 
 interface LimitModules {
-  readonly member: Pick<Member, "sizeBelow"> & {
-    readonly users: Pick<Member["users"], "areAsked">;
-  };
+  readonly member: Pick<Member, "sizeBelow"> & { readonly users: Pick<Member["users"], "areAsked"> };
   readonly clock: Clock;
 }
 
-/** `--limits-file`: refuses requests that exceed a limit of their user, and names the limit. Other users are not affected. */
+/**
+ * `--limits-file`: refuses requests that exceed a limit of their user, and names the limit. Other users are not
+ * affected.
+ */
 export class UserLimits {
   readonly #modules: LimitModules;
   readonly #loads = new Map<string, UserLoad>();
@@ -70,10 +72,7 @@ export class UserLimits {
     for (const { prefixes } of [table.default, ...table.users.values()]) {
       for (const prefix of prefixes.keys()) {
         const quota = before.get(prefix) ?? this.#quotas.get(prefix);
-        this.#quotas.set(
-          prefix,
-          quota ?? new PrefixQuota(prefix, this.#modules.member.sizeBelow(prefix)),
-        );
+        this.#quotas.set(prefix, quota ?? new PrefixQuota(prefix, this.#modules.member.sizeBelow(prefix)));
         before.delete(prefix);
       }
     }
@@ -113,8 +112,7 @@ export class UserLimits {
           caller.onWrite(releasePuts);
         }
         const response = await method.handle(request, caller);
-        if (user.limits.bytesInFlight !== undefined)
-          holdResponse(user, { shape, response, caller });
+        if (user.limits.bytesInFlight !== undefined) holdResponse(user, { shape, response, caller });
         return response;
       } finally {
         releasePuts();
@@ -146,10 +144,7 @@ export class UserLimits {
    * @returns a function to call once, when its response is sent
    * @throws {StatusError}
    */
-  admitV2(
-    name: string,
-    { bytes, isWatch }: { readonly bytes: number; readonly isWatch: boolean },
-  ): () => void {
+  admitV2(name: string, { bytes, isWatch }: { readonly bytes: number; readonly isWatch: boolean }): () => void {
     const user = this.#userNamed(name);
     countRequest(user);
     return isWatch ? holdWatch(user) : holdBytes(user, bytes);
@@ -170,7 +165,8 @@ export class UserLimits {
   /** Empty without a user. While authentication is disabled, the name in the certificate counts. */
   #nameOf(caller: Caller): string {
     if (!this.#modules.member.users.areAsked) {
-      // A gateway or proxy hides the name, and so can any client. That must not shed the limits that the file gives this name.
+      // A gateway or proxy hides the name, and so can any client. That must not shed the limits that the file gives
+      // this name.
       const name = commonNameOf(caller.peer) ?? "";
       return this.#table.users.has(name) ? name : (shownBy(caller).commonName() ?? "");
     }
@@ -191,11 +187,7 @@ export class UserLimits {
   /** Adds a function to `reservations` for each prefix in which it has reserved room. @throws {StatusError} */
   async #reservePuts(
     { name, limits }: User,
-    {
-      path,
-      request,
-      reservations,
-    }: { path: string; request: unknown; reservations: (() => void)[] },
+    { path, request, reservations }: { path: string; request: unknown; reservations: (() => void)[] },
   ): Promise<void> {
     const all = [...putsIn(path, request)];
     if (all.length === 0) return;

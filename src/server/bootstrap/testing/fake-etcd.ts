@@ -1,17 +1,7 @@
 // A gRPC server with a few keys, for tests: ranges, puts and watches, and nothing else of etcd.
 import type { TestContext } from "node:test";
-import {
-  Server,
-  ServerCredentials,
-  type ServerDuplexStream,
-  type sendUnaryData,
-} from "@grpc/grpc-js";
-import {
-  etcdserverpb,
-  type MethodDescriptor,
-  mvccpb,
-  services,
-} from "../../../wire/protobuf/index.ts";
+import { Server, ServerCredentials, type ServerDuplexStream, type sendUnaryData } from "@grpc/grpc-js";
+import { etcdserverpb, type MethodDescriptor, mvccpb, services } from "../../../wire/protobuf/index.ts";
 
 const { Range, Put } = services["etcdserverpb.KV"];
 const { Watch } = services["etcdserverpb.Watch"];

@@ -27,8 +27,7 @@ export function smallWorld(options: SmallWorldOptions): SmallWorld {
   const complaints: string[] = [];
   const complain = (message: string): void => void complaints.push(message);
   const logger: Logger = { debug() {}, info() {}, warn: complain, error: complain };
-  const at = (peerUrl: string): RunningCluster =>
-    answerAt(options.clusters, peerUrl, "connect ECONNREFUSED");
+  const at = (peerUrl: string): RunningCluster => answerAt(options.clusters, peerUrl, "connect ECONNREFUSED");
   return {
     clock: new ManualClock(),
     logger,
@@ -43,22 +42,14 @@ export function smallWorld(options: SmallWorldOptions): SmallWorld {
   };
 }
 
-function answerAt<T>(
-  answers: Readonly<Record<string, T>> | undefined,
-  name: string,
-  failure: string,
-): T {
+function answerAt<T>(answers: Readonly<Record<string, T>> | undefined, name: string, failure: string): T {
   const answer = answers?.[name];
   if (answer === undefined) throw new Error(`${failure} ${name}`);
   return answer;
 }
 
 /** A member that has been added; if it has a name, it has run before. */
-export function memberOf(
-  id: bigint,
-  peerUrls: string | readonly string[],
-  name = "",
-): ClusterMember {
+export function memberOf(id: bigint, peerUrls: string | readonly string[], name = ""): ClusterMember {
   return {
     id,
     name,

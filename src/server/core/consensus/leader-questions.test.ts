@@ -25,13 +25,7 @@ function startQuestions(leader = 0n) {
     },
     isFinal: ({ kind }) => kind === "LearnerNotReady",
   };
-  const questions = new LeaderQuestions({
-    ownId,
-    leaderWatch,
-    clock,
-    logger: quiet,
-    timeoutMs: 7_000,
-  });
+  const questions = new LeaderQuestions({ ownId, leaderWatch, clock, logger: quiet, timeoutMs: 7_000 });
   const elect = (to: bigint): void => {
     raft.leader = to;
     leaderWatch.changed();

@@ -1,10 +1,4 @@
-import {
-  type Clock,
-  EtcdError,
-  etcdError,
-  type Logger,
-  type MonotonicMs,
-} from "../../../platform/base/index.ts";
+import { type Clock, EtcdError, etcdError, type Logger, type MonotonicMs } from "../../../platform/base/index.ts";
 import type { LeaderWatch } from "./leader-watch.ts";
 
 /** A request that only the leader can serve. */

@@ -8,11 +8,7 @@ import { type Proposal, Proposals } from "./proposals.ts";
 function startProposals() {
   const clock = new ManualClock();
   const lost: bigint[] = [];
-  const proposals = new Proposals({
-    clock,
-    timeoutError: () => etcdError("Timeout"),
-    lost: ({ id }) => lost.push(id),
-  });
+  const proposals = new Proposals({ clock, timeoutError: () => etcdError("Timeout"), lost: ({ id }) => lost.push(id) });
   let lastId = 0n;
   const propose = (data = Buffer.from("x")): { proposal: Proposal; answer: Promise<unknown> } => {
     const { promise: answer, resolve, reject } = Promise.withResolvers<unknown>();
@@ -70,10 +66,7 @@ test("proposals time out in any state, and leave no timer", async () => {
   proposals.forwarded(ways[1].proposal);
   proposals.leaderless(ways[2].proposal);
   const answers = ways.map(({ answer }, way) =>
-    assert.rejects(
-      answer,
-      way === 2 ? /^EtcdError: context deadline exceeded$/ : /request timed out/,
-    ),
+    assert.rejects(answer, way === 2 ? /^EtcdError: context deadline exceeded$/ : /request timed out/),
   );
   await clock.advance(7_500);
   await Promise.all(answers);

@@ -1,11 +1,7 @@
 import type { Clock, MonotonicMs, Timer } from "../../../platform/base/index.ts";
 import { BriefMap, type EtcdError, etcdError } from "../../../platform/base/index.ts";
 import type { RaftNode } from "../../../raft/index.ts";
-import {
-  leaderlessRequestsMax,
-  pendingProposalBytesMax,
-  pendingProposalsMax,
-} from "../options/limits.ts";
+import { leaderlessRequestsMax, pendingProposalBytesMax, pendingProposalsMax } from "../options/limits.ts";
 
 /** A pending request from one of this member's clients. */
 export interface Proposal {
@@ -41,9 +37,9 @@ const deadlineCheckMs = 250;
 /**
  * Requests that wait for their entry to be applied here.
  *
- * A leader knows index and term of the entry when it accepts a proposal, and no other entry can ever have both (raft paper 5.3, log
- * matching). A proposal sent to the leader is identified by its request id; this member cannot know whether it arrived, or is in some
- * log.
+ * A leader knows index and term of the entry when it accepts a proposal, and no other entry can ever have both (raft
+ * paper 5.3, log matching). A proposal sent to the leader is identified by its request id; this member cannot know
+ * whether it arrived, or is in some log.
  */
 export class Proposals {
   readonly #options: ProposalsOptions;
@@ -76,10 +72,7 @@ export class Proposals {
   }
 
   /** The proposal has become this leader's entry at `index`. */
-  logged(
-    proposal: Proposal,
-    { index, term }: { readonly index: number; readonly term: number },
-  ): void {
+  logged(proposal: Proposal, { index, term }: { readonly index: number; readonly term: number }): void {
     // An index is reused only after the entries from there on were removed from the log.
     const former = this.#byIndex.get(index);
     if (former !== undefined) this.#moveToIds(index, former.proposal);
@@ -142,9 +135,9 @@ export class Proposals {
   }
 
   /**
-   * An entry of `term` is applied, and so is everything that earlier terms left in the log. Requests to a lost leader fail now instead of
-   * at their deadline, as a response is unlikely. Whether such a request was executed is unknown, so it is not proposed
-   * again.
+   * An entry of `term` is applied, and so is everything that earlier terms left in the log. Requests to a lost leader
+   * fail now instead of at their deadline, as a response is unlikely. Whether such a request was executed is unknown,
+   * so it is not proposed again.
    */
   appliedTerm(term: number): void {
     const orphans = this.#orphans;
@@ -185,15 +178,11 @@ export class Proposals {
     const nowMs = clock.monotonicMs();
     this.#failIf(
       ({ deadlineMs }) => deadlineMs <= nowMs,
-      ({ startedMs }, wasProposed) =>
-        wasProposed ? timeoutError(startedMs) : etcdError("NotProposed"),
+      ({ startedMs }, wasProposed) => (wasProposed ? timeoutError(startedMs) : etcdError("NotProposed")),
     );
   }
 
-  #failIf(
-    isLate: (proposal: Proposal) => boolean,
-    error: (proposal: Proposal, wasProposed: boolean) => Error,
-  ): void {
+  #failIf(isLate: (proposal: Proposal) => boolean, error: (proposal: Proposal, wasProposed: boolean) => Error): void {
     const fail = (proposal: Proposal, wasProposed = true): void => {
       this.#bytes -= proposal.data.length;
       this.#failed++;

@@ -43,16 +43,13 @@ export class Proposer {
    * @param who - the identity whose permissions are checked when the request is applied
    * @throws {EtcdError} the client's error if the request is not accepted, refused when applied, or times out.
    */
-  request<Asked extends Fields>(
-    fields: Asked,
-    who: Identity = nobody,
-  ): Promise<ResultOf<keyof Asked & RequestKind>> {
+  request<Asked extends Fields>(fields: Asked, who: Identity = nobody): Promise<ResultOf<keyof Asked & RequestKind>> {
     return this.#request(fields, { asLeader: false, who });
   }
 
   /**
-   * A request that a leader makes as leader: it may only enter this member's own log. A deposed leader's entry there is never committed,
-   * while another leader would accept it like a client's request.
+   * A request that a leader makes as leader: it may only enter this member's own log. A deposed leader's entry there is
+   * never committed, while another leader would accept it like a client's request.
    * @throws {EtcdError} also NotLeader
    */
   requestAsLeader<Asked extends Fields>(
@@ -80,9 +77,7 @@ export class Proposer {
     if (data.length > requestBytesMax) return Promise.reject(etcdError("RequestTooLarge"));
     const propose = (raft: RaftNode) => raft.propose(data);
     // Resolves with the result of `applyRequest` for this request.
-    return this.#start({ id, data, asLeader, propose }) as Promise<
-      ResultOf<keyof Asked & RequestKind>
-    >;
+    return this.#start({ id, data, asLeader, propose }) as Promise<ResultOf<keyof Asked & RequestKind>>;
   }
 
   /** Proposes a request in the v2 encoding; its id is generated here. */

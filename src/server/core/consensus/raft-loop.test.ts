@@ -274,13 +274,7 @@ test("a full disk in the middle of a snapshot repeats all steps", async () => {
   await clock.advance(1_000);
   await log.finish();
   assert.deepEqual(troubles, ["full", "room"]);
-  assert.deepEqual(steps, [
-    "save 10",
-    "save 10",
-    "sync the log",
-    "restore 10",
-    `send ${MessageType.appResp}`,
-  ]);
+  assert.deepEqual(steps, ["save 10", "save 10", "sync the log", "restore 10", `send ${MessageType.appResp}`]);
 });
 
 test("a full disk for other files counts as a full disk, too", async () => {
@@ -312,7 +306,10 @@ test("a snapshot for another member is sent separately, other messages as usual"
   while (log.isWriting) await log.finish();
 });
 
-/** A leader of three whose followers know that its first entry is committed. `tellings`: messages with only a commit index. */
+/**
+ * A leader of three whose followers know that its first entry is committed. `tellings`: messages with only a commit
+ * index.
+ */
 async function startLeaderOfThree() {
   const world = startLoop([1n, 2n, 3n]);
   const { clock, raft, log, loop, tellings } = world;

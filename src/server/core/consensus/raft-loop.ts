@@ -19,8 +19,8 @@ interface RaftLoopOutputs {
   /** Sends a message with a snapshot. The result must be reported to the core in any case. */
   sendSnapshot(message: Message): void;
   /**
-   * Makes a snapshot from the leader durable, and its mark in the log; the commit index that covers it follows. Called again, like
-   * `restoreSnapshot`, if the disk was full.
+   * Makes a snapshot from the leader durable, and its mark in the log; the commit index that covers it follows. Called
+   * again, like `restoreSnapshot`, if the disk was full.
    */
   saveSnapshot(snapshot: Snapshot): Promise<void>;
   /** Replaces the state by a durable snapshot; no later entry is committed before. */
@@ -54,8 +54,9 @@ type State =
   | { readonly kind: "stopped" };
 
 /**
- * Carries out the decisions of the consensus core. One write to the log is in flight at a time; everything proposed meanwhile goes
- * into the next one (group commit), while messages to followers are sent without waiting for the local disk.
+ * Carries out the decisions of the consensus core. One write to the log is in flight at a time; everything proposed
+ * meanwhile goes into the next one (group commit), while messages to followers are sent without waiting for the local
+ * disk.
  */
 export class RaftLoop {
   readonly #modules: RaftLoopModules;
@@ -86,8 +87,8 @@ export class RaftLoop {
   }
 
   /**
-   * Number of the write in flight, which stays the same for retries; undefined if there is none. Everything that reached the core before
-   * it began is in it, or in an earlier one.
+   * Number of the write in flight, which stays the same for retries; undefined if there is none. Everything that
+   * reached the core before it began is in it, or in an earlier one.
    */
   get writeUnderWay(): number | undefined {
     return this.#isWriting ? this.#writesBegun : undefined;
@@ -123,8 +124,8 @@ export class RaftLoop {
   #turn(): void {
     const { raft } = this.#modules;
     const { committedIndex } = raft;
-    // If nothing more is in progress there may be no append for long, and followers' readers would miss the last write. All followers are
-    // told at once: a client that gets its response from one member may then read from another.
+    // If nothing more is in progress there may be no append for long, and followers' readers would miss the last write.
+    // All followers are told at once: a client that gets its response from one member may then read from another.
     if (committedIndex === raft.lastIndex && committedIndex > this.#toldIndex) {
       this.#toldIndex = committedIndex;
       raft.tellCommit();
@@ -204,8 +205,8 @@ export class RaftLoop {
       this.#writingSinceMs = undefined;
     }
     if (snapshot === undefined) return;
-    // The snapshot's mark only counts up to the commit index. Otherwise the next start would find a store whose voters are not in the
-    // log.
+    // The snapshot's mark only counts up to the commit index. Otherwise the next start would find a store whose voters
+    // are not in the log.
     await wal.sync();
     await this.#outputs.restoreSnapshot(snapshot);
   }

@@ -23,11 +23,7 @@ export interface RaftView {
 /** The consensus core, started from the log. A tick is one heartbeat interval. */
 export function createRaft(
   options: MemberOptions,
-  {
-    log,
-    random,
-    logger,
-  }: { readonly log: OpenedLog; readonly random: Random; readonly logger: Logger },
+  { log, random, logger }: { readonly log: OpenedLog; readonly random: Random; readonly logger: Logger },
 ): RaftNode {
   const { preVote, messageBytesMax } = options;
   const electionTicks = electionTicksOf(options);

@@ -27,8 +27,9 @@ const retryMs = 500;
 const waitersMax = 100_000;
 
 /**
- * Makes reads linearizable: a read waits until this member has applied everything that was committed when the read arrived, as confirmed
- * by a quorum (raft thesis 6.4). Concurrent readers share a round; readers that arrive during a round use the next one.
+ * Makes reads linearizable: a read waits until this member has applied everything that was committed when the read
+ * arrived, as confirmed by a quorum (raft thesis 6.4). Concurrent readers share a round; readers that arrive during a
+ * round use the next one.
  */
 export class ReadBarrier {
   readonly #source: ReadIndexSource;
@@ -72,7 +73,10 @@ export class ReadBarrier {
     return this.#failedReads;
   }
 
-  /** undefined: read at once. Otherwise resolves when the local state is recent enough, or rejects with the client's error. */
+  /**
+   * undefined: read at once. Otherwise resolves when the local state is recent enough, or rejects with the client's
+   * error.
+   */
   wait(): Promise<void> | undefined {
     const { leadsAlone, committed } = this.#source;
     if (leadsAlone && this.#applied >= committed) return undefined;
@@ -109,8 +113,8 @@ export class ReadBarrier {
   }
 
   /**
-   * A round requested from an old leader will not be answered: its readers, which have not read anything yet, ask the new one. (etcd fails
-   * them with "leader changed"; asking again is just as safe.)
+   * A round requested from an old leader will not be answered: its readers, which have not read anything yet, ask the
+   * new one. (etcd fails them with "leader changed"; asking again is just as safe.)
    */
   leaderChanged(): void {
     this.#next = [...(this.#round?.waiters ?? []), ...this.#next];
@@ -120,11 +124,7 @@ export class ReadBarrier {
 
   stop(): void {
     this.#timer?.cancel();
-    const groups = [
-      this.#round?.waiters ?? [],
-      this.#next,
-      ...this.#confirmed.map((g) => g.waiters),
-    ];
+    const groups = [this.#round?.waiters ?? [], this.#next, ...this.#confirmed.map((g) => g.waiters)];
     this.#round = undefined;
     this.#next = [];
     this.#confirmed = [];

@@ -11,9 +11,9 @@ export interface CompactionCheckModules extends HashSources {
 type Verdict = "corrupt" | "checked" | "unknown";
 
 /**
- * The leader compares the hashes of compactions with the other members (`--experimental-compact-hash-check-enabled`). All members
- * compact at the same revisions, so these hashes can be compared at any time. It goes back to the newest compaction for which all
- * members have a hash.
+ * The leader compares the hashes of compactions with the other members (`--experimental-compact-hash-check-enabled`).
+ * All members compact at the same revisions, so these hashes can be compared at any time. It goes back to the newest
+ * compaction for which all members have a hash.
  */
 export class CompactionCheck {
   readonly #modules: CompactionCheckModules;

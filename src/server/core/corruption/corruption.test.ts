@@ -59,16 +59,11 @@ test("a member with the same data as the others may start", async () => {
 
 test("a member with different data at the same revisions may not start", async () => {
   const { modules } = startSources({ 3: peerHash({ hash: 8 }) });
-  await assert.rejects(checkInitially(modules), {
-    message: "1 found data inconsistency with peers",
-  });
+  await assert.rejects(checkInitially(modules), { message: "1 found data inconsistency with peers" });
 });
 
 test("at the start, members that cannot be compared are skipped", async () => {
-  const { modules, lines } = startSources({
-    2: peerHash({ hash: 8, compactRevision: 4 }),
-    3: etcdError("FutureRev"),
-  });
+  const { modules, lines } = startSources({ 2: peerHash({ hash: 8, compactRevision: 4 }), 3: etcdError("FutureRev") });
   await checkInitially(modules);
   assert.ok(lines.includes("found different compact revision values from remote peer"));
   assert.ok(lines.includes("cannot fetch hash from slow remote peer"));
@@ -80,25 +75,11 @@ for (const { name, answer, own = [], corrupt } of [
   { name: "equal hashes", answer: peerHash(), corrupt: false },
   { name: "a silent member", answer: new Error("refused"), corrupt: false },
   { name: "another hash", answer: peerHash({ hash: 8 }), corrupt: true },
-  {
-    name: "another hash at another compaction",
-    answer: peerHash({ hash: 8, compactRevision: 4 }),
-    corrupt: false,
-  },
+  { name: "another hash at another compaction", answer: peerHash({ hash: 8, compactRevision: 4 }), corrupt: false },
   { name: "a follower ahead", answer: peerHash({ revision: 21 }), corrupt: true },
   { name: "a follower compacted further", answer: peerHash({ compactRevision: 6 }), corrupt: true },
-  {
-    name: "an own hash that changed",
-    answer: peerHash(),
-    own: [hashAt(20), hashAt(20, { hash: 9 })],
-    corrupt: true,
-  },
-  {
-    name: "a local hash of more data",
-    answer: peerHash(),
-    own: [hashAt(20), hashAt(21, { hash: 9 })],
-    corrupt: false,
-  },
+  { name: "an own hash that changed", answer: peerHash(), own: [hashAt(20), hashAt(20, { hash: 9 })], corrupt: true },
+  { name: "a local hash of more data", answer: peerHash(), own: [hashAt(20), hashAt(21, { hash: 9 })], corrupt: false },
 ]) {
   test(`the periodic check takes ${name} for ${corrupt ? "corruption" : "health"}`, async () => {
     const { modules, own: hashes } = startSources({ 2: answer });
@@ -140,13 +121,7 @@ test("only a leader checks, at the configured interval, and raises the alarm", a
   const raft = { isLeader: false };
   let alarms = 0;
   const monitor = new CorruptionMonitor(
-    {
-      ...modules,
-      raft,
-      clock,
-      compactionHashes: () => [],
-      raiseAlarm: async () => void alarms++,
-    },
+    { ...modules, raft, clock, compactionHashes: () => [], raiseAlarm: async () => void alarms++ },
     { corruptCheckMs: 1_000, compactHashCheckMs: 0 },
   );
   await clock.advance(1_500);

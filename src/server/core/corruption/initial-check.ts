@@ -15,8 +15,8 @@ const reasons: Partial<Record<EtcdError["kind"], string>> = {
 };
 
 /**
- * Compares this member's data with the others' before it serves clients (`--experimental-initial-corrupt-check`). Members that do not
- * answer are skipped, and so are those compacted at another revision.
+ * Compares this member's data with the others' before it serves clients (`--experimental-initial-corrupt-check`).
+ * Members that do not answer are skipped, and so are those compacted at another revision.
  * @throws {Error} if a member has different data
  */
 export async function checkInitially(modules: InitialCheckModules): Promise<void> {
@@ -41,15 +41,12 @@ export async function checkInitially(modules: InitialCheckModules): Promise<void
     if (answer.hash === own.hash) continue;
     const isComparable = answer.compactRevision === own.compactRevision;
     if (isComparable) mismatches++;
-    logger.warn(
-      `found different ${isComparable ? "hash" : "compact revision"} values from remote peer`,
-      {
-        ...fields,
-        "remote-peer-revision": answer.revision,
-        "remote-peer-compact-revision": answer.compactRevision,
-        "remote-peer-hash": answer.hash,
-      },
-    );
+    logger.warn(`found different ${isComparable ? "hash" : "compact revision"} values from remote peer`, {
+      ...fields,
+      "remote-peer-revision": answer.revision,
+      "remote-peer-compact-revision": answer.compactRevision,
+      "remote-peer-hash": answer.hash,
+    });
   }
   if (mismatches > 0) throw new Error(`${idText(ownId)} found data inconsistency with peers`);
   logger.info("initial corruption checking passed; no corruption", localId);

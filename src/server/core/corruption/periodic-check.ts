@@ -11,8 +11,8 @@ export interface PeriodicCheckModules extends HashSources {
 }
 
 /**
- * The leader compares its data with the others' (`--experimental-corrupt-check-time`). Its own is hashed before and after the others
- * are asked: they may be behind it, never ahead.
+ * The leader compares its data with the others' (`--experimental-corrupt-check-time`). Its own is hashed before and
+ * after the others are asked: they may be behind it, never ahead.
  * @returns whether there is a mismatch
  */
 export async function checkPeriodically(modules: PeriodicCheckModules): Promise<boolean> {

@@ -22,10 +22,7 @@ export class DiskState {
       return;
     }
     this.#troubles.set(part, error.message);
-    this.#logger.error("the disk is full: no write is taken until there is room", {
-      part,
-      error: error.message,
-    });
+    this.#logger.error("the disk is full: no write is taken until there is room", { part, error: error.message });
   }
 
   /** State or disk cannot be trusted any more. Permanent. */

@@ -12,8 +12,8 @@ export interface WorkInProgress {
 }
 
 /**
- * Notices a member that is stuck although its event loop runs: committed entries are not applied, or a write to the log never ends. A full
- * disk does not count: the member waits for room, and serves reads meanwhile.
+ * Notices a member that is stuck although its event loop runs: committed entries are not applied, or a write to the log
+ * never ends. A full disk does not count: the member waits for room, and serves reads meanwhile.
  */
 export class Liveness {
   readonly #work: WorkInProgress;
@@ -23,10 +23,7 @@ export class Liveness {
   /** When an entry was last applied, or none was waiting. */
   #progressAtMs: MonotonicMs;
 
-  constructor(
-    work: WorkInProgress,
-    { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
-  ) {
+  constructor(work: WorkInProgress, { clock, logger }: { readonly clock: Clock; readonly logger: Logger }) {
     this.#work = work;
     this.#clock = clock;
     this.#logger = logger;

@@ -22,12 +22,7 @@ type Cause = "disk" | "event-loop";
 type State =
   | { readonly kind: "well" }
   /** `lastSeenMs`: when the symptom was seen last. */
-  | {
-      readonly kind: "unwell";
-      readonly cause: Cause;
-      readonly symptom: string;
-      readonly lastSeenMs: MonotonicMs;
-    };
+  | { readonly kind: "unwell"; readonly cause: Cause; readonly symptom: string; readonly lastSeenMs: MonotonicMs };
 
 /** A symptom that was not seen for this long is over. */
 export const recoveryMs = 10_000;
@@ -36,8 +31,9 @@ export const pauseMinMs = 30_000;
 const pauseMaxMs = 600_000;
 
 /**
- * Detects a member that is too slow: its disk delays a write, or its event loop was blocked, for half an election timeout. A leader in that
- * state transfers leadership before its followers time out, and logs it; once the symptom is gone it is a candidate like any other.
+ * Detects a member that is too slow: its disk delays a write, or its event loop was blocked, for half an election
+ * timeout. A leader in that state transfers leadership before its followers time out, and logs it; once the symptom is
+ * gone it is a candidate like any other.
  */
 export class SelfCare {
   readonly #modules: SelfCareModules;
@@ -71,10 +67,7 @@ export class SelfCare {
     if (this.#state.kind === "unwell") this.#stepAside(nowMs, this.#state);
   }
 
-  #examine(
-    nowMs: MonotonicMs,
-    lateMs: number,
-  ): { readonly cause: Cause; readonly symptom: string } | undefined {
+  #examine(nowMs: MonotonicMs, lateMs: number): { readonly cause: Cause; readonly symptom: string } | undefined {
     const { diskTrouble, writingSinceMs } = this.#modules;
     if (diskTrouble !== undefined) return { cause: "disk", symptom: diskTrouble };
     const writingMs = writingSinceMs === undefined ? 0 : nowMs - writingSinceMs;
@@ -107,11 +100,7 @@ export class SelfCare {
     // Act only on a current symptom. Earlier ones were handled when they were seen.
     if (!isLeader || lastSeenMs !== nowMs || successor === undefined) return;
     if (!this.#mayHandOver(nowMs)) return;
-    logger.warn("leader steps aside", {
-      cause,
-      symptom,
-      to: successor.toString(16),
-    });
+    logger.warn("leader steps aside", { cause, symptom, to: successor.toString(16) });
     this.#modules.steppedAside(cause);
     this.#modules.handOver(successor);
   }

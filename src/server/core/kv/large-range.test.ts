@@ -20,9 +20,7 @@ function bytesOf(payload: Payload): string {
 }
 
 const small = fc.nat(5);
-const pairs = fc.array(fc.record({ create: small, mod: small, version: small, value: small }), {
-  maxLength: 40,
-});
+const pairs = fc.array(fc.record({ create: small, mod: small, version: small, value: small }), { maxLength: 40 });
 const requests = fc.record({
   sortOrder: fc.nat(2),
   sortTarget: fc.nat(4),
@@ -75,11 +73,7 @@ for (const [name, fields] of Object.entries({
   test(`a large range, ${name}, decodes a few hundred key-values between yields`, async () => {
     const meter = new SliceMeter();
     const payloads = Array.from({ length: 10_000 }, (_, n): Payload => {
-      const { bytes, end } = payloadOf({
-        key: Buffer.from(`${n}`),
-        modRevision: n,
-        version: n % 7,
-      });
+      const { bytes, end } = payloadOf({ key: Buffer.from(`${n}`), modRevision: n, version: n % 7 });
       return {
         bytes,
         end,

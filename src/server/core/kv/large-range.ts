@@ -1,19 +1,10 @@
 import type { Clock } from "../../../platform/base/index.ts";
-import {
-  type RangeResult,
-  type Steps,
-  shapeInSteps,
-  sortInSteps,
-} from "../../../store/apply/index.ts";
+import { type RangeResult, type Steps, shapeInSteps, sortInSteps } from "../../../store/apply/index.ts";
 import { type Found, Slicer } from "../../../store/mvcc/index.ts";
 import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
 
 /** Like `shapeRange`, for any number of pairs: in slices, with the event loop free in between. */
-export function shapeLargeRange(
-  request: etcdserverpb.RangeRequest,
-  found: Found,
-  clock: Clock,
-): Promise<RangeResult> {
+export function shapeLargeRange(request: etcdserverpb.RangeRequest, found: Found, clock: Clock): Promise<RangeResult> {
   return inSlices(shapeInSteps(request, found), new Slicer(clock));
 }
 

@@ -37,11 +37,7 @@ export class OpenRange {
         for (const payload of slice) payloads.push(payload);
         if (payloads.length < this.pairs) await clock.yield();
       }
-      return await shapeLargeRange(
-        this.#request,
-        { kind: "found", ...this.#counted, payloads },
-        clock,
-      );
+      return await shapeLargeRange(this.#request, { kind: "found", ...this.#counted, payloads }, clock);
     } finally {
       this.close();
     }

@@ -29,7 +29,8 @@ export interface OpenTxn {
 }
 
 /**
- * In one turn, so that comparisons and ranges see the same state. "missing": pages that the comparisons read must be loaded first.
+ * In one turn, so that comparisons and ranges see the same state. "missing": pages that the comparisons read must be
+ * loaded first.
  * @throws {EtcdError | CompactedError | FutureRevisionError}
  */
 export function openTxn(store: Store, request: etcdserverpb.TxnRequest): OpenTxn | Missing {
@@ -39,12 +40,7 @@ export function openTxn(store: Store, request: etcdserverpb.TxnRequest): OpenTxn
   if (typeof succeeded === "object") return succeeded;
   const branch = new Branch(store, succeeded ? request.success : request.failure);
   const choice = { succeeded, ranges: branch.ranges };
-  return {
-    revision: store.currentRevision,
-    pairs: branch.pairs,
-    choose: () => choice,
-    close: () => branch.close(),
-  };
+  return { revision: store.currentRevision, pairs: branch.pairs, choose: () => choice, close: () => branch.close() };
 }
 
 class Branch {
@@ -77,7 +73,10 @@ class Branch {
   }
 }
 
-/** Compares more keys than one turn of the event loop has time for. The state changes meanwhile, so both branches are opened first. */
+/**
+ * Compares more keys than one turn of the event loop has time for. The state changes meanwhile, so both branches are
+ * opened first.
+ */
 class LongTxn implements OpenTxn {
   readonly revision: number;
   readonly pairs: number;
@@ -85,16 +84,9 @@ class LongTxn implements OpenTxn {
   readonly #success: Branch;
   readonly #failure: Branch;
 
-  constructor(
-    store: Store,
-    { compare: compares, success, failure }: etcdserverpb.TxnRequest,
-    compared: number,
-  ) {
+  constructor(store: Store, { compare: compares, success, failure }: etcdserverpb.TxnRequest, compared: number) {
     this.revision = store.currentRevision;
-    this.#comparisons = compares.map((compare) => ({
-      compare,
-      cursor: store.cursor(keyRangeQuery(compare)),
-    }));
+    this.#comparisons = compares.map((compare) => ({ compare, cursor: store.cursor(keyRangeQuery(compare)) }));
     this.#success = new Branch(store, success);
     this.#failure = new Branch(store, failure);
     this.pairs = compared + Math.max(this.#success.pairs, this.#failure.pairs);

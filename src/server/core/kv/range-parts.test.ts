@@ -99,9 +99,7 @@ test("a compaction waits for the parts, but after a release the rest may be comp
 
 test("a compacted or future revision is refused at once", async () => {
   const store = await filled();
-  assert.throws(() => new RangeParts(store, request({ revision: 1n << 40n })), {
-    kind: "FutureRev",
-  });
+  assert.throws(() => new RangeParts(store, request({ revision: 1n << 40n })), { kind: "FutureRev" });
   store.compact(5);
   assert.throws(() => new RangeParts(store, request({ revision: 2n })), { kind: "Compacted" });
 });

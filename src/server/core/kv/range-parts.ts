@@ -1,9 +1,4 @@
-import {
-  clampToNumber,
-  clientError,
-  type RangeResult,
-  rangeQuery,
-} from "../../../store/apply/index.ts";
+import { clampToNumber, clientError, type RangeResult, rangeQuery } from "../../../store/apply/index.ts";
 import {
   type Cursor,
   decodeKeyValue,
@@ -19,8 +14,8 @@ export const partRecordsMax = 1_000;
 export const partBytes = 256 * 1024;
 
 /**
- * The response to a range in parts, all at one revision, of any size: only one part is in memory. The pairs come in key order; requests
- * that sort or filter are not supported. Compactions keep what is still to be read until `release`.
+ * The response to a range in parts, all at one revision, of any size: only one part is in memory. The pairs come in key
+ * order; requests that sort or filter are not supported. Compactions keep what is still to be read until `release`.
  */
 export class RangeParts {
   readonly #store: Store;
@@ -37,11 +32,7 @@ export class RangeParts {
    * @param checkAccess - throws once the caller is no longer allowed to read the range
    * @throws {EtcdError} Compacted, FutureRev
    */
-  constructor(
-    store: Store,
-    request: etcdserverpb.RangeRequest,
-    checkAccess: () => void = () => undefined,
-  ) {
+  constructor(store: Store, request: etcdserverpb.RangeRequest, checkAccess: () => void = () => undefined) {
     const query = rangeQuery(request);
     const limit = request.countOnly ? 0 : clampToNumber(request.limit);
     this.#store = store;
@@ -54,11 +45,7 @@ export class RangeParts {
       const more = limit > 0 && count > limit;
       this.#whole = { kind: "range", revision, payloads: [], more, count };
       this.#leftCount = request.countOnly ? 0 : more ? limit : count;
-      this.#query = {
-        ...query,
-        limit: 0,
-        revision: query.revision > 0 ? query.revision : revision,
-      };
+      this.#query = { ...query, limit: 0, revision: query.revision > 0 ? query.revision : revision };
       this.#cursor = store.cursor(this.#query);
     } catch (error) {
       throw clientError(error);
@@ -92,7 +79,10 @@ export class RangeParts {
     return { ...this.#query, key: `${decodeKeyValue(last).key}\0` };
   }
 
-  /** Call this at the end, and while no part is requested for long: compactions may then continue, and the next part may be gone. */
+  /**
+   * Call this at the end, and while no part is requested for long: compactions may then continue, and the next part may
+   * be gone.
+   */
   release(): void {
     this.#cursor?.close();
     this.#cursor = undefined;

@@ -62,10 +62,7 @@ test("all ranges of a transaction use the revision of its comparisons, whatever 
   assert.equal(result.succeeded, true);
   const shown = result.responses.map((response) => {
     assert.equal(response.kind, "range");
-    const { revision, count, more, payloads } = response as Extract<
-      typeof response,
-      { kind: "range" }
-    >;
+    const { revision, count, more, payloads } = response as Extract<typeof response, { kind: "range" }>;
     const values = new Set(payloads.map((payload) => decodeKeyValue(payload).value.toString()));
     return [revision, count, more, payloads.length, ...values];
   });
@@ -92,11 +89,7 @@ test("a comparison of very many keys sees one revision, and so do the ranges aft
   const all = { ...writtenOnce, key: Buffer.from("k"), rangeEnd: Buffer.from("l") };
   const unreadable = range({ revision: 99n });
   const reading = { state, clock, largeReads: new Semaphore(1) };
-  const request = TxnRequest.create({
-    compare: [all],
-    success: [range({ limit: 2n })],
-    failure: [unreadable],
-  });
+  const request = TxnRequest.create({ compare: [all], success: [range({ limit: 2n })], failure: [unreadable] });
   const { succeeded, revision, responses } = await readTxn(reading, request);
   assert.deepEqual([succeeded, revision, responses.length], [true, 2, 1]);
   const [response] = responses;

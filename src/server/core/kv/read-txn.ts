@@ -1,10 +1,5 @@
 import { etcdError } from "../../../platform/base/index.ts";
-import {
-  type RangeResult,
-  ReadBudget,
-  type ReplicatedState,
-  type TxnResult,
-} from "../../../store/apply/index.ts";
+import { type RangeResult, ReadBudget, type ReplicatedState, type TxnResult } from "../../../store/apply/index.ts";
 import type { PageLease, Store } from "../../../store/mvcc/index.ts";
 import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { sliceRecordsMax } from "./open-range.ts";
@@ -16,8 +11,8 @@ interface TxnReading extends Omit<ReadModules, "store"> {
 }
 
 /**
- * Answers a transaction with only ranges, without the log: all of them are read at the revision of its comparisons, however long that
- * takes.
+ * Answers a transaction with only ranges, without the log: all of them are read at the revision of its comparisons,
+ * however long that takes.
  * @throws {EtcdError | CompactedError | FutureRevisionError}
  */
 export async function readTxn(

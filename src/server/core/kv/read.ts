@@ -16,8 +16,8 @@ export interface ReadModules {
 }
 
 /**
- * Reads a range of the current state. Small ranges in memory are answered at once; large ones are read in slices at one revision, and
- * pages that are not in memory are loaded, while other requests are served.
+ * Reads a range of the current state. Small ranges in memory are answered at once; large ones are read in slices at one
+ * revision, and pages that are not in memory are loaded, while other requests are served.
  * @throws {EtcdError | CompactedError | FutureRevisionError}
  */
 export function readRange(

@@ -1,6 +1,7 @@
-// A transaction fails as a whole if one of its ranges asks for a compacted or future revision. Upstream members up to 3.6 drop the
-// outermost ranges from a transaction that another member has proposed, before they check it: they would apply its writes while the
-// proposer does not. They do check nested ranges, so each range with a revision is proposed in a nested transaction of its own.
+// A transaction fails as a whole if one of its ranges asks for a compacted or future revision. Upstream members up to
+// 3.6 drop the outermost ranges from a transaction that another member has proposed, before they check it: they would
+// apply its writes while the proposer does not. They do check nested ranges, so each range with a revision is proposed
+// in a nested transaction of its own.
 import type { TxnResult } from "../../../store/apply/index.ts";
 import { etcdserverpb, PlainPuts } from "../../../wire/protobuf/index.ts";
 
@@ -17,7 +18,9 @@ function nest(operation: RequestOp): RequestOp {
   return RequestOp.create({ requestTxn: TxnRequest.create({ success: [operation] }) });
 }
 
-/** Proposes the transaction so that every member checks its revisions, and returns the result of the original request. */
+/**
+ * Proposes the transaction so that every member checks its revisions, and returns the result of the original request.
+ */
 export function withRevisionChecks(
   request: TxnRequest,
   propose: (request: TxnRequest) => Promise<TxnResult>,
@@ -25,11 +28,7 @@ export function withRevisionChecks(
   if (request instanceof PlainPuts) return propose(request);
   const { compare, success, failure } = request;
   if (!success.some(hasRevision) && !failure.some(hasRevision)) return propose(request);
-  const nested = TxnRequest.create({
-    compare,
-    success: success.map(nest),
-    failure: failure.map(nest),
-  });
+  const nested = TxnRequest.create({ compare, success: success.map(nest), failure: failure.map(nest) });
   return propose(nested).then((result) => {
     const operations = result.succeeded ? success : failure;
     const responses = result.responses.map((response, at) =>

@@ -19,8 +19,8 @@ const activePeersMin = 2;
 const ticksLeft = 2;
 
 /**
- * Shortens the first election timeout: a member that has just started and has reached others need not wait the full time, as a leader would
- * have sent a message by then (etcd: --initial-election-tick-advance).
+ * Shortens the first election timeout: a member that has just started and has reached others need not wait the full
+ * time, as a leader would have sent a message by then (etcd: --initial-election-tick-advance).
  */
 export class FirstElection {
   readonly #modules: FirstElectionModules;

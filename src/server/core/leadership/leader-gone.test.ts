@@ -25,13 +25,7 @@ function start({ id = 1n, voters = [1n, 3n, leader], preVote = true, role }: Wor
     role: role ?? ("follower" as Role),
     term: 7,
     leader,
-    confState: () => ({
-      voters,
-      learners: [],
-      votersOutgoing: [],
-      learnersNext: [],
-      autoLeave: false,
-    }),
+    confState: () => ({ voters, learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }),
     forgetLeader: () => {
       raft.leader = 0n;
     },

@@ -2,10 +2,7 @@ import type { Clock, Logger, Timer } from "../../../platform/base/index.ts";
 import type { RaftNode } from "../../../raft/index.ts";
 
 interface LeaderGoneModules {
-  readonly raft: Pick<
-    RaftNode,
-    "id" | "role" | "term" | "leader" | "confState" | "forgetLeader" | "campaign"
-  >;
+  readonly raft: Pick<RaftNode, "id" | "role" | "term" | "leader" | "confState" | "forgetLeader" | "campaign">;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly preVote: boolean;
@@ -17,7 +14,10 @@ interface LeaderGoneModules {
 
 /** Attempts in a member's first turn, after pauses that double: the others may learn of the loss a little later. */
 const firstAsks = 4;
-/** The first pause as a fraction of a turn: all attempts are in its first half, so that the answers arrive before its end. */
+/**
+ * The first pause as a fraction of a turn: all attempts are in its first half, so that the answers arrive before its
+ * end.
+ */
 const firstPause = 1 / 16;
 
 interface Turns {
@@ -31,10 +31,10 @@ interface Turns {
 type Attempt = { readonly kind: "asked" } | { readonly kind: "waiting"; readonly untilMs: number };
 
 /**
- * Elects a new leader when the process of the old one is known to have ended, without waiting for the election timeout. The remaining
- * voters take turns in order of their ids, to avoid split votes: a turn is a heartbeat interval, which should be about a round trip.
- * Pre-votes first check whether an election could be won: a leader that a quorum still hears is never disturbed. The election timeout keeps
- * running, and decides if all this fails.
+ * Elects a new leader when the process of the old one is known to have ended, without waiting for the election timeout.
+ * The remaining voters take turns in order of their ids, to avoid split votes: a turn is a heartbeat interval, which
+ * should be about a round trip. Pre-votes first check whether an election could be won: a leader that a quorum still
+ * hears is never disturbed. The election timeout keeps running, and decides if all this fails.
  */
 export class LeaderGone {
   readonly #modules: LeaderGoneModules;
@@ -61,10 +61,7 @@ export class LeaderGone {
       logger.info("the leader is gone: the voters elect another one", fields);
       return;
     }
-    logger.info("the leader is gone: electing another one before the election timeout", {
-      ...fields,
-      rank,
-    });
+    logger.info("the leader is gone: electing another one before the election timeout", { ...fields, rank });
     const { heartbeatIntervalMs: turnMs, electionTimeoutMs } = this.#modules;
     // By then a member that was not told has forgotten the leader, too, and every member has had a turn since.
     const lastMs = electionTimeoutMs + left.length * turnMs;
@@ -91,7 +88,8 @@ export class LeaderGone {
 
   #ask(nowMs: number): void {
     const { raft, poke, heartbeatIntervalMs: turnMs } = this.#modules;
-    // It has withdrawn for another member. Answers to its earlier requests may still arrive, and would make both of them candidates.
+    // It has withdrawn for another member. Answers to its earlier requests may still arrive, and would make both of
+    // them candidates.
     if (this.#attempt.kind === "asked" && raft.role === "follower") {
       this.#attempt = { kind: "waiting", untilMs: nowMs + turnMs };
     }

@@ -11,8 +11,8 @@ interface LeaderLossModules {
 const electionTimeoutsMax = 3;
 
 /**
- * Notifies clients that do not want to stay connected to an isolated member. It waits a while: moving a running stream to another member
- * costs a client more than a refused call.
+ * Notifies clients that do not want to stay connected to an isolated member. It waits a while: moving a running stream
+ * to another member costs a client more than a refused call.
  */
 export class LeaderLoss {
   readonly #modules: LeaderLossModules;

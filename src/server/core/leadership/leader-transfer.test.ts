@@ -49,9 +49,7 @@ test("only the leader can transfer leadership, and only to a voter", async () =>
 
 test("a transfer that does not succeed times out", async () => {
   const { clock, move } = startTransfer();
-  const late = assert.rejects(move(2n), {
-    message: "etcdserver: request timed out, leader transfer took too long",
-  });
+  const late = assert.rejects(move(2n), { message: "etcdserver: request timed out, leader transfer took too long" });
   await clock.advance(7_000);
   await late;
 });

@@ -131,9 +131,9 @@ export class Leadership {
   }
 
   /**
-   * Entries up to `index` are applied. Only the leader keeps lease deadlines, and only once the first entry of its own term is applied: by
-   * then everything that earlier terms left in the log is applied, including revocations of leases, and no client was promised more time
-   * before.
+   * Entries up to `index` are applied. Only the leader keeps lease deadlines, and only once the first entry of its own
+   * term is applied: by then everything that earlier terms left in the log is applied, including revocations of leases,
+   * and no client was promised more time before.
    */
   applied(index: number): void {
     const { raft } = this.#modules;

@@ -14,7 +14,10 @@ interface StepDownModules extends Connections {
 /** After this time all members know the new leader. */
 const lingerMs = 100;
 
-/** A leader transfers leadership before it stops, so that the others need not wait for an election timeout. Never rejects. */
+/**
+ * A leader transfers leadership before it stops, so that the others need not wait for an election timeout. Never
+ * rejects.
+ */
 export async function stepDown(modules: StepDownModules): Promise<void> {
   const { ownId, clock, logger, isLeader, leader } = modules;
   const fields = { "local-member-id": hex(ownId), "current-leader-member-id": hex(leader) };
@@ -33,10 +36,7 @@ export async function stepDown(modules: StepDownModules): Promise<void> {
     return;
   }
   const startedMs = clock.monotonicMs();
-  logger.info("leadership transfer starting", {
-    ...fields,
-    "transferee-member-id": hex(target),
-  });
+  logger.info("leadership transfer starting", { ...fields, "transferee-member-id": hex(target) });
   try {
     await modules.moveLeader(target);
   } catch (error) {

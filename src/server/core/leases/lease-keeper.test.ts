@@ -67,9 +67,7 @@ test("a refused revocation is logged, and the keeper continues", async () => {
   await clock.advance(leaseExpiryIntervalMs);
   revokes[0]!.end(new Error("etcdserver: request timed out"));
   await clock.yield();
-  assert.deepEqual(warnings, [
-    { "lease-id": "ffffffffffffffff", error: "etcdserver: request timed out" },
-  ]);
+  assert.deepEqual(warnings, [{ "lease-id": "ffffffffffffffff", error: "etcdserver: request timed out" }]);
   await clock.advance(leaseExpiryIntervalMs);
   assert.equal(revokes.length, 2);
   keeper.stop();

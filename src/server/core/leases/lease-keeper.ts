@@ -1,11 +1,7 @@
 import type { Clock, LogFields, Logger, Timer } from "../../../platform/base/index.ts";
 import type { Checkpoint, Lessor } from "../../../store/lease/index.ts";
 import { Slicer } from "../../../store/mvcc/index.ts";
-import {
-  leaseExpiryIntervalMs,
-  leaseRevokesInFlightMax,
-  leaseRevokesPerPassMax,
-} from "../options/limits.ts";
+import { leaseExpiryIntervalMs, leaseRevokesInFlightMax, leaseRevokesPerPassMax } from "../options/limits.ts";
 
 interface LeaseKeeperModules {
   readonly state: { readonly lessor: Lessor };
@@ -22,9 +18,9 @@ interface LeaseKeeperModules {
 }
 
 /**
- * The leader revokes expired leases through the log, so that all members delete the keys at the same revision. A few revocations run at a
- * time; a failed one is repeated at the next pass. If enabled, the remaining times of leases are regularly recorded in the log too, so that
- * they survive a change of leader.
+ * The leader revokes expired leases through the log, so that all members delete the keys at the same revision. A few
+ * revocations run at a time; a failed one is repeated at the next pass. If enabled, the remaining times of leases are
+ * regularly recorded in the log too, so that they survive a change of leader.
  */
 export class LeaseKeeper {
   readonly #modules: LeaseKeeperModules;
@@ -91,11 +87,7 @@ export class LeaseKeeper {
     try {
       await this.#modules.revoke(id);
     } catch (error) {
-      this.#warn(
-        "failed to revoke lease",
-        { "lease-id": BigInt.asUintN(64, id).toString(16) },
-        error,
-      );
+      this.#warn("failed to revoke lease", { "lease-id": BigInt.asUintN(64, id).toString(16) }, error);
     }
   }
 

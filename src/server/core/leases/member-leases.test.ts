@@ -18,10 +18,7 @@ import { MemberLeases } from "./member-leases.ts";
 
 const quiet: Logger = { debug() {}, info() {}, warn() {}, error() {} };
 const renewed: Renewal = { kind: "renewed", ttl: 60n, forgetCheckpoint: false };
-const found: TimeToLive = {
-  ...{ kind: "found", ttl: 9n, grantedTtl: 60n },
-  keys: { toArray: () => ["a", "b"] },
-};
+const found: TimeToLive = { kind: "found", ttl: 9n, grantedTtl: 60n, keys: { toArray: () => ["a", "b"] } };
 
 /** Member 1, by default the leader. Its lessor returns the values of the lists in turn. */
 function startLeases({ leader = 1n, committedIndex = 0 } = {}) {
@@ -63,13 +60,7 @@ function startLeases({ leader = 1n, committedIndex = 0 } = {}) {
     proposer: { request: propose, requestAsLeader: propose } as unknown as Proposer,
     barrier: { wait: async () => readings.shift()?.() } as unknown as ReadBarrier,
     ids: new RequestIds(1n, 0),
-    leaderQuestions: new LeaderQuestions({
-      ownId: 1n,
-      leaderWatch,
-      clock,
-      logger: quiet,
-      timeoutMs: 7_000,
-    }),
+    leaderQuestions: new LeaderQuestions({ ownId: 1n, leaderWatch, clock, logger: quiet, timeoutMs: 7_000 }),
     queries: {
       renewLease: (id, lease) => ask(id, lease) as Promise<bigint>,
       leaseTimeToLive: (id, { leaseId }) => ask(id, leaseId) as Promise<PeerLease>,
@@ -81,19 +72,7 @@ function startLeases({ leader = 1n, committedIndex = 0 } = {}) {
       return leaseGrant as never;
     },
   });
-  return {
-    clock,
-    raft,
-    readings,
-    leases,
-    renewals,
-    times,
-    settled,
-    proposed,
-    asked,
-    answers,
-    appliedWait,
-  };
+  return { clock, raft, readings, leases, renewals, times, settled, proposed, asked, answers, appliedWait };
 }
 
 test("the leader renews leases; a revoked lease has no time left", async () => {
@@ -192,9 +171,7 @@ test("a leader answers another member once it has applied everything committed, 
   await assert.rejects(leases.renewForPeer(5n), { kind: "LeaseNotFound" });
   await assert.rejects(leases.renewForPeer(5n), { kind: "NotLeader" });
   assert.equal((await leases.timeToLiveForPeer({ leaseId: 5n, keys: false })).ttl, 9n);
-  await assert.rejects(leases.timeToLiveForPeer({ leaseId: 5n, keys: false }), {
-    kind: "NotLeader",
-  });
+  await assert.rejects(leases.timeToLiveForPeer({ leaseId: 5n, keys: false }), { kind: "NotLeader" });
 });
 
 test("a session without a lease gets one of a minute", async () => {

@@ -1,10 +1,5 @@
 import { type Clock, EtcdError, etcdError } from "../../../platform/base/index.ts";
-import type {
-  LeaseGranted,
-  ReplicatedState,
-  RequestKind,
-  ResultOf,
-} from "../../../store/apply/index.ts";
+import type { LeaseGranted, ReplicatedState, RequestKind, ResultOf } from "../../../store/apply/index.ts";
 import { type Identity, nobody } from "../../../store/auth/index.ts";
 import type { Checkpoint, LeaseLeft, Lessor } from "../../../store/lease/index.ts";
 import { Slicer } from "../../../store/mvcc/index.ts";
@@ -18,8 +13,7 @@ import { sortInSlices } from "../kv/large-range.ts";
 import { sessionLeaseTtlSeconds } from "../options/limits.ts";
 import type { AppliedWait } from "../state-machine/applied-wait.ts";
 
-const { LeaseCheckpoint, LeaseCheckpointRequest, LeaseGrantRequest, LeaseRevokeRequest } =
-  etcdserverpb;
+const { LeaseCheckpoint, LeaseCheckpointRequest, LeaseGrantRequest, LeaseRevokeRequest } = etcdserverpb;
 
 /** How long a request of another member waits until everything committed is applied (etcd: applyTimeout). */
 const applyWaitMs = 1_000;
@@ -45,14 +39,15 @@ interface LeaseModules {
   readonly appliedWait: AppliedWait;
   readonly raft: { readonly committedIndex: number; readonly term: number };
   /** Proposes requests that grow the store, or refuses them. */
-  write<
-    Fields extends Partial<Pick<etcdserverpb.InternalRaftRequest, "leaseGrant" | "leaseRevoke">>,
-  >(fields: Fields, who: Identity): Promise<ResultOf<keyof Fields & RequestKind>>;
+  write<Fields extends Partial<Pick<etcdserverpb.InternalRaftRequest, "leaseGrant" | "leaseRevoke">>>(
+    fields: Fields,
+    who: Identity,
+  ): Promise<ResultOf<keyof Fields & RequestKind>>;
 }
 
 /**
- * Leases as clients see them. Their existence is replicated; only the leader knows how much time they have left, and other members ask it.
- * Rejections are `EtcdError`s.
+ * Leases as clients see them. Their existence is replicated; only the leader knows how much time they have left, and
+ * other members ask it. Rejections are `EtcdError`s.
  */
 export class MemberLeases {
   readonly #modules: LeaseModules;
@@ -61,10 +56,7 @@ export class MemberLeases {
     this.#modules = modules;
   }
 
-  async grant(
-    request: etcdserverpb.LeaseGrantRequest,
-    who: Identity = nobody,
-  ): Promise<LeaseGranted> {
+  async grant(request: etcdserverpb.LeaseGrantRequest, who: Identity = nobody): Promise<LeaseGranted> {
     this.#modules.state.auth.check(who, { to: "enter" });
     const id = request.id === 0n ? this.#freshId() : request.id;
     const ttlMin = BigInt(this.#modules.state.lessor.minTtlSeconds);
@@ -184,8 +176,9 @@ export class MemberLeases {
   }
 
   /**
-   * Whether this member was still the leader after the renewal: if so, any next leader gives the lease its full time again. A member that
-   * was paused may have been deposed without noticing, and the lease may be revoked (etcd: ensureLeadership).
+   * Whether this member was still the leader after the renewal: if so, any next leader gives the lease its full time
+   * again. A member that was paused may have been deposed without noticing, and the lease may be revoked (etcd:
+   * ensureLeadership).
    */
   async #isConfirmed(lessor: Lessor): Promise<boolean> {
     const { raft, barrier, state } = this.#modules;

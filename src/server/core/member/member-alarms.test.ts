@@ -16,9 +16,7 @@ function memberWith(raised: readonly (readonly [bigint, etcdserverpb.AlarmType])
   const alarms = new MemberAlarms({
     id: 1n,
     cluster,
-    state: {
-      alarms: { list: (kind) => all.filter(({ alarm }) => kind === NONE || alarm === kind) },
-    },
+    state: { alarms: { list: (kind) => all.filter(({ alarm }) => kind === NONE || alarm === kind) } },
     proposer: {
       async request({ alarm }: { alarm: etcdserverpb.AlarmRequest }) {
         proposed.push(`${alarm.action} ${alarm.alarm} of ${alarm.memberId}`);
@@ -65,10 +63,7 @@ test("an alarm is raised only once for a member or the whole cluster", async () 
   assert.deepEqual(proposed, []);
   await alarms.raise(CORRUPT);
   await alarms.raise(NOSPACE, 0n);
-  assert.deepEqual(proposed, [
-    `${AlarmAction.ACTIVATE} ${CORRUPT} of 1`,
-    `${AlarmAction.ACTIVATE} ${NOSPACE} of 0`,
-  ]);
+  assert.deepEqual(proposed, [`${AlarmAction.ACTIVATE} ${CORRUPT} of 1`, `${AlarmAction.ACTIVATE} ${NOSPACE} of 0`]);
 });
 
 test("a full disk does not keep an alarm from being raised", async () => {

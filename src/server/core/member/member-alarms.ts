@@ -25,13 +25,14 @@ export class MemberAlarms {
     this.#modules = modules;
   }
 
-  /** Reads are answered locally while nothing can be written: an operator must be able to see why. @throws {EtcdError} */
+  /**
+   * Reads are answered locally while nothing can be written: an operator must be able to see why.
+   * @throws {EtcdError}
+   */
   async request(request: etcdserverpb.AlarmRequest): Promise<Alarms> {
     const { cluster, diskTrouble, proposer } = this.#modules;
     if (request.action === AlarmAction.GET && diskTrouble() !== undefined) {
-      return this.active().filter(
-        ({ alarm }) => request.alarm === AlarmType.NONE || alarm === request.alarm,
-      );
+      return this.active().filter(({ alarm }) => request.alarm === AlarmType.NONE || alarm === request.alarm);
     }
     // Upstream 3.5 panics when it applies the activation of an unknown alarm.
     const isKnown = Object.values<number>(AlarmType).includes(request.alarm);

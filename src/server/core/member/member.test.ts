@@ -8,8 +8,7 @@ import { sliceRecordsMax } from "../kv/open-range.ts";
 import { largeReadsMax } from "../kv/read.ts";
 import { Member, type MemberModules } from "./member.ts";
 
-const { DeleteRangeRequest, InternalRaftRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } =
-  etcdserverpb;
+const { DeleteRangeRequest, InternalRaftRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;
 
 test("a transaction that reads more than the page cache holds is answered for any cache content", async () => {
   const state = await openState({ pageCacheBytesMax: 70_000 });
@@ -24,11 +23,7 @@ test("a transaction that reads more than the page cache holds is answered for an
   const read = (key: Buffer, rangeEnd = Buffer.alloc(0)) =>
     member.txn(
       TxnRequest.create({
-        success: [
-          RequestOp.create({
-            requestRange: RangeRequest.create({ key, rangeEnd, serializable: true }),
-          }),
-        ],
+        success: [RequestOp.create({ requestRange: RangeRequest.create({ key, rangeEnd, serializable: true }) })],
       }),
     );
   // Each of these pages is in memory, alone or with a few others, when the whole transaction is read.

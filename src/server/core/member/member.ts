@@ -25,12 +25,7 @@ import {
   type TxnResult,
 } from "../../../store/apply/index.ts";
 import { type Identity, type Need, nobody } from "../../../store/auth/index.ts";
-import {
-  type Downgrade,
-  hasReachedTarget,
-  type Sha1,
-  storageVersionOf,
-} from "../../../store/membership/index.ts";
+import { type Downgrade, hasReachedTarget, type Sha1, storageVersionOf } from "../../../store/membership/index.ts";
 import type { KeyState, KeyValueHash } from "../../../store/mvcc/index.ts";
 import type { WatchHub, WatchSink, WatchStream } from "../../../store/watch/index.ts";
 import { etcdserverpb, PlainPuts } from "../../../wire/protobuf/index.ts";
@@ -114,8 +109,8 @@ export interface MemberModules {
 }
 
 /**
- * A running member as seen by its API: all requests of etcd's services, with plain results instead of messages. Rejections and throws
- * are `EtcdError`s that may be sent to the client.
+ * A running member as seen by its API: all requests of etcd's services, with plain results instead of messages.
+ * Rejections and throws are `EtcdError`s that may be sent to the client.
  */
 export class Member {
   readonly alarms: MemberAlarms;
@@ -135,10 +130,7 @@ export class Member {
     const passwords = new PasswordQueue(modules.credentials);
     this.users = new MemberUsers({ ...modules, passwords });
     this.v2 = new MemberV2({ ...modules, passwords });
-    this.leases = new MemberLeases({
-      ...modules,
-      write: (fields, who) => this.#write(fields, who),
-    });
+    this.leases = new MemberLeases({ ...modules, write: (fields, who) => this.#write(fields, who) });
     this.members = new MemberChanges({ ...modules, ownId, metrics: state.metrics });
     this.downgrades = new Downgrades({ ...modules, ownId });
     this.snapshots = new ClientSnapshots(modules);
@@ -195,7 +187,10 @@ export class Member {
     return this.#readFor(who, [needOfRange(request)], () => this.#read(request, caller));
   }
 
-  /** Checks the caller's permissions, then reads. Fails if the auth revision has changed by the time the result is ready. */
+  /**
+   * Checks the caller's permissions, then reads. Fails if the auth revision has changed by the time the result is
+   * ready.
+   */
   #readFor<Result>(
     who: Identity,
     needs: readonly Need[],
@@ -212,17 +207,11 @@ export class Member {
     return result instanceof Promise ? result.then(isCurrent) : isCurrent(result);
   }
 
-  #read(
-    request: etcdserverpb.RangeRequest,
-    caller: Cancellable,
-  ): RangeResult | Promise<RangeResult> {
+  #read(request: etcdserverpb.RangeRequest, caller: Cancellable): RangeResult | Promise<RangeResult> {
     const { state, clock } = this.#modules;
     state.metrics.etcd_mvcc_range_total.inc();
     try {
-      const result = readRange(
-        { store: state.store, clock, largeReads: this.#largeReads, caller },
-        request,
-      );
+      const result = readRange({ store: state.store, clock, largeReads: this.#largeReads, caller }, request);
       return result instanceof Promise ? this.#timedRead(result).catch(rethrowForClient) : result;
     } catch (error) {
       throw clientError(error);
@@ -240,10 +229,7 @@ export class Member {
   }
 
   /** The response in parts, for a request that neither sorts nor filters. The caller must release it. */
-  async rangeParts(
-    request: etcdserverpb.RangeRequest,
-    who: Identity = nobody,
-  ): Promise<RangeParts> {
+  async rangeParts(request: etcdserverpb.RangeRequest, who: Identity = nobody): Promise<RangeParts> {
     const { barrier, state } = this.#modules;
     if (!request.serializable) await barrier.wait();
     const checkAccess = (): void => state.auth.check(who, needOfRange(request));
@@ -256,10 +242,7 @@ export class Member {
     return this.#write({ put: request }, who);
   }
 
-  deleteRange(
-    request: etcdserverpb.DeleteRangeRequest,
-    who?: Identity,
-  ): Promise<DeleteRangeResult> {
+  deleteRange(request: etcdserverpb.DeleteRangeRequest, who?: Identity): Promise<DeleteRangeResult> {
     return this.#write({ deleteRange: request }, who);
   }
 
@@ -269,8 +252,7 @@ export class Member {
     who: Identity = nobody,
     caller: Cancellable = neverCancelled,
   ): Promise<TxnResult> {
-    if (!isReadOnly(request))
-      return withRevisionChecks(request, (txn) => this.#write({ txn }, who));
+    if (!isReadOnly(request)) return withRevisionChecks(request, (txn) => this.#write({ txn }, who));
     if (!isSerializable(request)) await this.#modules.barrier.wait();
     const { auth, lessor } = this.#modules.state;
     if (!auth.isEnabled) return this.#readTxn(request, caller);
@@ -279,9 +261,7 @@ export class Member {
 
   #readTxn(request: etcdserverpb.TxnRequest, caller: Cancellable): Promise<TxnResult> {
     const { state, clock } = this.#modules;
-    return readTxn({ state, clock, largeReads: this.#largeReads, caller }, request).catch(
-      rethrowForClient,
-    );
+    return readTxn({ state, clock, largeReads: this.#largeReads, caller }, request).catch(rethrowForClient);
   }
 
   /** With `physical`, resolves once the data is also removed from this member's disk. */
@@ -377,14 +357,12 @@ export class Member {
   }
 
   /**
-   * The version reported to other members: 3.7.4, but the cluster's own version after a downgrade. Upstream leaders consider a downgrade
-   * complete when all members report the target.
+   * The version reported to other members: 3.7.4, but the cluster's own version after a downgrade. Upstream leaders
+   * consider a downgrade complete when all members report the target.
    */
   get apparentVersion(): string {
     const { cluster, ownVersion } = this.#modules;
-    return hasReachedTarget(cluster.versions)
-      ? cluster.versions.downgrade.targetVersion
-      : ownVersion;
+    return hasReachedTarget(cluster.versions) ? cluster.versions.downgrade.targetVersion : ownVersion;
   }
 
   get downgrade(): Downgrade {

@@ -10,10 +10,7 @@ function serve() {
   let member: Partial<Member> | undefined;
   const services = peerServices({
     member: () => member as Member,
-    cluster: {
-      isRemoved: (id: bigint) => id === 3n,
-      members: () => [learner],
-    } as unknown as Cluster,
+    cluster: { isRemoved: (id: bigint) => id === 3n, members: () => [learner] } as unknown as Cluster,
   });
   /** The member is created after the services that its peers use. */
   const begin = (made: unknown) => {

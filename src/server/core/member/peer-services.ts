@@ -7,13 +7,7 @@ import type { PeerServices } from "../peers/peers.ts";
 import type { Member } from "./member.ts";
 
 /** `member` is called with the first request that needs it. */
-export function peerServices({
-  member,
-  cluster,
-}: {
-  member(): Member;
-  readonly cluster: Cluster;
-}): PeerServices {
+export function peerServices({ member, cluster }: { member(): Member; readonly cluster: Cluster }): PeerServices {
   return {
     isRemoved: (id) => cluster.isRemoved(id),
     membersJson: () => encodeMembers(cluster.members()),
@@ -47,9 +41,10 @@ export function peerServices({
 }
 
 /**
- * What needs the role root at the client port is not open at the peer port either. A peer with a member's certificate is trusted, since it
- * may send any raft message.
- * @throws {EtcdError} unless authentication is disabled, the caller is a member, or its token is that of an administrator
+ * What needs the role root at the client port is not open at the peer port either. A peer with a member's certificate
+ * is trusted, since it may send any raft message.
+ * @throws {EtcdError} unless authentication is disabled, the caller is a member, or its token is that of an
+ * administrator
  */
 function requireAdministrator({ users }: Member, { isMember, token }: PeerCaller): void {
   if (isMember || !users.areAsked) return;

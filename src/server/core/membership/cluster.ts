@@ -91,7 +91,9 @@ export class Cluster {
     return this.#modules.membership;
   }
 
-  /** Calls back when the cluster's version has decreased: members that cannot apply all earlier entries may now join. */
+  /**
+   * Calls back when the cluster's version has decreased: members that cannot apply all earlier entries may now join.
+   */
   onVersionLowered(listener: () => void): void {
     this.#onVersionLowered = listener;
   }
@@ -123,8 +125,8 @@ export class Cluster {
   }
 
   /**
-   * Applies a configuration change. One that does not fit the membership does not change the consensus core, and its proposer gets an
-   * error.
+   * Applies a configuration change. One that does not fit the membership does not change the consensus core, and its
+   * proposer gets an error.
    * @param isNew - false: the membership on disk already contains it, only the consensus core does not.
    * @throws {EtcdError}
    */
@@ -170,10 +172,7 @@ export class Cluster {
     const change = decodeConfChange(decoded);
     membership.validate(change);
     membership.applyConfiguration(change);
-    logger.info("applied a configuration change", {
-      kind: change.kind,
-      "member-id": idText(decoded.nodeId),
-    });
+    logger.info("applied a configuration change", { kind: change.kind, "member-id": idText(decoded.nodeId) });
   }
 
   /** The form in which 3.4 and 3.5 members publish attributes and the cluster's version. Anything else is ignored. */
@@ -223,10 +222,7 @@ export class Cluster {
 
   #tellVersion(from: string | undefined, to: string): void {
     const { identity, logger } = this.#modules;
-    const ids = {
-      "cluster-id": idText(identity.clusterId),
-      "local-member-id": idText(identity.memberId),
-    };
+    const ids = { "cluster-id": idText(identity.clusterId), "local-member-id": idText(identity.memberId) };
     if (from === undefined) {
       logger.info("set initial cluster version", { ...ids, "cluster-version": to });
     } else {

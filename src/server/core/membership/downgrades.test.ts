@@ -29,13 +29,9 @@ function startDowngrades(
     } as unknown as Cluster,
     queries: { version: async () => ({ ...other, cluster: "3.4.0" }) },
     proposer: {
-      request: async ({
-        downgradeInfoSet,
-        clusterVersionSet,
-      }: Partial<etcdserverpb.InternalRaftRequest>) =>
+      request: async ({ downgradeInfoSet, clusterVersionSet }: Partial<etcdserverpb.InternalRaftRequest>) =>
         void proposed.push(downgradeInfoSet ?? clusterVersionSet),
-      v2Request: async ({ method, path, val }: etcdserverpb.Request) =>
-        void proposed.push([method, path, val]),
+      v2Request: async ({ method, path, val }: etcdserverpb.Request) => void proposed.push([method, path, val]),
     } as unknown as Proposer,
     barrier: { wait: () => undefined } as unknown as ReadBarrier,
     logger: quiet,
@@ -62,9 +58,7 @@ test("no downgrade is accepted before the cluster has a version, or during anoth
 });
 
 test("a downgrade is cancelled by a separate entry as long as all members support it", async () => {
-  await assert.rejects(startDowngrades("3.5.0").downgrades.cancel(), {
-    kind: "NoInflightDowngrade",
-  });
+  await assert.rejects(startDowngrades("3.5.0").downgrades.cancel(), { kind: "NoInflightDowngrade" });
   const { downgrades, proposed } = startDowngrades("3.5.0", to34);
   await downgrades.cancel();
   assert.equal((proposed[0] as { enabled: boolean }).enabled, false);
@@ -73,10 +67,7 @@ test("a downgrade is cancelled by a separate entry as long as all members suppor
 test("raising the lowered version cancels the downgrade, unless there is an older member", async () => {
   const { downgrades, proposed } = startDowngrades("3.4.0", to34);
   await downgrades.cancel();
-  assert.deepEqual(proposed, [
-    ClusterVersionSetRequest.create({ ver: "3.7.0" }),
-    DowngradeInfoSetRequest.create(),
-  ]);
+  assert.deepEqual(proposed, [ClusterVersionSetRequest.create({ ver: "3.7.0" }), DowngradeInfoSetRequest.create()]);
   const mixed = startDowngrades("3.4.0", to34, { server: "3.4.23", isFlexible: false });
   await assert.rejects(mixed.downgrades.cancel(), { kind: "NotCapable" });
   assert.deepEqual(mixed.proposed, []);
@@ -85,8 +76,7 @@ test("raising the lowered version cancels the downgrade, unless there is an olde
 test("after reaching its target a downgrade may be followed by the next, if all members support it", async () => {
   const to36 = { enabled: true, targetVersion: "3.6.0" };
   assert.equal(await startDowngrades("3.6.0", to36).downgrades.enable("3.5"), "3.6");
-  const official = (server: string) =>
-    startDowngrades("3.6.0", to36, { server, isFlexible: false }).downgrades;
+  const official = (server: string) => startDowngrades("3.6.0", to36, { server, isFlexible: false }).downgrades;
   assert.equal(await official("3.6.16").validate("3.5"), "3.6");
   await assert.rejects(official("3.7.4").validate("3.5"), { kind: "DowngradeInProcess" });
   const last = startDowngrades("3.4.0", to34).downgrades;
@@ -94,8 +84,7 @@ test("after reaching its target a downgrade may be followed by the next, if all 
 });
 
 test("a downgrade is pending until the cluster's version has reached its target", async () => {
-  const ahead = (version: string, downgrade = to34) =>
-    startDowngrades(version, downgrade).downgrades.isAhead();
+  const ahead = (version: string, downgrade = to34) => startDowngrades(version, downgrade).downgrades.isAhead();
   assert.equal(await ahead("3.5.0", none), false);
   assert.equal(await ahead("3.5.0"), true);
   assert.equal(await ahead("3.4.0"), false);

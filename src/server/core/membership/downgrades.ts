@@ -25,11 +25,12 @@ interface DowngradeModules extends VersionSources {
 }
 
 /**
- * Prepares a cluster for members that are one minor version older. All methods resolve with the current cluster version: `3.7`.
+ * Prepares a cluster for members that are one minor version older. All methods resolve with the current cluster
+ * version: `3.7`.
  *
- * Once a downgrade is enabled the leader lowers the cluster's version to the target (`VersionMonitor`), and each member starts its log anew
- * after that, so that older members never see an entry which they cannot apply; from then on they may join. As appliance members need
- * not be replaced, the next downgrade may follow at once.
+ * Once a downgrade is enabled the leader lowers the cluster's version to the target (`VersionMonitor`), and each member
+ * starts its log anew after that, so that older members never see an entry which they cannot apply; from then on they
+ * may join. As appliance members need not be replaced, the next downgrade may follow at once.
  */
 export class Downgrades {
   readonly #modules: DowngradeModules;
@@ -43,7 +44,10 @@ export class Downgrades {
     return this.#version();
   }
 
-  /** Whether the cluster's version must still be lowered. (Joining members from 3.5 on would consider it above their own.) */
+  /**
+   * Whether the cluster's version must still be lowered. (Joining members from 3.5 on would consider it above their
+   * own.)
+   */
   async isAhead(): Promise<boolean> {
     const { barrier, cluster } = this.#modules;
     await barrier.wait();
@@ -87,7 +91,10 @@ export class Downgrades {
     return this.#version();
   }
 
-  /** The version was already lowered, so there may be older members: only raising it signals the cancellation to all of them. */
+  /**
+   * The version was already lowered, so there may be older members: only raising it signals the cancellation to all of
+   * them.
+   */
   async #riseAgain(): Promise<void> {
     const { cluster, proposer } = this.#modules;
     const { clusterVersion } = cluster.versions;

@@ -9,11 +9,7 @@ export interface Connections {
 }
 
 /** The other voter that has been reachable for longest; undefined if none is. */
-export function longestConnected({
-  ownId,
-  members,
-  activeSinceMs,
-}: Connections): bigint | undefined {
+export function longestConnected({ ownId, members, activeSinceMs }: Connections): bigint | undefined {
   let longest: { readonly id: bigint; readonly sinceMs: MonotonicMs } | undefined;
   for (const { id, isLearner } of members()) {
     const sinceMs = id === ownId || isLearner ? undefined : activeSinceMs(id);

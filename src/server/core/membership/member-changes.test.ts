@@ -63,13 +63,7 @@ async function startChanges(situation: Situation = {}) {
     clock,
     sha1,
     metrics,
-    leaderQuestions: new LeaderQuestions({
-      ownId: 1n,
-      leaderWatch,
-      clock,
-      logger: quiet,
-      timeoutMs: 7_000,
-    }),
+    leaderQuestions: new LeaderQuestions({ ownId: 1n, leaderWatch, clock, logger: quiet, timeoutMs: 7_000 }),
     leaderWatch,
     transfer: (target) => {
       transfers.push(target);
@@ -144,14 +138,10 @@ test("an active member is not removed if that would leave no working quorum", as
 });
 
 test("an update keeps the order of the URLs and says whether the member is a learner", async () => {
-  const { changes, proposed } = await startChanges({
-    members: [member(1n), member(2n, { isLearner: true })],
-  });
+  const { changes, proposed } = await startChanges({ members: [member(1n), member(2n, { isLearner: true })] });
   const peerUrls = ["http://z:2380", "http://a:2380"];
   await changes.update(2n, peerUrls);
-  assert.deepEqual(decodeConfChange(proposed[0]!), {
-    ...{ kind: "update", id: 2n, peerUrls, isLearner: true },
-  });
+  assert.deepEqual(decodeConfChange(proposed[0]!), { kind: "update", id: 2n, peerUrls, isLearner: true });
 });
 
 test("the leader promotes a learner that has nine tenths of its log", async () => {

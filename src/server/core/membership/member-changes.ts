@@ -1,9 +1,4 @@
-import {
-  type Clock,
-  type EtcdError,
-  etcdError,
-  type MonotonicMs,
-} from "../../../platform/base/index.ts";
+import { type Clock, type EtcdError, etcdError, type MonotonicMs } from "../../../platform/base/index.ts";
 import type { EtcdMetrics } from "../../../platform/host/index.ts";
 import type { RaftStatus } from "../../../raft/index.ts";
 import {
@@ -56,8 +51,9 @@ const relieveMs = 1_000;
 type Members = readonly ClusterMember[];
 
 /**
- * Changes of the members. Everything that can be checked locally is checked before a change is proposed; whether it fits the membership is
- * decided when it is applied. All methods resolve with the members after the change, or reject with an `EtcdError`.
+ * Changes of the members. Everything that can be checked locally is checked before a change is proposed; whether it
+ * fits the membership is decided when it is applied. All methods resolve with the members after the change, or reject
+ * with an `EtcdError`.
  */
 export class MemberChanges {
   readonly #modules: ChangeModules;
@@ -157,7 +153,10 @@ export class MemberChanges {
     }
   }
 
-  /** False if only the leader can decide. @throws {EtcdError} MemberNotFound, LearnerNotReady, MemberNotEnoughStarted */
+  /**
+   * False if only the leader can decide.
+   * @throws {EtcdError} MemberNotFound, LearnerNotReady, MemberNotEnoughStarted
+   */
   #mayPromote(id: bigint): boolean {
     const { raftStatus, cluster, ownId, strictReconfigCheck } = this.#modules;
     const { role, followers } = raftStatus();

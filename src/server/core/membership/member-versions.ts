@@ -27,8 +27,9 @@ export function versionsOfMembers({
 }
 
 /**
- * The oldest version that will read a new log entry: the cluster's version. While that is undecided, it is the oldest among the upstream
- * members that are connected, and undefined if there are none. Nothing is assumed about members that have not started.
+ * The oldest version that will read a new log entry: the cluster's version. While that is undecided, it is the oldest
+ * among the upstream members that are connected, and undefined if there are none. Nothing is assumed about members that
+ * have not started.
  * @throws {EtcdError} Unhealthy, if a connected member does not report its version
  */
 export type OldestVersion = () => Promise<string | undefined>;
@@ -45,11 +46,9 @@ export async function findOldestVersion({
 }: OldestVersionSources): Promise<string | undefined> {
   if (isDecided(cluster.version)) return cluster.version;
   const connected = cluster.members().filter(({ id }) => activeSinceMs(id) !== undefined);
-  const versions = await Promise.all(connected.map(({ id }) => queries.version(id))).catch(
-    (cause: unknown) => {
-      throw etcdError("Unhealthy", { cause });
-    },
-  );
+  const versions = await Promise.all(connected.map(({ id }) => queries.version(id))).catch((cause: unknown) => {
+    throw etcdError("Unhealthy", { cause });
+  });
   let oldest: string | undefined;
   for (const version of versions) {
     if (version.isFlexible) continue;

@@ -11,8 +11,9 @@ import type { ChangeForm } from "./cluster.ts";
 export type ChangeProposer = V2Proposer;
 
 /**
- * Upstream 3.4 panics on the new form and 3.7.1 on the old one. While the version is undecided, a member that has not started yet may be
- * either, so only appliances are told; `Restating` tells the others later. A new version is judged by itself: all members run at least that.
+ * Upstream 3.4 panics on the new form and 3.7.1 on the old one. While the version is undecided, a member that has not
+ * started yet may be either, so only appliances are told; `Restating` tells the others later. A new version is judged
+ * by itself: all members run at least that.
  */
 export function formFor(change: StatedChange, clusterVersion: string | undefined): ChangeForm {
   const version = change.kind === "version" ? change.version : clusterVersion;

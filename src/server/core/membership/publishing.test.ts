@@ -12,11 +12,7 @@ const identity = { memberId: 7n, clusterId: 1n };
 const publication = { name: "seven", clientUrls: ["http://seven:2379"] };
 
 /** Member 7, which only knows of its cluster what `tell` says. */
-function start(
-  version?: string,
-  outcomes: (() => Promise<unknown>)[] = [],
-  catchUp = async () => {},
-) {
+function start(version?: string, outcomes: (() => Promise<unknown>)[] = [], catchUp = async () => {}) {
   const clock = new ManualClock();
   const listeners = new Set<(event: ClusterEvent) => void>();
   const cluster = {

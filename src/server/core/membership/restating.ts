@@ -20,8 +20,8 @@ const turnMs = 500;
 const forms: readonly ChangeForm[] = ["hidden", "old", "new"];
 
 /**
- * Republishes members' attributes and the cluster's version for the upstream members that have ignored them: all of them while the version
- * was undecided, and those of 3.7 while there were members of 3.4 or 3.5.
+ * Republishes members' attributes and the cluster's version for the upstream members that have ignored them: all of
+ * them while the version was undecided, and those of 3.7 while there were members of 3.4 or 3.5.
  */
 export class Restating {
   readonly #modules: RestatingModules;
@@ -69,9 +69,7 @@ export class Restating {
     } catch (error) {
       // The next member tries too, and the next publication is another opportunity.
       const reason = error instanceof Error ? error.message : String(error);
-      logger.warn("failed to republish attributes or the cluster version for upstream members", {
-        error: reason,
-      });
+      logger.warn("failed to republish attributes or the cluster version for upstream members", { error: reason });
     }
     this.#turn = undefined;
   }

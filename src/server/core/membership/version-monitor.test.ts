@@ -51,10 +51,7 @@ function startMonitor() {
     },
     proposer: {
       v2Request: async ({ val }: etcdserverpb.Request) => set("v2", val),
-      request: async ({
-        clusterVersionSet,
-        v2BesideRange,
-      }: Partial<etcdserverpb.InternalRaftRequest>) =>
+      request: async ({ clusterVersionSet, v2BesideRange }: Partial<etcdserverpb.InternalRaftRequest>) =>
         v2BesideRange ? set("hidden", v2BesideRange.val) : set("v3", clusterVersionSet!.ver),
     } as unknown as ChangeProposer,
     downgrades: {
@@ -102,7 +99,8 @@ test("a new leader sets a cluster version at once, and the right one when all me
   servers.set(3n, "3.4.23");
   await pass();
   assert.equal(versions.clusterVersion, "3.5.0");
-  // Members of 3.4 cannot read the new form, and those of 3.7 not the old one. A member that has not started may be either.
+  // Members of 3.4 cannot read the new form, and those of 3.7 not the old one. A member that has not started may be
+  // either.
   assert.deepEqual(forms, ["hidden 3.0.0", "v2 3.4.0", "v3 3.5.0"]);
   monitor.stop();
   assert.equal(clock.pendingTimers, 0);

@@ -1,10 +1,6 @@
 import type { Clock, Logger, Timer } from "../../../platform/base/index.ts";
 import { isKnownToAll } from "../../../store/apply/index.ts";
-import {
-  isDowngraded,
-  type MemberVersion,
-  nextClusterVersion,
-} from "../../../store/membership/index.ts";
+import { isDowngraded, type MemberVersion, nextClusterVersion } from "../../../store/membership/index.ts";
 import { membershippb } from "../../../wire/protobuf/index.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
 import type { Cluster } from "./cluster.ts";

@@ -19,7 +19,10 @@ export interface Credentials {
   readonly passwords: Passwords;
   /** Every member stores `simple` tokens. With `none`, clients authenticate by certificate only. */
   readonly tokens: "simple" | "none" | SignedTokens;
-  /** A client without a token is authenticated as the user in its certificate, as in upstream etcd with `--client-cert-auth`. */
+  /**
+   * A client without a token is authenticated as the user in its certificate, as in upstream etcd with
+   * `--client-cert-auth`.
+   */
   readonly areCertificatesUsers: boolean;
   /** How long a simple token stays valid after its last use. */
   readonly tokenTtlMs: number;

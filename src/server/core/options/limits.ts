@@ -4,9 +4,10 @@ import { assert } from "../../../platform/base/index.ts";
 export const requestTimeoutBaseMs = 5_000;
 
 /**
- * Entries that may be committed but not yet applied before a leader refuses new proposals (etcd: maxGapBetweenApplyAndCommitIndex, on
- * every member). A follower is often that far behind, whenever its disk was a moment slower than the others'. Its proposals wait at the
- * leader, so its clients are served a little later, not refused.
+ * Entries that may be committed but not yet applied before a leader refuses new proposals (etcd:
+ * maxGapBetweenApplyAndCommitIndex, on every member). A follower is often that far behind, whenever its disk was a
+ * moment slower than the others'. Its proposals wait at the leader, so its clients are served a little later, not
+ * refused.
  */
 export const applyLagEntriesMax = 5_000;
 
@@ -27,7 +28,10 @@ export const stepKeysDefault = 1_000;
 /** An entry that is still being applied after this time is logged. */
 export const longEntryMs = 2_000;
 
-/** If no committed entry, or step of one, was applied for this long, the member is stuck, and the watchdog may restart it. */
+/**
+ * If no committed entry, or step of one, was applied for this long, the member is stuck, and the watchdog may restart
+ * it.
+ */
 export const applyStallMaxMs = 60_000;
 /** A log write that takes longer is considered stuck. Slow disks take seconds at worst. */
 export const walWriteMaxMs = 60_000;
@@ -40,22 +44,22 @@ export const heldProposalMaxMs = 5_000;
 export const grpcOverheadBytes = 512 * 1024;
 
 /**
- * Bytes of entries that a follower accepts while one write of its log is in progress; more are dropped, and the leader sends them again.
- * Otherwise a full or slow disk would fill the memory: a leader sends up to 512 MiB ahead.
+ * Bytes of entries that a follower accepts while one write of its log is in progress; more are dropped, and the leader
+ * sends them again. Otherwise a full or slow disk would fill the memory: a leader sends up to 512 MiB ahead.
  */
 export const unwrittenBytesMax = 64 * 1024 * 1024;
 
 /**
- * Bytes of raft log entries in memory, whatever their number, before the older half is dropped and a snapshot taken. etcd has no such
- * limit: its 105,000 entries may have 1.5 MB each.
+ * Bytes of raft log entries in memory, whatever their number, before the older half is dropped and a snapshot taken.
+ * etcd has no such limit: its 105,000 entries may have 1.5 MB each.
  */
 export const logBytesMax = 256 * 1024 * 1024;
 /** The same while a member that receives a snapshot still needs the entries after it. */
 export const heldLogBytesMax = 512 * 1024 * 1024;
 
 /**
- * Concurrent snapshots for clients; etcd has no such limit. Each keeps a view of the store open, and uses some 8 MB of memory
- * including data in transit.
+ * Concurrent snapshots for clients; etcd has no such limit. Each keeps a view of the store open, and uses some 8 MB of
+ * memory including data in transit.
  */
 export const clientSnapshotsMax = 4;
 /** How long preparing a client's snapshot may hold the event loop at a time. */
@@ -64,8 +68,8 @@ export const clientSnapshotSliceMs = 1;
 export const clientSnapshotRestMs = 4;
 
 /**
- * Under load, a follower whose own clients do not wait for a commit index learns it at the latest after this time, if no append carries
- * it before. Its watchers and serializable readers may be behind by as much.
+ * Under load, a follower whose own clients do not wait for a commit index learns it at the latest after this time, if
+ * no append carries it before. Its watchers and serializable readers may be behind by as much.
  */
 export const commitNewsMaxMs = 2;
 

@@ -7,7 +7,10 @@ export interface MemberOptions {
   readonly initialClusterToken: string;
   /** The running cluster, for a member without data that joins it. Otherwise the member starts a new cluster. */
   readonly join?: JoinedCluster;
-  /** The other members are lost: this one continues alone. Its peer URLs are only used if its own log does not contain it. */
+  /**
+   * The other members are lost: this one continues alone. Its peer URLs are only used if its own log does not contain
+   * it.
+   */
   readonly forceNewCluster?: { readonly peerUrls: readonly string[] };
   readonly advertiseClientUrls: readonly string[];
   readonly heartbeatIntervalMs: number;

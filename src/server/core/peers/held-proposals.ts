@@ -9,9 +9,9 @@ interface Held {
 }
 
 /**
- * Requests forwarded by other members while no leader can accept them: this leader is transferring leadership, or there is none. The
- * sender cannot know this, so its client would wait until the timeout. They are in no log yet; forwarding them once there is a leader
- * does not repeat them, only delays them.
+ * Requests forwarded by other members while no leader can accept them: this leader is transferring leadership, or there
+ * is none. The sender cannot know this, so its client would wait until the timeout. They are in no log yet; forwarding
+ * them once there is a leader does not repeat them, only delays them.
  */
 export class HeldProposals {
   readonly #clock: Clock;

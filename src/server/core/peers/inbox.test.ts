@@ -25,10 +25,7 @@ function startInbox() {
     runs: 0,
     run: () => void loop.runs++,
   };
-  const raft = {
-    canPropose: true,
-    step: (message: ReceivedMessage) => void stepped.push(message),
-  };
+  const raft = { canPropose: true, step: (message: ReceivedMessage) => void stepped.push(message) };
   const clock = new ManualClock();
   const inbox = new Inbox({ raft, loop, clock, failed: (error) => failures.push(error) });
   return { inbox, raft, loop, stepped, failures };

@@ -1,11 +1,5 @@
 import type { Clock } from "../../../platform/base/index.ts";
-import {
-  type Entry,
-  MessageType,
-  RaftError,
-  type RaftNode,
-  type ReceivedMessage,
-} from "../../../raft/index.ts";
+import { type Entry, MessageType, RaftError, type RaftNode, type ReceivedMessage } from "../../../raft/index.ts";
 import type { RaftLoop } from "../consensus/raft-loop.ts";
 import { unwrittenBytesMax } from "../options/limits.ts";
 import { HeldProposals } from "./held-proposals.ts";

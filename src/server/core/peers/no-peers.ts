@@ -10,13 +10,7 @@ export function noPeers(): PeerTransport {
     removeMember: () => undefined,
     activeSinceMs: () => undefined,
     takesFiles: () => false,
-    queries: {
-      version: nobody,
-      renewLease: nobody,
-      leaseTimeToLive: nobody,
-      promote: nobody,
-      hashKv: nobody,
-    },
+    queries: { version: nobody, renewLease: nobody, leaseTimeToLive: nobody, promote: nobody, hashKv: nobody },
     stop: async () => undefined,
   };
 }

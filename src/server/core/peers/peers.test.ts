@@ -1,12 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
-import {
-  MessageType,
-  RaftError,
-  type RaftNode,
-  type ReceivedMessage,
-} from "../../../raft/index.ts";
+import { MessageType, RaftError, type RaftNode, type ReceivedMessage } from "../../../raft/index.ts";
 import { messageInTest } from "../../../raft/testing/message-in-test.ts";
 import type { PeerHandler, PeerTransport } from "../../peer/index.ts";
 import type { RaftLoop } from "../consensus/raft-loop.ts";

@@ -54,11 +54,7 @@ export class Peers {
     const { identity, cluster } = modules;
     this.#inbox = new Inbox(modules);
     this.#transport = modules.connect(identity, this.#handler());
-    this.#roster = new Roster({
-      transport: this.#transport,
-      cluster,
-      ownId: identity.memberId,
-    });
+    this.#roster = new Roster({ transport: this.#transport, cluster, ownId: identity.memberId });
   }
 
   get queries(): PeerQueries {

@@ -24,8 +24,8 @@ export class Roster {
   }
 
   /**
-   * Call this at the start and whenever the configuration may have changed. A member that is not in the log yet may be known from the
-   * settings: only removed members are dropped.
+   * Call this at the start and whenever the configuration may have changed. A member that is not in the log yet may be
+   * known from the settings: only removed members are dropped.
    */
   update(): void {
     for (const { id, peerUrls } of this.#cluster.members()) {

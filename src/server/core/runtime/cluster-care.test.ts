@@ -31,10 +31,7 @@ function startCare(options: Partial<MemberOptions> = {}) {
     member: {
       raft,
       downgrades: { cancel: unused },
-      alarms: {
-        raise: async (alarm: number, member: bigint) =>
-          void told.push(`alarm ${alarm} of ${member}`),
-      },
+      alarms: { raise: async (alarm: number, member: bigint) => void told.push(`alarm ${alarm} of ${member}`) },
     } as unknown as Member,
     cluster: {
       versions,

@@ -17,11 +17,7 @@ function follow({ voters = [1n, 2n, 3n] as readonly bigint[] } = {}) {
     committedIndex: 9,
     voters,
     votersOutgoing: [] as readonly bigint[],
-    confState: () => ({
-      voters: raft.voters,
-      learners: [8n],
-      votersOutgoing: raft.votersOutgoing,
-    }),
+    confState: () => ({ voters: raft.voters, learners: [8n], votersOutgoing: raft.votersOutgoing }),
     applied: (index: number) => void told.push(`raft applied ${index}`),
     applyConfChange() {
       told.push("raft changes its configuration");
@@ -164,11 +160,7 @@ test("a configuration change is applied to the membership and the core, then the
   heard();
   raft.voters = [1n];
   assert.deepEqual(consequences.confChange(change, true), []);
-  assert.deepEqual(heard(), [
-    "cluster changes: new, learners 8",
-    "raft changes its configuration",
-    "peers changed",
-  ]);
+  assert.deepEqual(heard(), ["cluster changes: new, learners 8", "raft changes its configuration", "peers changed"]);
   assert.equal(consequences.isLoneVoter, true);
 });
 
@@ -195,9 +187,7 @@ test("a removed member stops; a leader transfers leadership before", () => {
 
 test("a replacement state is complete before any part uses it", () => {
   const { consequences, heard } = follow();
-  consequences.stateReplaced({
-    backend: { consistentIndex: { index: 30, term: 4 } },
-  } as unknown as LoadedState);
+  consequences.stateReplaced({ backend: { consistentIndex: { index: 30, term: 4 } } } as unknown as LoadedState);
   assert.deepEqual(heard(), [
     "membership replaced",
     "state replaced",
@@ -225,12 +215,7 @@ test("proposals that wait for a leader keep waiting while there is none", () => 
   consequences.roleChanged({ role: "candidate", leader: 0n });
   assert.deepEqual(heard(), ["leadership candidate"]);
   consequences.roleChanged({ role: "follower", leader: 3n });
-  assert.deepEqual(heard(), [
-    "leadership follower",
-    "barrier: another leader",
-    "propose again",
-    "held again",
-  ]);
+  assert.deepEqual(heard(), ["leadership follower", "barrier: another leader", "propose again", "held again"]);
 });
 
 test("proposals are given up when the leader's process ends, not another member's", () => {

@@ -40,8 +40,8 @@ interface ConsequencesModules {
 }
 
 /**
- * Dispatches events between a member's parts, and defines the order in which they react. Created before the parts so that each can
- * reference it, and connected to them last.
+ * Dispatches events between a member's parts, and defines the order in which they react. Created before the parts so
+ * that each can reference it, and connected to them last.
  */
 export class Consequences {
   #modules!: ConsequencesModules;
@@ -75,7 +75,10 @@ export class Consequences {
     if (applier.applied >= raft.committedIndex) this.#caughtUp();
   }
 
-  /** An entry changes the configuration; `isNew`: it was not applied before the start. Returns the result for its proposer. */
+  /**
+   * An entry changes the configuration; `isNew`: it was not applied before the start. Returns the result for its
+   * proposer.
+   */
   confChange(entry: Entry, isNew: boolean): unknown {
     const { raft, cluster } = this.#modules;
     // If a snapshot includes this entry, the core's configuration is already replaced.

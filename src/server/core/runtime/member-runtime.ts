@@ -137,10 +137,7 @@ export class MemberRuntime {
       proposer: this.#proposer,
       oldestVersion: this.#oldestVersion,
     });
-    this.#ticker = new Ticker(clock, {
-      intervalMs: options.heartbeatIntervalMs,
-      tick: () => this.#tick(),
-    });
+    this.#ticker = new Ticker(clock, { intervalMs: options.heartbeatIntervalMs, tick: () => this.#tick() });
     this.#connect(ownId);
     registerMemberMetrics(metrics.etcd, {
       member: this.#member,
@@ -326,10 +323,7 @@ export class MemberRuntime {
     const { identity } = log;
     const catchUp = async (): Promise<void> => {
       // A read without a leader would count as slow or failed in the metrics.
-      const hasLeader = await this.#leadership.watch.until(
-        (id) => id !== noMember,
-        this.#timeoutMs,
-      );
+      const hasLeader = await this.#leadership.watch.until((id) => id !== noMember, this.#timeoutMs);
       if (!hasLeader) throw etcdError("NoLeader");
       await this.#barrier.wait();
     };

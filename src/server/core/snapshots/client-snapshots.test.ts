@@ -14,11 +14,7 @@ async function openSnapshots() {
   const found = await openLive();
   await fillRandomly(found, new SeededRandom(31), { requests: 500 });
   const held = countHeld(found);
-  const snapshots = new ClientSnapshots({
-    state: found.live,
-    raft: { confState, lastIndex: 0 },
-    clock,
-  });
+  const snapshots = new ClientSnapshots({ state: found.live, raft: { confState, lastIndex: 0 }, clock });
   return { found, held, snapshots };
 }
 
@@ -43,11 +39,7 @@ function countHeld({ live }: Found): () => number {
 
 test("a snapshot contains the store as it was prepared, whatever is written later", async () => {
   const { found, held, snapshots } = await openSnapshots();
-  const image = await planStoreImage({
-    snapshot: await found.live.backend.snapshot(),
-    confState,
-    clock,
-  });
+  const image = await planStoreImage({ snapshot: await found.live.backend.snapshot(), confState, clock });
   const wanted = await bytesOf(image.chunks());
   image.close();
   const snapshot = snapshots.open()!;

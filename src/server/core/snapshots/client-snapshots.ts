@@ -3,11 +3,7 @@ import type { ConfState } from "../../../raft/index.ts";
 import { clientError } from "../../../store/apply/index.ts";
 import type { BackendSnapshot, BucketEntry } from "../../../store/backend/index.ts";
 import { planStoreImage, type StoreImage } from "../../../store/snapshot/index.ts";
-import {
-  clientSnapshotRestMs,
-  clientSnapshotSliceMs,
-  clientSnapshotsMax,
-} from "../options/limits.ts";
+import { clientSnapshotRestMs, clientSnapshotSliceMs, clientSnapshotsMax } from "../options/limits.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
 
 interface ClientSnapshotsModules {
@@ -28,7 +24,10 @@ export interface ClientSnapshot {
    * @throws {EtcdError | CorruptPageError | BackendError | BoltError} or AbandonedError when closed meanwhile
    */
   prepare(): Promise<number>;
-  /** The file, after `prepare`. Each chunk with its memory belongs to the caller. Yields in between. Rejects like `prepare`. */
+  /**
+   * The file, after `prepare`. Each chunk with its memory belongs to the caller. Yields in between. Rejects like
+   * `prepare`.
+   */
   chunks(): AsyncIterable<Buffer>;
   /** Releases the view, also in the middle of `prepare` or `chunks`. */
   close(): void;

@@ -1,14 +1,15 @@
 // A store as the files of its database, one after the other. Numbers are big-endian, checksums CRC-32.
 //
 //   a file      u8 1, u8 length of its name, name, u64 length of the file, the file, u32 checksum of all that
-//   the moment  u8 3, u32 length of the rest, u32 length of the snapshot, raftpb.Snapshot, for each file to keep: u8 length of
+//   the moment  u8 3, u32 length of the rest, u32 length of the snapshot, raftpb.Snapshot, for each file to keep: u8
+//   length of
 //               its name, name; u32 checksum of all that; exactly once
 //   the index   u8 2, u32 length of its image (see src/store/mvcc/index-image.ts), the image, u32 checksum of all that; after the
 //               moment, at most once
 //   the end     u8 0, u32 number of files, u32 checksum of both
 //
-// Files before the moment are tables sent ahead: those that it does not name do not belong to the snapshot. All files after it
-// do.
+// Files before the moment are tables sent ahead: those that it does not name do not belong to the snapshot. All files
+// after it do.
 
 import type { Snapshot } from "../../../raft/index.ts";
 import { encodeSnapshot, readSnapshot } from "../../../store/wal/index.ts";

@@ -102,12 +102,7 @@ test("an image of the index of any size arrives with them", async () => {
 
 test("tables sent ahead are not sent again, unless they grew or the database was reopened", async () => {
   const random = new SeededRandom(4);
-  const [still, grown, reused, gone] = [
-    random.bytes(5_000),
-    random.bytes(4_000),
-    random.bytes(300),
-    random.bytes(20),
-  ];
+  const [still, grown, reused, gone] = [random.bytes(5_000), random.bytes(4_000), random.bytes(300), random.bytes(20)];
   const early = shared(
     new Map([
       ["000001.ldb", still],
@@ -188,11 +183,7 @@ test("a stream that is truncated, has a flipped bit, or continues after its end 
   const ahead = [shared(new Map([["000005.ldb", some.get("000005.ldb")!]]))];
   const bytes = await streamOf(some, { indexImage: [new SeededRandom(5).bytes(700)], ahead });
   const refused = async (changed: Buffer, what: string) =>
-    assert.rejects(
-      readFileStream(inPieces(changed, 500), new KeptFiles()),
-      { code: "snapshot-refused" },
-      what,
-    );
+    assert.rejects(readFileStream(inPieces(changed, 500), new KeptFiles()), { code: "snapshot-refused" }, what);
   for (let end = 0; end < bytes.length; end += end < 100 ? 1 : 97) {
     await refused(bytes.subarray(0, end), `cut at ${end}`);
   }

@@ -1,10 +1,5 @@
 import type { Snapshot } from "../../../raft/index.ts";
-import type {
-  Backend,
-  ConsistentIndex,
-  SharedFile,
-  SharedFiles,
-} from "../../../store/backend/index.ts";
+import type { Backend, ConsistentIndex, SharedFile, SharedFiles } from "../../../store/backend/index.ts";
 import type { IndexImage, Store } from "../../../store/mvcc/index.ts";
 import type { SnapshotBody } from "../../peer/index.ts";
 import { aheadAgainBytesMin, aheadRoundsMax, indexImageBytesMax } from "./limits.ts";
@@ -21,19 +16,14 @@ interface FilesBodyModules {
 }
 
 /**
- * A store as files. Tables never change, so they are sent ahead while the store stays in use, and the snapshot's moment comes after them:
- * the receiver then only lacks what was written while the last files were sent. Rejects if files cannot be shared between
- * directories.
+ * A store as files. Tables never change, so they are sent ahead while the store stays in use, and the snapshot's moment
+ * comes after them: the receiver then only lacks what was written while the last files were sent. Rejects if files
+ * cannot be shared between directories.
  */
 export async function filesBody(modules: FilesBodyModules): Promise<SnapshotBody> {
   const source = new SharedStore(modules);
   await source.begin();
-  return {
-    format: "files",
-    sizeBytes: undefined,
-    chunks: () => writeFileStream(source),
-    close: () => source.close(),
-  };
+  return { format: "files", sizeBytes: undefined, chunks: () => writeFileStream(source), close: () => source.close() };
 }
 
 class SharedStore {

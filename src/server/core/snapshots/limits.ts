@@ -2,8 +2,8 @@
 export const outgoingSnapshotsMax = 2;
 
 /**
- * Maximum size of the image of the key index that is sent with a store's files, about a million keys. Each snapshot being sent or received
- * has it in memory; for a larger index the receiver reads all pages.
+ * Maximum size of the image of the key index that is sent with a store's files, about a million keys. Each snapshot
+ * being sent or received has it in memory; for a larger index the receiver reads all pages.
  */
 export const indexImageBytesMax = 32 << 20;
 
@@ -11,14 +11,16 @@ export const indexImageBytesMax = 32 << 20;
 export const fileStreamBlockBytes = 1 << 20;
 
 /**
- * Tables are sent ahead of the snapshot's moment, and then those created meanwhile, as long as they have at least this size: with less, the
- * receiver can soon catch up with what was written while they were sent. The second value limits the rounds for a store that grows faster
- * than it is sent.
+ * Tables are sent ahead of the snapshot's moment, and then those created meanwhile, as long as they have at least this
+ * size: with less, the receiver can soon catch up with what was written while they were sent. The second value limits
+ * the rounds for a store that grows faster than it is sent.
  */
 export const aheadAgainBytesMin = 16 << 20;
 export const aheadRoundsMax = 4;
 
-/** Size limit for the names of the files to keep and the members in the v2 store. Enough for a million files of 2 MiB. */
+/**
+ * Size limit for the names of the files to keep and the members in the v2 store. Enough for a million files of 2 MiB.
+ */
 export const momentBytesMax = 32 << 20;
 
 /**

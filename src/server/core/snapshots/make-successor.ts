@@ -4,13 +4,7 @@ import type { Clock, Logger } from "../../../platform/base/index.ts";
 import type { Snapshot } from "../../../raft/index.ts";
 import type { Backend, BackendSuccessor } from "../../../store/backend/index.ts";
 import { decodeV2State, loadMembership } from "../../../store/membership/index.ts";
-import {
-  adoptMembers,
-  adoptV2,
-  importStore,
-  readPlace,
-  SnapshotRefusedError,
-} from "../../../store/snapshot/index.ts";
+import { adoptMembers, adoptV2, importStore, readPlace, SnapshotRefusedError } from "../../../store/snapshot/index.ts";
 import { hasV2Keys, loadV2Store, unixNs, v2IndexOf } from "../../../store/v2store/index.ts";
 import { type FileStreamRead, readFileStream } from "./read-file-stream.ts";
 import type { StoreFiles } from "./store-files.ts";
@@ -46,8 +40,9 @@ export async function successorOfStoreFile(
 }
 
 /**
- * Fills the v2 store from the snapshot. Upstream members from 3.6 on have none, and send one that only names the members: this member then
- * keeps its own keys. In that case its v2 index is the higher one, as it also counts writes to keys.
+ * Fills the v2 store from the snapshot. Upstream members from 3.6 on have none, and send one that only names the
+ * members: this member then keeps its own keys. In that case its v2 index is the higher one, as it also counts writes
+ * to keys.
  */
 async function takeV2Store(
   { from, to }: { readonly from: Backend; readonly to: Backend },
@@ -68,7 +63,8 @@ async function takeV2Store(
 
 /**
  * Creates a successor from a store received as files of a database, with the snapshot that they belong to.
- * @throws {SnapshotRefusedError | BackendError | MembershipFormatError} if it is damaged or not the snapshot's, with nothing
+ * @throws {SnapshotRefusedError | BackendError | MembershipFormatError} if it is damaged or not the snapshot's, with
+ * nothing
  *   left of the successor
  */
 export async function successorOfFiles(
@@ -95,16 +91,15 @@ export async function successorOfFiles(
 }
 
 /**
- * Creates a successor from another member's store, received as a bbolt file without a snapshot. The file contains its log position.
- * @throws {SnapshotRefusedError | BoltError | RevisionPairError | MembershipFormatError} if it is damaged or ends before `begin`,
+ * Creates a successor from another member's store, received as a bbolt file without a snapshot. The file contains its
+ * log position.
+ * @throws {SnapshotRefusedError | BoltError | RevisionPairError | MembershipFormatError} if it is damaged or ends
+ * before `begin`,
  *   with nothing left of the successor
  */
 export async function successorOfOtherMember(
   backend: Backend,
-  parts: Omit<SuccessorParts, "snapshot"> & {
-    readonly begin: number;
-    readonly storeFiles: StoreFiles;
-  },
+  parts: Omit<SuccessorParts, "snapshot"> & { readonly begin: number; readonly storeFiles: StoreFiles },
 ): Promise<BackendSuccessor> {
   const { begin, storeFiles, clock, logger } = parts;
   const successor = await backend.successor();

@@ -15,13 +15,7 @@ function makeWorld({ entryBytes = 100, snapshotEntries = 10, catchUpEntries = 4 
   const steps: string[] = [];
   const failures: unknown[] = [];
   let recorded: Snapshot | undefined;
-  const world = {
-    holdsLog: false,
-    lastIndex: 0,
-    base: 0,
-    saveError: undefined as Error | undefined,
-    commit: 0,
-  };
+  const world = { holdsLog: false, lastIndex: 0, base: 0, saveError: undefined as Error | undefined, commit: 0 };
   const raft = {
     get firstIndex() {
       return world.base + 1;
@@ -29,8 +23,7 @@ function makeWorld({ entryBytes = 100, snapshotEntries = 10, catchUpEntries = 4 
     get logBytes() {
       return (world.lastIndex - world.base) * entryBytes;
     },
-    indexBefore: (bytesMax: number) =>
-      Math.max(world.base, world.lastIndex - Math.floor(bytesMax / entryBytes)),
+    indexBefore: (bytesMax: number) => Math.max(world.base, world.lastIndex - Math.floor(bytesMax / entryBytes)),
     termOf: (index: number) => (index >= world.base && index <= world.lastIndex ? 1 : undefined),
     recordSnapshot: (snapshot: Snapshot) => {
       recorded = snapshot;
@@ -71,13 +64,7 @@ function makeWorld({ entryBytes = 100, snapshotEntries = 10, catchUpEntries = 4 
       holdsLog: () => world.holdsLog,
       failed: (error) => failures.push(error),
     },
-    {
-      snapshotEntries,
-      catchUpEntries,
-      snapshotsKept: 5,
-      walsKept: 5,
-      lastSnapshotIndex: 0,
-    },
+    { snapshotEntries, catchUpEntries, snapshotsKept: 5, walsKept: 5, lastSnapshotIndex: 0 },
   );
   const apply = async (index: number, confState = three): Promise<void> => {
     world.lastIndex = Math.max(world.lastIndex, index);

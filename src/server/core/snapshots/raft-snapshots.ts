@@ -6,10 +6,7 @@ import { isNoSpace } from "../consensus/full-disk.ts";
 import { heldLogBytesMax, logBytesMax } from "../options/limits.ts";
 
 interface RaftSnapshotsModules {
-  readonly raft: Pick<
-    RaftNode,
-    "compact" | "firstIndex" | "indexBefore" | "logBytes" | "recordSnapshot" | "termOf"
-  >;
+  readonly raft: Pick<RaftNode, "compact" | "firstIndex" | "indexBefore" | "logBytes" | "recordSnapshot" | "termOf">;
   readonly wal: Pick<Wal, "append" | "hardState" | "purge" | "saveSnapshot">;
   readonly files: Pick<SnapshotFiles, "purge" | "save">;
   readonly state: { readonly backend: Pick<Backend, "commit"> };
@@ -48,9 +45,9 @@ const aloneBytesMax = 32 * 1024 * 1024;
 const noData = Buffer.alloc(0);
 
 /**
- * Shortens the log. From time to time the store is made durable up to an index; then a snapshot file and a mark in the log record this,
- * much older entries are dropped from memory, and files with only such entries are removed. Entries are dropped earlier if they take too
- * many bytes: members that need them then receive the current state instead.
+ * Shortens the log. From time to time the store is made durable up to an index; then a snapshot file and a mark in the
+ * log record this, much older entries are dropped from memory, and files with only such entries are removed. Entries
+ * are dropped earlier if they take too many bytes: members that need them then receive the current state instead.
  *
  * The order matters: the store must be durable before anything says so.
  */
@@ -71,8 +68,7 @@ export class RaftSnapshots {
   applied(position: AppliedPosition): void {
     const isTooLarge = this.#trim(position);
     if (this.#isCutDue) this.#forget(position, position.index);
-    const isDue =
-      this.#isCutDue || position.index - this.#lastIndex > this.#options.snapshotEntries;
+    const isDue = this.#isCutDue || position.index - this.#lastIndex > this.#options.snapshotEntries;
     if (!(isDue || isTooLarge) || this.#running !== undefined) return;
     const isCut = this.#isCutDue;
     this.#isCutDue = false;
@@ -87,9 +83,7 @@ export class RaftSnapshots {
         // The snapshot is not urgent: it is due again when entries are applied, which also needs room on the disk.
         this.#lastIndex = before;
         this.#isCutDue = isCut;
-        this.#modules.logger.warn("failed to save snapshot: the disk is full", {
-          error: String(error),
-        });
+        this.#modules.logger.warn("failed to save snapshot: the disk is full", { error: String(error) });
       })
       .finally(() => {
         this.#running = undefined;
@@ -97,8 +91,8 @@ export class RaftSnapshots {
   }
 
   /**
-   * From now on no entry up to those currently applied is sent to another member, nor replayed here after a start: members that need them
-   * receive the state. Call this while such entries are applied, before `applied`.
+   * From now on no entry up to those currently applied is sent to another member, nor replayed here after a start:
+   * members that need them receive the state. Call this while such entries are applied, before `applied`.
    */
   cut(): void {
     this.#isCutDue = true;
@@ -115,8 +109,8 @@ export class RaftSnapshots {
   }
 
   /**
-   * Keeps the entries in memory within their limits, and returns whether their size was the reason. A single member needs no applied
-   * entries: a member that joins later receives the state as a snapshot, and entries from there on.
+   * Keeps the entries in memory within their limits, and returns whether their size was the reason. A single member
+   * needs no applied entries: a member that joins later receives the state as a snapshot, and entries from there on.
    */
   #trim(position: AppliedPosition): boolean {
     const { raft } = this.#modules;
@@ -152,8 +146,7 @@ export class RaftSnapshots {
     await files.save(snapshot);
     // A mark only counts up to the commit index in the log, which may be behind the applied index.
     const { hardState } = wal;
-    if (hardState.commit < index)
-      await wal.append({ entries: [], hardState: { ...hardState, commit: index } });
+    if (hardState.commit < index) await wal.append({ entries: [], hardState: { ...hardState, commit: index } });
     await wal.saveSnapshot({ index, term, confState });
     logger.info("saved snapshot", { "snapshot-index": index });
     this.#compact(position);

@@ -17,10 +17,7 @@ export interface FileStreamRead {
  * Passes the files on as they arrive.
  * @throws {SnapshotRefusedError} if the frames are incomplete or damaged; earlier files have been passed on by then
  */
-export async function readFileStream(
-  chunks: AsyncIterable<Buffer>,
-  files: FilesSink,
-): Promise<FileStreamRead> {
+export async function readFileStream(chunks: AsyncIterable<Buffer>, files: FilesSink): Promise<FileStreamRead> {
   const bytes = new ByteReader(chunks);
   let moment: Moment | undefined;
   let indexImage: Buffer | undefined;
@@ -58,10 +55,7 @@ export async function readFileStream(
 const momentFrame = { what: "the moment", bytesMax: momentBytesMax } as const;
 const indexFrame = { what: "the index", bytesMax: indexImageBytesMax } as const;
 
-async function readFile(
-  bytes: ByteReader,
-  { files, sum }: { readonly files: FilesSink; sum: number },
-): Promise<void> {
+async function readFile(bytes: ByteReader, { files, sum }: { readonly files: FilesSink; sum: number }): Promise<void> {
   const length = await bytes.exactly(1);
   sum = crc32(length, sum);
   const nameText = await bytes.exactly(length[0]!);

@@ -2,12 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MemoryDisk } from "../../../platform/base/testing/memory-disk.ts";
 import { SeededRandom } from "../../../platform/base/testing/seeded-random.ts";
-import {
-  emptyConfState,
-  MessageType,
-  type ReceivedMessage,
-  type Snapshot,
-} from "../../../raft/index.ts";
+import { emptyConfState, MessageType, type ReceivedMessage, type Snapshot } from "../../../raft/index.ts";
 import { silentLogger } from "../../../store/apply/testing/key-space.ts";
 import { encodeV2State } from "../../../store/membership/index.ts";
 import { EagerClock } from "../../../store/mvcc/testing/eager-clock.ts";
@@ -43,11 +38,7 @@ async function leadersSnapshot(): Promise<{
 }> {
   const found = await openLive();
   await fillRandomly(found, new SeededRandom(4), { requests: index });
-  const bolt = await planStoreImage({
-    snapshot: await found.live.backend.snapshot(),
-    confState,
-    clock,
-  });
+  const bolt = await planStoreImage({ snapshot: await found.live.backend.snapshot(), confState, clock });
   const body = await bytesOf(bolt.chunks());
   bolt.close();
   await found.live.store.runCompaction();
@@ -62,10 +53,7 @@ async function leadersSnapshot(): Promise<{
     sentFiles({ snapshot, files: checkpoint, indexImage: withImage });
   const files = await streamWith(undefined);
   const withMoment = (metadata: object) =>
-    sentFiles({
-      snapshot: { data, metadata: { ...snapshot.metadata, ...metadata } },
-      files: checkpoint,
-    });
+    sentFiles({ snapshot: { data, metadata: { ...snapshot.metadata, ...metadata } }, files: checkpoint });
   const withIndex = await streamWith(indexImage!);
   const withWrongIndex = await streamWith([...indexImage!, Buffer.from("more")]);
   const message: ReceivedMessage = {
@@ -82,15 +70,7 @@ async function leadersSnapshot(): Promise<{
     rejectHint: 0,
     context: undefined,
   };
-  return {
-    message,
-    body,
-    files,
-    withIndex,
-    withWrongIndex,
-    withMoment,
-    content: await contentOf(found.loaded),
-  };
+  return { message, body, files, withIndex, withWrongIndex, withMoment, content: await contentOf(found.loaded) };
 }
 
 const asFiles = (chunks: AsyncIterable<Buffer>) => ({ format: "files" as const, chunks });
@@ -182,10 +162,7 @@ for (const { title, bodyOf, before: stepsBefore = [] } of carriers) {
     assert.deepEqual(await contentOf(found.loaded), before, "the running state is as it was");
     await receiver.save(taken(message));
     await receiver.restore(taken(message));
-    assert.deepEqual(steps, [
-      ...stepsBefore,
-      ...["file 300", "mark 300", "replaced", "alone", "applied 300"],
-    ]);
+    assert.deepEqual(steps, [...stepsBefore, "file 300", "mark 300", "replaced", "alone", "applied 300"]);
     const { membership, v2 } = await loadState(found.live.backend, stateOptions);
     assert.deepEqual(await contentOf({ ...found.live, membership, v2 }), content);
     assert.deepEqual(await names(), []);
@@ -213,12 +190,7 @@ test("files that are damaged, foreign or of another index are refused before the
     ["garbled", message, garbled, /sum of .* is wrong/],
     ["empty", message, Buffer.alloc(0), /cut off/],
     ["of bbolt", message, Buffer.alloc(10_000, 3), /the moment has 50529027 bytes/],
-    [
-      "older",
-      message,
-      await withMoment({ index: 299 }),
-      /at index 300 of term 3, the snapshot at 299/,
-    ],
+    ["older", message, await withMoment({ index: 299 }), /at index 300 of term 3, the snapshot at 299/],
     ["of another term", message, await withMoment({ term: 4 }), /the snapshot at 300 of 4/],
     ["foreign", message, await withMoment({ confState: foreign }), /not in its configuration/],
   ];

@@ -1,12 +1,6 @@
 import type { Clock, Logger } from "../../../platform/base/index.ts";
 import type { EtcdMetrics } from "../../../platform/host/index.ts";
-import {
-  type ConfState,
-  emptyData,
-  type RaftNode,
-  type ReceivedMessage,
-  type Snapshot,
-} from "../../../raft/index.ts";
+import { type ConfState, emptyData, type RaftNode, type ReceivedMessage, type Snapshot } from "../../../raft/index.ts";
 import type { Backend, BackendSuccessor } from "../../../store/backend/index.ts";
 import { SnapshotRefusedError } from "../../../store/snapshot/index.ts";
 import type { SnapshotFiles, Wal } from "../../../store/wal/index.ts";
@@ -59,9 +53,9 @@ type Phase =
   | { readonly kind: "stopped" };
 
 /**
- * Receives a leader's snapshot. The data is stored, and a second state created from it beside the running one. So all errors are found
- * before the consensus core is involved, and switching to the new state is quick. The core may still decide that it does not need the
- * snapshot. One is received at a time.
+ * Receives a leader's snapshot. The data is stored, and a second state created from it beside the running one. So all
+ * errors are found before the consensus core is involved, and switching to the new state is quick. The core may still
+ * decide that it does not need the snapshot. One is received at a time.
  */
 export class SnapshotReceiver {
   readonly #modules: SnapshotReceiverModules;
@@ -97,8 +91,7 @@ export class SnapshotReceiver {
     const { metadata, data = emptyData } = snapshot;
     this.#requireNamed(metadata.confState);
     if (this.#phase.kind === "stopped") throw new SnapshotRefusedError("the member stops");
-    if (this.#phase.kind !== "idle")
-      throw new SnapshotRefusedError("another snapshot is in progress");
+    if (this.#phase.kind !== "idle") throw new SnapshotRefusedError("another snapshot is in progress");
     return metadata.index > this.#modules.raft.committedIndex ? { data, metadata } : undefined;
   }
 
@@ -140,9 +133,7 @@ export class SnapshotReceiver {
     const { index } = snapshot.metadata;
     const startMs = clock.monotonicMs();
     const stored = (): void =>
-      metrics.etcd_snap_db_save_total_duration_seconds.observe(
-        (clock.monotonicMs() - startMs) / 1_000,
-      );
+      metrics.etcd_snap_db_save_total_duration_seconds.observe((clock.monotonicMs() - startMs) / 1_000);
     if (format === "files") {
       const made = await successorOfFiles(backend(), { chunks, logger });
       stored();
@@ -200,9 +191,7 @@ export class SnapshotReceiver {
   async restore({ metadata }: Snapshot): Promise<void> {
     const phase = this.#phase;
     if (phase.kind !== "taken" || phase.prepared.index !== metadata.index) {
-      throw new Error(
-        `Cannot restore the snapshot of index ${metadata.index}: it was not received`,
-      );
+      throw new Error(`Cannot restore the snapshot of index ${metadata.index}: it was not received`);
     }
     const { applier, replace, secondGone, metrics, logger } = this.#modules;
     const { successor, loaded } = phase.prepared;
@@ -218,7 +207,9 @@ export class SnapshotReceiver {
     if (this.#phase.kind === "taken") this.#phase = { kind: "idle" };
   }
 
-  /** Call this when the raft loop has stopped: an accepted snapshot that is not restored yet is left to the next start. */
+  /**
+   * Call this when the raft loop has stopped: an accepted snapshot that is not restored yet is left to the next start.
+   */
   async stop(): Promise<void> {
     const phase = this.#phase;
     this.#phase = { kind: "stopped" };

@@ -82,10 +82,7 @@ test("the current state is sent, with its own index", async () => {
   await settled();
   assert.deepEqual(failed, []);
   const { message, body } = sent[0]!;
-  assert.deepEqual(message.snapshot, {
-    data: Buffer.from("v2"),
-    metadata: { index: 40, term: 6, confState },
-  });
+  assert.deepEqual(message.snapshot, { data: Buffer.from("v2"), metadata: { index: 40, term: 6, confState } });
   assert.equal((await bytesOf(body.chunks())).length, body.sizeBytes);
   body.close();
 });

@@ -39,8 +39,8 @@ interface Moment {
 }
 
 /**
- * Sends the current state when the core asks for a snapshot: a later one than the core has recorded is just as good, and nothing has to
- * be kept for this case.
+ * Sends the current state when the core asks for a snapshot: a later one than the core has recorded is just as good,
+ * and nothing has to be kept for this case.
  */
 export class SnapshotSender {
   readonly #modules: SnapshotSenderModules;
@@ -103,10 +103,7 @@ export class SnapshotSender {
     });
     try {
       const clusterNode = moment!.v2Cluster;
-      const v2State =
-        clusterNode === undefined
-          ? moment!.v2State
-          : await wholeV2State(store, { clusterNode, clock });
+      const v2State = clusterNode === undefined ? moment!.v2State : await wholeV2State(store, { clusterNode, clock });
       const snapshot = this.#snapshotOf(message, store.consistentIndex, { ...moment!, v2State });
       const { confState } = snapshot.metadata;
       return { snapshot, body: await planStoreImage({ snapshot: store, confState, clock }) };
@@ -162,8 +159,7 @@ export class SnapshotSender {
   #checkTimely({ term }: Message): void {
     const { raft } = this.#modules;
     if (this.#stopped) throw new Error("the member stops");
-    if (raft.role !== "leader" || raft.term !== term)
-      throw new Error("it is not the leader any more");
+    if (raft.role !== "leader" || raft.term !== term) throw new Error("it is not the leader any more");
   }
 
   #counted({ format, sizeBytes, chunks, close }: SnapshotBody): SnapshotBody {

@@ -64,8 +64,7 @@ export class SnapshotTraffic {
     this.#sender.send(message);
   }
 
-  readonly receive: PeerHandler["receiveSnapshot"] = (message, body) =>
-    this.#receiver.receive(message, body);
+  readonly receive: PeerHandler["receiveSnapshot"] = (message, body) => this.#receiver.receive(message, body);
 
   /** See `RaftLoopOutputs`. */
   save(snapshot: Snapshot): Promise<void> {
@@ -124,10 +123,7 @@ function createSender(modules: TrafficModules): SnapshotSender {
 }
 
 /** While there are two states they share the memory for pages. */
-function createReceiver(
-  { pageCacheBytesMax }: MemberOptions,
-  modules: TrafficModules,
-): SnapshotReceiver {
+function createReceiver({ pageCacheBytesMax }: MemberOptions, modules: TrafficModules): SnapshotReceiver {
   const { log, raft, applier, state, peers, storeFiles, load, clock, logger, metrics } = modules;
   return new SnapshotReceiver({
     ownId: log.identity.memberId,

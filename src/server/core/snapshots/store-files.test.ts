@@ -54,9 +54,7 @@ test("an interrupted body leaves nothing, at any disk operation", async () => {
   for (let at = 0; at < operations; at++) {
     const world = await makeFiles();
     const first = world.disk.operations;
-    world.disk.configure({
-      onOperation: ({ number }) => (number === first + at ? "ENOSPC" : undefined),
-    });
+    world.disk.configure({ onOperation: ({ number }) => (number === first + at ? "ENOSPC" : undefined) });
     await assert.rejects(world.files.receive(8, inPieces(bytes, 9_000)), { code: "ENOSPC" });
     assert.deepEqual(await namesIn(world.disk), [], `operation ${at}`);
   }
@@ -80,10 +78,7 @@ test("all store files except the needed one are removed, including incomplete on
     await (await disk.open(`/snap/${name}`, "create")).close();
   }
   assert.equal((await files.removeAllBut(2)).length, 2);
-  assert.deepEqual(await namesIn(disk), [
-    "0000000000000001-0000000000000001.snap",
-    "0000000000000002.snap.db",
-  ]);
+  assert.deepEqual(await namesIn(disk), ["0000000000000001-0000000000000001.snap", "0000000000000002.snap.db"]);
   await files.remove(2);
   await files.remove(2);
   assert.deepEqual(await namesIn(disk), ["0000000000000001-0000000000000001.snap"]);

@@ -27,8 +27,8 @@ export interface SourceMoment {
 }
 
 /**
- * The frames of `file-frames.ts` in blocks. A block is overwritten when the next one is requested, which is read while the current one is
- * used. Rejects if a file cannot be read.
+ * The frames of `file-frames.ts` in blocks. A block is overwritten when the next one is requested, which is read while
+ * the current one is used. Rejects if a file cannot be read.
  */
 export async function* writeFileStream(source: FileStreamSource): AsyncGenerator<Buffer, void> {
   const blocks = new FileStreamWriter(source).blocks();

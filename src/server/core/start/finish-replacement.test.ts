@@ -27,11 +27,7 @@ const clock = new EagerClock();
 async function afterCrash() {
   const leader = await openLive();
   await fillRandomly(leader, new SeededRandom(6), { requests: 200 });
-  const image = await planStoreImage({
-    snapshot: await leader.live.backend.snapshot(),
-    confState,
-    clock,
-  });
+  const image = await planStoreImage({ snapshot: await leader.live.backend.snapshot(), confState, clock });
   const body = await bytesOf(image.chunks());
   image.close();
   const disk = new MemoryDisk();

@@ -13,9 +13,10 @@ interface Replacement {
 }
 
 /**
- * Completes a replacement interrupted by a crash: if the log begins with a leader's snapshot that the store does not include yet, the
- * store created from that snapshot replaces it. Earlier versions created it at the next start, from the bbolt file that came with the
- * snapshot. After that nothing that came with snapshots is needed any more: all is removed.
+ * Completes a replacement interrupted by a crash: if the log begins with a leader's snapshot that the store does not
+ * include yet, the store created from that snapshot replaces it. Earlier versions created it at the next start, from
+ * the bbolt file that came with the snapshot. After that nothing that came with snapshots is needed any more: all is
+ * removed.
  * @returns the backend to use
  * @throws {SnapshotRefusedError | BoltError | RevisionPairError} if the file is damaged, with the store unchanged
  */
@@ -23,8 +24,7 @@ export async function finishReplacement(
   { persisted: { snapshot } }: Pick<OpenedLog, "persisted">,
   { backend, storeFiles, clock, logger }: Replacement,
 ): Promise<Backend> {
-  const isBehind =
-    snapshot !== undefined && backend.consistentIndex.index < snapshot.metadata.index;
+  const isBehind = snapshot !== undefined && backend.consistentIndex.index < snapshot.metadata.index;
   let successor = await backend.completeSuccessor();
   if (successor !== undefined && !(isBehind && isOf(successor, snapshot))) {
     await successor.abandon();

@@ -44,22 +44,13 @@ async function logOf(entries: readonly Entry[], commit: number, disk = new Memor
   const wal = await createWal(disk, { dir, metadata: Buffer.from("m"), clock });
   const hardState = { term: 6, vote: 0xbn, commit };
   await wal.append({ entries, hardState });
-  const persisted = {
-    hardState,
-    confState: emptyConfState,
-    snapshot: undefined,
-    entries,
-    applied: 0,
-  };
+  const persisted = { hardState, confState: emptyConfState, snapshot: undefined, entries, applied: 0 };
   const files = new SnapshotFiles(disk, { dir: snapDir, clock });
   const log: OpenedLog = { identity: { memberId: own, clusterId: 1n }, wal, files, persisted };
   return { disk, log };
 }
 
-function force(
-  log: OpenedLog,
-  options: { storeIndex?: number; removed?: bigint; refused?: bigint } = {},
-) {
+function force(log: OpenedLog, options: { storeIndex?: number; removed?: bigint; refused?: bigint } = {}) {
   return forceNewCluster(log, {
     storeIndex: options.storeIndex ?? 0,
     peerUrls: ["http://own:1"],
@@ -90,14 +81,15 @@ test("everything in the log is followed by the committed removal of all others",
   const forced = await force(log);
   assert.deepEqual(forced.persisted.hardState, { term: 6, vote: 0xbn, commit: 9 });
   assert.deepEqual(forced.persisted.entries.slice(3).map(shown), [
-    ...["5/4 4", "5/5 5", "6/6 6", "6/7 7"],
-    ...[`6/8 ${removes}:b`, `6/9 ${removes}:c`],
+    "5/4 4",
+    "5/5 5",
+    "6/6 6",
+    "6/7 7",
+    `6/8 ${removes}:b`,
+    `6/9 ${removes}:c`,
   ]);
   await log.wal.close();
-  assert.deepEqual(await readBack(disk), {
-    hardState: forced.persisted.hardState,
-    entries: forced.persisted.entries,
-  });
+  assert.deepEqual(await readBack(disk), { hardState: forced.persisted.hardState, entries: forced.persisted.entries });
 });
 
 test("an uncommitted change of members is replaced, with what follows it", async () => {
@@ -105,15 +97,7 @@ test("an uncommitted change of members is replaced, with what follows it", async
   for (const [storeIndex, kept] of [
     [0, ["6/6 6", `6/7 ${removes}:b`, `6/8 ${removes}:c`]],
     // What is in the store is committed, whatever the log says.
-    [
-      7,
-      [
-        "6/6 6",
-        shown(entries[6]!),
-        "5/8 8",
-        ...[9, 10, 11].map((at, n) => `6/${at} ${removes}:${"bcd"[n]}`),
-      ],
-    ],
+    [7, ["6/6 6", shown(entries[6]!), "5/8 8", ...[9, 10, 11].map((at, n) => `6/${at} ${removes}:${"bcd"[n]}`)]],
   ] as const) {
     const { log } = await logOf(entries, 5);
     const forced = await force(log, { storeIndex });

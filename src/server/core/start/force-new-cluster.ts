@@ -27,14 +27,15 @@ interface ForceOptions {
 }
 
 /**
- * A log that ends with this member as the only one: its entries are followed by committed changes that make this member a voter and remove
- * all others (etcd: createConfigChangeEnts). They are applied like any other change. The log of a single member is not changed.
+ * A log that ends with this member as the only one: its entries are followed by committed changes that make this member
+ * a voter and remove all others (etcd: createConfigChangeEnts). They are applied like any other change. The log of a
+ * single member is not changed.
  *
- * Entries not known to be committed are kept, as if this member had won an election: the lost members may have acknowledged them. Only the
- * first uncommitted membership change and the entries after it are replaced.
+ * Entries not known to be committed are kept, as if this member had won an election: the lost members may have
+ * acknowledged them. Only the first uncommitted membership change and the entries after it are replaced.
  *
- * Everything is one append. After a crash in the middle the log either ends with these changes or is unchanged, at most with some of them
- * not committed; a new start with the same setting then repeats it.
+ * Everything is one append. After a crash in the middle the log either ends with these changes or is unchanged, at most
+ * with some of them not committed; a new start with the same setting then repeats it.
  *
  * @throws {StartError} if this member was removed from the cluster: its identifier cannot come back.
  */
@@ -44,8 +45,7 @@ export async function forceNewCluster(log: OpenedLog, options: ForceOptions): Pr
   const kept = keptPart(persisted, options.storeIndex);
   const confState = lastConfState(
     kept,
-    (change, { index, learners }) =>
-      index > options.storeIndex || options.wasMade(change, learners),
+    (change, { index, learners }) => index > options.storeIndex || options.wasMade(change, learners),
   );
   const changes = changesToAlone(memberId, confState, options);
   if (changes.length === 0) {
@@ -78,9 +78,7 @@ export async function forceNewCluster(log: OpenedLog, options: ForceOptions): Pr
 /** The part of the log to keep, all of it marked as committed. */
 function keptPart(persisted: PersistedState, storeIndex: number): PersistedState {
   const known = Math.max(persisted.hardState.commit, storeIndex);
-  const change = persisted.entries.find(
-    ({ index, type }) => index > known && type !== EntryType.normal,
-  );
+  const change = persisted.entries.find(({ index, type }) => index > known && type !== EntryType.normal);
   const commit = change === undefined ? Math.max(known, lastIndexOf(persisted)) : change.index - 1;
   const entries = persisted.entries.filter(({ index }) => index <= commit);
   const end = (persisted.snapshot?.metadata.index ?? 0) + entries.length;
@@ -93,11 +91,7 @@ function lastIndexOf({ entries, snapshot }: PersistedState): number {
 }
 
 /** This member first: a configuration without voters is invalid. */
-function changesToAlone(
-  own: bigint,
-  confState: ConfState,
-  { peerUrls }: ForceOptions,
-): ConfigurationChange[] {
+function changesToAlone(own: bigint, confState: ConfState, { peerUrls }: ForceOptions): ConfigurationChange[] {
   const changes: ConfigurationChange[] = [];
   const membership = membershipFrom(confState);
   if (!isMember(membership, own)) {

@@ -42,13 +42,7 @@ async function logOfThree(disk: MemoryDisk): Promise<OpenedLog> {
     identity: { memberId: member, clusterId: 1n },
     wal,
     files: new SnapshotFiles(disk, { dir: snapDir, clock }),
-    persisted: {
-      hardState,
-      confState: emptyConfState,
-      snapshot: undefined,
-      entries,
-      applied: 0,
-    },
+    persisted: { hardState, confState: emptyConfState, snapshot: undefined, entries, applied: 0 },
   };
 }
 
@@ -72,10 +66,7 @@ test("a store that ends inside the log does not change the log", async () => {
 test("log entries in the store are committed, whatever the log says", async () => {
   const log = await logOfThree(new MemoryDisk());
   const { persisted } = await reconcile(log, storeAt({ index: 3, term: 2 }));
-  assert.deepEqual(persisted, {
-    ...log.persisted,
-    hardState: { ...log.persisted.hardState, commit: 3 },
-  });
+  assert.deepEqual(persisted, { ...log.persisted, hardState: { ...log.persisted.hardState, commit: 3 } });
   assert.equal(await reconcile(log, storeAt({ index: 3, term: 1 })), log, "not of this log");
   await log.wal.close();
 });
@@ -97,9 +88,7 @@ test("a crash during that leaves the log unchanged or continued", async () => {
     const disk = new MemoryDisk();
     const found = await logOfThree(disk);
     const from = disk.operations;
-    disk.configure({
-      onOperation: ({ number }) => (number === from + cut ? "power-cut" : undefined),
-    });
+    disk.configure({ onOperation: ({ number }) => (number === from + cut ? "power-cut" : undefined) });
     const done = await reconcile(found, storeAt({ index: 7, term: 2 })).then(
       () => true,
       () => false,
@@ -133,10 +122,7 @@ test("a refused change of members is not in the configuration", () => {
   };
   const entries = [add(1, 1n), add(2, 2n), add(3, 3n)];
   const confState = emptyConfState;
-  const persisted = {
-    ...{ hardState: emptyHardState, confState, snapshot: undefined, applied: 0 },
-    entries,
-  };
+  const persisted = { hardState: emptyHardState, confState, snapshot: undefined, applied: 0, entries };
   assert.deepEqual(lastConfState(persisted, () => true).voters, [1n, 2n, 3n]);
   const made = lastConfState(persisted, ({ nodeId }) => nodeId !== 2n);
   assert.deepEqual(made.voters, [1n, 3n]);

@@ -1,5 +1,5 @@
-// Checks that the log and the store of a data directory fit together before the member starts. The store is written after the log, so it
-// ends inside the log: after the snapshot that the log begins with, and not after the log's end.
+// Checks that the log and the store of a data directory fit together before the member starts. The store is written
+// after the log, so it ends inside the log: after the snapshot that the log begins with, and not after the log's end.
 
 import type { Logger } from "../../../platform/base/index.ts";
 import {
@@ -33,9 +33,9 @@ type StoreMembers = readonly { readonly id: bigint; readonly isLearner: boolean 
 /**
  * Makes sure that the log can bring the store up to date, and that the log can be continued.
  *
- * If a damaged tail was cut off, the store may already contain some of its entries. The log then continues after the store: a snapshot mark
- * says that everything up to the store's index is in the store. Otherwise new entries would get indexes that count as applied. The lost
- * entries may include changes of members, so the store determines the voters.
+ * If a damaged tail was cut off, the store may already contain some of its entries. The log then continues after the
+ * store: a snapshot mark says that everything up to the store's index is in the store. Otherwise new entries would get
+ * indexes that count as applied. The lost entries may include changes of members, so the store determines the voters.
  *
  * @throws {StartError} If entries between the store's end and the log's beginning are missing.
  */
@@ -53,8 +53,8 @@ export async function reconcile(log: OpenedLog, store: StoreSide): Promise<Opene
 }
 
 /**
- * Everything in the store was committed, even if a power cut lost the commit index. Otherwise a leader would have to commit it again before
- * it could send its store to a member that is far behind, and might need that member for it.
+ * Everything in the store was committed, even if a power cut lost the commit index. Otherwise a leader would have to
+ * commit it again before it could send its store to a member that is far behind, and might need that member for it.
  */
 function withCommitOf(log: OpenedLog, { index, term }: ConsistentIndex): OpenedLog {
   const { persisted } = log;

@@ -14,10 +14,7 @@ const sha1 = (bytes: Buffer): Buffer => createHash("sha1").update(bytes).digest(
 const dirs = { wal: "/wal", snap: "/snap", store: "/store" };
 
 function settings(fields: Partial<MemberOptions> = {}): MemberOptions {
-  const initialCluster = ["a", "b", "c"].map((name) => ({
-    name,
-    peerUrls: [`http://${name}:2380`],
-  }));
+  const initialCluster = ["a", "b", "c"].map((name) => ({ name, peerUrls: [`http://${name}:2380`] }));
   return { name: "a", initialCluster, initialClusterToken: "t", ...fields } as MemberOptions;
 }
 

@@ -1,11 +1,5 @@
 import { dirname, join } from "node:path";
-import {
-  assert,
-  type Clock,
-  type Disk,
-  idText,
-  type Logger,
-} from "../../../platform/base/index.ts";
+import { assert, type Clock, type Disk, idText, type Logger } from "../../../platform/base/index.ts";
 import { makeNamesDurable } from "../../../platform/host/index.ts";
 import {
   type Entry,
@@ -88,16 +82,14 @@ export async function openMemberLog(
 }
 
 /** The members as known without the log: of the cluster to join, or of the new one. */
-export function expectedMembers(
-  own: MemberIdentity,
-  options: MemberOptions,
-  sha1: Sha1,
-): readonly ClusterMember[] {
+export function expectedMembers(own: MemberIdentity, options: MemberOptions, sha1: Sha1): readonly ClusterMember[] {
   if (options.join !== undefined) return options.join.members;
   return beginsCluster(own, options, sha1) ? membersOf(options, sha1) : [];
 }
 
-/** Whether an empty log belongs to a member of a new cluster. A joining member gets its first entries from the leader. */
+/**
+ * Whether an empty log belongs to a member of a new cluster. A joining member gets its first entries from the leader.
+ */
 function beginsCluster(own: MemberIdentity, options: MemberOptions, sha1: Sha1): boolean {
   if (options.join !== undefined) return false;
   const ids = membersOf(options, sha1).map(({ id }) => id);
@@ -163,9 +155,7 @@ function isBlank({ hardState, snapshot }: PersistedState): boolean {
 
 async function createLog(place: LogPlace, identity: MemberIdentity): Promise<OpenedLog> {
   const { disk, walDir: dir, clock, logger, onWrite } = place;
-  const metadata = Metadata.encode(
-    Metadata.create({ nodeId: identity.memberId, clusterId: identity.clusterId }),
-  );
+  const metadata = Metadata.encode(Metadata.create({ nodeId: identity.memberId, clusterId: identity.clusterId }));
   const wal = await createWal(disk, { dir, metadata, clock, logger, onWrite });
   const files = new SnapshotFiles(disk, { dir: place.snapDir, clock, logger });
   const persisted = {
@@ -179,8 +169,8 @@ async function createLog(place: LogPlace, identity: MemberIdentity): Promise<Ope
 }
 
 /**
- * The first entries of a new cluster's log are the configuration changes that add the initial members, in order of their
- * ids; they are committed from the start, as every initial member writes the same ones.
+ * The first entries of a new cluster's log are the configuration changes that add the initial members, in order of
+ * their ids; they are committed from the start, as every initial member writes the same ones.
  */
 async function beginLog(log: OpenedLog, members: readonly ClusterMember[]): Promise<OpenedLog> {
   const entries = members.map((member, n): Entry => {
@@ -221,8 +211,8 @@ async function reopenLog(place: LogPlace): Promise<OpenedLog> {
 }
 
 /**
- * An interrupted write may have left entries of a new term without the hard state that follows them. Nothing was sent in that term then, so
- * this member has not voted in it.
+ * An interrupted write may have left entries of a new term without the hard state that follows them. Nothing was sent
+ * in that term then, so this member has not voted in it.
  */
 export function withTermOf(last: Pick<Entry, "term"> | undefined, hardState: HardState): HardState {
   if (last === undefined || last.term <= hardState.term) return hardState;

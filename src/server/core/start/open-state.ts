@@ -1,5 +1,6 @@
-// Loads the initial state of a member. Its store is a copy of what its log and snapshots contain, so a damaged or lost one can be replaced:
-// from the log, if that has every entry since the cluster's first, and otherwise from another member's store.
+// Loads the initial state of a member. Its store is a copy of what its log and snapshots contain, so a damaged or lost
+// one can be replaced: from the log, if that has every entry since the cluster's first, and otherwise from another
+// member's store.
 
 import { type Clock, idText, type Logger } from "../../../platform/base/index.ts";
 import { type Backend, isDamage } from "../../../store/backend/index.ts";
@@ -75,10 +76,7 @@ async function storeOfAnother(empty: Backend, parts: OtherStores): Promise<Backe
   for (let round = 1; round <= storeRoundsMax; round++) {
     for (const { id, peerUrls, clientUrls } of others) {
       const from = { "remote-peer-id": idText(id), "peer-urls": peerUrls };
-      logger.info(
-        "the store lacks entries that are no longer in the log; asking another member for its store",
-        from,
-      );
+      logger.info("the store lacks entries that are no longer in the log; asking another member for its store", from);
       try {
         await storeFiles.receive(begin, renewal.fetch(identity, { id, peerUrls, clientUrls }));
         const successor = await successorOfOtherMember(empty, { begin, storeFiles, clock, logger });
@@ -88,10 +86,7 @@ async function storeOfAnother(empty: Backend, parts: OtherStores): Promise<Backe
         return successor.backend;
       } catch (error) {
         failure = error;
-        logger.warn("failed to get the store of another member", {
-          ...from,
-          error: String(error),
-        });
+        logger.warn("failed to get the store of another member", { ...from, error: String(error) });
       } finally {
         await storeFiles.remove(begin).catch(() => undefined);
       }

@@ -17,9 +17,10 @@ import { openState } from "./open-state.ts";
 import { StartError } from "./start-error.ts";
 
 /**
- * Starts a member from its data directory, or creates a new one: opens the log, loads the state, and applies the entries that the state
- * does not include yet.
- * @throws {WalCorruptionError | WalError | StartError | BackendError | CorruptPageError} naming what is damaged, with nothing changed
+ * Starts a member from its data directory, or creates a new one: opens the log, loads the state, and applies the
+ * entries that the state does not include yet.
+ * @throws {WalCorruptionError | WalError | StartError | BackendError | CorruptPageError} naming what is damaged, with
+ * nothing changed
  */
 export async function startMember(
   options: MemberOptions,
@@ -34,8 +35,7 @@ export async function startMember(
     clock,
     onSync: (tookMs) => metrics.etcd_snap_db_fsync_duration_seconds.observe(tookMs / 1_000),
   });
-  const load: RuntimeModules["load"] = (from, how) =>
-    loadState(from, { ...options, ...how, clock });
+  const load: RuntimeModules["load"] = (from, how) => loadState(from, { ...options, ...how, clock });
   const indexFile = new IndexFile(disk, dirs.store, logger);
   const loaded = await openState(found, {
     backend: world.backend,
@@ -98,15 +98,7 @@ export async function startMember(
     stepKeys,
   });
   metrics.etcd_server_quota_backend_bytes.readFrom(() => state.quota.limitBytes);
-  const runtime = new MemberRuntime(options, {
-    ...world,
-    log,
-    cluster,
-    state,
-    load,
-    storeFiles,
-    indexFile,
-  });
+  const runtime = new MemberRuntime(options, { ...world, log, cluster, state, load, storeFiles, indexFile });
   // A new member has no data to compare.
   if (options.initialCorruptCheck && state.store.currentRevision > 1) await runtime.checkData();
   return runtime.start();

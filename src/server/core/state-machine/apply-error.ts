@@ -10,16 +10,16 @@ interface EntryDescription {
   readonly type: string;
 }
 
-export function describeEntry(
-  { index, term, type }: Entry,
-  content: EntryContent | undefined,
-): EntryDescription {
+export function describeEntry({ index, term, type }: Entry, content: EntryContent | undefined): EntryDescription {
   if (type !== EntryType.normal) return { index, term, type: "confChange" };
   const kind = content?.kind === "v3" ? kindOf(content.request) : content?.kind;
   return { index, term, type: kind ?? "unknown" };
 }
 
-/** A committed entry could not be applied. The member must stop, as skipping it would make its data differ from the other members'. */
+/**
+ * A committed entry could not be applied. The member must stop, as skipping it would make its data differ from the
+ * other members'.
+ */
 export class ApplyError extends Error {
   override readonly name = "ApplyError";
 

@@ -46,10 +46,7 @@ export class ApplyMeter {
 
   #complain(
     kind: RequestKind | undefined,
-    {
-      durationMs,
-      refusal,
-    }: { readonly durationMs: number; readonly refusal: EtcdError | undefined },
+    { durationMs, refusal }: { readonly durationMs: number; readonly refusal: EtcdError | undefined },
   ): void {
     const { metrics, logger, warnApplyMs } = this.#modules;
     metrics.etcd.etcd_server_slow_apply_total.inc();

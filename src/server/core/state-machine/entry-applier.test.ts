@@ -4,11 +4,7 @@ import { etcdError } from "../../../platform/base/index.ts";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { type Entry, EntryType } from "../../../raft/index.ts";
 import type { DeleteRangeResult, ReplicatedCluster } from "../../../store/apply/index.ts";
-import {
-  type KeySpaceOptions,
-  openState,
-  silentLogger,
-} from "../../../store/apply/testing/key-space.ts";
+import { type KeySpaceOptions, openState, silentLogger } from "../../../store/apply/testing/key-space.ts";
 import { etcdserverpb, raftpb } from "../../../wire/protobuf/index.ts";
 import { type Proposal, Proposals } from "../consensus/proposals.ts";
 import { longEntryMs } from "../options/limits.ts";
@@ -48,15 +44,7 @@ async function startApplier({ consistentIndex = 0, ...options }: StartOptions = 
     const { promise: answer, resolve, reject } = Promise.withResolvers<unknown>();
     const times = { startedMs: 0, deadlineMs: 7_000 };
     const nowhere = () => ({ kind: "dropped", reason: "noLeader" }) as const;
-    const proposal = {
-      id,
-      data,
-      asLeader: false,
-      ...times,
-      propose: nowhere,
-      resolve,
-      reject,
-    };
+    const proposal = { id, data, asLeader: false, ...times, propose: nowhere, resolve, reject };
     return { proposal, answer };
   };
   const failures: unknown[] = [];
@@ -176,10 +164,7 @@ test("an entry that cannot be decoded stops the member, which names it, instead 
   const { state, applier, failures } = await startApplier();
   const damaged = Buffer.from("22020a09", "hex");
   applier.enqueue([entryOf(1, put("a")), entryOf(2, damaged), entryOf(3, put("b"))]);
-  assert.match(
-    String(failures),
-    /Cannot apply log entry 2 \(term 2, type unknown\): Cannot decode/,
-  );
+  assert.match(String(failures), /Cannot apply log entry 2 \(term 2, type unknown\): Cannot decode/);
   assert.deepEqual([applier.applied, state.store.currentRevision], [1, 2]);
 });
 
@@ -205,10 +190,7 @@ test("an entry above the quota is applied, but its proposer and the member are n
   const { proposal, answer } = propose(data);
   proposals.logged(proposal, { index: 1, term: 2 });
   applier.enqueue([entryOf(1, data)]);
-  await assert.rejects(answer, {
-    message: "etcdserver: mvcc: database space exceeded",
-    createdRevision: 2,
-  });
+  await assert.rejects(answer, { message: "etcdserver: mvcc: database space exceeded", createdRevision: 2 });
   assert.equal(state.store.currentRevision, 2);
   assert.ok(seen.includes("space exhausted"));
 });
@@ -254,11 +236,7 @@ async function startDeleting() {
   const own = propose(deletion("a", "z", true));
   proposals.logged(own.proposal, { index: 7, term: 2 });
   seen.length = 0;
-  applier.enqueue([
-    entryOf(6, put("f")),
-    entryOf(7, deletion("a", "z", true)),
-    entryOf(8, put("g")),
-  ]);
+  applier.enqueue([entryOf(6, put("f")), entryOf(7, deletion("a", "z", true)), entryOf(8, put("g"))]);
   return { ...started, answer: own.answer };
 }
 

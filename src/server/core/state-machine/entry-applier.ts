@@ -1,10 +1,4 @@
-import {
-  assert,
-  type Clock,
-  EtcdError,
-  etcdError,
-  type Logger,
-} from "../../../platform/base/index.ts";
+import { assert, type Clock, EtcdError, etcdError, type Logger } from "../../../platform/base/index.ts";
 import { type Entry, EntryType } from "../../../raft/index.ts";
 import {
   applyRequest,
@@ -15,12 +9,7 @@ import {
   withPasswordHash,
 } from "../../../store/apply/index.ts";
 import type { PageLease } from "../../../store/mvcc/index.ts";
-import {
-  decodeEntry,
-  type EntryContent,
-  etcdserverpb,
-  raftpb,
-} from "../../../wire/protobuf/index.ts";
+import { decodeEntry, type EntryContent, etcdserverpb, raftpb } from "../../../wire/protobuf/index.ts";
 import type { Proposal, Proposals } from "../consensus/proposals.ts";
 import { applySliceMs, longEntryMs } from "../options/limits.ts";
 import { ApplyError, describeEntry } from "./apply-error.ts";
@@ -32,8 +21,8 @@ const { AlarmType } = etcdserverpb;
 /** Handles configuration changes and the effects of applied entries. */
 interface ApplierHooks {
   /**
-   * A ConfChange or ConfChangeV2; `isNew` is false if the backend already contains its effect. Returns the result for the proposer;
-   * throws an EtcdError to refuse it.
+   * A ConfChange or ConfChangeV2; `isNew` is false if the backend already contains its effect. Returns the result for
+   * the proposer; throws an EtcdError to refuse it.
    */
   confChange(entry: Entry, isNew: boolean): unknown;
   /** Everything up to `index` is applied; called once per slice. */
@@ -80,8 +69,8 @@ interface Replacement {
 }
 
 /**
- * Applies committed entries in order, in slices that leave the event loop free in between, and answers their proposals. The only writer
- * of replicated state.
+ * Applies committed entries in order, in slices that leave the event loop free in between, and answers their proposals.
+ * The only writer of replicated state.
  */
 export class EntryApplier {
   readonly #modules: ApplierModules;
@@ -125,8 +114,8 @@ export class EntryApplier {
   }
 
   /**
-   * Calls `replace` while no entry is being applied, to replace the current state by the one after the entry at `index`. Waiting entries up
-   * to it are dropped. Rejects like `replace`, or if the applier stops before.
+   * Calls `replace` while no entry is being applied, to replace the current state by the one after the entry at
+   * `index`. Waiting entries up to it are dropped. Rejects like `replace`, or if the applier stops before.
    */
   replaceState(
     { index, term }: { readonly index: number; readonly term: number },
@@ -141,7 +130,10 @@ export class EntryApplier {
     return done.promise;
   }
 
-  /** Starts no further entry. Resolves when none is partly applied: everything applied so far may go to disk, but half an entry must not. */
+  /**
+   * Starts no further entry. Resolves when none is partly applied: everything applied so far may go to disk, but half
+   * an entry must not.
+   */
   stop(): Promise<void> {
     this.#stopped = true;
     this.#replacement?.done.reject(etcdError("Stopped"));
@@ -244,7 +236,9 @@ export class EntryApplier {
     return undefined;
   }
 
-  /** The backend is held until the last step. If a step fails it stays held: the partial entry must not reach the disk. */
+  /**
+   * The backend is held until the last step. If a step fails it stays held: the partial entry must not reach the disk.
+   */
   async #applyRest(taken: Taken, unfinished: Unfinished): Promise<void> {
     const { clock, logger, state } = this.#modules;
     const release = state.backend.hold();
@@ -310,7 +304,10 @@ export class EntryApplier {
     hooks.applied(this.#applied);
   }
 
-  /** The request of an entry that is not in the store yet. The proposer decodes it too, like every other member. @throws {ProtobufError} */
+  /**
+   * The request of an entry that is not in the store yet. The proposer decodes it too, like every other member.
+   * @throws {ProtobufError}
+   */
   #decode(entry: Entry): EntryContent | undefined {
     if (entry.type !== EntryType.normal || entry.data.length === 0) return undefined;
     if (entry.index <= this.#skipUntil) return undefined;
@@ -321,9 +318,7 @@ export class EntryApplier {
   #forwardedProposal(entry: Entry, content: EntryContent | undefined): Proposal | undefined {
     const { proposals } = this.#modules;
     if (!proposals.hasForwarded || entry.data.length === 0) return undefined;
-    return entry.index > this.#skipUntil
-      ? proposals.takeForwarded(requestIdOf(entry, content))
-      : undefined;
+    return entry.index > this.#skipUntil ? proposals.takeForwarded(requestIdOf(entry, content)) : undefined;
   }
 
   /** The result of an entry, or the refusal. */

@@ -8,8 +8,8 @@
 //        the blocks, one after the other: see `src/store/mvcc/saved-index.ts`
 //        u32  CRC-32             of the blocks
 //
-// It exists only while no member runs, and is not required. It is not synced: after a power cut a partial file has a wrong checksum, and a
-// store that has lost data, or was used by another version, has another log position.
+// It exists only while no member runs, and is not required. It is not synced: after a power cut a partial file has a
+// wrong checksum, and a store that has lost data, or was used by another version, has another log position.
 import { crc32 } from "node:zlib";
 import type { Disk, DiskFile, Logger } from "../../../platform/base/index.ts";
 import type { ConsistentIndex } from "../../../store/backend/index.ts";
@@ -76,11 +76,7 @@ export class IndexFile {
   }
 }
 
-async function writeBlocks(
-  file: DiskFile,
-  { index, term }: ConsistentIndex,
-  blocks: readonly Buffer[],
-): Promise<void> {
+async function writeBlocks(file: DiskFile, { index, term }: ConsistentIndex, blocks: readonly Buffer[]): Promise<void> {
   const head = Buffer.alloc(lengthsAt + 8 * blocks.length + sumBytes);
   magic.copy(head);
   const numbers = [index, term, blocks.length, ...blocks.map(({ length }) => length)];
@@ -101,10 +97,7 @@ async function writeBlocks(
 }
 
 /** undefined: for another log position, or incomplete. */
-async function readBlocks(
-  file: DiskFile,
-  { index, term }: ConsistentIndex,
-): Promise<readonly Buffer[] | undefined> {
+async function readBlocks(file: DiskFile, { index, term }: ConsistentIndex): Promise<readonly Buffer[] | undefined> {
   const fileBytes = await file.size();
   const read = async (position: number, bytes: number): Promise<Buffer | undefined> => {
     if (position + bytes > fileBytes) return undefined;

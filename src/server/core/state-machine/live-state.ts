@@ -32,9 +32,9 @@ interface LiveStateModules {
 }
 
 /**
- * The replicated state of a running member. A leader's snapshot may replace it at any await: do not keep a part of it across one, or
- * check afterwards that it is still the same. Reads of an old part return an older state; if they need the disk, they fail with a
- * BackendError "superseded".
+ * The replicated state of a running member. A leader's snapshot may replace it at any await: do not keep a part of it
+ * across one, or check afterwards that it is still the same. Reads of an old part return an older state; if they need
+ * the disk, they fail with a BackendError "superseded".
  */
 export class LiveState implements ReplicatedState {
   readonly quota: Quota;

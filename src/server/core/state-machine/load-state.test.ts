@@ -15,10 +15,6 @@ for (const [version, isStored] of [
     const restarted = (await loadState(backend, stateOptions)).lessor;
     restarted.promote(0);
     // A member that makes no checkpoints must still clear that of another when the lease is renewed.
-    assert.deepEqual(restarted.renew(1n), {
-      kind: "renewed",
-      ttl: 600n,
-      forgetCheckpoint: isStored,
-    });
+    assert.deepEqual(restarted.renew(1n), { kind: "renewed", ttl: 600n, forgetCheckpoint: isStored });
   });
 }

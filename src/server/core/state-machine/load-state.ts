@@ -3,19 +3,8 @@ import { type Alarms, loadAlarms } from "../../../store/alarm/index.ts";
 import { type AuthStore, loadAuthStore } from "../../../store/auth/index.ts";
 import type { Backend } from "../../../store/backend/index.ts";
 import { type Lessor, loadLessor } from "../../../store/lease/index.ts";
-import {
-  isNewer,
-  loadMembership,
-  type MembershipStore,
-  type WriteListener,
-} from "../../../store/membership/index.ts";
-import {
-  decodeKeyValue,
-  openEnd,
-  openStore,
-  type Store,
-  type StoreOptions,
-} from "../../../store/mvcc/index.ts";
+import { isNewer, loadMembership, type MembershipStore, type WriteListener } from "../../../store/membership/index.ts";
+import { decodeKeyValue, openEnd, openStore, type Store, type StoreOptions } from "../../../store/mvcc/index.ts";
 import { loadV2Store, unixNs, type V2Store } from "../../../store/v2store/index.ts";
 import type { MemberOptions } from "../options/member-options.ts";
 
@@ -47,12 +36,12 @@ export interface StateOptions
 }
 
 /** Options that differ between loads. */
-export type LoadOptions = Pick<
-  StateOptions,
-  "pageCacheBytesMax" | "savedIndex" | "indexImage" | "onIndexImageRefused"
->;
+export type LoadOptions = Pick<StateOptions, "pageCacheBytesMax" | "savedIndex" | "indexImage" | "onIndexImageRefused">;
 
-/** Loads the state from the backend. @throws {BackendError | CorruptPageError | ProtobufError | MembershipFormatError} */
+/**
+ * Loads the state from the backend.
+ * @throws {BackendError | CorruptPageError | ProtobufError | MembershipFormatError}
+ */
 export async function loadState(backend: Backend, options: StateOptions): Promise<LoadedState> {
   const { clock, learnersMax } = options;
   const v2 = await loadV2Store({ backend, nowNs: () => unixNs(clock) });
@@ -66,8 +55,7 @@ export async function loadState(backend: Backend, options: StateOptions): Promis
     minTtlSeconds: minLeaseTtlSeconds(options),
     checkpointing: options.leaseCheckpoint,
     // As in upstream etcd, the setting matters only up to cluster version 3.5.
-    persistsCheckpoints: () =>
-      options.leaseCheckpointPersist || isNewer(membership.clusterVersion ?? "", "3.5.0"),
+    persistsCheckpoints: () => options.leaseCheckpointPersist || isNewer(membership.clusterVersion ?? "", "3.5.0"),
   });
   const { pageCacheBytesMax, compactionBatchRecords, compactionPauseMs } = options;
   const { savedIndex, indexImage, onIndexImageRefused = () => undefined } = options;

@@ -111,8 +111,7 @@ export class PrefixSize {
     const last = new Map<string, Change>();
     for (const change of written.changes) {
       if (!change.key.startsWith(this.#prefix)) continue;
-      if (!last.has(change.key) && !change.isCreate)
-        this.#subtractPrevious(this.#state.store, change);
+      if (!last.has(change.key) && !change.isCreate) this.#subtractPrevious(this.#state.store, change);
       last.set(change.key, change);
     }
     for (const change of last.values()) {

@@ -4,7 +4,9 @@ import type { PeerHandler, PeerTransport } from "../../peer/index.ts";
 import type { MemberIdentity } from "../options/member-world.ts";
 import { noPeers } from "../peers/no-peers.ts";
 
-/** An in-memory network between members in one process: in order, lossless, with a delay of one turn of the event loop. */
+/**
+ * An in-memory network between members in one process: in order, lossless, with a delay of one turn of the event loop.
+ */
 export class MemoryNetwork {
   readonly #clock: Clock;
   readonly #handlers = new Map<bigint, PeerHandler>();

@@ -5,10 +5,7 @@ import { applyRequest } from "../../../store/apply/index.ts";
 import { finish, noCluster, silentLogger } from "../../../store/apply/testing/key-space.ts";
 import { SimpleTokens } from "../../../store/auth/index.ts";
 import type { Backend } from "../../../store/backend/index.ts";
-import {
-  createMemoryDisk,
-  type MemoryStores,
-} from "../../../store/backend/testing/memory-backend.ts";
+import { createMemoryDisk, type MemoryStores } from "../../../store/backend/testing/memory-backend.ts";
 import { EagerClock } from "../../../store/mvcc/testing/eager-clock.ts";
 import { authpb, etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { StoreFiles } from "../snapshots/store-files.ts";
@@ -101,14 +98,10 @@ export async function fillRandomly(
   await live.backend.commit();
 }
 
-function randomRequest(
-  { store, lessor }: LiveState,
-  random: Random,
-): etcdserverpb.InternalRaftRequest {
+function randomRequest({ store, lessor }: LiveState, random: Random): etcdserverpb.InternalRaftRequest {
   const key = Buffer.from(`key ${random.below(60)}`);
   const leases = lessor.list();
-  const lease =
-    leases.length > 0 && random.below(2) === 0 ? leases[random.below(leases.length)]! : 0n;
+  const lease = leases.length > 0 && random.below(2) === 0 ? leases[random.below(leases.length)]! : 0n;
   switch (random.below(20)) {
     case 0: {
       const grant = LeaseGrantRequest.create({ id: BigInt(1 + random.below(1 << 30)), ttl: 600n });

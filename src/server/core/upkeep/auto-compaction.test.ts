@@ -39,10 +39,7 @@ test("periodic mode compacts to the revision seen one period ago", async () => {
 });
 
 test("periodic mode with a long period compacts every hour once the period has passed", async () => {
-  const { clock, compacted, state, compactor } = run({
-    kind: "periodic",
-    periodMs: 24 * 60 * minuteMs,
-  });
+  const { clock, compacted, state, compactor } = run({ kind: "periodic", periodMs: 24 * 60 * minuteMs });
   for (let hour = 1; hour <= 27; hour++) {
     await clock.advance(60 * minuteMs);
     state.revision = hour * 1000;

@@ -63,10 +63,7 @@ interface Modules {
   readonly target: CompactionTarget;
 }
 
-function periodicStep(
-  policy: { readonly periodMs: number },
-  { clock, logger, target }: Modules,
-): () => Promise<void> {
+function periodicStep(policy: { readonly periodMs: number }, { clock, logger, target }: Modules): () => Promise<void> {
   const intervalMs = sampleIntervalMs(policy.periodMs);
   const samplesMax = Math.ceil(policy.periodMs / intervalMs);
   const samples: number[] = [target.currentRevision()];
@@ -88,10 +85,7 @@ function periodicStep(
   };
 }
 
-function revisionStep(
-  policy: { readonly revisions: number },
-  { logger, target }: Modules,
-): () => Promise<void> {
+function revisionStep(policy: { readonly revisions: number }, { logger, target }: Modules): () => Promise<void> {
   let lastRevision = 0;
   return async () => {
     const revision = target.currentRevision() - policy.revisions;
@@ -101,10 +95,7 @@ function revisionStep(
 }
 
 /** A revision that was compacted meanwhile counts as done; any other error is retried at the next step. */
-async function tryCompact(
-  revision: number,
-  { logger, target }: Pick<Modules, "logger" | "target">,
-): Promise<boolean> {
+async function tryCompact(revision: number, { logger, target }: Pick<Modules, "logger" | "target">): Promise<boolean> {
   try {
     await target.compact(revision);
     logger.info("completed auto compaction", { revision });

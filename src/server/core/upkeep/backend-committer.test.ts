@@ -11,8 +11,7 @@ function startCommitter() {
   const durations: number[] = [];
   const backend = {
     pendingBytes: 0,
-    commit: () =>
-      new Promise<void>((resolve, reject) => commits.push({ end: resolve, fail: reject })),
+    commit: () => new Promise<void>((resolve, reject) => commits.push({ end: resolve, fail: reject })),
   };
   const committer = new BackendCommitter(
     {

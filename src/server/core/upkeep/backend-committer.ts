@@ -16,8 +16,8 @@ interface BackendCommitterModules {
 }
 
 /**
- * Maximum number of bytes between them. LevelDB copies a batch into one growing piece of memory, on the event loop: less than 1 ms for this
- * size, and up to 10 ms for four times as much.
+ * Maximum number of bytes between them. LevelDB copies a batch into one growing piece of memory, on the event loop:
+ * less than 1 ms for this size, and up to 10 ms for four times as much.
  */
 const bytesMax = 1024 * 1024;
 
@@ -42,8 +42,7 @@ export class BackendCommitter {
   applied(index: number): void {
     this.#lastIndex = index;
     const { backend } = this.#modules.state;
-    const isMuch =
-      index - this.#committedIndex >= this.#options.entriesMax || backend.pendingBytes >= bytesMax;
+    const isMuch = index - this.#committedIndex >= this.#options.entriesMax || backend.pendingBytes >= bytesMax;
     if (isMuch) this.#commit();
     else this.#arm();
   }

@@ -21,12 +21,10 @@ function startRunner() {
   const store = {
     isCompactionPending: true,
     runCompaction: () =>
-      new Promise<{ compactRevision: number; removedRecords: number; removedBytes: number }>(
-        (resolve, reject) => {
-          const result = { compactRevision: 7, removedRecords: 5, removedBytes: 500 };
-          runs.push({ end: () => resolve(result), fail: reject });
-        },
-      ),
+      new Promise<{ compactRevision: number; removedRecords: number; removedBytes: number }>((resolve, reject) => {
+        const result = { compactRevision: 7, removedRecords: 5, removedBytes: 500 };
+        runs.push({ end: () => resolve(result), fail: reject });
+      }),
   };
   const runner = new CompactionRunner({
     state: { store },

@@ -20,12 +20,7 @@ function startUpkeep(options: Partial<MemberOptions> = {}) {
   const metrics = new Metrics().etcd;
   const told: string[] = [];
   const warnings: unknown[] = [];
-  const logger: Logger = {
-    debug() {},
-    info() {},
-    error() {},
-    warn: (...line) => void warnings.push(line),
-  };
+  const logger: Logger = { debug() {}, info() {}, error() {}, warn: (...line) => void warnings.push(line) };
   const expired: bigint[] = [];
   const failures: unknown[] = [];
   const store = {
@@ -37,11 +32,7 @@ function startUpkeep(options: Partial<MemberOptions> = {}) {
     },
   };
   const backend = { pendingBytes: 0, commit: async () => void told.push("commit") };
-  const lessor = {
-    expired: () => expired.splice(0),
-    dueCheckpoints: () => [],
-    continuePromotion: () => false,
-  };
+  const lessor = { expired: () => expired.splice(0), dueCheckpoints: () => [], continuePromotion: () => false };
   const raft = { isLeader: true, term: 3 };
   const world = { alarmRefusal: undefined as Error | undefined };
   const member = {

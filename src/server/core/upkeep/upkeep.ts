@@ -47,10 +47,7 @@ export class Upkeep {
     this.#options = options;
     this.#modules = modules;
     this.#committer = this.#createCommitter();
-    this.#pump = new WatchPump({
-      ...{ hub, state, clock, failed },
-      progressNotifyMs: options.watchProgressNotifyMs,
-    });
+    this.#pump = new WatchPump({ hub, state, clock, failed, progressNotifyMs: options.watchProgressNotifyMs });
     this.#compactions = new CompactionRunner(modules);
     this.#leases = this.#createLeaseKeeper();
   }
@@ -64,8 +61,7 @@ export class Upkeep {
       target: {
         currentRevision: () => state.store.currentRevision,
         isLeader: () => member.raft.isLeader,
-        compact: (revision) =>
-          member.compact(CompactionRequest.create({ revision: BigInt(revision) })),
+        compact: (revision) => member.compact(CompactionRequest.create({ revision: BigInt(revision) })),
       },
     });
   }

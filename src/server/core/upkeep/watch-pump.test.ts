@@ -6,11 +6,7 @@ import type { Store } from "../../../store/mvcc/index.ts";
 import type { CatchUpResult, WatchHub } from "../../../store/watch/index.ts";
 import { progressIntervalMs, WatchPump } from "./watch-pump.ts";
 
-function startPump(
-  results: CatchUpResult[],
-  catchUp?: () => CatchUpResult,
-  progressNotifyMs = 600_000,
-) {
+function startPump(results: CatchUpResult[], catchUp?: () => CatchUpResult, progressNotifyMs = 600_000) {
   const clock = new ManualClock();
   let looks = 0;
   let ticks = 0;

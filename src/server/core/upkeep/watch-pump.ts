@@ -16,7 +16,9 @@ interface WatchPumpModules {
 const tickMsMin = 10;
 const tickMsMax = 100;
 
-/** Lets lagging watchers catch up, in slices between other work, and passes the time to the hub while it has streams. */
+/**
+ * Lets lagging watchers catch up, in slices between other work, and passes the time to the hub while it has streams.
+ */
 export class WatchPump {
   readonly #modules: WatchPumpModules;
   #running = false;
@@ -82,7 +84,10 @@ export class WatchPump {
   }
 }
 
-/** Progress notifications come at this interval plus up to a tenth at random, so that streams do not get them all at once (etcd). */
+/**
+ * Progress notifications come at this interval plus up to a tenth at random, so that streams do not get them all at
+ * once (etcd).
+ */
 export function progressIntervalMs(intervalMs: number, random: Random): number {
   return intervalMs + random.below(Math.max(1, Math.floor(intervalMs / 10)));
 }

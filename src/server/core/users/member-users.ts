@@ -1,9 +1,4 @@
-import {
-  type Cancellable,
-  etcdError,
-  type Logger,
-  type Random,
-} from "../../../platform/base/index.ts";
+import { type Cancellable, etcdError, type Logger, type Random } from "../../../platform/base/index.ts";
 import { needsOf, type RequestKind } from "../../../store/apply/index.ts";
 import {
   type AuthStore,
@@ -24,8 +19,7 @@ import type { AppliedWait } from "../state-machine/applied-wait.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
 import type { PasswordQueue } from "./password-queue.ts";
 
-const { AuthUserAddRequest, AuthUserChangePasswordRequest, InternalAuthenticateRequest } =
-  etcdserverpb;
+const { AuthUserAddRequest, AuthUserChangePasswordRequest, InternalAuthenticateRequest } = etcdserverpb;
 
 /** As upstream etcd: about 91 random bits. */
 const tokenLetters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
@@ -143,8 +137,9 @@ export class MemberUsers {
   }
 
   /**
-   * The clear text that goes into the log beside the hash. Members of 3.4 read only this field, and would take an empty one for an empty
-   * password. One that has not started yet gets random text: it must reject logins, and the password is not exposed for its sake.
+   * The clear text that goes into the log beside the hash. Members of 3.4 read only this field, and would take an empty
+   * one for an empty password. One that has not started yet gets random text: it must reject logins, and the password
+   * is not exposed for its sake.
    */
   async #clearPart(password: string, hashedPassword: string): Promise<string> {
     const { cluster, oldestVersion } = this.#modules;
@@ -204,10 +199,7 @@ export class MemberUsers {
 
   #randomLetters(): string {
     const { random } = this.#modules;
-    const letters = Array.from(
-      { length: tokenLettersCount },
-      () => tokenLetters[random.below(tokenLetters.length)],
-    );
+    const letters = Array.from({ length: tokenLettersCount }, () => tokenLetters[random.below(tokenLetters.length)]);
     return letters.join("");
   }
 
@@ -220,19 +212,12 @@ export class MemberUsers {
     await this.change({ authUserAdd }, who);
   }
 
-  async changePassword(
-    request: etcdserverpb.AuthUserChangePasswordRequest,
-    who: Identity,
-  ): Promise<void> {
+  async changePassword(request: etcdserverpb.AuthUserChangePasswordRequest, who: Identity): Promise<void> {
     await this.confirm(who, { authUserChangePassword: request });
     const { name, password: given } = request;
     const hashedPassword = given === "" ? request.hashedPassword : await this.#hash(given);
     const password = await this.#clearPart(given, hashedPassword);
-    const authUserChangePassword = AuthUserChangePasswordRequest.create({
-      name,
-      password,
-      hashedPassword,
-    });
+    const authUserChangePassword = AuthUserChangePasswordRequest.create({ name, password, hashedPassword });
     await this.change({ authUserChangePassword }, who);
   }
 
@@ -257,7 +242,8 @@ export class MemberUsers {
 
   /** Any other change. */
   async change(fields: Partial<UserChanges>, who: Identity): Promise<void> {
-    // Applying the entry does not reject an expired JWT, and this member may not have applied the change that made it expire.
+    // Applying the entry does not reject an expired JWT, and this member may not have applied the change that made it
+    // expire.
     if (who.expiresWithRevision) await this.#modules.barrier.wait();
     await this.confirm(who, fields);
     const mistake = mistakeIn(fields);
@@ -272,11 +258,7 @@ export class MemberUsers {
   }
 
   /** A linearizable read of users and roles, if the caller has the permission `need`. */
-  async ask<Answer>(
-    who: Identity,
-    need: Need,
-    answer: (auth: AuthStore) => Answer,
-  ): Promise<Answer> {
+  async ask<Answer>(who: Identity, need: Need, answer: (auth: AuthStore) => Answer): Promise<Answer> {
     const { state, barrier } = this.#modules;
     await barrier.wait();
     state.auth.check(who, need);

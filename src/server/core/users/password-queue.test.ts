@@ -12,9 +12,7 @@ test("the passwords of callers that cancel while they wait are not checked", asy
   const queue = new PasswordQueue({ passwords: { matches, hash: async () => "" } });
   const cancels: (() => void)[] = [];
   const caller = { onCancel: (cancel: () => void) => void cancels.push(cancel) };
-  const crowd = Promise.allSettled(
-    Array.from({ length: 500 }, () => queue.matches("abandoned", "", caller)),
-  );
+  const crowd = Promise.allSettled(Array.from({ length: 500 }, () => queue.matches("abandoned", "", caller)));
   const later = queue.matches("later", "");
   for (const cancel of cancels) cancel();
   resolve(true);

@@ -19,7 +19,10 @@ const intervalMs = 500;
 const followerPatienceMs = 3_000;
 const nsPerMs = 1_000_000n;
 
-/** Removes expired nodes from the v2 store. The removal goes through the log, so that all members apply it at the same point. */
+/**
+ * Removes expired nodes from the v2 store. The removal goes through the log, so that all members apply it at the same
+ * point.
+ */
 export class V2Expiry {
   readonly #modules: ExpiryModules;
   #timer: Timer | undefined;

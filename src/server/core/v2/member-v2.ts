@@ -1,12 +1,5 @@
 import type { Clock } from "../../../platform/base/index.ts";
-import {
-  Reading,
-  unixNs,
-  V2Error,
-  type V2Event,
-  type V2Store,
-  type V2Watcher,
-} from "../../../store/v2store/index.ts";
+import { Reading, unixNs, V2Error, type V2Event, type V2Store, type V2Watcher } from "../../../store/v2store/index.ts";
 import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { PasswordQueue } from "../users/password-queue.ts";
 import { proposeV2, type V2ProposalModules } from "./propose-v2.ts";
@@ -74,8 +67,8 @@ export class MemberV2 {
   }
 
   /**
-   * When a node with this TTL expires. No two nodes get the same moment from one member, as their order would depend on the program that
-   * removes them. Very long TTLs overflow as in upstream etcd.
+   * When a node with this TTL expires. No two nodes get the same moment from one member, as their order would depend on
+   * the program that removes them. Very long TTLs overflow as in upstream etcd.
    */
   expirationAfter(ttlSeconds: bigint): bigint {
     const nowNs = unixNs(this.#modules.clock);

@@ -16,7 +16,5 @@ export async function proposeV2(
 ): Promise<V2Result> {
   const version = await oldestVersion();
   const isOld = version !== undefined && isNewer("3.6.0", version);
-  return (await (isOld
-    ? proposer.v2Request(request)
-    : proposeHidden(proposer, request))) as V2Result;
+  return (await (isOld ? proposer.v2Request(request) : proposeHidden(proposer, request))) as V2Result;
 }

@@ -2,9 +2,9 @@
 const gatherFirstBytes = 4 * 1024;
 
 /**
- * Bytes that arrive in chunks of any size, read in units whose size the reader knows: `ready(n)`, then `bytes` from `at` on. A unit within
- * one chunk is not copied. One that spans chunks is collected in its own buffer, which grows with what has arrived, so that an announced
- * size alone costs nothing.
+ * Bytes that arrive in chunks of any size, read in units whose size the reader knows: `ready(n)`, then `bytes` from
+ * `at` on. A unit within one chunk is not copied. One that spans chunks is collected in its own buffer, which grows
+ * with what has arrived, so that an announced size alone costs nothing.
  *
  * After `ready` returned false, push another chunk and ask for the same size again.
  */

@@ -7,13 +7,7 @@ import { raftpb } from "../../../wire/protobuf/index.ts";
 import { anyMessage, appends, chunkSizes, inChunks } from "../testing/messages.ts";
 import { decodeMessage, encodeEntries, encodeMessage } from "./message.ts";
 import { MessageStreamDecoder, messageStreamEncoder } from "./message-stream.ts";
-import {
-  EntryFrames,
-  MsgAppDecoder,
-  MsgAppEncoder,
-  type StreamDecoder,
-  type StreamEncoder,
-} from "./msgapp.ts";
+import { EntryFrames, MsgAppDecoder, MsgAppEncoder, type StreamDecoder, type StreamEncoder } from "./msgapp.ts";
 
 /** On the wire, empty and absent data are the same, and so are bytes from different buffers. */
 function normal(message: ReceivedMessage): unknown {
@@ -23,10 +17,7 @@ function normal(message: ReceivedMessage): unknown {
     entries: entries.map(({ term, index, type, data }) => [term, index, type, hexOf(data)]),
     snapshot: snapshot && {
       data: hexOf(snapshot.data),
-      metadata: {
-        ...snapshot.metadata,
-        confState: raftpb.ConfState.create(snapshot.metadata.confState),
-      },
+      metadata: { ...snapshot.metadata, confState: raftpb.ConfState.create(snapshot.metadata.confState) },
     },
     context: context?.toString("hex"),
   };

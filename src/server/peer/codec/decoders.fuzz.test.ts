@@ -21,10 +21,7 @@ function feed(decoder: StreamDecoder, chunks: readonly Buffer[]): void {
   }
 }
 
-const decoders = [
-  () => new MsgAppDecoder({ from: 1n, to: 2n }),
-  () => new MessageStreamDecoder(),
-] as const;
+const decoders = [() => new MsgAppDecoder({ from: 1n, to: 2n }), () => new MessageStreamDecoder()] as const;
 
 test("random bytes are refused with the right error", () => {
   const noise = fc.uint8Array({ maxLength: 2_000 }).map((array) => Buffer.from(array));
@@ -50,8 +47,7 @@ test("streams with changed, missing or duplicate bytes are read or refused", () 
   );
   fc.assert(
     fc.property(messages, damage, chunkSizes, ({ which, sent }, damages, sizes) => {
-      const encoder: StreamEncoder =
-        which === 0 ? new MsgAppEncoder(new EntryFrames()) : messageStreamEncoder;
+      const encoder: StreamEncoder = which === 0 ? new MsgAppEncoder(new EntryFrames()) : messageStreamEncoder;
       let bytes = Buffer.concat(sent.flatMap((m) => encoder.encode(m)));
       for (const { at, how, byte } of damages) {
         if (bytes.length === 0) break;

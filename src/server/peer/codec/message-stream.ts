@@ -1,5 +1,5 @@
-// The message stream: raft messages of any type except snapshots, each as a length (64 bits, big endian) and a raftpb.Message. A heartbeat
-// of the link is a raft heartbeat without sender and receiver.
+// The message stream: raft messages of any type except snapshots, each as a length (64 bits, big endian) and a
+// raftpb.Message. A heartbeat of the link is a raft heartbeat without sender and receiver.
 import { type Message, MessageType, noMember, type ReceivedMessage } from "../../../raft/index.ts";
 import { raftpb } from "../../../wire/protobuf/index.ts";
 import { messageBytesMax } from "../limits.ts";
@@ -23,14 +23,9 @@ export function framedMessage(message: Message): Buffer {
   return frame(toWire(message));
 }
 
-const heartbeat = frame(
-  raftpb.Message.create({ type: MessageType.heartbeat, snapshot: raftpb.Snapshot.create() }),
-);
+const heartbeat = frame(raftpb.Message.create({ type: MessageType.heartbeat, snapshot: raftpb.Snapshot.create() }));
 
-export const messageStreamEncoder: StreamEncoder = {
-  encode: (message) => [framedMessage(message)],
-  heartbeat,
-};
+export const messageStreamEncoder: StreamEncoder = { encode: (message) => [framedMessage(message)], heartbeat };
 
 function isLinkHeartbeat({ type, from, to }: ReceivedMessage): boolean {
   return type === MessageType.heartbeat && from === noMember && to === noMember;

@@ -1,13 +1,7 @@
-// raftpb.Message as etcd up to 3.5 writes it: `snapshot` is not a pointer there, so it is always present, and index 0 means none. Data of
-// length 0 is omitted. Field 13 (vote, since 3.6) is written; older versions skip it.
+// raftpb.Message as etcd up to 3.5 writes it: `snapshot` is not a pointer there, so it is always present, and index 0
+// means none. Data of length 0 is omitted. Field 13 (vote, since 3.6) is written; older versions skip it.
 import type { Entry, Message, ReceivedMessage, Snapshot } from "../../../raft/index.ts";
-import {
-  emptyList,
-  raftpb,
-  sizeDelimited,
-  sizeVarint,
-  writeVarintBefore,
-} from "../../../wire/protobuf/index.ts";
+import { emptyList, raftpb, sizeDelimited, sizeVarint, writeVarintBefore } from "../../../wire/protobuf/index.ts";
 
 const noSnapshot: raftpb.Snapshot = raftpb.Snapshot.create();
 
@@ -55,20 +49,8 @@ export function encodeMessage(message: Message): Buffer {
  * @throws {ProtobufError}
  */
 export function decodeMessage(bytes: Buffer, start: number, end: number): ReceivedMessage {
-  const {
-    type,
-    to,
-    from,
-    term,
-    logTerm,
-    index,
-    entries,
-    commit,
-    snapshot,
-    reject,
-    rejectHint,
-    context,
-  } = raftpb.Message.decode(bytes, start, end);
+  const { type, to, from, term, logTerm, index, entries, commit, snapshot, reject, rejectHint, context } =
+    raftpb.Message.decode(bytes, start, end);
   return {
     type,
     to,

@@ -4,8 +4,8 @@
 //   01 count (length Entry){count} commit              entries that follow those sent before
 //   02 length Message                                  any other append; the next entries follow its last one
 //
-// An append has the short form if it starts where the previous one ended, in the term of the last long one: then the receiver knows its
-// term, log term and index.
+// An append has the short form if it starts where the previous one ended, in the term of the last long one: then the
+// receiver knows its term, log term and index.
 import {
   type Entry,
   type Message,
@@ -14,12 +14,7 @@ import {
   type ReceivedMessage,
 } from "../../../raft/index.ts";
 import { ProtobufError, raftpb } from "../../../wire/protobuf/index.ts";
-import {
-  entryOverheadBytes,
-  frameEntriesMax,
-  messageBytesMax,
-  sharedFramesBytesMax,
-} from "../limits.ts";
+import { entryOverheadBytes, frameEntriesMax, messageBytesMax, sharedFramesBytesMax } from "../limits.ts";
 import { ByteQueue } from "./byte-queue.ts";
 import { decodeMessage, encodeEntries, encodeMessage, putLength } from "./message.ts";
 
@@ -44,8 +39,8 @@ interface EncodedEntries {
 }
 
 /**
- * Entries that go to several followers are encoded once, and kept until `clear`. A range of the log is identified by its first and last
- * entry, which are the same objects only if all between them are.
+ * Entries that go to several followers are encoded once, and kept until `clear`. A range of the log is identified by
+ * its first and last entry, which are the same objects only if all between them are.
  */
 export class EntryFrames {
   readonly #byFirst = new Map<Entry, EncodedEntries>();
@@ -140,16 +135,12 @@ export function readLength(queue: ByteQueue, max: number): number {
   const { bytes, at } = queue;
   const value = bytes.readUInt32BE(at) * 0x1_0000_0000 + bytes.readUInt32BE(at + 4);
   if (value <= max) return value;
-  throw new PeerProtocolError(
-    `Cannot take a number of ${value} from a raft stream: want at most ${max}`,
-  );
+  throw new PeerProtocolError(`Cannot take a number of ${value} from a raft stream: want at most ${max}`);
 }
 
 /** Invalid protobuf from a member is that member's fault. */
 export function asProtocolError(error: unknown): unknown {
-  return error instanceof ProtobufError
-    ? new PeerProtocolError(error.message, { cause: error })
-    : error;
+  return error instanceof ProtobufError ? new PeerProtocolError(error.message, { cause: error }) : error;
 }
 
 export class MsgAppDecoder implements StreamDecoder {

@@ -65,11 +65,9 @@ test("a response that is too long or too late is an error that names the URL", a
   const address = hung.address();
   assert.ok(address !== null && typeof address === "object");
   let failure = "";
-  exchange({ dial, clock }, new URL(`http://127.0.0.1:${address.port}/hung`), options).catch(
-    (error: Error) => {
-      failure = error.message;
-    },
-  );
+  exchange({ dial, clock }, new URL(`http://127.0.0.1:${address.port}/hung`), options).catch((error: Error) => {
+    failure = error.message;
+  });
   await until("it gives up", () => {
     void clock.advance(100);
     return failure !== "";

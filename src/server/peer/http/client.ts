@@ -8,12 +8,7 @@ import {
   request,
 } from "node:http";
 import type { Clock } from "../../../platform/base/index.ts";
-import {
-  connectionsPerAddressMax,
-  pooledIdleMaxMs,
-  queryAnswerBytesMax,
-  queryTimeoutMs,
-} from "../limits.ts";
+import { connectionsPerAddressMax, pooledIdleMaxMs, queryAnswerBytesMax, queryTimeoutMs } from "../limits.ts";
 
 /**
  * Opens an HTTP request to a member.
@@ -22,29 +17,18 @@ import {
  */
 export type PeerDialer = (
   url: URL,
-  options: {
-    readonly method: "GET" | "POST";
-    readonly headers: OutgoingHttpHeaders;
-    readonly pooled: boolean;
-  },
+  options: { readonly method: "GET" | "POST"; readonly headers: OutgoingHttpHeaders; readonly pooled: boolean },
 ) => ClientRequest;
 
 /** Creates an agent for TLS, like those of node:https. */
 export type SecureAgentMaker = (options: AgentOptions) => Agent;
 
 /**
- * Dials HTTP over TCP or, for `unix://name`, over the unix socket of that name; `https` and `unixs` if there are agents for them. It has
- * its own connection pools; `close` ends idle connections.
+ * Dials HTTP over TCP or, for `unix://name`, over the unix socket of that name; `https` and `unixs` if there are agents
+ * for them. It has its own connection pools; `close` ends idle connections.
  */
-export function peerDialer(makeSecureAgent?: SecureAgentMaker): {
-  readonly dial: PeerDialer;
-  close(): void;
-} {
-  const pooling = {
-    keepAlive: true,
-    maxSockets: connectionsPerAddressMax,
-    timeout: pooledIdleMaxMs,
-  };
+export function peerDialer(makeSecureAgent?: SecureAgentMaker): { readonly dial: PeerDialer; close(): void } {
+  const pooling = { keepAlive: true, maxSockets: connectionsPerAddressMax, timeout: pooledIdleMaxMs };
   const pool = new Agent(pooling);
   const securePool = makeSecureAgent?.(pooling);
   const secureSingle = makeSecureAgent?.({});
@@ -126,8 +110,8 @@ export function exchange(
 }
 
 /**
- * The URL of a path at a member's peer URL. For `unix://name`, everything after the slashes is the name of the socket, which becomes the
- * URL's host, percent-encoded.
+ * The URL of a path at a member's peer URL. For `unix://name`, everything after the slashes is the name of the socket,
+ * which becomes the URL's host, percent-encoded.
  * @throws {TypeError} If `base` is not a URL.
  */
 export function peerUrl(base: string, path: string): URL {

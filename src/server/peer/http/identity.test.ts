@@ -14,9 +14,7 @@ const own: PeerIdentity = {
 
 /** As node:http gives them to the receiver. */
 function received(headers: NodeJS.Dict<number | string | string[]>): IncomingHttpHeaders {
-  return Object.fromEntries(
-    Object.entries(headers).map(([name, value]) => [name.toLowerCase(), String(value)]),
-  );
+  return Object.fromEntries(Object.entries(headers).map(([name, value]) => [name.toLowerCase(), String(value)]));
 }
 
 test("two members of one cluster accept each other", () => {

@@ -82,9 +82,9 @@ export function speaksForCluster(headers: IncomingHttpHeaders, own: PeerIdentity
   return headerOf(headers, clusterIdHeader) === idText(own.clusterId);
 }
 
-// The appliance's own header says that a member accepts a store as the files of its database. It is sent with requests for streams, on the
-// streams themselves and with single messages, so that it is known after any contact with the member. On `POST /raft/snapshot` it says that
-// the store has this form. Upstream members ignore it.
+// The appliance's own header says that a member accepts a store as the files of its database. It is sent with requests
+// for streams, on the streams themselves and with single messages, so that it is known after any contact with the
+// member. On `POST /raft/snapshot` it says that the store has this form. Upstream members ignore it.
 
 export const snapshotFormatHeader = "X-Etcd-Appliance-Snapshot";
 

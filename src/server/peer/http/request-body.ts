@@ -5,8 +5,8 @@ import { bodyChunksHeldMax, snapshotSilenceMaxMs } from "../limits.ts";
 type End = { readonly error: Error | undefined };
 
 /**
- * The chunks of a large body as they arrive; a few are held until they are read. Rejects if the sender closes it early, or is silent while
- * the next chunk is awaited. If the reader stops early, the connection stays open for a response.
+ * The chunks of a large body as they arrive; a few are held until they are read. Rejects if the sender closes it early,
+ * or is silent while the next chunk is awaited. If the reader stops early, the connection stays open for a response.
  */
 export class RequestBody implements AsyncIterableIterator<Buffer, void> {
   readonly #request: Readable;

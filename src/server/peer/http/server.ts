@@ -20,8 +20,8 @@ interface Connection {
 }
 
 /**
- * HTTP/1.1 on sockets that others accept. node:http checks for slow heads and idle connections only on sockets of its own listeners, so
- * this is done here: a connection is in a request, or has limited time to start one.
+ * HTTP/1.1 on sockets that others accept. node:http checks for slow heads and idle connections only on sockets of its
+ * own listeners, so this is done here: a connection is in a request, or has limited time to start one.
  */
 export class HttpServer {
   readonly #server: Server;
@@ -38,13 +38,10 @@ export class HttpServer {
     this.#complaints = complaints;
     // This class enforces the timeouts; a stream or a large snapshot may take longer than any.
     const times = { headersTimeout: 0, requestTimeout: 0, keepAliveTimeout: 0 };
-    this.#server = createServer(
-      { ...times, maxHeaderSize: requestHeadBytesMax },
-      (request, response) => {
-        this.#begun(request.socket, response);
-        listener(request, response);
-      },
-    );
+    this.#server = createServer({ ...times, maxHeaderSize: requestHeadBytesMax }, (request, response) => {
+      this.#begun(request.socket, response);
+      listener(request, response);
+    });
     this.#server.on("clientError", (error: NodeJS.ErrnoException, socket: Socket) => {
       // A broken connection says nothing about its requests; their handlers report the loss.
       const isMalformed = error.code?.startsWith("HPE_") === true;
@@ -186,10 +183,7 @@ export function notFound(): RequestError {
 }
 
 export function answer(response: ServerResponse, contentType: string, body: Buffer | string): void {
-  response.writeHead(200, {
-    "Content-Type": contentType,
-    "Content-Length": Buffer.byteLength(body),
-  });
+  response.writeHead(200, { "Content-Type": contentType, "Content-Length": Buffer.byteLength(body) });
   response.end(body);
 }
 
@@ -222,11 +216,7 @@ export function answerError(
 }
 
 /** @throws {RequestError} */
-export function requireMethod(
-  request: IncomingMessage,
-  response: ServerResponse,
-  method: "GET" | "POST",
-): void {
+export function requireMethod(request: IncomingMessage, response: ServerResponse, method: "GET" | "POST"): void {
   if (request.method === method) return;
   response.setHeader("Allow", method);
   throw new RequestError(405, "Method Not Allowed");
@@ -252,10 +242,7 @@ interface BodyLimits {
  * Reads a body with limits for its size and time.
  * @throws {RequestError}
  */
-export async function readBody(
-  request: IncomingMessage,
-  { clock, bodies, bytesMax }: BodyLimits,
-): Promise<Buffer> {
+export async function readBody(request: IncomingMessage, { clock, bodies, bytesMax }: BodyLimits): Promise<Buffer> {
   const tooLarge = () => new RequestError(413, `the body is over ${bytesMax} bytes`);
   if (Number(request.headers["content-length"] ?? 0) > bytesMax) throw tooLarge();
   const chunks: Buffer[] = [];

@@ -14,13 +14,7 @@ import {
   takesFilesHeader,
 } from "../http/identity.ts";
 import type { Complaints } from "../http/server.ts";
-import {
-  answerNothing,
-  type BodiesInMemory,
-  RequestError,
-  readBody,
-  requireMethod,
-} from "../http/server.ts";
+import { answerNothing, type BodiesInMemory, RequestError, readBody, requireMethod } from "../http/server.ts";
 import { messageBytesMax } from "../limits.ts";
 import type { PeerCandidate, PeerHandler, PeerMetrics } from "../port.ts";
 import type { StreamKind } from "./stream-reader.ts";
@@ -90,17 +84,11 @@ export function isAddressed(
   { to, from, type }: Pick<Message, "to" | "from" | "type">,
   ends: { readonly own: bigint; readonly sender: bigint },
 ): boolean {
-  return (
-    to === ends.own && type !== MessageType.snap && (from === ends.sender || forwarded.has(type))
-  );
+  return to === ends.own && type !== MessageType.snap && (from === ends.sender || forwarded.has(type));
 }
 
 /** `GET /raft/stream/<kind>/<id of the reader>`: a response that continues until one side closes it. */
-export function serveStream(
-  options: RaftEndpointOptions,
-  request: IncomingMessage,
-  response: ServerResponse,
-): void {
+export function serveStream(options: RaftEndpointOptions, request: IncomingMessage, response: ServerResponse): void {
   const { own, handler, directory, complaints } = options;
   requireMethod(request, response, "GET");
   response.setHeader(serverVersionHeader, own.serverVersion);
@@ -111,11 +99,7 @@ export function serveStream(
   if (from === undefined) throw new RequestError(404, "invalid from");
   const fields = { "local-member-id": idText(own.memberId), "remote-peer-id": idText(from) };
   if (handler.isRemoved(from)) {
-    complaints.warn(
-      "rejected stream from remote peer because it was removed",
-      idText(from),
-      fields,
-    );
+    complaints.warn("rejected stream from remote peer because it was removed", idText(from), fields);
     throw new RequestError(410, "removed member");
   }
   if (!directory.isMember(from)) {
@@ -184,10 +168,7 @@ async function readMessage(
     if (!(error instanceof RequestError)) throw error;
     const remote = request.socket.remoteAddress ?? "unknown";
     metrics.receiveFailed(remote);
-    complaints.warn("failed to read Raft message", remote, {
-      "remote-addr": remote,
-      error: error.message,
-    });
+    complaints.warn("failed to read Raft message", remote, { "remote-addr": remote, error: error.message });
     throw error;
   }
 }
@@ -203,10 +184,7 @@ function decodeBody(
     if (!(error instanceof ProtobufError)) throw error;
     const remote = socket.remoteAddress ?? "unknown";
     metrics.receiveFailed(remote);
-    complaints.warn("failed to unmarshal Raft message", remote, {
-      "remote-addr": remote,
-      error: error.message,
-    });
+    complaints.warn("failed to unmarshal Raft message", remote, { "remote-addr": remote, error: error.message });
     throw new RequestError(400, "error unmarshalling raft message", { cause: error });
   }
 }

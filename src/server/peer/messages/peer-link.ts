@@ -18,12 +18,7 @@ import {
   type StreamEncoder,
 } from "../codec/msgapp.ts";
 import { exchange, type PeerDialer, peerUrl, UrlPicker } from "../http/client.ts";
-import {
-  type PeerIdentity,
-  requestHeaders,
-  speaksForCluster,
-  takesFilesHeader,
-} from "../http/identity.ts";
+import { type PeerIdentity, requestHeaders, speaksForCluster, takesFilesHeader } from "../http/identity.ts";
 import type { Complaints } from "../http/server.ts";
 import { pipelineInFlightMax, pipelineQueueMessagesMax, pipelineTimeoutMs } from "../limits.ts";
 import type { PeerMetrics } from "../port.ts";
@@ -201,7 +196,9 @@ export function isRemoval(status: number, reason: string): boolean {
   return status === 403 && reason.includes("removed member");
 }
 
-/** Messages as single requests, a few at a time, for a member that does not read a stream yet. Their order is not kept. */
+/**
+ * Messages as single requests, a few at a time, for a member that does not read a stream yet. Their order is not kept.
+ */
 export class Pipeline {
   readonly #options: PipelineOptions;
   #waiting: Message[] = [];
@@ -250,11 +247,7 @@ export class Pipeline {
     try {
       const answer = await exchange(modules, peerUrl(url, "/raft"), {
         method: "POST",
-        headers: {
-          ...requestHeaders(own),
-          ...takesFilesHeader,
-          "Content-Type": "application/protobuf",
-        },
+        headers: { ...requestHeaders(own), ...takesFilesHeader, "Content-Type": "application/protobuf" },
         body,
         timeoutMs: pipelineTimeoutMs,
         answerBytesMax,

@@ -15,8 +15,8 @@ interface ReachabilityModules {
 }
 
 /**
- * Whether a member is reachable, that is, whether both streams from it are open. And whether it is gone: it was there, its streams broke,
- * and nobody listens at any of its URLs. Each change is logged once.
+ * Whether a member is reachable, that is, whether both streams from it are open. And whether it is gone: it was there,
+ * its streams broke, and nobody listens at any of its URLs. Each change is logged once.
  */
 export class Reachability {
   readonly #peerId: string;
@@ -24,8 +24,8 @@ export class Reachability {
   #openStreams = 0;
   #sinceMs: MonotonicMs | undefined;
   /**
-   * URLs that have refused a connection since the streams broke. undefined while refusals are not tracked: a stream is open, or none has
-   * opened since the member was reported gone.
+   * URLs that have refused a connection since the streams broke. undefined while refusals are not tracked: a stream is
+   * open, or none has opened since the member was reported gone.
    */
   #refusing: Set<string> | undefined;
 
@@ -55,10 +55,7 @@ export class Reachability {
     this.#sinceMs = undefined;
     metrics.active(this.#peerId, false);
     if (reason === undefined) return;
-    logger.warn("peer became inactive (message send to peer failed)", {
-      "peer-id": this.#peerId,
-      error: reason,
-    });
+    logger.warn("peer became inactive (message send to peer failed)", { "peer-id": this.#peerId, error: reason });
   }
 
   /** No stream could be opened at `url`. */
@@ -79,11 +76,10 @@ export class Reachability {
 }
 
 /**
- * True if the other machine said that nobody listens there. A name with several addresses counts only if all of them refuse; Node then
- * returns an AggregateError with an error for each.
+ * True if the other machine said that nobody listens there. A name with several addresses counts only if all of them
+ * refuse; Node then returns an AggregateError with an error for each.
  */
 export function isRefusal(cause: unknown): boolean {
-  if (cause instanceof AggregateError)
-    return cause.errors.length > 0 && cause.errors.every(isRefusal);
+  if (cause instanceof AggregateError) return cause.errors.length > 0 && cause.errors.every(isRefusal);
   return cause instanceof Error && "code" in cause && cause.code === "ECONNREFUSED";
 }

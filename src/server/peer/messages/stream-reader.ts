@@ -78,8 +78,8 @@ const complaintsPerOutageMax = 8;
 const reasonCharactersMax = 256;
 
 /**
- * Reads one stream of another member: dials it, and dials again when it breaks or falls silent, as long as the member is known. Each reason
- * of failure is logged once.
+ * Reads one stream of another member: dials it, and dials again when it breaks or falls silent, as long as the member
+ * is known. Each reason of failure is logged once.
  */
 export class StreamReader {
   readonly #options: StreamReaderOptions;
@@ -248,10 +248,7 @@ export class StreamReader {
   /** Dialling at once soon shows whether the member is still there. */
   #broke(openedMs: MonotonicMs, reason: string, retryMs: number): void {
     const { modules, reachability } = this.#options;
-    modules.logger.warn("lost TCP streaming connection with remote peer", {
-      ...this.#fields(),
-      error: reason,
-    });
+    modules.logger.warn("lost TCP streaming connection with remote peer", { ...this.#fields(), error: reason });
     reachability.streamClosed(reason);
     // A stream that breaks right after opening is dialled no more often than one that cannot be opened.
     if (modules.clock.monotonicMs() - openedMs < dialRetryLongestMs) {
@@ -299,10 +296,6 @@ export class StreamReader {
 
   #fields(): LogFields {
     const { kind, own, peerId } = this.#options;
-    return {
-      "stream-reader-type": kind,
-      "local-member-id": idText(own.memberId),
-      "remote-peer-id": idText(peerId),
-    };
+    return { "stream-reader-type": kind, "local-member-id": idText(own.memberId), "remote-peer-id": idText(peerId) };
   }
 }

@@ -32,8 +32,8 @@ interface Connection {
 }
 
 /**
- * This member's end of a stream that another one reads: an endless HTTP response. `flush` sends as many messages as the socket accepts; the
- * others wait in a queue with a limit for messages and for bytes.
+ * This member's end of a stream that another one reads: an endless HTTP response. `flush` sends as many messages as the
+ * socket accepts; the others wait in a queue with a limit for messages and for bytes.
  */
 export class StreamWriter {
   readonly #options: StreamWriterOptions;
@@ -79,10 +79,7 @@ export class StreamWriter {
   /** False if the queue is full: the message is dropped. Only while the stream is open. */
   add(message: Message): boolean {
     const bytes = estimatedBytes(message);
-    if (
-      this.#queue.length >= streamQueueMessagesMax ||
-      this.#queueBytes + bytes > streamQueueBytesMax
-    ) {
+    if (this.#queue.length >= streamQueueMessagesMax || this.#queueBytes + bytes > streamQueueBytesMax) {
       return false;
     }
     this.#queue.push(message);
@@ -163,9 +160,9 @@ export class StreamWriter {
 // A chunk of a body in chunked coding (RFC 9112, 7.1): its size in hexadecimal digits, CRLF, the bytes, CRLF.
 
 /**
- * Writes the `bytes` of all pieces as one chunk of an HTTP response whose head has been sent. The response's own `write` does the same in
- * several pieces and at several times the cost: for every request of a single client, a leader writes one chunk to each follower. Small
- * pieces are joined into one buffer; the others must not be changed.
+ * Writes the `bytes` of all pieces as one chunk of an HTTP response whose head has been sent. The response's own
+ * `write` does the same in several pieces and at several times the cost: for every request of a single client, a leader
+ * writes one chunk to each follower. Small pieces are joined into one buffer; the others must not be changed.
  */
 export function writeChunk(socket: Socket, pieces: readonly Buffer[], bytes: number): void {
   const size = `${bytes.toString(16)}\r\n`;

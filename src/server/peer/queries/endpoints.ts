@@ -1,5 +1,5 @@
-// Plain requests of members, and of those that want to join. Statuses and texts are those of etcd 3.7 (packages etcdhttp, leasehttp and
-// etcdserver).
+// Plain requests of members, and of those that want to join. Statuses and texts are those of etcd 3.7 (packages
+// etcdhttp, leasehttp and etcdserver).
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { EtcdError, type EtcdErrorKind, idText } from "../../../platform/base/index.ts";
 import {
@@ -12,14 +12,7 @@ import {
 } from "../../../wire/protobuf/index.ts";
 import { identifyCaller } from "../http/caller.ts";
 import { clusterIdHeader } from "../http/identity.ts";
-import {
-  answer,
-  answerJson,
-  notFound,
-  RequestError,
-  readBody,
-  requireMethod,
-} from "../http/server.ts";
+import { answer, answerJson, notFound, RequestError, readBody, requireMethod } from "../http/server.ts";
 import { queryRequestBytesMax } from "../limits.ts";
 import type { RaftEndpointOptions } from "../messages/endpoints.ts";
 import type { PeerLease } from "../port.ts";
@@ -29,11 +22,7 @@ type Options = Pick<RaftEndpointOptions, "own" | "handler" | "directory" | "cloc
 
 const protobufType = "application/protobuf";
 
-export function serveVersion(
-  { own, handler }: Options,
-  request: IncomingMessage,
-  response: ServerResponse,
-): void {
+export function serveVersion({ own, handler }: Options, request: IncomingMessage, response: ServerResponse): void {
   requireMethod(request, response, "GET");
   const versions = {
     etcdserver: handler.serverVersion(),
@@ -45,17 +34,10 @@ export function serveVersion(
   answer(response, "application/json", JSON.stringify(versions));
 }
 
-type Endpoint = (
-  options: Options,
-  request: IncomingMessage,
-  response: ServerResponse,
-) => Promise<void>;
+type Endpoint = (options: Options, request: IncomingMessage, response: ServerResponse) => Promise<void>;
 
 /** A GET endpoint without parameters. The response carries the cluster ID. */
-function told(
-  contentType: string,
-  answerOf: (options: Options) => string | Promise<string>,
-): Endpoint {
+function told(contentType: string, answerOf: (options: Options) => string | Promise<string>): Endpoint {
   return async (options, request, response) => {
     requireMethod(request, response, "GET");
     response.setHeader(clusterIdHeader, idText(options.own.clusterId));
@@ -94,9 +76,7 @@ export async function servePromotion(
   const text = pathOf(request).slice("/members/promote/".length);
   const isId = /^\d{1,20}$/.test(text) && BigInt(text) <= 0xffff_ffff_ffff_ffffn;
   if (!isId) throw new RequestError(404, `member ${text} not found in cluster`);
-  const members = await answered(promotionFailures, () =>
-    handler.promote(BigInt(text), identifyCaller(request)),
-  );
+  const members = await answered(promotionFailures, () => handler.promote(BigInt(text), identifyCaller(request)));
   answerJson(response, members);
 }
 
@@ -108,11 +88,7 @@ const promotionFailures: FailureTable = {
 };
 
 /** `GET /members/hashkv` with `{"revision":N}` as its body. */
-export async function serveHash(
-  options: Options,
-  request: IncomingMessage,
-  response: ServerResponse,
-): Promise<void> {
+export async function serveHash(options: Options, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const { own, handler } = options;
   requireMethod(request, response, "GET");
   // If the address belonged to a member of another cluster before, that cluster still sends requests to it.
@@ -229,9 +205,7 @@ function decoded<T>(decode: () => T): T {
   }
 }
 
-type FailureTable = Partial<
-  Record<EtcdErrorKind, { readonly status: number; readonly message: string }>
->;
+type FailureTable = Partial<Record<EtcdErrorKind, { readonly status: number; readonly message: string }>>;
 
 /**
  * The result of `ask`. Errors that are not in the table keep their text, as another member may understand it.

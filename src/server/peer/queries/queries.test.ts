@@ -47,10 +47,7 @@ test("before it has joined, a member can ask by URL", async (t) => {
   const modules = { dial, clock: two.clock };
   const versions = { server: "3.5.17", cluster: "3.5.0", isFlexible: true };
   assert.deepEqual(await fetchVersion(two.url, modules), versions);
-  assert.deepEqual(await fetchMembers(two.url, modules), {
-    clusterId: 0xfedc_ba98_7654_3210n,
-    membersJson: "[]\n",
-  });
+  assert.deepEqual(await fetchMembers(two.url, modules), { clusterId: 0xfedc_ba98_7654_3210n, membersJson: "[]\n" });
   const dead = await listen(t, (socket) => socket.destroy());
   await assert.rejects(fetchMembers(dead, modules), new RegExp(dead));
 });
@@ -66,8 +63,7 @@ test("leases are renewed and looked up at another member", async (t) => {
     },
   });
   assert.equal(await queries.renewLease(2n, -3n), -6n);
-  const ask = (leaseId: bigint, withKeys: boolean) =>
-    queries.leaseTimeToLive(2n, { leaseId, keys: withKeys });
+  const ask = (leaseId: bigint, withKeys: boolean) => queries.leaseTimeToLive(2n, { leaseId, keys: withKeys });
   assert.deepEqual(await ask(60n, true), { ttl: 7n, grantedTtl: 60n, keys });
   assert.deepEqual(await ask(60n, false), { ttl: 7n, grantedTtl: 60n, keys: [] });
   assert.deepEqual(await ask(404n, false), { ttl: -1n, grantedTtl: 0n, keys: [] });
@@ -113,9 +109,7 @@ test("errors of another member arrive as they were thrown there", async (t) => {
 });
 
 test("a member that fails, hangs or is unknown is named", async (t) => {
-  const { one, queries } = await asking(t, {
-    hashKv: () => Promise.reject(new Error("of no concern to others")),
-  });
+  const { one, queries } = await asking(t, { hashKv: () => Promise.reject(new Error("of no concern to others")) });
   await assert.rejects(queries.hashKv(2n, 1), /member 2 answered .* with 500: Internal Server/);
   await assert.rejects(queries.version(5n), /member 5/);
   one.transport.setMember(6n, [await listen(t, () => {})]);
@@ -140,10 +134,7 @@ test("a member whose response is invalid is named, too", async (t) => {
     });
     one.transport.setMember(6n, [url]);
     await assert.rejects(queries.version(6n), /^Error: Cannot read what member 6 answered: /);
-    await assert.rejects(
-      queries.renewLease(6n, 1n),
-      /^Error: Cannot read what member 6 answered: /,
-    );
+    await assert.rejects(queries.renewLease(6n, 1n), /^Error: Cannot read what member 6 answered: /);
     const lease = queries.leaseTimeToLive(6n, { leaseId: 1n, keys: true });
     await assert.rejects(lease, /^Error: Cannot read what member 6 answered: /);
     const { dial, close } = peerDialer();

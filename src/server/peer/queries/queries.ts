@@ -97,8 +97,7 @@ async function askMember(
   if (answer.status === 200) return answer;
   const text = answer.body.toString("utf8").trim();
   throw (
-    errorFromText(text) ??
-    new Error(`${name} answered ${options.path} with ${answer.status}: ${text.slice(0, 256)}`)
+    errorFromText(text) ?? new Error(`${name} answered ${options.path} with ${answer.status}: ${text.slice(0, 256)}`)
   );
 }
 
@@ -108,11 +107,7 @@ function timeToLiveRequest(id: bigint, keys: boolean): Buffer {
   return LeaseInternalRequest.encode(LeaseInternalRequest.create({ leaseTimeToLiveRequest }));
 }
 
-async function leaseFrom(
-  body: Buffer,
-  leaseId: bigint,
-  pause: () => Promise<void>,
-): Promise<PeerLease> {
+async function leaseFrom(body: Buffer, leaseId: bigint, pause: () => Promise<void>): Promise<PeerLease> {
   const { LeaseInternalResponse } = leasepb;
   const reader = new Reader(body);
   const isLease = body.length > 0 && reader.tag(LeaseInternalResponse.name) === leaseAnswerTag;
@@ -231,9 +226,7 @@ const kinds: readonly (readonly [string, EtcdErrorKind])[] = [
   [queryTexts.futureRevision, "FutureRev"],
   [queryTexts.leaseNotFound, "LeaseNotFound"],
   [queryTexts.leaseTimeout, "Timeout"],
-  ...Object.entries(etcdErrors).map(
-    ([kind, { message }]) => [message, kind as EtcdErrorKind] as const,
-  ),
+  ...Object.entries(etcdErrors).map(([kind, { message }]) => [message, kind as EtcdErrorKind] as const),
 ];
 
 /** The client error for another member's response; undefined if it is unknown. */

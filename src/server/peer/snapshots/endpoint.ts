@@ -126,11 +126,7 @@ export class SnapshotEndpoint {
     if (this.#senders.has(message.from)) refuse(503, "another snapshot is being received");
   }
 
-  async #receive(
-    message: ReceivedMessage,
-    format: SnapshotFormat,
-    body: RequestBody,
-  ): Promise<void> {
+  async #receive(message: ReceivedMessage, format: SnapshotFormat, body: RequestBody): Promise<void> {
     const { handler, clock, logger, metrics } = this.#options;
     const from = idText(message.from);
     const fields: LogFields = {

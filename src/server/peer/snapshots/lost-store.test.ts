@@ -57,10 +57,7 @@ test("a store goes to members of the cluster only", async (t) => {
     isRemoved: (id: bigint) => id === 5n,
   };
   const refusal = (who: { memberId?: bigint; clusterId?: bigint }, status: number) =>
-    assert.rejects(
-      asking(t, handler, who),
-      new RegExp(`answered ${status} to member ${idText(who.memberId ?? 1n)}$`),
-    );
+    assert.rejects(asking(t, handler, who), new RegExp(`answered ${status} to member ${idText(who.memberId ?? 1n)}$`));
   await refusal({ memberId: 3n }, 404);
   await refusal({ memberId: 5n }, 410);
   await refusal({ clusterId: 0xc2n }, 412);

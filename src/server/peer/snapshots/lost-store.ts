@@ -1,13 +1,6 @@
 import { createHash } from "node:crypto";
 import type { IncomingMessage, ServerResponse } from "node:http";
-import {
-  type Clock,
-  EtcdError,
-  freeMemory,
-  idFromText,
-  idText,
-  type Logger,
-} from "../../../platform/base/index.ts";
+import { type Clock, EtcdError, freeMemory, idFromText, idText, type Logger } from "../../../platform/base/index.ts";
 import { identifyCaller } from "../http/caller.ts";
 import { type PeerDialer, peerUrl } from "../http/client.ts";
 import { headerOf, type PeerIdentity, requestHeaders } from "../http/identity.ts";
@@ -28,8 +21,8 @@ const sumBytes = 32;
 export const storePath = "/appliance/store";
 
 /**
- * `GET /appliance/store`: this member's store for a member that lost its own, as a bbolt file followed by its SHA-256. The handler decides
- * who may have it.
+ * `GET /appliance/store`: this member's store for a member that lost its own, as a bbolt file followed by its SHA-256.
+ * The handler decides who may have it.
  */
 export async function serveStore(
   options: StoreEndpointOptions,
@@ -46,10 +39,7 @@ export async function serveStore(
   try {
     const sizeBytes = await copy.prepare();
     logger.info("sending the store to a member that lost its own", { ...fields, bytes: sizeBytes });
-    response.writeHead(200, {
-      "Content-Type": "application/octet-stream",
-      "Content-Length": sizeBytes + sumBytes,
-    });
+    response.writeHead(200, { "Content-Type": "application/octet-stream", "Content-Length": sizeBytes + sumBytes });
     await sendChunks(response, copy, clock);
     logger.info("sent the store", fields);
   } catch (error) {
@@ -61,10 +51,7 @@ export async function serveStore(
 }
 
 /** @throws {RequestError} 403 if the caller lacks the permission */
-function openCopy(
-  { handler }: StoreEndpointOptions,
-  request: IncomingMessage,
-): StoreCopy | undefined {
+function openCopy({ handler }: StoreEndpointOptions, request: IncomingMessage): StoreCopy | undefined {
   try {
     return handler.copyStore(identifyCaller(request));
   } catch (cause) {
@@ -147,7 +134,5 @@ export async function fetchPeerStore(url: string, source: StoreSource): Promise<
     response.statusCode === 403
       ? ": with authentication enabled, it sends its store only to peers with a client certificate"
       : "";
-  throw new Error(
-    `${target.href} answered ${response.statusCode} to member ${idText(own.memberId)}${reason}`,
-  );
+  throw new Error(`${target.href} answered ${response.statusCode} to member ${idText(own.memberId)}${reason}`);
 }

@@ -1,12 +1,7 @@
 import assert from "node:assert/strict";
 import { connect } from "node:net";
 import { test } from "node:test";
-import {
-  emptyConfState,
-  type Message,
-  MessageType,
-  type ReceivedMessage,
-} from "../../../raft/index.ts";
+import { emptyConfState, type Message, MessageType, type ReceivedMessage } from "../../../raft/index.ts";
 import { framedMessage } from "../codec/message-stream.ts";
 import { incomingSnapshotsMax, snapshotSilenceMaxMs } from "../limits.ts";
 import type { PeerHandler, ReceivedSnapshotBody, SnapshotBody, SnapshotFormat } from "../port.ts";
@@ -26,11 +21,7 @@ class TestBody implements SnapshotBody {
   closed = 0;
   yielded = 0;
 
-  constructor(
-    sizeBytes: number,
-    chunks?: () => AsyncIterable<Buffer>,
-    format: SnapshotFormat = "bolt",
-  ) {
+  constructor(sizeBytes: number, chunks?: () => AsyncIterable<Buffer>, format: SnapshotFormat = "bolt") {
     this.format = format;
     this.sizeBytes = sizeBytes;
     this.#chunks = chunks ?? (() => this.#zeros());
@@ -275,12 +266,7 @@ test("a stop aborts a snapshot and closes its body", async (t) => {
   assert.equal(body.closed, 1);
 });
 
-const headers = [
-  "Host: x",
-  "X-Server-Version: 3.4.23",
-  "X-Min-Cluster-Version: 3.0.0",
-  "X-Etcd-Cluster-ID: c1",
-];
+const headers = ["Host: x", "X-Server-Version: 3.4.23", "X-Min-Cluster-Version: 3.0.0", "X-Etcd-Cluster-ID: c1"];
 
 test("reading the body fails if the sender is silent or closes it early", async (t) => {
   const failures: string[] = [];
@@ -309,11 +295,7 @@ test("reading the body fails if the sender is silent or closes it early", async 
   const sized = `Content-Length: ${head.length + 1000}`;
   (await open(sized, head)).destroy();
   await until("the break is noticed", () => failures.length === 1);
-  const chunk = Buffer.concat([
-    Buffer.from(`${head.length.toString(16)}\r\n`),
-    head,
-    Buffer.from("\r\n"),
-  ]);
+  const chunk = Buffer.concat([Buffer.from(`${head.length.toString(16)}\r\n`), head, Buffer.from("\r\n")]);
   (await open("Transfer-Encoding: chunked", chunk)).end();
   await until("the missing end is noticed", () => failures.length === 2);
   await open(sized, head);

@@ -3,12 +3,7 @@ import { type Clock, idText, type LogFields } from "../../../platform/base/index
 import type { Message } from "../../../raft/index.ts";
 import { framedMessage } from "../codec/message-stream.ts";
 import { peerUrl, type UrlPicker } from "../http/client.ts";
-import {
-  formatHeader,
-  type PeerIdentity,
-  requestHeaders,
-  speaksForCluster,
-} from "../http/identity.ts";
+import { formatHeader, type PeerIdentity, requestHeaders, speaksForCluster } from "../http/identity.ts";
 import { Watchdog } from "../http/request-body.ts";
 import { snapshotKeepAliveMs, snapshotResponseTimeoutMs, snapshotSilenceMaxMs } from "../limits.ts";
 import type { LinkModules } from "../messages/peer-link.ts";
@@ -36,8 +31,8 @@ interface Delivery {
 }
 
 /**
- * Sends snapshots, one at a time to each member: `POST /raft/snapshot` with the message after its length, then the store's bytes in a form
- * that the member accepts. The other side responds once it has stored them.
+ * Sends snapshots, one at a time to each member: `POST /raft/snapshot` with the message after its length, then the
+ * store's bytes in a form that the member accepts. The other side responds once it has stored them.
  */
 export class SnapshotUploader {
   readonly #options: UploaderOptions;
@@ -82,10 +77,7 @@ export class SnapshotUploader {
   }
 
   /** undefined if the member has no usable URL */
-  #request(
-    url: string | undefined,
-    { head, body: { format, sizeBytes } }: Parts,
-  ): ClientRequest | undefined {
+  #request(url: string | undefined, { head, body: { format, sizeBytes } }: Parts): ClientRequest | undefined {
     const { own, modules } = this.#options;
     if (url === undefined) return undefined;
     const headers = {
@@ -107,11 +99,7 @@ export class SnapshotUploader {
     }
   }
 
-  async #deliver(
-    message: Message,
-    upload: SnapshotUpload,
-    { head, body }: Parts,
-  ): Promise<boolean> {
+  async #deliver(message: Message, upload: SnapshotUpload, { head, body }: Parts): Promise<boolean> {
     const { clock, logger, metrics } = this.#options.modules;
     const to = idText(message.to);
     const fields: LogFields = {
@@ -189,7 +177,10 @@ class SnapshotUpload {
     this.#request.destroy(new Error(reason));
   }
 
-  /** Rejects if the body cannot be read or the receiver cannot be reached. The response may come before the end of the body. */
+  /**
+   * Rejects if the body cannot be read or the receiver cannot be reached. The response may come before the end of the
+   * body.
+   */
   async run(head: Buffer, body: SnapshotBody): Promise<UploadAnswer> {
     try {
       await this.#write(head);

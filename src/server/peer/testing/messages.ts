@@ -9,11 +9,7 @@ export function entry(index: number, data: string | Buffer = "", term = 1): Entr
 }
 
 /** An append of entries with these data, after `index`. */
-export function append(
-  index: number,
-  data: readonly string[],
-  fields: Partial<Message> = {},
-): Message {
+export function append(index: number, data: readonly string[], fields: Partial<Message> = {}): Message {
   const entries = data.map((text, i) => entry(index + 1 + i, text));
   return message({ type: MessageType.app, logTerm: 1, index, entries, ...fields });
 }
@@ -76,17 +72,8 @@ export const appends: fc.Arbitrary<Message[]> = fc
     return steps.map(({ data, commit, jump, newTerm }) => {
       if (newTerm) term++;
       if (jump !== undefined) index = jump;
-      const entries = data.map(
-        (d, i) => ({ term, index: index + 1 + i, type: 0, data: d }) as const,
-      );
-      const sent = message({
-        type: MessageType.app,
-        term,
-        logTerm: lastTerm,
-        index,
-        entries,
-        commit,
-      });
+      const entries = data.map((d, i) => ({ term, index: index + 1 + i, type: 0, data: d }) as const);
+      const sent = message({ type: MessageType.app, term, logTerm: lastTerm, index, entries, commit });
       index += entries.length;
       if (entries.length > 0) lastTerm = term;
       return sent;
@@ -104,7 +91,4 @@ export function inChunks(all: Buffer, sizes: readonly number[]): Buffer[] {
   return chunks;
 }
 
-export const chunkSizes = fc.array(fc.integer({ min: 1, max: 400 }), {
-  minLength: 1,
-  maxLength: 8,
-});
+export const chunkSizes = fc.array(fc.integer({ min: 1, max: 400 }), { minLength: 1, maxLength: 8 });

@@ -19,10 +19,7 @@ export async function until(what: string, condition: () => boolean): Promise<voi
 }
 
 /** A listener on a free port of 127.0.0.1 that ends with the test; returns its URL. */
-export async function listen(
-  t: TestContext,
-  onConnection: (socket: Socket) => void,
-): Promise<string> {
+export async function listen(t: TestContext, onConnection: (socket: Socket) => void): Promise<string> {
   const sockets = new Set<Socket>();
   const server = createServer({ noDelay: true }, (socket) => {
     sockets.add(socket);
@@ -137,10 +134,7 @@ export class TestPeer {
 }
 
 /** Two members that know each other and read each other's streams. */
-export async function startTwo(
-  t: TestContext,
-  options: TestPeerOptions = {},
-): Promise<readonly [TestPeer, TestPeer]> {
+export async function startTwo(t: TestContext, options: TestPeerOptions = {}): Promise<readonly [TestPeer, TestPeer]> {
   const one = await TestPeer.start(t, 1n, options);
   const two = await TestPeer.start(t, 2n, options);
   await acquaint(one, two);
@@ -151,8 +145,7 @@ export async function startTwo(
 export async function acquaint(one: TestPeer, two: TestPeer): Promise<void> {
   one.transport.setMember(two.id, [two.url]);
   two.transport.setMember(one.id, [one.url]);
-  const opened = ({ log }: TestPeer) =>
-    log.filter(({ message }) => message.startsWith("established")).length;
+  const opened = ({ log }: TestPeer) => log.filter(({ message }) => message.startsWith("established")).length;
   await until("all streams are open", () => {
     void one.clock.advance(50);
     void two.clock.advance(50);

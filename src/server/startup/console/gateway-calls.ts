@@ -6,8 +6,8 @@ import { readMessage } from "../../../wire/json/index.ts";
 import type { AnyMessage, Codec } from "../../../wire/protobuf/index.ts";
 
 /**
- * Calls this member through the gateway with the visitor's permissions. Token, limits and audit logging apply as for any other call.
- * For small responses only.
+ * Calls this member through the gateway with the visitor's permissions. Token, limits and audit logging apply as for
+ * any other call. For small responses only.
  * @param path - below /v3/
  * @throws {StatusError}
  */

@@ -1,4 +1,5 @@
-// Data for a member's console: API responses with the caller's permissions, and the member's certificates, backups and audit log.
+// Data for a member's console: API responses with the caller's permissions, and the member's certificates, backups and
+// audit log.
 import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { LightClient, type TlsOptions } from "../../../client/light/index.ts";
@@ -26,19 +27,10 @@ import type { Member } from "../../core/index.ts";
 import { tlsAsClient } from "../../service/index.ts";
 import { askGateway } from "./gateway-calls.ts";
 
-const memberList = {
-  path: "cluster/member/list",
-  response: services["etcdserverpb.Cluster"].MemberList.response,
-};
+const memberList = { path: "cluster/member/list", response: services["etcdserverpb.Cluster"].MemberList.response };
 /** Only the role root may see all users. */
-const userList = {
-  path: "auth/user/list",
-  response: services["etcdserverpb.Auth"].UserList.response,
-};
-const status = {
-  path: "maintenance/status",
-  response: services["etcdserverpb.Maintenance"].Status.response,
-};
+const userList = { path: "auth/user/list", response: services["etcdserverpb.Auth"].UserList.response };
+const status = { path: "maintenance/status", response: services["etcdserverpb.Maintenance"].Status.response };
 
 export interface MemberConsoleModules {
   readonly member: Member;
@@ -80,10 +72,7 @@ export class MemberAnswers implements ConsoleAnswers {
       memberId: String(member.id),
       needsLogin: member.users.areAsked,
       command: `etcdctl --endpoints=${endpoints}`,
-      unanswered: {
-        otherMembers: elsewhere,
-        ...(!this.#hasAuditFile && { writers: writersCommand(settings) }),
-      },
+      unanswered: { otherMembers: elsewhere, ...(!this.#hasAuditFile && { writers: writersCommand(settings) }) },
     };
   }
 
@@ -148,7 +137,8 @@ export class MemberAnswers implements ConsoleAnswers {
   async #admitRoot(visitor: Visitor): Promise<void> {
     const { member, gateway } = this.#modules;
     const { users } = member;
-    // Every user's page sends this request. Check here first: a refusal by the gateway would be audited as an attempt by the user.
+    // Every user's page sends this request. Check here first: a refusal by the gateway would be audited as an attempt
+    // by the user.
     if (users.areAsked) {
       const shown = { token: visitor.token, commonName: () => undefined };
       users.check(users.identify(shown), { to: "administer" });

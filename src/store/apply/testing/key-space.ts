@@ -17,11 +17,7 @@ const nobody = (): void => undefined;
 export const silentLogger: Logger = { debug: nobody, info: nobody, warn: nobody, error: nobody };
 
 /** For a state without members. */
-export const noCluster: ReplicatedCluster = {
-  version: "3.7.0",
-  applyRequest: nobody,
-  applyV2: nobody,
-};
+export const noCluster: ReplicatedCluster = { version: "3.7.0", applyRequest: nobody, applyV2: nobody };
 
 export interface KeySpaceOptions {
   readonly quotaBytes?: number;

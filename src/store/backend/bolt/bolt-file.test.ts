@@ -82,10 +82,7 @@ test("a file with one broken meta page is read with the other one", async () => 
 test("a file that is not a bbolt file is refused, and the error says what was found", async () => {
   await assert.rejects(readAll(Buffer.alloc(0)), refused("corrupt", /page 0 has no bytes/));
   await assert.rejects(readAll(Buffer.alloc(40)), refused("corrupt", /40 bytes, wanted 80/));
-  await assert.rejects(
-    readAll(Buffer.alloc(9_000)),
-    refused("corrupt", /magic 0x0, wanted 0xed0c/),
-  );
+  await assert.rejects(readAll(Buffer.alloc(9_000)), refused("corrupt", /magic 0x0, wanted 0xed0c/));
   const swapped = (await image()).swap32();
   await assert.rejects(readAll(swapped), refused("corrupt", /of a big endian machine/));
   const faults: readonly [number, RegExp][] = [
@@ -262,10 +259,7 @@ test("a file with any bytes changed is read or refused", async () => {
 test("the last record of a bucket is found in small, deep and empty trees", async () => {
   for (const count of [0, 1, 7, 5_000]) {
     const pairs = numberedPairs(count, 20);
-    const image = await planBolt([bucketOf("b", pairs)], {
-      clock: new ManualClock(),
-      pageBytes: 512,
-    });
+    const image = await planBolt([bucketOf("b", pairs)], { clock: new ManualClock(), pageBytes: 512 });
     const file = await openBolt(sourceOf(await bytesOf(image)));
     assert.deepEqual((await file.last("b"))?.key, pairs.at(-1)?.key);
     assert.equal(file.usedBytes, image.sizeBytes);

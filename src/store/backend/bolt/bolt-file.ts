@@ -9,9 +9,9 @@ import { type BoltPage, corrupt, inlinePage, Pages } from "./pages.ts";
 import { findInTree, lastInTree, treeLeaves } from "./tree.ts";
 
 /**
- * A bbolt file that nobody writes to meanwhile. Returned keys and values are views of larger buffers, up to 1 MiB or the value's
- * own pages: copy what you keep for long. Every method rejects with a BoltError ("corrupt", "limit") if the file violates its
- * format, and with the source's errors.
+ * A bbolt file that nobody writes to meanwhile. Returned keys and values are views of larger buffers, up to 1 MiB or
+ * the value's own pages: copy what you keep for long. Every method rejects with a BoltError ("corrupt", "limit") if the
+ * file violates its format, and with the source's errors.
  */
 export class BoltFile {
   readonly pageBytes: number;
@@ -94,10 +94,7 @@ export class BoltFile {
 
 function plain(element: LeafElement, bucket: string): BoltPair {
   if (!element.isBucket) return element;
-  throw new BoltError(
-    "unsupported",
-    `Cannot read the bbolt file: a bucket within bucket ${bucket}`,
-  );
+  throw new BoltError("unsupported", `Cannot read the bbolt file: a bucket within bucket ${bucket}`);
 }
 
 /**
@@ -117,7 +114,10 @@ export async function openBolt(source: BoltSource): Promise<BoltFile> {
   return new BoltFile(blocks, meta);
 }
 
-/** The position of the second meta page depends on the page size, which only a meta page contains: so all sizes are tried. */
+/**
+ * The position of the second meta page depends on the page size, which only a meta page contains: so all sizes are
+ * tried.
+ */
 async function newestMeta(blocks: Blocks): Promise<Meta> {
   const first = await metaAt(blocks, 0);
   let newest = "fault" in first ? undefined : first;
@@ -131,10 +131,7 @@ async function newestMeta(blocks: Blocks): Promise<Meta> {
   }
   if (newest !== undefined) return newest;
   const fault = "fault" in first ? first.fault : "";
-  throw new BoltError(
-    "corrupt",
-    `Not a bbolt file: page 0 has ${fault}; no whole meta page follows it either`,
-  );
+  throw new BoltError("corrupt", `Not a bbolt file: page 0 has ${fault}; no whole meta page follows it either`);
 }
 
 async function metaAt(blocks: Blocks, offset: number): Promise<Meta | { readonly fault: string }> {

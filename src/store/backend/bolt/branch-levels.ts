@@ -23,8 +23,8 @@ export function branchBytes(children: readonly BranchChild[]): number {
 }
 
 /**
- * Builds a tree's branch pages from the bottom up while its leaves are written: for each level it keeps only the children of the
- * next page to write and two more, which make the last page if no others follow.
+ * Builds a tree's branch pages from the bottom up while its leaves are written: for each level it keeps only the
+ * children of the next page to write and two more, which make the last page if no others follow.
  */
 export class BranchLevels {
   readonly #pageBytes: number;
@@ -62,8 +62,7 @@ export class BranchLevels {
     const level = this.#levels[depth]!;
     level.children.push(child);
     this.#fit(level);
-    if (level.children.length === level.fitting + childrenMin)
-      this.#writePage(depth, level.fitting);
+    if (level.children.length === level.fitting + childrenMin) this.#writePage(depth, level.fitting);
   }
 
   /** Adds new children to the page's size as long as everything before them fitted. */

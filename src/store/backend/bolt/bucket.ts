@@ -5,8 +5,8 @@ import { keyBytesMax, valueBytesMax } from "./limits.ts";
 export interface BoltBucket {
   readonly name: string;
   /**
-   * All records, in key order: called when the image is planned (unless there is `sizes`) and each time it is read; must return
-   * the same every time. The bytes of a chunk must not change until the next one is requested.
+   * All records, in key order: called when the image is planned (unless there is `sizes`) and each time it is read;
+   * must return the same every time. The bytes of a chunk must not change until the next one is requested.
    */
   pairs(): AsyncIterable<readonly BoltPair[]>;
   /** A cheaper alternative for planning, if available: key length and value length of each record in turn. */

@@ -1,5 +1,6 @@
-// bbolt's file format (go.etcd.io/bbolt, format version 2). All integers are little endian: bbolt uses the machine's byte order,
-// and a file of a big endian one has another magic. Pages are numbered from 0; all bytes of a page follow its header:
+// bbolt's file format (go.etcd.io/bbolt, format version 2). All integers are little endian: bbolt uses the machine's
+// byte order, and a file of a big endian one has another magic. Pages are numbered from 0; all bytes of a page follow
+// its header:
 //
 //   page     id u64 | kind u16 | count u16 | overflow u32: further pages that belong to this one | elements | keys, values
 //   leaf     element = flags u32 (1: the value is a bucket) | position u32 | key bytes u32 | value bytes u32
@@ -8,8 +9,8 @@
 //            | page count u64 | transaction u64 | checksum u64, FNV-1a of all before it
 //   freelist ids u64
 //
-// A position counts from the element's own first byte to its key; the value follows the key. Pages 0 and 1 are metas, and
-// the valid one with the higher transaction counts. The root is a tree of buckets; a bucket's value is
+// A position counts from the element's own first byte to its key; the value follows the key. Pages 0 and 1 are metas,
+// and the valid one with the higher transaction counts. The root is a tree of buckets; a bucket's value is
 //
 //   root page u64 | sequence u64 | with root page 0: a leaf page, of the bytes that it needs
 

@@ -2,8 +2,8 @@ import { elementBytes, pageHeaderBytes } from "./format.ts";
 import { leafPagesMax, leafWasteShareMax } from "./limits.ts";
 
 /**
- * Decides where leaves end: small records fill one page; larger ones fill as many pages as needed to waste little. Uses only the
- * sizes, so that planning, which knows nothing else, and writing arrive at the same pages.
+ * Decides where leaves end: small records fill one page; larger ones fill as many pages as needed to waste little. Uses
+ * only the sizes, so that planning, which knows nothing else, and writing arrive at the same pages.
  */
 export class LeafFill {
   readonly #pageBytes: number;

@@ -33,7 +33,9 @@ export const sliceMsDefault = 4;
 export const blockBytes = 1024 * 1024;
 export const blocksMax = 8;
 
-/** The largest page including overflow that is read: bbolt puts at most four large values into one, etcd's are 1.5 MiB. */
+/**
+ * The largest page including overflow that is read: bbolt puts at most four large values into one, etcd's are 1.5 MiB.
+ */
 export const pageRunBytesMax = 512 * 1024 * 1024;
 
 /** Maximum depth of branch pages. A real file has under ten levels: each branch has at least two children. */

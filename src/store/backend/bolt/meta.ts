@@ -45,16 +45,13 @@ export function writeMeta(page: Buffer, id: number, meta: Meta): void {
 
 /** The meta page at the start of `page`, or why it is invalid. */
 export function readMeta(page: Buffer): Meta | { readonly fault: string } {
-  if (page.length < pageHeaderBytes + metaBytes)
-    return { fault: `${page.length} bytes, wanted 80` };
+  if (page.length < pageHeaderBytes + metaBytes) return { fault: `${page.length} bytes, wanted 80` };
   const kind = page.readUInt16LE(8);
   const body = page.subarray(pageHeaderBytes, pageHeaderBytes + metaBytes);
   const foundMagic = body.readUInt32LE(0);
   if (foundMagic !== magic) {
     const swapped = body.readUInt32BE(0) === magic ? ", of a big endian machine" : "";
-    return {
-      fault: `magic 0x${foundMagic.toString(16)}${swapped}, wanted 0x${magic.toString(16)}`,
-    };
+    return { fault: `magic 0x${foundMagic.toString(16)}${swapped}, wanted 0x${magic.toString(16)}` };
   }
   if (kind !== pageKinds.meta) return { fault: `page kind ${kind}, wanted ${pageKinds.meta}` };
   const version = body.readUInt32LE(4);

@@ -28,8 +28,16 @@ const clock = new ManualClock();
 const run = promisify(execFile);
 /** The bucket names of etcd 3.4; 3.5 and later have the same. */
 const bucketNames = [
-  ...["alarm", "auth", "authRoles", "authUsers", "cluster"],
-  ...["key", "lease", "members", "members_removed", "meta"],
+  "alarm",
+  "auth",
+  "authRoles",
+  "authUsers",
+  "cluster",
+  "key",
+  "lease",
+  "members",
+  "members_removed",
+  "meta",
 ];
 
 async function temporaryDir(t: TestContext): Promise<string> {

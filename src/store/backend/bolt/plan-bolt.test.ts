@@ -10,8 +10,7 @@ import { structureFaults } from "./testing/check-structure.ts";
 import { bucketOf, bytesOf, numberedPairs, pair, pairsOf, sourceOf } from "./testing/fixture.ts";
 
 const clock = new ManualClock();
-const bytes = (maxLength: number) =>
-  fc.uint8Array({ maxLength, size: "max" }).map((b) => Buffer.from(b));
+const bytes = (maxLength: number) => fc.uint8Array({ maxLength, size: "max" }).map((b) => Buffer.from(b));
 
 const records = (valueBytesMax: number) =>
   fc
@@ -50,10 +49,7 @@ async function assertRoundTrip(
 test("written records are read back, with pages of every size", async () => {
   await fc.assert(
     fc.asyncProperty(
-      fc.dictionary(fc.string({ minLength: 1 }), records(900), {
-        maxKeys: 4,
-        noNullPrototype: true,
-      }),
+      fc.dictionary(fc.string({ minLength: 1 }), records(900), { maxKeys: 4, noNullPrototype: true }),
       fc.constantFrom(512, 1024, 4096, 65_536),
       async (buckets, pageBytes) => {
         await assertRoundTrip(buckets, pageBytes);
@@ -124,10 +120,7 @@ test("planning uses a bucket's sizes instead of its records, if given", async ()
   };
   const image = await planBolt([bucket], { clock });
   assert.equal(reads, 0);
-  assert.deepEqual(
-    await bytesOf(image),
-    await bytesOf(await planBolt([bucketOf("key", pairs)], { clock })),
-  );
+  assert.deepEqual(await bytesOf(image), await bytesOf(await planBolt([bucketOf("key", pairs)], { clock })));
 });
 
 test("an image can be read more than once", async () => {
@@ -181,8 +174,7 @@ test("a bucket that returns other records the second time is an error", async ()
 });
 
 test("records that are out of order or invalid for bbolt are refused", async () => {
-  const ofCode = (code: string) => (error: unknown) =>
-    error instanceof BoltError && error.code === code;
+  const ofCode = (code: string) => (error: unknown) => error instanceof BoltError && error.code === code;
   const disordered = await planBolt([bucketOf("key", [pair("b", ""), pair("a", "")])], { clock });
   await assert.rejects(bytesOf(disordered), ofCode("source"));
   const twice = await planBolt([bucketOf("key", [pair("a", ""), pair("a", "")])], { clock });
@@ -206,9 +198,7 @@ test("a source may reuse the memory of a chunk when the next one is requested", 
           used += bytes.length;
           return memory.subarray(used - bytes.length, used);
         };
-        yield pairs
-          .slice(at, at + 7)
-          .map(({ key, value }) => ({ key: own(key), value: own(value) }));
+        yield pairs.slice(at, at + 7).map(({ key, value }) => ({ key: own(key), value: own(value) }));
         memory.fill(0);
       }
     },

@@ -20,8 +20,8 @@ interface BoltOptions {
 export interface BoltImage {
   readonly sizeBytes: number;
   /**
-   * The file from its first byte, in chunks of about 256 KiB, more if a record is larger; they belong to the caller. Rejects with a
-   * BoltError if a bucket's records are not the planned ones, and with the errors of its sources.
+   * The file from its first byte, in chunks of about 256 KiB, more if a record is larger; they belong to the caller.
+   * Rejects with a BoltError if a bucket's records are not the planned ones, and with the errors of its sources.
    */
   chunks(): AsyncIterable<Buffer>;
 }
@@ -49,8 +49,8 @@ interface PlannedTree {
 }
 
 /**
- * Plans the layout of a bbolt file without keeping any of it: memory use does not grow with the number of records. Buckets may
- * come in any order; their names must differ.
+ * Plans the layout of a bbolt file without keeping any of it: memory use does not grow with the number of records.
+ * Buckets may come in any order; their names must differ.
  * @throws {RangeError} If the page size is not supported for writing.
  * @throws {BoltError} "limit", if a key or value is larger than bbolt takes, or a key or name is empty.
  */

@@ -26,9 +26,7 @@ export async function planTree(
     return nextPage - pages;
   };
   const fill = new LeafFill(pageBytes);
-  const levels = new BranchLevels(pageBytes, (children) =>
-    take(Math.ceil(branchBytes(children) / pageBytes)),
-  );
+  const levels = new BranchLevels(pageBytes, (children) => take(Math.ceil(branchBytes(children) / pageBytes)));
   let firstKeyBytes = 0;
   const endLeaf = (): void => {
     levels.add({ key: placeholderKey.subarray(0, firstKeyBytes), pageId: take(fill.pages) });

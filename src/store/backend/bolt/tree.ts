@@ -16,13 +16,10 @@ interface Branch {
 }
 
 /**
- * The elements of all leaves in key order, one leaf at a time. As each leaf under a branch has keys, all above the earlier ones,
- * no page is visited twice: a file with cycles of pages ends in an error.
+ * The elements of all leaves in key order, one leaf at a time. As each leaf under a branch has keys, all above the
+ * earlier ones, no page is visited twice: a file with cycles of pages ends in an error.
  */
-export async function* treeLeaves(
-  pages: Pages,
-  root: BoltPage,
-): AsyncGenerator<readonly LeafElement[], void> {
+export async function* treeLeaves(pages: Pages, root: BoltPage): AsyncGenerator<readonly LeafElement[], void> {
   const path: Branch[] = [];
   let page = root;
   let bounds: Bounds = {};

@@ -37,11 +37,7 @@ export function writeLeaf(
 }
 
 /** Writes a branch page that fills `run`. */
-export function writeBranch(
-  run: Buffer,
-  children: readonly BranchChild[],
-  { id, pageBytes }: PageRun,
-): void {
+export function writeBranch(run: Buffer, children: readonly BranchChild[], { id, pageBytes }: PageRun): void {
   const overflow = run.length / pageBytes - 1;
   writePageHeader(run, 0, { id, kind: "branch", count: children.length, overflow });
   let element = pageHeaderBytes;

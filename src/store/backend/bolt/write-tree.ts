@@ -19,10 +19,7 @@ interface TreeWriting {
 }
 
 /** Writes a bucket's pages to `chunks` and yields the full ones. */
-export async function* writeTree(
-  bucket: BoltBucket,
-  writing: TreeWriting,
-): AsyncGenerator<Buffer, void> {
+export async function* writeTree(bucket: BoltBucket, writing: TreeWriting): AsyncGenerator<Buffer, void> {
   const { chunks, slices } = writing;
   const tree = new TreeWriter(bucket, writing);
   let last: Buffer | undefined;

@@ -2,8 +2,8 @@
 //
 //   u32 masked CRC-32C of the type and the data, u16 length of the data, u8 type, all little-endian; then the data
 //
-// The types are: 1 a whole record, 2 its first fragment, 3 one in the middle, 4 the last. Fewer than 7 bytes at the end of a
-// block are zeros.
+// The types are: 1 a whole record, 2 its first fragment, 3 one in the middle, 4 the last. Fewer than 7 bytes at the end
+// of a block are zeros.
 import { crc32c } from "../../../platform/base/index.ts";
 
 const blockBytes = 32 << 10;

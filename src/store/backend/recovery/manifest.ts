@@ -1,5 +1,5 @@
-// Reads a manifest of LevelDB: each record is an edit, each edit a list of fields, each with its tag first. Numbers are varints,
-// keys and names are length-prefixed.
+// Reads a manifest of LevelDB: each record is an edit, each edit a list of fields, each with its tag first. Numbers are
+// varints, keys and names are length-prefixed.
 import { hasRecordsBehind, readRecords } from "./log-records.ts";
 
 const comparatorTag = 1;
@@ -29,12 +29,10 @@ interface Edit {
 
 /**
  * undefined if the file cannot be a database's manifest: it was not written completely, or it is damaged.
- * @param isThere whether the table with this number exists. A table gets its name before the edit that adds it is synced.
+ * @param isThere whether the table with this number exists. A table gets its name before the edit that adds it is
+ * synced.
  */
-export function readManifest(
-  file: Buffer,
-  isThere: (table: number) => boolean,
-): Manifest | undefined {
+export function readManifest(file: Buffer, isThere: (table: number) => boolean): Manifest | undefined {
   const edits: Edit[] = [];
   for (const { data, end } of readRecords(file)) {
     const edit = readEdit(data);

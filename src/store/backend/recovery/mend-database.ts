@@ -1,9 +1,9 @@
 // Repairs a LevelDB after a power cut, so that LevelDB reads it correctly.
 //
-// LevelDB syncs its tables and its manifest, but neither finished logs nor the first manifest of a new database. After a power cut
-// any unsynced page may be missing while later ones are there, and LevelDB skips the gap: it would apply changes without the
-// earlier ones. So everything after the first gap is cut off. It was not durable, and is replayed from the member's own
-// log.
+// LevelDB syncs its tables and its manifest, but neither finished logs nor the first manifest of a new database. After
+// a power cut any unsynced page may be missing while later ones are there, and LevelDB skips the gap: it would apply
+// changes without the earlier ones. So everything after the first gap is cut off. It was not durable, and is replayed
+// from the member's own log.
 import { type Disk, writeFile } from "../../../platform/base/index.ts";
 import { BackendError } from "../backend.ts";
 import { isContent, isTable } from "../database-files.ts";
@@ -24,8 +24,8 @@ interface NumberedFile {
 }
 
 /**
- * Truncates a database's files so that LevelDB finds its changes up to some batch, and none after it. A database whose creation
- * was interrupted is removed.
+ * Truncates a database's files so that LevelDB finds its changes up to some batch, and none after it. A database whose
+ * creation was interrupted is removed.
  * @throws {BackendError} "corrupt" if there are tables, and no manifest says which of them count
  */
 export async function mendDatabase(disk: Disk, path: string): Promise<Mended> {
@@ -47,8 +47,8 @@ async function namesManifest(disk: Disk, path: string): Promise<boolean> {
 }
 
 /**
- * Removes a database whose creation was interrupted. It holds no data: LevelDB accepts changes only once a manifest is durable. CURRENT is
- * removed last, as it marks the database.
+ * Removes a database whose creation was interrupted. It holds no data: LevelDB accepts changes only once a manifest is
+ * durable. CURRENT is removed last, as it marks the database.
  */
 async function removeUnbegun(disk: Disk, path: string, names: readonly string[]): Promise<void> {
   for (const name of names.filter((one) => one !== "CURRENT")) await disk.remove(`${path}/${name}`);
@@ -59,14 +59,10 @@ async function removeUnbegun(disk: Disk, path: string, names: readonly string[])
 }
 
 /**
- * The newest complete manifest counts, whatever CURRENT names: it was synced, with the names of its tables, before CURRENT was
- * renamed, and files that older ones name may be removed already.
+ * The newest complete manifest counts, whatever CURRENT names: it was synced, with the names of its tables, before
+ * CURRENT was renamed, and files that older ones name may be removed already.
  */
-async function chooseManifest(
-  disk: Disk,
-  path: string,
-  names: readonly string[],
-): Promise<Manifest | undefined> {
+async function chooseManifest(disk: Disk, path: string, names: readonly string[]): Promise<Manifest | undefined> {
   const manifests = numbered(names, /^MANIFEST-(\d+)$/).reverse();
   const tables = new Set(numbered(names, /^(\d+)\.(?:ldb|sst)$/).map(({ number }) => number));
   for (const { name } of manifests) {
@@ -89,9 +85,7 @@ async function nameCurrent(disk: Disk, path: string, manifest: string): Promise<
 
 /** The logs that LevelDB replays, oldest first. */
 function liveLogs(names: readonly string[], { logNumber, previousLog }: Manifest): NumberedFile[] {
-  return numbered(names, /^(\d+)\.log$/).filter(
-    ({ number }) => number >= logNumber || number === previousLog,
-  );
+  return numbered(names, /^(\d+)\.log$/).filter(({ number }) => number >= logNumber || number === previousLog);
 }
 
 function numbered(names: readonly string[], pattern: RegExp): NumberedFile[] {
@@ -104,8 +98,8 @@ function numbered(names: readonly string[], pattern: RegExp): NumberedFile[] {
 }
 
 /**
- * Cuts the logs off after the last batch that has no gap before it: each log must continue with the sequence number at which the
- * previous one ends. If the first log has no batch, there may be a gap, so the later ones are discarded.
+ * Cuts the logs off after the last batch that has no gap before it: each log must continue with the sequence number at
+ * which the previous one ends. If the first log has no batch, there may be a gap, so the later ones are discarded.
  */
 async function cutLogs(disk: Disk, path: string, logs: readonly NumberedFile[]): Promise<Mended> {
   const unbroken = new UnbrokenBatches();

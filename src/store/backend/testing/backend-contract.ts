@@ -18,8 +18,7 @@ interface BackendHome {
 
 async function all(entries: AsyncIterable<readonly BucketEntry[]>): Promise<string[]> {
   const pairs: string[] = [];
-  for await (const chunk of entries)
-    for (const { key, value } of chunk) pairs.push(`${key}=${value}`);
+  for await (const chunk of entries) for (const { key, value } of chunk) pairs.push(`${key}=${value}`);
   return pairs;
 }
 
@@ -99,12 +98,7 @@ export function testBackendContract(name: string, makeHome: () => Promise<Backen
     const commit = backend.commit();
     assert.deepEqual(await all(before), ["b=1", "bb=2", "b\xff=1"]);
     await commit;
-    assert.deepEqual(await all(backend.entries("auth", { from: bytes("ba") })), [
-      "ba=later",
-      "bb=2",
-      "b\xff=1",
-      "c=1",
-    ]);
+    assert.deepEqual(await all(backend.entries("auth", { from: bytes("ba") })), ["ba=later", "bb=2", "b\xff=1", "c=1"]);
     await backend.close();
   });
 
@@ -132,10 +126,7 @@ export function testBackendContract(name: string, makeHome: () => Promise<Backen
     const again = await home.open();
     assert.deepEqual(again.consistentIndex, { index: 2 ** 40 + 1, term: 9 });
     assert.deepEqual(await all(again.entries("members")), ["m=1"]);
-    assert.equal(
-      (await again.get("meta", bytes("consistent_index")))?.toString("hex"),
-      "0000010000000001",
-    );
+    assert.equal((await again.get("meta", bytes("consistent_index")))?.toString("hex"), "0000010000000001");
     await again.close();
   });
 
@@ -305,8 +296,7 @@ export function testBackendContract(name: string, makeHome: () => Promise<Backen
   test(`${name}: a checkpoint's files make a backend with the same content, also beside another one`, async () => {
     const [leader, follower] = [await makeHome(), await makeHome()];
     const from = await leader.open();
-    for (let n = 0; n < 500; n++)
-      from.put("key", bytes(`${n}`.padStart(3)), Buffer.alloc(30_000, n));
+    for (let n = 0; n < 500; n++) from.put("key", bytes(`${n}`.padStart(3)), Buffer.alloc(30_000, n));
     from.setConsistentIndex({ index: 4, term: 2 });
     await from.commit();
     from.put("lease", bytes("open"), bytes("1"));

@@ -1,5 +1,5 @@
-// The files of one simulated LevelDB: the same operations on the disk in the same order, with the same syncs, and with the same
-// ones missing (db/db_impl.cc, db/version_set.cc, util/env_posix.cc of version 1.20):
+// The files of one simulated LevelDB: the same operations on the disk in the same order, with the same syncs, and with
+// the same ones missing (db/db_impl.cc, db/version_set.cc, util/env_posix.cc of version 1.20):
 //
 //   a log is closed without a sync when the next one begins; a synced batch syncs only the current log
 //   a new database's CURRENT is made durable, the manifest that it names is not
@@ -138,10 +138,7 @@ export class LevelFiles {
   }
 
   /** DBImpl::Write. */
-  write(
-    operations: readonly LevelOperation[],
-    { sync }: { readonly sync: boolean },
-  ): Promise<void> {
+  write(operations: readonly LevelOperation[], { sync }: { readonly sync: boolean }): Promise<void> {
     return this.#inTurn(async () => {
       await this.#makeRoom(this.#memory.bytes > this.#options.writeBufferBytes);
       const sequence = this.#lastSequence + 1;
@@ -313,13 +310,10 @@ export class LevelFiles {
   async #recover(): Promise<void> {
     const { disk } = this.#options;
     await this.#readManifest();
-    const names = (await disk.readDirectory(this.#path)).flatMap(
-      ({ name }) => parseName(name) ?? [],
-    );
+    const names = (await disk.readDirectory(this.#path)).flatMap(({ name }) => parseName(name) ?? []);
     const numbers = new Set(names.map(({ number }) => number));
     const missing = this.#tables.filter(({ number }) => !numbers.has(number));
-    if (missing.length > 0)
-      throw new Error(`${missing.length} missing files; e.g. ${missing[0]!.number}`);
+    if (missing.length > 0) throw new Error(`${missing.length} missing files; e.g. ${missing[0]!.number}`);
     const logs = names.filter(({ kind, number }) => kind === "log" && number >= this.#firstLog);
     const added: Table[] = [];
     for (const { number } of logs.sort((a, b) => a.number - b.number)) {
@@ -348,12 +342,9 @@ export class LevelFiles {
       for (const file of edit.added ?? []) files.set(file.number, file);
     }
     const { log, nextFile, lastSequence } = last;
-    if ((last.comparator ?? comparator) !== comparator)
-      throw new Error("the comparator is another one");
+    if ((last.comparator ?? comparator) !== comparator) throw new Error("the comparator is another one");
     if (nextFile === undefined || log === undefined || lastSequence === undefined) {
-      throw new Error(
-        "no meta-nextfile, meta-lognumber or last-sequence-number entry in descriptor",
-      );
+      throw new Error("no meta-nextfile, meta-lognumber or last-sequence-number entry in descriptor");
     }
     this.#manifestNumber = nextFile;
     this.#nextFile = nextFile + 1;

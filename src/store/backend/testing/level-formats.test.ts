@@ -30,11 +30,7 @@ function batches(random: SeededRandom): LevelOperation[][] {
   const sizes = [0, 1, 127, 128, 5_000, blockBytes - 40, blockBytes, 3 * blockBytes + 5];
   return Array.from({ length: 40 }, (_, n) => {
     const value = random.bytes(sizes[random.below(sizes.length)]!);
-    const puts = [n, n % 7].map((key) => ({
-      type: "put" as const,
-      key: Buffer.from([key]),
-      value,
-    }));
+    const puts = [n, n % 7].map((key) => ({ type: "put" as const, key: Buffer.from([key]), value }));
     return [...puts, { type: "del", key: Buffer.from([random.below(40)]) }];
   });
 }
@@ -118,10 +114,7 @@ test("LevelDB skips damage to the end of its block, and so does the simulated en
   const random = new SeededRandom(4);
   for (let n = 0; n < 12; n++) {
     const path = await temporary(t);
-    const database = new Level<number, Buffer>(path, {
-      keyEncoding: "json",
-      valueEncoding: "buffer",
-    });
+    const database = new Level<number, Buffer>(path, { keyEncoding: "json", valueEncoding: "buffer" });
     await database.open({ writeBufferSize: writeBufferBytes } as object);
     const sizes = [100, 9_000, 40_000];
     for (let key = 100; key < 200; key++) {

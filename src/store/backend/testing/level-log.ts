@@ -1,5 +1,6 @@
-// LevelDB's log format (db/log_format.h), also used by its manifests. A file consists of blocks of 32 KiB with records one after
-// the other; a payload that does not fit into the rest of a block continues in the next one, as another record:
+// LevelDB's log format (db/log_format.h), also used by its manifests. A file consists of blocks of 32 KiB with records
+// one after the other; a payload that does not fit into the rest of a block continues in the next one, as another
+// record:
 //
 //   4 bytes  checksum of type and payload: CRC-32C, masked, little-endian
 //   2 bytes  length of the payload, little-endian
@@ -24,8 +25,7 @@ export function logRecords(payload: Buffer, fileBytes: number): Buffer {
     }
     const end = Math.min(payload.length, at + left - headBytes);
     isLast = end === payload.length;
-    const type =
-      at === 0 ? (isLast ? types.whole : types.first) : isLast ? types.last : types.middle;
+    const type = at === 0 ? (isLast ? types.whole : types.first) : isLast ? types.last : types.middle;
     const part = Buffer.allocUnsafe(headBytes + end - at);
     part.writeUInt16LE(end - at, 4);
     part[6] = type;
@@ -84,8 +84,7 @@ function* recordsOf(log: Buffer): Iterable<Part> {
       if (next > end && isLast) return;
       // File systems leave zeros where nothing was ever written.
       const isZero = type === 0 && next === at + headBytes;
-      const isSound =
-        next <= end && !isZero && log.readUInt32LE(at) === masked(crc32c(0, log, at + 6, next));
+      const isSound = next <= end && !isZero && log.readUInt32LE(at) === masked(crc32c(0, log, at + 6, next));
       if (!isSound) {
         yield { type: undefined, payload: nothing, isDamage: !isZero };
         break;

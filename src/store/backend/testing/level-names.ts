@@ -18,9 +18,7 @@ const patterns: readonly (readonly [NumberedKind, RegExp])[] = [
 ];
 
 /** undefined: a file without a number, or not one of LevelDB. */
-export function parseName(
-  name: string,
-): { readonly kind: NumberedKind; readonly number: number } | undefined {
+export function parseName(name: string): { readonly kind: NumberedKind; readonly number: number } | undefined {
   for (const [kind, pattern] of patterns) {
     const found = pattern.exec(name);
     if (found !== null) return { kind, number: Number(found[1]) };

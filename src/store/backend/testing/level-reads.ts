@@ -1,16 +1,8 @@
 import { MemoryLevel } from "memory-level";
-import type {
-  LevelIterator,
-  LevelOperation,
-  LevelPort,
-  LevelSnapshot,
-  StoredBounds,
-} from "../level-port.ts";
+import type { LevelIterator, LevelOperation, LevelPort, LevelSnapshot, StoredBounds } from "../level-port.ts";
 
 /** The read operations of a simulated database. */
-export class LevelReads
-  implements Pick<LevelPort, "get" | "last" | "iterate" | "snapshot" | "close">
-{
+export class LevelReads implements Pick<LevelPort, "get" | "last" | "iterate" | "snapshot" | "close"> {
   readonly #database: MemoryLevel<Buffer, Buffer>;
 
   private constructor(database: MemoryLevel<Buffer, Buffer>) {
@@ -22,9 +14,7 @@ export class LevelReads
     const database = new MemoryLevel<Buffer, Buffer>(encodings);
     await database.open();
     const reads = new LevelReads(database);
-    await reads.apply(
-      [...pairs].map(([name, value]) => ({ type: "put", key: Buffer.from(name, "latin1"), value })),
-    );
+    await reads.apply([...pairs].map(([name, value]) => ({ type: "put", key: Buffer.from(name, "latin1"), value })));
     return reads;
   }
 
@@ -69,8 +59,7 @@ export class LevelReads
 /** Copies, as LevelDB does; without it the database would hand out its own buffers. */
 function withCopies(iterator: LevelIterator): LevelIterator {
   return {
-    nextv: async (count) =>
-      (await iterator.nextv(count)).map(([key, value]) => [key, Buffer.from(value)] as const),
+    nextv: async (count) => (await iterator.nextv(count)).map(([key, value]) => [key, Buffer.from(value)] as const),
     close: () => iterator.close(),
   };
 }

@@ -4,8 +4,8 @@
 //                 the type (1 put, 0 delete), the key, and for a put the value
 //   version edit  tag and content, one after the other (db/version_edit.cc)
 //
-// Numbers are varints; keys, values and names are length-prefixed, with a varint. Keys of tables in a manifest have 8 more bytes,
-// little-endian: the type, and the sequence number in the upper 7.
+// Numbers are varints; keys, values and names are length-prefixed, with a varint. Keys of tables in a manifest have 8
+// more bytes, little-endian: the type, and the sequence number in the upper 7.
 import { assert } from "../../../platform/base/index.ts";
 import type { LevelOperation } from "../level-port.ts";
 
@@ -41,8 +41,14 @@ export interface VersionEdit {
 
 const types = { delete: 0, put: 1 };
 const tags = {
-  ...{ comparator: 1, log: 2, nextFile: 3, lastSequence: 4, compactPointer: 5 },
-  ...{ deleted: 6, added: 7, previousLog: 9 },
+  comparator: 1,
+  log: 2,
+  nextFile: 3,
+  lastSequence: 4,
+  compactPointer: 5,
+  deleted: 6,
+  added: 7,
+  previousLog: 9,
 };
 const batchHeadBytes = 12;
 
@@ -53,11 +59,7 @@ export function encodeBatch({ sequence, operations }: Batch): Buffer {
   const parts: Buffer[] = [head];
   for (const operation of operations) {
     const isPut = operation.type === "put";
-    parts.push(
-      varint(isPut ? types.put : types.delete),
-      varint(operation.key.length),
-      operation.key,
-    );
+    parts.push(varint(isPut ? types.put : types.delete), varint(operation.key.length), operation.key);
     if (isPut) parts.push(varint(operation.value.length), operation.value);
   }
   return Buffer.concat(parts);
@@ -74,8 +76,7 @@ export function decodeBatch(bytes: Buffer): Batch {
     else if (type === types.delete) operations.push({ type: "del", key });
     else throw new Error(`Cannot read a batch: it has an operation of type ${type}`);
   }
-  if (operations.length !== bytes.readUInt32LE(8))
-    throw new Error("Cannot read a batch: wrong count");
+  if (operations.length !== bytes.readUInt32LE(8)) throw new Error("Cannot read a batch: wrong count");
   return { sequence: Number(bytes.readBigUInt64LE(0)), operations };
 }
 
@@ -92,8 +93,7 @@ export function encodeVersionEdit(edit: VersionEdit): Buffer {
   number(tags.previousLog, edit.previousLog);
   number(tags.nextFile, edit.nextFile);
   number(tags.lastSequence, edit.lastSequence);
-  for (const { level, number } of edit.deleted ?? [])
-    parts.push(varint(tags.deleted), varint(level), varint(number));
+  for (const { level, number } of edit.deleted ?? []) parts.push(varint(tags.deleted), varint(level), varint(number));
   for (const { level, number, bytes, smallest, largest } of edit.added ?? []) {
     parts.push(varint(tags.added), varint(level), varint(number), varint(bytes));
     parts.push(...tableKey(smallest), ...tableKey(largest));
@@ -114,8 +114,7 @@ export function decodeVersionEdit(bytes: Buffer): VersionEdit {
     else if (tag === tags.previousLog) said = { ...said, previousLog: reader.varint() };
     else if (tag === tags.nextFile) said = { ...said, nextFile: reader.varint() };
     else if (tag === tags.lastSequence) said = { ...said, lastSequence: reader.varint() };
-    else if (tag === tags.deleted)
-      deleted.push({ level: reader.varint(), number: reader.varint() });
+    else if (tag === tags.deleted) deleted.push({ level: reader.varint(), number: reader.varint() });
     else if (tag === tags.compactPointer) {
       // Where LevelDB continues to merge; it does not describe any file.
       reader.varint();

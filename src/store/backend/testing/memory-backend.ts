@@ -21,7 +21,9 @@ export interface MemoryStores {
   open(home?: MemoryHome): Promise<Backend>;
   /** Commits since the last synced one: how many a crash may lose. */
   readonly unsyncedCommits: number;
-  /** Loses the newest `lostCommits` (at most `unsyncedCommits`) and everything not committed; the open backend is dead. */
+  /**
+   * Loses the newest `lostCommits` (at most `unsyncedCommits`) and everything not committed; the open backend is dead.
+   */
   crash(lostCommits: number): void;
   /** The next write fails with this error. */
   failNextWrite(error: Error): void;
@@ -42,12 +44,7 @@ export function createMemoryDisk(): MemoryStores {
   };
   return {
     open: ({ disk = ownDisk, dir = defaultDir, clock, beforeWrite = async () => undefined } = {}) =>
-      openBackend({
-        dir,
-        disk,
-        engine: memoryEngine({ disk, commits, beforeWrite, takeFailure }),
-        clock,
-      }),
+      openBackend({ dir, disk, engine: memoryEngine({ disk, commits, beforeWrite, takeFailure }), clock }),
     get unsyncedCommits() {
       return commits.unsynced;
     },

@@ -1,6 +1,6 @@
-// Databases of an idealized LevelDB: a crash loses a suffix of its commits, and nothing else. For unit tests of the code above it;
-// `simulated-level.ts` behaves like LevelDB. In the file system a database has a manifest and, if it is a copy, the tables that it
-// began with; its commits are kept in memory.
+// Databases of an idealized LevelDB: a crash loses a suffix of its commits, and nothing else. For unit tests of the
+// code above it; `simulated-level.ts` behaves like LevelDB. In the file system a database has a manifest and, if it is
+// a copy, the tables that it began with; its commits are kept in memory.
 import type { Disk } from "../../../platform/base/index.ts";
 import { removeDatabaseFiles } from "../database-files.ts";
 import type { LevelEngine, LevelOperation, LevelPort } from "../level-port.ts";
@@ -9,14 +9,7 @@ import { logRecords, readLog } from "./level-log.ts";
 import { currentName, manifestName, passingName, tableName } from "./level-names.ts";
 import { LevelReads } from "./level-reads.ts";
 import { decodeVersionEdit, encodeVersionEdit } from "./level-records.ts";
-import {
-  type Changes,
-  decodeTable,
-  describeTable,
-  encodeTable,
-  merge,
-  pairsIn,
-} from "./level-tables.ts";
+import { type Changes, decodeTable, describeTable, encodeTable, merge, pairsIn } from "./level-tables.ts";
 
 type Pairs = Map<string, Buffer>;
 

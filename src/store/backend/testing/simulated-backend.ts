@@ -9,11 +9,10 @@ interface SimulatedBackendOptions extends SimulatedLevelOptions {
   readonly clock?: Clock;
 }
 
-/** The product's backend on a LevelDB whose files are all on the simulated disk: after a power cut the next one finds the rest. */
-export function openSimulatedBackend({
-  dir,
-  clock,
-  ...options
-}: SimulatedBackendOptions): Promise<Backend> {
+/**
+ * The product's backend on a LevelDB whose files are all on the simulated disk: after a power cut the next one finds
+ * the rest.
+ */
+export function openSimulatedBackend({ dir, clock, ...options }: SimulatedBackendOptions): Promise<Backend> {
   return openBackend({ dir, disk: options.disk, engine: simulatedEngine(options), clock });
 }

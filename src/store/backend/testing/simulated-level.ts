@@ -8,16 +8,14 @@ import { LevelReads } from "./level-reads.ts";
 /** What opening needs besides its tables: see `LevelDatabase`. */
 const openingBytes = 1 << 20;
 
-/** Databases with LevelDB's files, on a disk that crashes: after a power cut it has the files that LevelDB would find. */
+/**
+ * Databases with LevelDB's files, on a disk that crashes: after a power cut it has the files that LevelDB would find.
+ */
 export function simulatedEngine(options: SimulatedLevelOptions): LevelEngine {
   return {
     async open(path, { create }) {
       const files = await LevelFiles.open(options, path, { create });
-      return new SimulatedLevel(files, {
-        options,
-        path,
-        reads: await LevelReads.open(files.pairs),
-      });
+      return new SimulatedLevel(files, { options, path, reads: await LevelReads.open(files.pairs) });
     },
     remove: (path) => removeDatabaseFiles(options.disk, path),
   };

@@ -20,10 +20,7 @@ export function entries(first: number, last: number, term = 1): Entry[] {
   return Array.from({ length: last - first + 1 }, (_, n) => entry(first + n, { term }));
 }
 
-export function hardState(
-  commit: number,
-  options: { term?: number; vote?: bigint } = {},
-): HardState {
+export function hardState(commit: number, options: { term?: number; vote?: bigint } = {}): HardState {
   const { term = 1, vote = 0x8e9e05c52164694dn } = options;
   return { term, vote, commit };
 }

@@ -34,9 +34,7 @@ export class WatchClient implements WatchSink {
     this.stream.drained();
   }
 
-  create(
-    request: Partial<Omit<etcdserverpb.WatchCreateRequest, "key" | "rangeEnd">> & WatchedRange,
-  ) {
+  create(request: Partial<Omit<etcdserverpb.WatchCreateRequest, "key" | "rangeEnd">> & WatchedRange) {
     const { key, rangeEnd, ...rest } = request;
     this.stream.create(
       WatchCreateRequest.create({

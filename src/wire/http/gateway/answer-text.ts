@@ -6,10 +6,7 @@ import { turnMs } from "../limits.ts";
 import { textInTurns } from "../text-in-turns.ts";
 
 /** Runs a generator to its end, with pauses for other work. */
-export async function unhurried<Result>(
-  work: Generator<unknown, Result>,
-  clock: Clock,
-): Promise<Result> {
+export async function unhurried<Result>(work: Generator<unknown, Result>, clock: Clock): Promise<Result> {
   let sinceMs = clock.monotonicMs();
   for (let step = work.next(); ; step = work.next()) {
     if (step.done) return step.value;
@@ -20,11 +17,7 @@ export async function unhurried<Result>(
 }
 
 /** The JSON of an encoded message, in pieces of about `pieceBytes`. */
-export function messageText(
-  codec: AnyCodec,
-  message: Buffer,
-  clock: Clock,
-): AsyncGenerator<string> {
+export function messageText(codec: AnyCodec, message: Buffer, clock: Clock): AsyncGenerator<string> {
   return textInTurns(writeMessage(codec, message), clock);
 }
 
@@ -33,8 +26,5 @@ const forHtml = /[<>&\u2028\u2029]/g;
 /** Lines of streams come from Go's encoding/json, which escapes HTML characters. protojson does not. */
 export function escapedForHtml(text: string): string {
   if (!forHtml.test(text)) return text;
-  return text.replace(
-    forHtml,
-    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
+  return text.replace(forHtml, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }

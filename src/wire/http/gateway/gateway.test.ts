@@ -16,9 +16,7 @@ function setUp({ isAuthEnabled = false, valueBytes = 0 } = {}) {
   const heard: string[] = [];
   const range = unary(Range, ({ key }, call) => {
     heard.push(...[...call.metadata.entries()].map((pair) => pair.join("=")));
-    return Range.response.create({
-      kvs: [mvccpb.KeyValue.create({ key, value: Buffer.alloc(valueBytes) })],
-    });
+    return Range.response.create({ kvs: [mvccpb.KeyValue.create({ key, value: Buffer.alloc(valueBytes) })] });
   });
   const calls = new LocalCalls([range], {
     clock,
@@ -26,10 +24,7 @@ function setUp({ isAuthEnabled = false, valueBytes = 0 } = {}) {
     maxReceiveBytes: 1_000,
     unreadResponseBytesMax: 250_000,
   });
-  const gateway = jsonGateway({
-    ...{ calls, clock, receiveBytesMax: 1_000 },
-    isAuthEnabled: () => isAuthEnabled,
-  });
+  const gateway = jsonGateway({ calls, clock, receiveBytesMax: 1_000, isAuthEnabled: () => isAuthEnabled });
   const ask = (body: string, more: Partial<HttpRequest> = {}) => gateway(post(body, more));
   return { ask, heard };
 }
@@ -99,10 +94,7 @@ test("JSON may be eight times as long as its encoded message", async () => {
 test("a method that the server does not have is not implemented", async () => {
   const { ask } = setUp();
   const path = "/v3/kv/compaction";
-  assert.deepEqual(shown(await ask("{}", { path })), [
-    501,
-    '{"code":12,"message":"Not Implemented"}',
-  ]);
+  assert.deepEqual(shown(await ask("{}", { path })), [501, '{"code":12,"message":"Not Implemented"}']);
 });
 
 test("a large response counts until it is released, even if its body is never read", async () => {

@@ -1,5 +1,5 @@
-// The v3 API as JSON over HTTP, compatible with grpc-gateway in upstream etcd 3.7. Requests and responses are JSON objects. Streaming
-// methods accept several requests in the body and return a line `{"result": ...}` per response.
+// The v3 API as JSON over HTTP, compatible with grpc-gateway in upstream etcd 3.7. Requests and responses are JSON
+// objects. Streaming methods accept several requests in the body and return a line `{"result": ...}` per response.
 import { type Clock, EtcdError } from "../../../platform/base/index.ts";
 import {
   type LocalCall,
@@ -12,14 +12,7 @@ import {
 import type { HeaderField } from "../../http2/index.ts";
 import { JsonError } from "../../json/index.ts";
 import type { MethodDescriptor } from "../../protobuf/index.ts";
-import {
-  type HttpAnswer,
-  type HttpHandler,
-  type HttpRequest,
-  isCutOff,
-  isWhole,
-  textAnswer,
-} from "../http-handler.ts";
+import { type HttpAnswer, type HttpHandler, type HttpRequest, isCutOff, isWhole, textAnswer } from "../http-handler.ts";
 import { pieceBytes } from "../limits.ts";
 import { escapedForHtml, messageText } from "./answer-text.ts";
 import { errorAnswer, errorText, httpStatusOf } from "./errors.ts";
@@ -39,10 +32,7 @@ interface CallOptions extends GatewayOptions {
   readonly decoder: RequestDecoder;
 }
 
-const answerHeaders = {
-  "Content-Type": "application/json",
-  "Grpc-Metadata-Content-Type": "application/grpc",
-};
+const answerHeaders = { "Content-Type": "application/json", "Grpc-Metadata-Content-Type": "application/grpc" };
 
 export function jsonGateway(options: GatewayOptions): HttpHandler {
   const shared = { ...options, decoder: new RequestDecoder(options) };
@@ -56,16 +46,12 @@ const nobodyThere: HttpAnswer = { status: 499, headers: {}, body: "" };
 function findStatus(error: unknown): Pick<StatusError, "code" | "message"> | undefined {
   if (error instanceof StatusError) return error;
   if (error instanceof EtcdError) return { code: error.code as StatusCode, message: error.message };
-  if (error instanceof JsonError)
-    return { code: StatusCode.invalidArgument, message: error.message };
+  if (error instanceof JsonError) return { code: StatusCode.invalidArgument, message: error.message };
   return undefined;
 }
 
 /** The gateway ignores names in certificates. Upstream refuses such requests, so that nobody relies on the name. */
-function refuseCertificate(
-  { isTls, peer }: HttpRequest,
-  { isAuthEnabled }: GatewayOptions,
-): HttpAnswer | undefined {
+function refuseCertificate({ isTls, peer }: HttpRequest, { isAuthEnabled }: GatewayOptions): HttpAnswer | undefined {
   if (!isTls || !isAuthEnabled() || !peer.certificate()?.subject?.CN) return undefined;
   return textAnswer(
     400,
@@ -120,8 +106,7 @@ class GatewayCall {
       const status = findStatus(error);
       const isGone = isCutOff(this.#request.body);
       if (this.#call !== undefined) this.#call.cancel();
-      else
-        this.#reportRejection(status?.code ?? (isGone ? StatusCode.cancelled : StatusCode.unknown));
+      else this.#reportRejection(status?.code ?? (isGone ? StatusCode.cancelled : StatusCode.unknown));
       if (status !== undefined) return errorAnswer(status);
       if (isGone) return nobodyThere;
       throw error;
@@ -159,10 +144,7 @@ class GatewayCall {
   }
 
   /** After an invalid request the rest of the body is ignored and the stream continues, as in upstream etcd. */
-  async #sendAll(
-    call: LocalCall,
-    { first, more }: { first: Buffer; more: AsyncIterable<Buffer> },
-  ): Promise<void> {
+  async #sendAll(call: LocalCall, { first, more }: { first: Buffer; more: AsyncIterable<Buffer> }): Promise<void> {
     try {
       await call.send(first, { isLast: false });
       for await (const message of more) await call.send(message, { isLast: false });
@@ -220,10 +202,7 @@ class GatewayCall {
 /** An empty chunked body. */
 async function* nothing(): AsyncGenerator<string, void> {}
 
-async function* releasing<Piece>(
-  body: AsyncIterable<Piece>,
-  release: () => void,
-): AsyncGenerator<Piece, void> {
+async function* releasing<Piece>(body: AsyncIterable<Piece>, release: () => void): AsyncGenerator<Piece, void> {
   try {
     yield* body;
   } finally {
@@ -243,8 +222,7 @@ function metadataOf({ headers }: HttpRequest): Metadata {
   const fields: HeaderField[] = [{ ...accept, flaw: undefined }];
   for (const [name, value] of headers) {
     if (name === "authorization") fields.push({ name, value, flaw: undefined });
-    else if (name.startsWith(prefix))
-      fields.push({ name: name.slice(prefix.length), value, flaw: undefined });
+    else if (name.startsWith(prefix)) fields.push({ name: name.slice(prefix.length), value, flaw: undefined });
   }
   return new Metadata(fields);
 }

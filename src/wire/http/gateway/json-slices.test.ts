@@ -38,9 +38,7 @@ test("encoding a long list yields every few hundred items", async () => {
   const clock = new SliceMeter();
   const { Compare, TxnRequest } = etcdserverpb;
   const compare = Array(items).fill(Compare.create({ key: Buffer.alloc(30) }));
-  await Array.fromAsync(
-    messageText(codec, TxnRequest.encode(TxnRequest.create({ compare })), clock),
-  );
+  await Array.fromAsync(messageText(codec, TxnRequest.encode(TxnRequest.create({ compare })), clock));
   assert.ok(clock.yields >= items / 500, `${clock.yields} yields`);
 });
 

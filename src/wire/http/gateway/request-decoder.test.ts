@@ -37,11 +37,7 @@ test("only two large requests are decoded at a time", async () => {
 
 test("large requests beyond the buffer limit are rejected until another one ends, and small ones never", async () => {
   const clock = new ManualClock();
-  const decoder = new RequestDecoder({
-    clock,
-    receiveBytesMax: 1_000_000,
-    bufferedBytesMax: 150_000,
-  });
+  const decoder = new RequestDecoder({ clock, receiveBytesMax: 1_000_000, bufferedBytesMax: 150_000 });
   const start = `{${" ".repeat(100_000)}`;
   const body = new PassThrough();
   const unfinished = decoder.messages(body, codec).next();

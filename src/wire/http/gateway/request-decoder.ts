@@ -43,8 +43,7 @@ export class RequestDecoder {
     const hold = (bytes: number): void => {
       const counted = bytes > pieceBytes ? bytes : 0;
       const total = this.#bufferedBytes - heldBytes + counted;
-      if (counted > heldBytes && total > Math.max(counted, bufferedBytesMax))
-        throw etcdError("RequestTooManyRequests");
+      if (counted > heldBytes && total > Math.max(counted, bufferedBytesMax)) throw etcdError("RequestTooManyRequests");
       this.#bufferedBytes = total;
       heldBytes = counted;
     };
@@ -65,8 +64,7 @@ export class RequestDecoder {
     const { clock, receiveBytesMax } = this.#options;
     // An item of a list takes at least two bytes of the message.
     const itemsMax = Math.floor(receiveBytesMax / 2);
-    const encode = async () =>
-      codec.encode(await unhurried(readMessage(codec, value, { itemsMax }), clock));
+    const encode = async () => codec.encode(await unhurried(readMessage(codec, value, { itemsMax }), clock));
     const lane = this.#lanes.find(({ aboveBytes }) => value.length > aboveBytes);
     return lane === undefined ? encode() : lane.semaphore.run(encode);
   }

@@ -66,8 +66,5 @@ const table = {
 
 /** Methods by full path. Messages may only be passed to the codec that created them. */
 export const routes: ReadonlyMap<string, MethodDescriptor> = new Map(
-  Object.entries(table).map(([path, method]) => [
-    `/v3/${path}`,
-    method as unknown as MethodDescriptor,
-  ]),
+  Object.entries(table).map(([path, method]) => [`/v3/${path}`, method as unknown as MethodDescriptor]),
 );

@@ -1,13 +1,5 @@
 import { type Duplex, duplexPair } from "node:stream";
-import {
-  clientPreface,
-  FrameType,
-  frameHeaderBytes,
-  putFrameHead,
-  putUint32,
-  SettingId,
-  uint32,
-} from "../frame.ts";
+import { clientPreface, FrameType, frameHeaderBytes, putFrameHead, putUint32, SettingId, uint32 } from "../frame.ts";
 import { FrameReader } from "../frame-reader.ts";
 import { HpackDecoder } from "../hpack-decoder.ts";
 import { type HeaderPair, HpackEncoder } from "../hpack-encoder.ts";
@@ -135,11 +127,7 @@ export class RawClient {
   /** The error code and debug text of the server's GOAWAY. */
   async goAway(): Promise<{ lastStreamId: number; code: number; text: string }> {
     const { payload } = await this.frameOf(FrameType.goAway);
-    return {
-      lastStreamId: uint32(payload, 0),
-      code: uint32(payload, 4),
-      text: payload.toString("latin1", 8),
-    };
+    return { lastStreamId: uint32(payload, 0), code: uint32(payload, 4), text: payload.toString("latin1", 8) };
   }
 
   /** The error code of the RST_STREAM on a stream. */
@@ -153,9 +141,7 @@ export class RawClient {
     const payload = Buffer.alloc(8);
     payload.writeUInt32BE(++this.#pings);
     this.write(frame(FrameType.ping, 0, 0, payload));
-    await this.frameWhere(
-      (seen) => seen.type === FrameType.ping && seen.payload.equals(payload) && seen.flags === 1,
-    );
+    await this.frameWhere((seen) => seen.type === FrameType.ping && seen.payload.equals(payload) && seen.flags === 1);
   }
   #pings = 0;
 

@@ -26,14 +26,7 @@ export class RecordingHandler implements RequestHandler {
   }
 
   onRequest(stream: Http2Stream, head: RequestHead, isLast: boolean): StreamReceiver {
-    const seen: SeenRequest = {
-      stream,
-      head,
-      body: Buffer.alloc(0),
-      isEnded: isLast,
-      drains: 0,
-      reset: undefined,
-    };
+    const seen: SeenRequest = { stream, head, body: Buffer.alloc(0), isEnded: isLast, drains: 0, reset: undefined };
     this.requests.push(seen);
     if (isLast) this.#onWhole(seen);
     return {

@@ -19,10 +19,7 @@ const uint64 = fc.oneof(
   fc.bigInt(0n, 2n ** 64n - 1n),
 );
 const numberEdges = [0, 1, 127, 128, 2 ** 21, 2 ** 28, 2 ** 31, 2 ** 32, 2 ** 35, 2 ** 53 - 1];
-const signedNumber = fc.oneof(
-  fc.constantFrom(...numberEdges, ...numberEdges.map((n) => 0 - n)),
-  fc.maxSafeInteger(),
-);
+const signedNumber = fc.oneof(fc.constantFrom(...numberEdges, ...numberEdges.map((n) => 0 - n)), fc.maxSafeInteger());
 const unsignedNumber = fc.oneof(fc.constantFrom(...numberEdges), fc.maxSafeNat());
 const bytes = fc.uint8Array({ maxLength: 300 }).map((array) => Buffer.from(array));
 const text = fc.string({ unit: "binary", maxLength: 80 });
@@ -32,7 +29,9 @@ const int32 = fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 });
 /** An unknown field with each wire type that can be skipped. */
 const unknownField = fc.oneof(
   fc.uint8Array({ maxLength: 9 }).map((array) => [
-    ...[0x80, 0xfa, 0x01], // field 4000, varint
+    0x80,
+    0xfa,
+    0x01, // field 4000, varint
     ...Array.from(array, (byte) => byte | 0x80),
     0x01,
   ]),
@@ -74,17 +73,11 @@ function mapEntries(field: MessageField, choices: Choices, depth: number): Arbit
   return byKey.map((map) => {
     const parts: Record<string, unknown>[] = [];
     for (const [key, item] of Object.entries(map)) parts.push({ key: `/${key}`, value: item });
-    return parts
-      .sort((a, b) => (String(a.key) < String(b.key) ? -1 : 1))
-      .map((part) => entry.create(part));
+    return parts.sort((a, b) => (String(a.key) < String(b.key) ? -1 : 1)).map((part) => entry.create(part));
   });
 }
 
-function fieldArbitrary(
-  field: FieldDescriptor,
-  choices: Choices,
-  depth: number,
-): Arbitrary<unknown> {
+function fieldArbitrary(field: FieldDescriptor, choices: Choices, depth: number): Arbitrary<unknown> {
   if (field.type === "message" && depth >= nestingMax) return fc.constant(undefined);
   if (field.type === "message" && field.mapEntries) return mapEntries(field, choices, depth);
   const one = single(field, choices, depth);
@@ -93,28 +86,16 @@ function fieldArbitrary(
 }
 
 /** Any message of this type; at most one member of each oneof is set. */
-export function messageArbitrary(
-  codec: AnyCodec,
-  choices: Choices,
-  depth = 0,
-): Arbitrary<AnyMessage> {
+export function messageArbitrary(codec: AnyCodec, choices: Choices, depth = 0): Arbitrary<AnyMessage> {
   const parts: Record<string, Arbitrary<unknown>> = {};
   for (const field of codec.fields) parts[field.name] = fieldArbitrary(field, choices, depth);
-  const unknown = choices.unknown
-    ? fc.option(unknownFields, { nil: undefined })
-    : fc.constant(undefined);
+  const unknown = choices.unknown ? fc.option(unknownFields, { nil: undefined }) : fc.constant(undefined);
   return fc
     .record({ parts: fc.record(parts), unknown, chosen: fc.nat() })
-    .map((drawn) =>
-      codec.create({ ...oneOfEach(codec, drawn.parts, drawn.chosen), unknown: drawn.unknown }),
-    );
+    .map((drawn) => codec.create({ ...oneOfEach(codec, drawn.parts, drawn.chosen), unknown: drawn.unknown }));
 }
 
-function oneOfEach(
-  codec: AnyCodec,
-  parts: Readonly<Record<string, unknown>>,
-  chosen: number,
-): Record<string, unknown> {
+function oneOfEach(codec: AnyCodec, parts: Readonly<Record<string, unknown>>, chosen: number): Record<string, unknown> {
   const kept = { ...parts };
   for (const name of new Set(codec.fields.map((field) => field.oneof))) {
     if (name === undefined) continue;

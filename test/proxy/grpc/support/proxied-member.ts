@@ -4,11 +4,7 @@ import { TestServer } from "../../../support/server.ts";
 import { startSubProgram } from "./sub-program.ts";
 
 /** A member with a gRPC proxy in front of it, and a client of each. */
-export async function startProxiedMember(
-  t: TestContext,
-  flags: readonly string[] = [],
-  memberFlags: string[] = [],
-) {
+export async function startProxiedMember(t: TestContext, flags: readonly string[] = [], memberFlags: string[] = []) {
   const member = await TestServer.start("ours", memberFlags);
   t.after(() => member.stop());
   const proxy = await startSubProgram(t, "grpc-proxy", ["--endpoints", member.endpoint, ...flags]);

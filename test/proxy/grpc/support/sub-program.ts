@@ -21,10 +21,7 @@ export interface SubProgram {
 
 type SubProgramName = keyof typeof readyMessages;
 
-const readyMessages = {
-  gateway: /ready to proxy client requests/,
-  "grpc-proxy": /started gRPC proxy/,
-};
+const readyMessages = { gateway: /ready to proxy client requests/, "grpc-proxy": /started gRPC proxy/ };
 
 /** Resolves when it accepts clients. It is stopped after the test. */
 export async function startSubProgram(
@@ -50,10 +47,7 @@ export async function launchSubProgram(
   const where = ["--listen-addr", address, ...own];
   const command = [...launcher, ...program, name, "start", ...where, ...flags];
   const process = new EtcdProcess(command);
-  const isReady = await process.log.shows(readyMessages[name], {
-    from: 0,
-    isOver: () => !process.isRunning,
-  });
+  const isReady = await process.log.shows(readyMessages[name], { from: 0, isOver: () => !process.isRunning });
   if (isReady) return { address, process };
   await process.stop();
   throw new Error(`etcd ${name} did not start:\n${process.log.tail}`);

@@ -22,9 +22,7 @@ export async function startHidden(
   const own = place ?? { client: await freeAddress(), peer: await freeAddress() };
   const server = await TestServer.start(kind, args, { listen: own, advertised: own });
   t.after(() => server.stop());
-  const proxy = await ProxyProcess.start({
-    args: ["--proxy-endpoints", `http://${server.endpoint}`, ...proxyArgs],
-  });
+  const proxy = await ProxyProcess.start({ args: ["--proxy-endpoints", `http://${server.endpoint}`, ...proxyArgs] });
   t.after(() => proxy.dispose());
   return { server, proxy };
 }

@@ -73,13 +73,18 @@ export class ProxyProcess {
     const files =
       tls === undefined
         ? []
-        : [
-            ...["--cert-file", tls.cert, "--key-file", tls.key],
-            ...["--trusted-ca-file", tls.caFile, "--client-cert-auth"],
-          ];
+        : ["--cert-file", tls.cert, "--key-file", tls.key, "--trusted-ca-file", tls.caFile, "--client-cert-auth"];
     const command = [
-      ...[...launcher, ...ownCommand("etcd"), "--proxy=on", "--data-dir", this.dataDir],
-      ...["--listen-client-urls", this.url, ...files, ...this.#options.args, ...args],
+      ...launcher,
+      ...ownCommand("etcd"),
+      "--proxy=on",
+      "--data-dir",
+      this.dataDir,
+      "--listen-client-urls",
+      this.url,
+      ...files,
+      ...this.#options.args,
+      ...args,
     ];
     this.#process = new EtcdProcess(command, { log: this.#log });
   }

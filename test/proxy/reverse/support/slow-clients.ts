@@ -40,8 +40,10 @@ export async function readBesideSlowClients(t: TestContext): Promise<number> {
   await Promise.all(
     sessions.map((session) => {
       const stream = session.request({
-        ...{ ":method": "POST", ":path": Range.path },
-        ...{ "content-type": "application/grpc", te: "trailers" },
+        ":method": "POST",
+        ":path": Range.path,
+        "content-type": "application/grpc",
+        te: "trailers",
       });
       stream.end(framed(Range.request.encode(all)));
       // Without a reader, Node grants the window once.

@@ -15,8 +15,7 @@ export class SteadyWatch {
 
   /** @param key - the only key to watch. @default all of them */
   constructor(client: EtcdClient, startRevision: number, key?: Buffer) {
-    const span =
-      key === undefined ? { key: Buffer.from("\0"), rangeEnd: Buffer.from("\0") } : { key };
+    const span = key === undefined ? { key: Buffer.from("\0"), rangeEnd: Buffer.from("\0") } : { key };
     this.#cancel = client.watch(
       { ...span, startRevision: BigInt(startRevision) },
       {

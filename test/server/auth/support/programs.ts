@@ -1,11 +1,6 @@
 // Random programs of users, roles and permissions from a seed, and the servers' responses to them.
 import { SeededRandom } from "../../../../src/platform/base/testing/seeded-random.ts";
-import {
-  authpb,
-  etcdserverpb,
-  type MethodDescriptor,
-  services,
-} from "../../../../src/wire/protobuf/index.ts";
+import { authpb, etcdserverpb, type MethodDescriptor, services } from "../../../../src/wire/protobuf/index.ts";
 import type { CallOutcome, EtcdClient } from "../../../support/etcd-client.ts";
 import { plainOf } from "../../../support/plain-message.ts";
 
@@ -51,11 +46,7 @@ const roleNames = ["root", "r1", "r2", "r3"];
 const storedRoles = ["r1", "r2", "r3"];
 const keys = ["a", "b", "b\0", "c", "d"];
 
-function step<Request, Response>(
-  as: string,
-  method: MethodDescriptor<Request, Response>,
-  request: Request,
-): Step {
+function step<Request, Response>(as: string, method: MethodDescriptor<Request, Response>, request: Request): Step {
   return { as, method: method as MethodDescriptor, request };
 }
 
@@ -64,9 +55,7 @@ const letIn = (name: string, password = "1") =>
 
 /** What is needed to enable authentication, and some users, so that most of what follows has a meaning. */
 const beginning: readonly Step[] = [
-  ...["root", "ann", "bob"].map((name) =>
-    step("", Auth.UserAdd, AuthUserAddRequest.create({ name, password: "1" })),
-  ),
+  ...["root", "ann", "bob"].map((name) => step("", Auth.UserAdd, AuthUserAddRequest.create({ name, password: "1" }))),
   ...["r1", "r2"].map((name) => step("", Auth.RoleAdd, AuthRoleAddRequest.create({ name }))),
   ...(
     [
@@ -74,23 +63,20 @@ const beginning: readonly Step[] = [
       ["ann", "r1"],
       ["bob", "r2"],
     ] as const
-  ).map(([user, role]) =>
-    step("", Auth.UserGrantRole, AuthUserGrantRoleRequest.create({ user, role })),
-  ),
+  ).map(([user, role]) => step("", Auth.UserGrantRole, AuthUserGrantRoleRequest.create({ user, role }))),
   step("", Auth.AuthEnable, AuthEnableRequest.create()),
   ...["root", "ann", "bob"].map((name) => letIn(name)),
 ];
 
-/** Queries for the final state. When they are repeated, their number makes sure that each of three members gets all of them. */
+/**
+ * Queries for the final state. When they are repeated, their number makes sure that each of three members gets all of
+ * them.
+ */
 const ending: readonly Step[] = [
   ...["1", "2"].map((password) => letIn("root", password)),
   ...userNames.map((name) => step("root", Auth.UserGet, AuthUserGetRequest.create({ name }))),
   ...storedRoles.map((role) => step("root", Auth.RoleGet, AuthRoleGetRequest.create({ role }))),
-  step(
-    "root",
-    KV.Range,
-    RangeRequest.create({ key: Buffer.from("\0"), rangeEnd: Buffer.from("\0") }),
-  ),
+  step("root", KV.Range, RangeRequest.create({ key: Buffer.from("\0"), rangeEnd: Buffer.from("\0") })),
 ];
 
 /** A list, as the next steps do not depend on the responses. */
@@ -120,8 +106,7 @@ export function drawProgram(seed: number, length: number): readonly Step[] {
       const request = { name: name(), password: password(), options };
       return step(admin(), Auth.UserAdd, AuthUserAddRequest.create(request));
     },
-    () =>
-      step(admin(), Auth.UserDelete, AuthUserDeleteRequest.create({ name: pick(["eve", name()]) })),
+    () => step(admin(), Auth.UserDelete, AuthUserDeleteRequest.create({ name: pick(["eve", name()]) })),
     () => {
       const request = AuthUserChangePasswordRequest.create({ name: name(), password: password() });
       return step(admin(), Auth.UserChangePassword, request);
@@ -135,8 +120,7 @@ export function drawProgram(seed: number, length: number): readonly Step[] {
       return step(admin(), Auth.UserRevokeRole, request);
     },
     () => step(admin(), Auth.RoleAdd, AuthRoleAddRequest.create({ name: role() })),
-    () =>
-      step(admin(), Auth.RoleDelete, AuthRoleDeleteRequest.create({ role: pick(["r3", role()]) })),
+    () => step(admin(), Auth.RoleDelete, AuthRoleDeleteRequest.create({ role: pick(["r3", role()]) })),
     ...Array<() => Step>(4).fill(() => {
       const request = AuthRoleGrantPermissionRequest.create({ name: role(), perm: perm() });
       return step(admin(), Auth.RoleGrantPermission, request);
@@ -217,8 +201,8 @@ function inAnyOrder(permissions: readonly unknown[]): string[] {
 }
 
 /**
- * Waits until the member has applied all that was answered before. Until then it takes tokens that a new password has ended.
- * A linearizable read waits before its user is looked at.
+ * Waits until the member has applied all that was answered before. Until then it takes tokens that a new password has
+ * ended. A linearizable read waits before its user is looked at.
  */
 async function catchUp(client: EtcdClient): Promise<void> {
   await client.call(KV.Range, RangeRequest.create({ key: Buffer.from("a") }));

@@ -1,10 +1,5 @@
 // Users of a server under test, and its responses to them.
-import {
-  authpb,
-  etcdserverpb,
-  type MethodDescriptor,
-  services,
-} from "../../../../src/wire/protobuf/index.ts";
+import { authpb, etcdserverpb, type MethodDescriptor, services } from "../../../../src/wire/protobuf/index.ts";
 import { type CallOptions, type CallOutcome, EtcdClient } from "../../../support/etcd-client.ts";
 
 const Auth = services["etcdserverpb.Auth"];
@@ -38,10 +33,7 @@ export function verdictOf(outcome: CallOutcome<unknown>): Verdict {
   return `${outcome.error.code} ${outcome.error.details}`;
 }
 
-export const buffers = ({ key, end = "" }: Span) => ({
-  key: Buffer.from(key),
-  rangeEnd: Buffer.from(end),
-});
+export const buffers = ({ key, end = "" }: Span) => ({ key: Buffer.from(key), rangeEnd: Buffer.from(end) });
 
 /** A server as seen by one user. */
 export class UserClient {
@@ -83,19 +75,12 @@ export async function addUsers(admin: UserClient, users: Users): Promise<void> {
         const request = AuthRoleGrantPermissionRequest.create({ name, perm });
         await admin.ask(Auth.RoleGrantPermission, request);
       }
-      await admin.ask(
-        Auth.UserGrantRole,
-        AuthUserGrantRoleRequest.create({ user: name, role: name }),
-      );
+      await admin.ask(Auth.UserGrantRole, AuthUserGrantRoleRequest.create({ user: name, role: name }));
     }),
   );
 }
 
-export async function logIn(
-  client: EtcdClient,
-  name: string,
-  password = name,
-): Promise<UserClient> {
+export async function logIn(client: EtcdClient, name: string, password = name): Promise<UserClient> {
   const request = AuthenticateRequest.create({ name, password });
   return new UserClient(client, (await client.ask(Auth.Authenticate, request)).token);
 }

@@ -27,11 +27,17 @@ export class Podman {
 
   constructor(folder: string) {
     this.#options = [
-      ...["--root", join(folder, "storage"), "--runroot", join(folder, "run")],
-      ...["--tmpdir", join(folder, "tmp")],
+      "--root",
+      join(folder, "storage"),
+      "--runroot",
+      join(folder, "run"),
+      "--tmpdir",
+      join(folder, "tmp"),
       // crun refuses machines with both versions of cgroups.
-      ...["--storage-driver=vfs", "--runtime=runc"],
-      ...["--cgroup-manager=cgroupfs", "--events-backend=none"],
+      "--storage-driver=vfs",
+      "--runtime=runc",
+      "--cgroup-manager=cgroupfs",
+      "--events-backend=none",
     ];
   }
 
@@ -48,8 +54,14 @@ export class Podman {
 
   async start({ name, image, host, env, volumes, names }: PodmanSpec): Promise<void> {
     await this.run(
-      ...["run", "--detach", "--read-only", "--name", name, ...limits],
-      ...["--network", `ns:/run/netns/${host.namespace}`],
+      "run",
+      "--detach",
+      "--read-only",
+      "--name",
+      name,
+      ...limits,
+      "--network",
+      `ns:/run/netns/${host.namespace}`,
       ...names.flatMap(({ name, host }) => ["--add-host", `${name}:${host.address}`]),
       ...Object.entries(env).flatMap(([variable, value]) => ["--env", `${variable}=${value}`]),
       ...volumes.flatMap((volume) => ["--volume", volume]),

@@ -2,11 +2,7 @@
 import { gzipSync } from "node:zlib";
 import type { SeededRandom } from "../../../../src/platform/base/testing/seeded-random.ts";
 import { gatewayRoutes } from "../../../../src/wire/http/index.ts";
-import {
-  type AnyCodec,
-  type MethodDescriptor,
-  services,
-} from "../../../../src/wire/protobuf/index.ts";
+import { type AnyCodec, type MethodDescriptor, services } from "../../../../src/wire/protobuf/index.ts";
 import { framed } from "../../../support/raw-grpc.ts";
 
 export interface FuzzRequest {
@@ -19,118 +15,77 @@ export interface FuzzRequest {
 
 /** They may stop the member from serving or lock out the fuzzer, so they are fuzzed on members of their own. */
 const disruptive = /^(Member(Add|Remove|Update)|Auth(Enable|Disable)|Downgrade|Alarm|Defragment)$/;
-const allMethods = Object.values(services).flatMap((service) =>
-  Object.values<MethodDescriptor>(service),
-);
+const allMethods = Object.values(services).flatMap((service) => Object.values<MethodDescriptor>(service));
 
 const words = [
-  ...[
-    "",
-    "a",
-    "a/b",
-    "root",
-    "guest",
-    "true",
-    "null",
-    "constructor",
-    "__proto__",
-    "toString",
-    "hasOwnProperty",
-    "length",
-  ],
-  ...["0", "-1", "1e999", "NaN", "0x10", "9223372036854775808", "18446744073709551616"],
-  ...[
-    ".",
-    "..",
-    "%",
-    "%00",
-    "%0d%0a",
-    "%ff",
-    "%2e%2e",
-    "%ed%a0%80",
-    "\\",
-    "#",
-    "?",
-    "*",
-    '"',
-    "\u00ff",
-    "x".repeat(3_000),
-  ],
+  "",
+  "a",
+  "a/b",
+  "root",
+  "guest",
+  "true",
+  "null",
+  "constructor",
+  "__proto__",
+  "toString",
+  "hasOwnProperty",
+  "length",
+  "0",
+  "-1",
+  "1e999",
+  "NaN",
+  "0x10",
+  "9223372036854775808",
+  "18446744073709551616",
+  ".",
+  "..",
+  "%",
+  "%00",
+  "%0d%0a",
+  "%ff",
+  "%2e%2e",
+  "%ed%a0%80",
+  "\\",
+  "#",
+  "?",
+  "*",
+  '"',
+  "\u00ff",
+  "x".repeat(3_000),
 ];
 /** None may be a URL, or a member would dial it as a peer. */
-const texts = [
-  ...words,
-  "\0",
-  "\n",
-  "\u2028",
-  "\ud800",
-  "\u{1f511}",
-  "?".repeat(60),
-  `$2a$31$${"a".repeat(53)}`,
-];
-const numbers = [
-  0n,
-  1n,
-  1n,
-  2n,
-  3n,
-  60n,
-  -1n,
-  2n ** 31n,
-  2n ** 53n + 1n,
-  2n ** 63n - 1n,
-  -(2n ** 63n),
-];
-const httpMethods = [
-  "GET",
-  "GET",
-  "GET",
-  "POST",
-  "POST",
-  "PUT",
-  "DELETE",
-  "HEAD",
-  "OPTIONS",
-  "PATCH",
-  "TRACE",
-];
+const texts = [...words, "\0", "\n", "\u2028", "\ud800", "\u{1f511}", "?".repeat(60), `$2a$31$${"a".repeat(53)}`];
+const numbers = [0n, 1n, 1n, 2n, 3n, 60n, -1n, 2n ** 31n, 2n ** 53n + 1n, 2n ** 63n - 1n, -(2n ** 63n)];
+const httpMethods = ["GET", "GET", "GET", "POST", "POST", "PUT", "DELETE", "HEAD", "OPTIONS", "PATCH", "TRACE"];
 const headerNames = [
-  ...[
-    "token",
-    "authorization",
-    "hasleader",
-    "client-api-version",
-    "grpc-timeout",
-    "grpc-encoding",
-    "grpc-metadata-token",
-  ],
-  ...[
-    "grpc-metadata-",
-    "content-type",
-    "origin",
-    "cookie",
-    "accept",
-    "accept-encoding",
-    "via",
-    "x-forwarded-for",
-    "traceparent",
-  ],
-  ...[
-    "x-http-method-override",
-    "if-none-match",
-    "sec-fetch-site",
-    "constructor",
-    "__proto__",
-    "x-bin",
-  ],
-  ...[
-    "x-etcd-cluster-id",
-    "x-server-from",
-    "x-server-version",
-    "x-min-cluster-version",
-    "x-raft-to",
-    "x-etcd-appliance-snapshot",
-  ],
+  "token",
+  "authorization",
+  "hasleader",
+  "client-api-version",
+  "grpc-timeout",
+  "grpc-encoding",
+  "grpc-metadata-token",
+  "grpc-metadata-",
+  "content-type",
+  "origin",
+  "cookie",
+  "accept",
+  "accept-encoding",
+  "via",
+  "x-forwarded-for",
+  "traceparent",
+  "x-http-method-override",
+  "if-none-match",
+  "sec-fetch-site",
+  "constructor",
+  "__proto__",
+  "x-bin",
+  "x-etcd-cluster-id",
+  "x-server-from",
+  "x-server-version",
+  "x-min-cluster-version",
+  "x-raft-to",
+  "x-etcd-appliance-snapshot",
 ];
 const headerValues = [
   ...words,
@@ -144,76 +99,68 @@ const headerValues = [
   "application/x-www-form-urlencoded",
 ];
 const queryNames = [
-  ...[
-    "value",
-    "dir",
-    "ttl",
-    "wait",
-    "waitIndex",
-    "recursive",
-    "sorted",
-    "stream",
-    "quorum",
-    "refresh",
-    "prevExist",
-    "prevIndex",
-  ],
-  ...["prevValue", "exclude", "serializable", "verbose", "__proto__"],
+  "value",
+  "dir",
+  "ttl",
+  "wait",
+  "waitIndex",
+  "recursive",
+  "sorted",
+  "stream",
+  "quorum",
+  "refresh",
+  "prevExist",
+  "prevIndex",
+  "prevValue",
+  "exclude",
+  "serializable",
+  "verbose",
+  "__proto__",
 ];
 
 export const clientPaths = [
-  ...[
-    "",
-    "/version",
-    "/health",
-    "/livez",
-    "/readyz",
-    "/metrics",
-    "/debug/vars",
-    "/proxy/health",
-    "/proxy/metrics",
-    "/v3",
-    "/v3beta/kv",
-  ],
-  ...[
-    "/v2/keys",
-    "/v2/keys",
-    "/v2/keys",
-    "/v2/auth/users",
-    "/v2/auth/roles",
-    "/v2/stats",
-    "/v2/machines",
-    "/v2/config/local/proxy",
-  ],
-  ...[
-    "/console",
-    "/console/api",
-    "/console/api/host",
-    "/console/api/members",
-    "/console/api/writers",
-    "/console/api/member",
-  ],
+  "",
+  "/version",
+  "/health",
+  "/livez",
+  "/readyz",
+  "/metrics",
+  "/debug/vars",
+  "/proxy/health",
+  "/proxy/metrics",
+  "/v3",
+  "/v3beta/kv",
+  "/v2/keys",
+  "/v2/keys",
+  "/v2/keys",
+  "/v2/auth/users",
+  "/v2/auth/roles",
+  "/v2/stats",
+  "/v2/machines",
+  "/v2/config/local/proxy",
+  "/console",
+  "/console/api",
+  "/console/api/host",
+  "/console/api/members",
+  "/console/api/writers",
+  "/console/api/member",
 ];
 export const peerPaths = [
-  ...[
-    "",
-    "/version",
-    "/members",
-    "/members/hashkv",
-    "/members/promote",
-    "/leases",
-    "/leases/internal",
-    "/downgrade/enabled",
-  ],
-  ...[
-    "/raft",
-    "/raft/probing",
-    "/raft/snapshot",
-    "/raft/stream/message",
-    "/raft/stream/msgapp",
-    "/appliance/state",
-    "/appliance/store",
-  ],
+  "",
+  "/version",
+  "/members",
+  "/members/hashkv",
+  "/members/promote",
+  "/leases",
+  "/leases/internal",
+  "/downgrade/enabled",
+  "/raft",
+  "/raft/probing",
+  "/raft/snapshot",
+  "/raft/stream/message",
+  "/raft/stream/msgapp",
+  "/appliance/state",
+  "/appliance/store",
 ];
 
 type Field = AnyCodec["fields"][number];
@@ -233,8 +180,7 @@ export class Inputs {
   readonly #routes: readonly (readonly [string, MethodDescriptor])[];
 
   constructor(random: SeededRandom, options: InputOptions = {}) {
-    const isIncluded = ({ name }: MethodDescriptor): boolean =>
-      options.methods?.test(name) ?? !disruptive.test(name);
+    const isIncluded = ({ name }: MethodDescriptor): boolean => options.methods?.test(name) ?? !disruptive.test(name);
     this.#random = random;
     this.#options = options;
     this.#methods = allMethods.filter(isIncluded);
@@ -252,9 +198,7 @@ export class Inputs {
     ]);
     const isGzipped = this.#oneIn(8);
     const body = Buffer.concat(
-      messages.map((message) =>
-        isGzipped ? framed(gzipSync(message)).fill(1, 0, 1) : framed(message),
-      ),
+      messages.map((message) => (isGzipped ? framed(gzipSync(message)).fill(1, 0, 1) : framed(message))),
     );
     const paths = [
       `/${this.pick(words)}/${name}`,
@@ -288,10 +232,7 @@ export class Inputs {
   http(roots: readonly string[]): FuzzRequest {
     const parts = this.#some(2, () => this.pick(words));
     const form = () =>
-      this.#some(
-        3,
-        () => `${this.pick(queryNames)}=${this.pick(["true", "1", this.pick(words)])}`,
-      ).join("&");
+      this.#some(3, () => `${this.pick(queryNames)}=${this.pick(["true", "1", this.pick(words)])}`).join("&");
     const account = {
       user: parts[0],
       role: parts[0],
@@ -310,14 +251,7 @@ export class Inputs {
       path: `${[this.pick(roots), ...parts].join("/") || "/"}${this.#oneIn(2) ? `?${form()}` : ""}`,
       headers: [
         ...this.#headers(),
-        [
-          "content-type",
-          this.pick([
-            "application/x-www-form-urlencoded",
-            "application/json",
-            "application/protobuf",
-          ]),
-        ],
+        ["content-type", this.pick(["application/x-www-form-urlencoded", "application/json", "application/protobuf"])],
       ],
       body: Buffer.from(body),
     };
@@ -342,9 +276,7 @@ export class Inputs {
   }
 
   #headers(): (readonly [string, string])[] {
-    return this.#oneIn(2)
-      ? []
-      : this.#some(3, () => [this.pick(headerNames), this.pick(headerValues)] as const);
+    return this.#oneIn(2) ? [] : this.#some(3, () => [this.pick(headerNames), this.pick(headerValues)] as const);
   }
 
   #damaged(bytes: Buffer): Buffer {
@@ -357,29 +289,17 @@ export class Inputs {
 
   /** The fields to set, each as often as it occurs. */
   #fieldsOf(codec: AnyCodec, depth: number): Field[] {
-    const wanted = codec.fields.filter(
-      (field) => !this.#oneIn(3) && (field.type !== "message" || depth < 4),
-    );
+    const wanted = codec.fields.filter((field) => !this.#oneIn(3) && (field.type !== "message" || depth < 4));
     return wanted.flatMap((field) => (field.repeated ? this.#some(2, () => field) : [field]));
   }
 
   #protobuf(codec: AnyCodec, depth: number): Buffer {
     const encoded = this.#fieldsOf(codec, depth).map((field) => {
       if (field.type !== "message" && field.type !== "string" && field.type !== "bytes") {
-        return Buffer.concat([
-          varint(BigInt(8 * field.number)),
-          varint(this.#oneIn(2) ? 0n : this.#number()),
-        ]);
+        return Buffer.concat([varint(BigInt(8 * field.number)), varint(this.#oneIn(2) ? 0n : this.#number())]);
       }
-      const bytes =
-        field.type === "message"
-          ? this.#protobuf(field.codec(), depth + 1)
-          : Buffer.from(this.#text());
-      return Buffer.concat([
-        varint(BigInt(8 * field.number + 2)),
-        varint(BigInt(bytes.length)),
-        bytes,
-      ]);
+      const bytes = field.type === "message" ? this.#protobuf(field.codec(), depth + 1) : Buffer.from(this.#text());
+      return Buffer.concat([varint(BigInt(8 * field.number + 2)), varint(BigInt(bytes.length)), bytes]);
     });
     return Buffer.concat(encoded);
   }

@@ -12,7 +12,10 @@ import { encodeSettings } from "../../../../src/wire/http2/settings.ts";
 import { frame, uint32Bytes } from "../../../../src/wire/http2/testing/raw-client.ts";
 import type { FuzzRequest } from "./inputs.ts";
 
-/** Requests that may rightly wait for ever. Their client disconnects soon, which is an input too; no assertion depends on that time. */
+/**
+ * Requests that may rightly wait for ever. Their client disconnects soon, which is an input too; no assertion depends
+ * on that time.
+ */
 const endless = /lock|campaign|observe|watch|wait=|raft\/stream/i;
 const abandonAfterMs = 100;
 /** Any other request must end, with a response or a closed connection. */
@@ -28,11 +31,7 @@ export function send(endpoint: string, request: FuzzRequest): Promise<boolean> {
   const mayWait = request.protocol === "websocket" || endless.test(request.path);
   const giveUp = (): void => {
     if (!mayWait)
-      reject(
-        new Error(
-          `no response to ${JSON.stringify({ ...request, body: request.body.toString("hex") })}`,
-        ),
-      );
+      reject(new Error(`no response to ${JSON.stringify({ ...request, body: request.body.toString("hex") })}`));
     socket.destroy();
   };
   const timer = setTimeout(giveUp, mayWait ? abandonAfterMs : hangMs);
@@ -40,8 +39,7 @@ export function send(endpoint: string, request: FuzzRequest): Promise<boolean> {
   if (request.protocol === "http2") {
     const onFrame = (type: number, flags: number, streamId: number): boolean => {
       hasResponse ||= streamId === 1;
-      if (streamId === 1 && (type === FrameType.rstStream || (flags & Flag.endStream) !== 0))
-        socket.destroy();
+      if (streamId === 1 && (type === FrameType.rstStream || (flags & Flag.endStream) !== 0)) socket.destroy();
       return true;
     };
     const reader = new FrameReader({ onFrame }, frameBytes);

@@ -9,8 +9,7 @@ function put(key: string, text: string): Change {
 
 function store(revision: number, pairs: Record<string, readonly [string, number]>): FoundStore {
   const found = Object.entries(pairs).map(
-    ([key, [text, modRevision]]) =>
-      [key, { value: Buffer.from(text), lease: 0n, modRevision }] as const,
+    ([key, [text, modRevision]]) => [key, { value: Buffer.from(text), lease: 0n, modRevision }] as const,
   );
   return { revision, pairs: new Map(found), leases: new Set() };
 }
@@ -34,9 +33,7 @@ test("a store may lack the last write only if it was not acknowledged", async ()
   const { history, betweenMs } = await twoWrites();
   const found = store(2, { a: ["1", 2], b: ["1", 2] });
   assert.deepEqual(history.complaints(found, betweenMs), []);
-  assert.deepEqual(history.complaints(found, monotonicMs()), [
-    "revision 2, but 3 was acknowledged",
-  ]);
+  assert.deepEqual(history.complaints(found, monotonicMs()), ["revision 2, but 3 was acknowledged"]);
 });
 
 test("half a write is wrong, acknowledged or not", async () => {

@@ -1,5 +1,5 @@
-// All requests and answers of clients, and what a store must hold after a cut: exactly the writes up to its revision, including
-// every acknowledged one.
+// All requests and answers of clients, and what a store must hold after a cut: exactly the writes up to its revision,
+// including every acknowledged one.
 import { monotonicMs } from "../recorder/trace.ts";
 
 export interface Change {
@@ -38,10 +38,7 @@ export class History {
   readonly #leases = new Map<bigint, LeaseLife>();
 
   /** @param send - resolves with the revision of the write; undefined if its outcome is unknown */
-  async write(
-    changes: readonly Change[],
-    send: () => Promise<number | undefined>,
-  ): Promise<boolean> {
+  async write(changes: readonly Change[], send: () => Promise<number | undefined>): Promise<boolean> {
     const write: Write = { changes, sentMs: monotonicMs(), answer: undefined };
     this.#writes.push(write);
     const revision = await send();
@@ -110,8 +107,7 @@ export class History {
     const isBefore = (ms: number | undefined) => ms !== undefined && ms < cutMs;
     return [...this.#leases.values()].flatMap(({ id, granted, revoked }) => {
       const isThere = leases.has(id);
-      if (isThere && isBefore(revoked?.answeredMs))
-        return [`lease ${id} is there, but was revoked`];
+      if (isThere && isBefore(revoked?.answeredMs)) return [`lease ${id} is there, but was revoked`];
       if (!isThere && isBefore(granted.answeredMs) && !isBefore(revoked?.sentMs)) {
         return [`lease ${id} is lost`];
       }
@@ -151,9 +147,7 @@ export class History {
 function isSame(expected: FoundPair | undefined, found: FoundPair | undefined): boolean {
   if (expected === undefined || found === undefined) return expected === found;
   return (
-    expected.modRevision === found.modRevision &&
-    expected.lease === found.lease &&
-    expected.value.equals(found.value)
+    expected.modRevision === found.modRevision && expected.lease === found.lease && expected.value.equals(found.value)
   );
 }
 

@@ -48,13 +48,13 @@ export class Writer {
   /** A lease with keys attached. @returns whether all was answered */
   async lease(client: EtcdClient, id: bigint): Promise<boolean> {
     const request = LeaseGrantRequest.create({ id, ttl: leaseTtlSeconds });
-    const isGranted = await this.#history.grant(id, () =>
-      isAnswered(client.call(LeaseGrant, request)),
-    );
+    const isGranted = await this.#history.grant(id, () => isAnswered(client.call(LeaseGrant, request)));
     return isGranted && this.#put(client, this.#pair(`lease/${id}`, id));
   }
 
-  /** Deletes the key as well. There must be no concurrent writes: the answer does not give the revision of the deletion. */
+  /**
+   * Deletes the key as well. There must be no concurrent writes: the answer does not give the revision of the deletion.
+   */
   async revoke(client: EtcdClient, id: bigint): Promise<boolean> {
     const request = LeaseRevokeRequest.create({ id });
     let isDone = false;
@@ -75,8 +75,7 @@ export class Writer {
     const kind = random.below(10);
     if (kind === 9) return this.lease(client, BigInt(random.below(2 ** 31)) + leaseIdMin);
     const key = `${random.below(keysPerWriter)}`;
-    if (kind === 0 && this.#live.has(`${name}/${key}`))
-      return this.#delete(client, `${name}/${key}`);
+    if (kind === 0 && this.#live.has(`${name}/${key}`)) return this.#delete(client, `${name}/${key}`);
     if (kind > 2) return this.#put(client, this.#pair(key));
     return this.#putTwo(client, [this.#pair(key), this.#pair(`${key}/other`)]);
   }
@@ -96,9 +95,7 @@ export class Writer {
 
   #putTwo(client: EtcdClient, changes: (Change & { readonly value: Buffer })[]): Promise<boolean> {
     const success = changes.map((change) => RequestOp.create({ requestPut: putOf(change) }));
-    return this.#history.write(changes, () =>
-      revisionOf(client.call(Txn, TxnRequest.create({ success }))),
-    );
+    return this.#history.write(changes, () => revisionOf(client.call(Txn, TxnRequest.create({ success }))));
   }
 
   #delete(client: EtcdClient, key: string): Promise<boolean> {
@@ -110,11 +107,7 @@ export class Writer {
   }
 }
 
-function putOf({
-  key,
-  value,
-  lease,
-}: Change & { readonly value: Buffer }): etcdserverpb.PutRequest {
+function putOf({ key, value, lease }: Change & { readonly value: Buffer }): etcdserverpb.PutRequest {
   return PutRequest.create({ key: Buffer.from(key), value, lease });
 }
 

@@ -1,5 +1,5 @@
-// The content of one file: the bytes that are certainly on disk, and the later writes, any of which may survive a power cut.
-// Times are positions in the order of all operations.
+// The content of one file: the bytes that are certainly on disk, and the later writes, any of which may survive a power
+// cut. Times are positions in the order of all operations.
 /** The kernel writes back whole pages, */
 export const pageBytes = 4096;
 /** and a disk whole sectors. */
@@ -38,7 +38,10 @@ interface Length {
 export interface FileOutcome {
   /** Whether the length that was set at this time applies. */
   hasLength(time: number): boolean;
-  /** How many of these writes to one page are on disk: always the oldest, as each is applied to the result of the previous one. */
+  /**
+   * How many of these writes to one page are on disk: always the oldest, as each is applied to the result of the
+   * previous one.
+   */
   writesKept(times: readonly number[]): number;
   /** Which sectors of the next write are on disk, as a bit mask. */
   tornSectors(): number;
@@ -100,8 +103,8 @@ export class FileData {
   }
 
   /**
-   * Everything before `time` is now on disk, or only the pages of a range. Returns the time of the change that the journal has to
-   * record for this file, if any: overwriting allocated blocks is none.
+   * Everything before `time` is now on disk, or only the pages of a range. Returns the time of the change that the
+   * journal has to record for this file, if any: overwriting allocated blocks is none.
    */
   sync(time: number, range?: Omit<FileWrite, "bytes">): number | undefined {
     const numbers = range === undefined ? [...this.#changed.keys()] : pagesOf(range);

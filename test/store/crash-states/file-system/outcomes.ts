@@ -1,4 +1,5 @@
-// What a disk may hold after a power cut: the extremes, which find most errors at once, and random outcomes for the others.
+// What a disk may hold after a power cut: the extremes, which find most errors at once, and random outcomes for the
+// others.
 import type { Random } from "../../../../src/platform/base/index.ts";
 import { type FileOutcome, pageBytes, sectorBytes } from "./file-data.ts";
 import type { Journal, Outcome } from "./recorded-files.ts";

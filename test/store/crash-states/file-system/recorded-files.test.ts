@@ -70,19 +70,14 @@ class Disk {
   }
 
   /** `name=content` of each file, and `name/` of each directory. */
-  after(
-    mode: Mode,
-    { seed = 1, underWay }: { seed?: number; underWay?: WriteOperation } = {},
-  ): string {
+  after(mode: Mode, { seed = 1, underWay }: { seed?: number; underWay?: WriteOperation } = {}): string {
     const outcome = outcomeOf(mode, this.#files.journal, new SeededRandom(seed));
     return textOf(this.#files.afterCut(outcome, underWay));
   }
 
   /** All outcomes of a random mode. */
   any(mode: Mode, underWay?: WriteOperation): Set<string> {
-    const found = Array.from({ length: draws }, (_, seed) =>
-      this.after(mode, { seed, ...(underWay && { underWay }) }),
-    );
+    const found = Array.from({ length: draws }, (_, seed) => this.after(mode, { seed, ...(underWay && { underWay }) }));
     return new Set(found);
   }
 }
@@ -114,10 +109,7 @@ test("synced data always survive", () => {
   for (const mode of ["ext4-least", "ext4-names", "posix-least", "everything"] as const) {
     assert.equal(disk.after(mode), "a=synced");
   }
-  assert.deepEqual(
-    [...disk.any("ext4-random"), ...disk.any("posix-random")],
-    ["a=synced", "a=synced"],
-  );
+  assert.deepEqual([...disk.any("ext4-random"), ...disk.any("posix-random")], ["a=synced", "a=synced"]);
 });
 
 test("unsynced data may be lost or survive", () => {

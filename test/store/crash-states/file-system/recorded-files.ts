@@ -2,16 +2,11 @@
 //
 // - A file has the content of its last sync, and possibly later changes: file-data.ts.
 // - A name that was created, changed or removed is durable once its directory was synced.
-// - The journal of ext4 has all changes of names and lengths up to some point, and none after it. A sync that needs the journal
-//   commits everything before it as well.
+// - The journal of ext4 has all changes of names and lengths up to some point, and none after it. A sync that needs the
+//   journal commits everything before it as well.
 // - A rename is atomic. Closing a file, or renaming it over another, syncs nothing.
 import { assert } from "../../../../src/platform/base/index.ts";
-import type {
-  FileOperation,
-  NameOperation,
-  SyncOperation,
-  WriteOperation,
-} from "../recorder/trace.ts";
+import type { FileOperation, NameOperation, SyncOperation, WriteOperation } from "../recorder/trace.ts";
 import { FileData, type FileImage, type FileOutcome } from "./file-data.ts";
 
 interface Known {
@@ -129,10 +124,7 @@ export class RecordedFiles {
   #sync({ sync, inode, dataOnly }: SyncOperation): void {
     const began = this.#syncs.get(sync);
     const node = this.#byInode.get(inode);
-    assert(
-      began !== undefined && node !== undefined,
-      "a sync that ends has begun, on a recorded file",
-    );
+    assert(began !== undefined && node !== undefined, "a sync that ends has begun, on a recorded file");
     this.#syncs.delete(sync);
     let newsAt = node.changedAt;
     if (node.kind === "directory") this.#syncNames(node, began);
@@ -218,9 +210,7 @@ export class RecordedFiles {
     };
     const treeOf = (directory: Directory): Tree => {
       const entries = [...(found.get(directory) ?? [])];
-      return new Map(
-        entries.map(([name, node]) => [name, node.kind === "file" ? imageOf(node) : treeOf(node)]),
-      );
+      return new Map(entries.map(([name, node]) => [name, node.kind === "file" ? imageOf(node) : treeOf(node)]));
     };
     return treeOf(this.#root);
   }

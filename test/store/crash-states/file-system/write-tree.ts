@@ -11,10 +11,7 @@ export function writeTree(tree: Tree, path: string): void {
   writeDirectory(tree, { path, written: new Map() });
 }
 
-function writeDirectory(
-  tree: Tree,
-  { path, written }: { path: string; written: Map<FileImage, string> },
-): void {
+function writeDirectory(tree: Tree, { path, written }: { path: string; written: Map<FileImage, string> }): void {
   mkdirSync(path, { mode: 0o700 });
   for (const [name, entry] of tree) {
     const place = join(path, name);

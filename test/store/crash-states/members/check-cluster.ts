@@ -1,4 +1,5 @@
-// Checks members that lost power together: a majority has every acknowledged write and continues, and fewer elect no leader.
+// Checks members that lost power together: a majority has every acknowledged write and continues, and fewer elect no
+// leader.
 import { join } from "node:path";
 import type { Random } from "../../../../src/platform/base/index.ts";
 import type { History } from "../clients/history.ts";
@@ -15,7 +16,8 @@ export interface ClusterMember {
   readonly url: string;
   readonly flags: readonly string[];
   /**
-   * From this time on it can start alone. The first members always can; one that joins needs the others for its first start.
+   * From this time on it can start alone. The first members always can; one that joins needs the others for its first
+   * start.
    */
   readonly independentMs: number;
   /** As in logs: hexadecimal. */
@@ -34,10 +36,7 @@ interface ClusterCheck {
   readonly votes: readonly Vote[];
 }
 
-export async function checkCluster(
-  paths: readonly string[],
-  check: ClusterCheck,
-): Promise<readonly string[]> {
+export async function checkCluster(paths: readonly string[], check: ClusterCheck): Promise<readonly string[]> {
   const { random, voters, cutMs, members } = check;
   const dataDirs = paths.map((path) => join(path, "data"));
   const forgotten = await votesForgotten(dataDirs, check);
@@ -52,15 +51,10 @@ export async function checkCluster(
   }
   // During a configuration change it is unknown which majority counts: then all members start.
   const many = other ? [...new Set([...certain!, ...other])] : certain!.slice(0, majorityOf(size));
-  return withServers(many, { ...check, dataDirs }, (servers) =>
-    checkMajority(servers, { ...check, size }),
-  );
+  return withServers(many, { ...check, dataDirs }, (servers) => checkMajority(servers, { ...check, size }));
 }
 
-async function votesForgotten(
-  dataDirs: readonly string[],
-  { members, votes, cutMs }: ClusterCheck,
-): Promise<string[]> {
+async function votesForgotten(dataDirs: readonly string[], { members, votes, cutMs }: ClusterCheck): Promise<string[]> {
   const complaints = dataDirs.map(async (dataDir, place) => {
     const { id } = members[place]!;
     const given = votes.filter(({ atMs, from }) => atMs < cutMs && from === id);
@@ -76,9 +70,7 @@ async function withServers(
   check: (servers: readonly Server[]) => Promise<string[]>,
 ): Promise<string[]> {
   const servers = await Promise.all(
-    places.map((place) =>
-      Server.spawn({ bin, dataDir: dataDirs[place]!, flags: members[place]!.flags }),
-    ),
+    places.map((place) => Server.spawn({ bin, dataDir: dataDirs[place]!, flags: members[place]!.flags })),
   );
   try {
     const complaints = await check(servers);
@@ -95,11 +87,8 @@ async function withServers(
 async function checkMinority(servers: readonly Server[], voters: number): Promise<string[]> {
   const isElected = () => servers.some((server) => server.said("became leader") > 0);
   // A member that does not know yet that it may vote tries as well, and logs that it cannot.
-  const attempts = (server: Server) =>
-    server.said("became pre-candidate") + server.said("cannot campaign");
-  await Promise.all(
-    servers.map((server) => server.until(() => isElected() || attempts(server) >= attemptsMin)),
-  );
+  const attempts = (server: Server) => server.said("became pre-candidate") + server.said("cannot campaign");
+  await Promise.all(servers.map((server) => server.until(() => isElected() || attempts(server) >= attemptsMin)));
   const ended = servers.filter(({ hasEnded }) => hasEnded);
   if (ended.length > 0) return ended.map(({ complaint }) => `one does not start: ${complaint}`);
   return isElected() ? [`${servers.length} of ${voters} voters elect a leader`] : [];

@@ -41,9 +41,12 @@ export class LoneMember {
 
 async function spawnAlone(options: ServerOptions): Promise<Server> {
   const flags = [
-    ...["--listen-peer-urls", `http://${await freeAddress()}`],
-    ...["--initial-advertise-peer-urls", advertised],
-    ...["--initial-cluster", `default=${advertised}`],
+    "--listen-peer-urls",
+    `http://${await freeAddress()}`,
+    "--initial-advertise-peer-urls",
+    advertised,
+    "--initial-cluster",
+    `default=${advertised}`,
     ...options.flags,
   ];
   return Server.spawn({ ...options, flags });
@@ -65,10 +68,7 @@ interface CheckOptions {
 }
 
 /** Starts the member, compares it with the history, and writes once more. */
-export async function checkAlone(
-  dataDir: string,
-  { bin, flags, history, cutMs }: CheckOptions,
-): Promise<string[]> {
+export async function checkAlone(dataDir: string, { bin, flags, history, cutMs }: CheckOptions): Promise<string[]> {
   const server = await spawnAlone({ bin, dataDir, flags });
   try {
     if (!(await server.ready())) return [`${doesNotStart}: ${server.complaint}`];

@@ -1,5 +1,5 @@
-// Output of a tool that runs once: until it reports success there may be nothing, or something recognisably unfinished; after that
-// it has to be complete.
+// Output of a tool that runs once: until it reports success there may be nothing, or something recognisably unfinished;
+// after that it has to be complete.
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { runCommand } from "../../../support/command.ts";

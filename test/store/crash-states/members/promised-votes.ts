@@ -19,11 +19,7 @@ export interface Vote {
 export function votesIn(log: readonly LogLine[]): Vote[] {
   return log.flatMap(({ atMs, text }) => {
     if (!text.includes('"received a vote"') || !text.includes('"role":"candidate"')) return [];
-    const { term, from, member } = JSON.parse(text) as {
-      term: number;
-      from: string;
-      member: string;
-    };
+    const { term, from, member } = JSON.parse(text) as { term: number; from: string; member: string };
     // A candidate's vote for itself is logged before it is durable.
     return from === member ? [] : [{ atMs, term, from, to: member }];
   });

@@ -49,8 +49,7 @@ export class RecordedCluster {
     const started = new RecordedCluster(workbench, history, size);
     const urls = await Promise.all(Array.from({ length: size }, peerUrl));
     const initial = urls.map((url, place) => `m${place}=${url}`).join(",");
-    for (const url of urls)
-      started.#prepare(url, { flags: ["--initial-cluster", initial], independentMs: 0 });
+    for (const url of urls) started.#prepare(url, { flags: ["--initial-cluster", initial], independentMs: 0 });
     await Promise.all(urls.map((_, place) => started.start(place)));
     return started;
   }
@@ -141,8 +140,9 @@ export class RecordedCluster {
   }
 
   /**
-   * A member uses the old, larger configuration until it knows that a removal is committed, and a power cut can take that knowledge. The
-   * next entry puts it on the disks of a majority. A list of alarms is an entry that changes nothing.
+   * A member uses the old, larger configuration until it knows that a removal is committed, and a power cut can take
+   * that knowledge. The next entry puts it on the disks of a majority. A list of alarms is an entry that changes
+   * nothing.
    */
   async #commitAnEntry(by: number): Promise<void> {
     const { Alarm } = services["etcdserverpb.Maintenance"];
@@ -160,7 +160,10 @@ export class RecordedCluster {
       moments: votes.map(({ atMs }) => atMs),
       check: (paths, cutMs) =>
         checkCluster(paths, {
-          ...{ bin, random, cutMs, votes },
+          bin,
+          random,
+          cutMs,
+          votes,
           history: this.#history,
           members: this.#members,
           voters: this.#voters.possibleAt(cutMs),
@@ -182,10 +185,7 @@ export class RecordedCluster {
     return members.find(({ peerUrls }) => peerUrls.includes(url))?.id;
   }
 
-  #prepare(
-    url: string,
-    { flags, independentMs }: Pick<ClusterMember, "flags" | "independentMs">,
-  ): RecordedMember {
+  #prepare(url: string, { flags, independentMs }: Pick<ClusterMember, "flags" | "independentMs">): RecordedMember {
     const place = this.#members.length;
     const folder = join(this.#workbench.scratch, `m${place}`);
     mkdirSync(folder);

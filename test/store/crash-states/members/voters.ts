@@ -18,10 +18,7 @@ export class Voters {
     return this.#changes.at(-1)!.voters;
   }
 
-  async change(
-    voters: readonly number[],
-    { nowMs, make }: { nowMs(): number; make(): Promise<void> },
-  ): Promise<void> {
+  async change(voters: readonly number[], { nowMs, make }: { nowMs(): number; make(): Promise<void> }): Promise<void> {
     const change = { sentMs: nowMs(), answeredMs: Number.POSITIVE_INFINITY, voters };
     this.#changes.push(change);
     await make();
@@ -43,8 +40,8 @@ export function majorityOf(voters: number): number {
 }
 
 /**
- * This many never elect a leader. Members that do not know yet that the last change is committed use the configuration before it,
- * which has at best one voter less.
+ * This many never elect a leader. Members that do not know yet that the last change is committed use the configuration
+ * before it, which has at best one voter less.
  */
 export function powerlessOf(voters: number): number {
   return majorityOf(voters - 1) - 1;

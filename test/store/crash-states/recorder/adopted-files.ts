@@ -5,7 +5,9 @@ import type { FileOperation } from "./trace.ts";
 const chunkBytes = 64 * 1024;
 const zeros = Buffer.alloc(chunkBytes);
 
-/** Operations that would have created this directory with its content, and synced it: a recording can begin with them. */
+/**
+ * Operations that would have created this directory with its content, and synced it: a recording can begin with them.
+ */
 export function operationsMaking(path: string): FileOperation[] {
   const inode = statSync(path).ino;
   const below = readdirSync(path, { withFileTypes: true }).flatMap((entry) => {

@@ -19,9 +19,7 @@ export function hasCompiler(): boolean {
 export function compileRecorder(folder: string): string {
   const library = join(folder, "record-files.so");
   const flags = ["-O1", "-Wall", "-Wextra", "-Werror", "-shared", "-fPIC"];
-  const { status, stderr } = spawnSync("cc", [...flags, "-o", library, source, "-ldl"], {
-    encoding: "utf8",
-  });
+  const { status, stderr } = spawnSync("cc", [...flags, "-o", library, source, "-ldl"], { encoding: "utf8" });
   if (status !== 0) throw new Error(`Cannot compile ${source}:\n${stderr}`);
   return library;
 }
@@ -49,12 +47,7 @@ export class RecordedDirectory {
     this.inode = statSync(this.path).ino;
     this.#trace = join(folder, "trace");
     writeFileSync(this.#trace, "");
-    this.env = {
-      LD_PRELOAD: library,
-      RECORD_DIRECTORY: this.path,
-      RECORD_TRACE: this.#trace,
-      UV_USE_IO_URING: "0",
-    };
+    this.env = { LD_PRELOAD: library, RECORD_DIRECTORY: this.path, RECORD_TRACE: this.#trace, UV_USE_IO_URING: "0" };
   }
 
   /** Copies a directory there before anything is recorded, as if it were already durable. */
@@ -62,11 +55,7 @@ export class RecordedDirectory {
     const path = join(this.path, name);
     cpSync(directory, path, { recursive: true });
     const sync = { atMs: 0, inode: this.inode, sync: 0, dataOnly: false };
-    this.#adopted.push(
-      ...operationsMaking(path),
-      { kind: "sync-begins", ...sync },
-      { kind: "sync-ends", ...sync },
-    );
+    this.#adopted.push(...operationsMaking(path), { kind: "sync-begins", ...sync }, { kind: "sync-ends", ...sync });
   }
 
   operations(): FileOperation[] {

@@ -1,6 +1,7 @@
 // The file operations of a program in order, as record-files.c writes them. Each record, in the machine's byte order:
 //
-//   kind u32 | bytes of names u32 | time u64 ns | inode u64 | offset u64 | length u64 | bytes of data u64 | names | data
+//   kind u32 | bytes of names u32 | time u64 ns | inode u64 | offset u64 | length u64 | bytes of data u64 | names |
+//   data
 import { readFileSync } from "node:fs";
 import { assert } from "../../../../src/platform/base/index.ts";
 
@@ -14,11 +15,7 @@ interface Moment {
 /** A change of a name. `path` is absolute. */
 export type NameOperation = Moment &
   (
-    | {
-        readonly kind: "create" | "make-directory";
-        readonly path: string;
-        readonly inode: number;
-      }
+    | { readonly kind: "create" | "make-directory"; readonly path: string; readonly inode: number }
     | { readonly kind: "rename" | "link"; readonly from: string; readonly to: string }
     | { readonly kind: "remove"; readonly path: string }
   );

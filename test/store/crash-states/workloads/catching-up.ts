@@ -7,18 +7,14 @@ const writesAway = 150;
 const valueBytesMax = 20_000;
 
 /**
- * A member is down while the cluster goes on, compacts the log, and grows from three voters to five. When it is back it gets a
- * snapshot, and has to know all five. (The fifth never runs, and is not needed.)
+ * A member is down while the cluster goes on, compacts the log, and grows from three voters to five. When it is back it
+ * gets a snapshot, and has to know all five. (The fifth never runs, and is not needed.)
  */
 export const catchingUp: Workload = {
   name: "catching-up",
   async record(workbench) {
     const history = new History();
-    const writer = new Writer(history, {
-      name: "writer",
-      random: workbench.random,
-      valueBytesMax,
-    });
+    const writer = new Writer(history, { name: "writer", random: workbench.random, valueBytesMax });
     const cluster = await RecordedCluster.start(workbench, history);
     await writer.write(cluster.client(0), 30);
     const leader = await cluster.leader(0);

@@ -10,11 +10,7 @@ export const firstStart: Workload = {
     const member = new LoneMember(workbench);
     const history = new History();
     const server = await member.start();
-    const writer = new Writer(history, {
-      name: "first",
-      random: workbench.random,
-      valueBytesMax: 1_000,
-    });
+    const writer = new Writer(history, { name: "first", random: workbench.random, valueBytesMax: 1_000 });
     await writer.write(server.client, 5);
     await server.end("SIGKILL");
     return member.recording(history);

@@ -11,11 +11,7 @@ export const membership: Workload = {
   name: "membership",
   async record(workbench) {
     const history = new History();
-    const writer = new Writer(history, {
-      name: "writer",
-      random: workbench.random,
-      valueBytesMax,
-    });
+    const writer = new Writer(history, { name: "writer", random: workbench.random, valueBytesMax });
     const cluster = await RecordedCluster.start(workbench, history);
     await writer.write(cluster.client(0), writesBetween);
     const leader = await cluster.leader(0);

@@ -13,9 +13,7 @@ export const restarts: Workload = {
     const { random } = workbench;
     const member = new LoneMember(workbench, ["--snapshot-count", "100"]);
     const history = new History();
-    const writers = ["a", "b", "c"].map(
-      (name) => new Writer(history, { name, random, valueBytesMax }),
-    );
+    const writers = ["a", "b", "c"].map((name) => new Writer(history, { name, random, valueBytesMax }));
     for (const signal of ["SIGTERM", "SIGKILL", "SIGTERM", "SIGKILL"] as const) {
       const server = await member.start();
       const writing = writers.map((writer) => writer.write(server.client, writesEach));

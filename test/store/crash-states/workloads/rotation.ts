@@ -3,7 +3,9 @@ import { Writer } from "../clients/writer.ts";
 import { LoneMember } from "../members/lone-member.ts";
 import type { Workload } from "../workload.ts";
 
-/** Log segments have 64 MB: this fills the first and continues in the second, and snapshots let the first be removed. */
+/**
+ * Log segments have 64 MB: this fills the first and continues in the second, and snapshots let the first be removed.
+ */
 const writes = 150;
 const valueBytesMax = 1_000_000;
 const flags = ["--snapshot-count", "20", "--snapshot-catchup-entries", "5"];

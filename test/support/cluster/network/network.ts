@@ -1,5 +1,6 @@
-// A network for the members of one cluster. Each member has its own namespace with two interfaces: one leads to the other members, through
-// a switch that loses and delays frames as the test requires (wire.py), and one to the test, whatever happens between the members.
+// A network for the members of one cluster. Each member has its own namespace with two interfaces: one leads to the
+// other members, through a switch that loses and delays frames as the test requires (wire.py), and one to the test,
+// whatever happens between the members.
 //
 //   this process ── 198.18.x.0/30 ── member 1 ── 10.77.0.1 ──┐
 //                └─ 198.18.x.4/30 ── member 2 ── 10.77.0.2 ──┼─ switch
@@ -48,7 +49,9 @@ export class Network {
     }
     const [program, ...args] = [
       ...inNamespace(this.#wireNamespace),
-      ...["/usr/bin/python3", wireProgram, ...this.#members.map(portOf)],
+      "/usr/bin/python3",
+      wireProgram,
+      ...this.#members.map(portOf),
     ];
     this.#wire = spawn(program!, args, { stdio: ["pipe", "pipe", "inherit"] });
     this.#wire.stdout!.on("data", () => this.#answered());

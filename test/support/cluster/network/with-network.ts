@@ -10,8 +10,10 @@ export const delayMs = 200;
 /** Heartbeats at about the interval of a round trip, and ten of them before an election. */
 export const slowElectionTimeoutMs = 4_000;
 export const slowElections = [
-  ...["--heartbeat-interval", `${slowElectionTimeoutMs / 10}`],
-  ...["--election-timeout", `${slowElectionTimeoutMs}`],
+  "--heartbeat-interval",
+  `${slowElectionTimeoutMs / 10}`,
+  "--election-timeout",
+  `${slowElectionTimeoutMs}`,
 ] as const;
 export const slowLoad = { clients: 16, answerWithinMs: 5_000 } as const;
 
@@ -41,9 +43,7 @@ export async function withNetwork(
       await load.goesOn();
       await work({ t, network, cluster, load });
       const { writes, unknown, stalls } = await load.finish();
-      t.diagnostic(
-        `${writes} writes, ${unknown} unknown; the longest stall ${Math.round(stalls.longestMs)} ms`,
-      );
+      t.diagnostic(`${writes} writes, ${unknown} unknown; the longest stall ${Math.round(stalls.longestMs)} ms`);
     });
   } finally {
     network.dispose();

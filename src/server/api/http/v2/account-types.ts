@@ -126,10 +126,7 @@ export function isEmpty(permissions: V2Permissions | undefined): boolean {
 }
 
 /** @param isRecursive - the key and everything below it, for which only a pattern with `*` is enough */
-export function mayUse(
-  { role, permissions }: V2Role,
-  { key, isWrite, isRecursive }: KeyUse,
-): boolean {
+export function mayUse({ role, permissions }: V2Role, { key, isWrite, isRecursive }: KeyUse): boolean {
   if (role === rootRole.role) return true;
   const patterns = (isWrite ? permissions.write : permissions.read) ?? [];
   return patterns.some((pattern) => {

@@ -141,8 +141,7 @@ export class V2Accounts {
         throw new AccountError(409, `Revoking ungranted role ${role} for user ${name}`);
       }
     }
-    const password =
-      change.password === "" ? old.password : await this.#v2.passwords.hash(change.password);
+    const password = change.password === "" ? old.password : await this.#v2.passwords.hash(change.password);
     const changed = { user: name, password, roles: [...roles].sort(), grant: null, revoke: null };
     if (userJson(old) === userJson(changed)) {
       const advice = "User not updated. Use grant/revoke/password to update the user.";
@@ -229,11 +228,7 @@ export class V2Accounts {
     }
   }
 
-  async #write(
-    name: string,
-    val: string,
-    { prevExist }: { readonly prevExist: boolean },
-  ): Promise<void> {
+  async #write(name: string, val: string, { prevExist }: { readonly prevExist: boolean }): Promise<void> {
     await this.#ensureDirectories();
     const path = `${root}/${name}`;
     await this.#v2.write(Request.create({ method: "PUT", path, val, prevExist }));

@@ -23,7 +23,10 @@ export function jsonLine(status: number, json: string, headers: Headers = {}): H
   return { status, headers: { ...headers, "Content-Type": "application/json" }, body: `${json}\n` };
 }
 
-/** An `EtcdError` becomes "Raft Internal Error", with its text. @throws {Error} if it is neither that nor a `V2Error` */
+/**
+ * An `EtcdError` becomes "Raft Internal Error", with its text.
+ * @throws {Error} if it is neither that nor a `V2Error`
+ */
 export function keyError(error: unknown, headers: Headers): HttpAnswer {
   const refusal = error instanceof EtcdError ? new V2Error("raftInternal", error.message) : error;
   if (!(refusal instanceof V2Error)) throw error;

@@ -20,10 +20,7 @@ export class KeyMetrics {
   readonly #metrics: EtcdMetrics;
   readonly #clock: Clock;
 
-  constructor(
-    metrics: EtcdMetrics,
-    { member, clock }: { readonly member: Pick<Member, "v2">; readonly clock: Clock },
-  ) {
+  constructor(metrics: EtcdMetrics, { member, clock }: { readonly member: Pick<Member, "v2">; readonly clock: Clock }) {
     this.#metrics = metrics;
     this.#clock = clock;
     const from = (name: keyof Counts) => (): number => member.v2.counts[name];

@@ -14,14 +14,7 @@ import { StatusError } from "../../../../wire/grpc/index.ts";
 import type { HttpAnswer, HttpRequest } from "../../../../wire/http/index.ts";
 import { etcdserverpb } from "../../../../wire/protobuf/index.ts";
 import type { Member } from "../../../core/index.ts";
-import {
-  type Headers,
-  jsonLine,
-  keyError,
-  messageAnswer,
-  raftHeaders,
-  refuseMethod,
-} from "./answers.ts";
+import { type Headers, jsonLine, keyError, messageAnswer, raftHeaders, refuseMethod } from "./answers.ts";
 import { type Form, readForm } from "./form.ts";
 import type { KeyMetrics } from "./key-metrics.ts";
 import { formBytesPerRequestByte, keyLevelsMax } from "./limits.ts";
@@ -32,7 +25,10 @@ import type { KeyWaits } from "./waits.ts";
 export const keysPath = "/v2/keys";
 
 export interface V2UserLimits {
-  /** @returns a function to call once, when the response is sent @throws {StatusError} if a limit of the user is exceeded */
+  /**
+   * @returns a function to call once, when the response is sent
+   * @throws {StatusError} if a limit of the user is exceeded
+   */
   admitV2(user: string, request: { readonly bytes: number; readonly isWatch: boolean }): () => void;
 }
 
@@ -54,11 +50,7 @@ interface Asked {
 }
 
 /** @param path - decoded and clean */
-export async function serveKeys(
-  modules: KeyModules,
-  request: HttpRequest,
-  path: string,
-): Promise<HttpAnswer> {
+export async function serveKeys(modules: KeyModules, request: HttpRequest, path: string): Promise<HttpAnswer> {
   const refusal = refuseMethod(request.method, "HEAD", "GET", "PUT", "POST", "DELETE");
   if (refusal !== undefined) return refusal;
   const { member, users, waits, metrics } = modules;
@@ -74,18 +66,13 @@ export async function serveKeys(
       return keyError(new V2Error("unauthorized", "Insufficient credentials"), headers);
     }
     const isWatch = wait && !quorum;
-    release = modules.userLimits?.admitV2(user, {
-      bytes: key.length + asked.request.val.length,
-      isWatch,
-    });
+    release = modules.userLimits?.admitV2(user, { bytes: key.length + asked.request.val.length, isWatch });
     if (isWatch) {
       metrics.waits();
       return { ...waits.answer(asked.request, request, headers), ...(release && { release }) };
     }
     const answered = metrics.received(asked.request);
-    const answer = await answerOf(asked, modules, headers).catch((error: unknown) =>
-      keyError(error, headers),
-    );
+    const answer = await answerOf(asked, modules, headers).catch((error: unknown) => keyError(error, headers));
     answered(answer.status);
     release?.();
     return answer;
@@ -104,9 +91,7 @@ async function answerOf(
   const { method, path, recursive: isRecursive, sorted: isSorted } = request;
   if (method === "GET" || method === "HEAD") {
     const isAgreed = method === "GET" && request.quorum;
-    const reading = isAgreed
-      ? await member.v2.readAgreed(request)
-      : member.v2.read(path, { isRecursive, isSorted });
+    const reading = isAgreed ? await member.v2.readAgreed(request) : member.v2.read(path, { isRecursive, isSorted });
     return readings.answer(reading, { ...headers, ...raftHeaders(member, reading.index) });
   }
   const event = await member.v2.write(request);
@@ -124,11 +109,7 @@ function isShortened({ action }: V2Event): boolean {
 /** @throws {V2Error} */
 function askedFor(
   form: Form,
-  {
-    method,
-    key,
-    member,
-  }: { readonly method: string; readonly key: string; readonly member: KeyModules["member"] },
+  { method, key, member }: { readonly method: string; readonly key: string; readonly member: KeyModules["member"] },
 ): Asked {
   const prevIndex = numberIn(form, "prevIndex", "indexNotNumber");
   const since = numberIn(form, "waitIndex", "indexNotNumber");
@@ -163,7 +144,12 @@ function askedFor(
   const conditions = { prevValue, prevIndex, prevExist };
   const reading = { wait, since, recursive, sorted, quorum, stream };
   const request = etcdserverpb.Request.create({
-    ...{ method, path, val, dir, expiration, refresh },
+    method,
+    path,
+    val,
+    dir,
+    expiration,
+    refresh,
     ...conditions,
     ...reading,
   });

@@ -16,11 +16,7 @@ interface MembersModules {
 }
 
 /** @param path - decoded and clean */
-export async function serveMembers(
-  modules: MembersModules,
-  request: HttpRequest,
-  path: string,
-): Promise<HttpAnswer> {
+export async function serveMembers(modules: MembersModules, request: HttpRequest, path: string): Promise<HttpAnswer> {
   const { member, users } = modules;
   const refusal = refuseMethod(request.method, "GET", "POST", "DELETE", "PUT");
   if (refusal !== undefined) return refusal;
@@ -38,16 +34,10 @@ export async function serveMembers(
   const missing = messageAnswer(404, `No such member: ${name}`, headers);
   const id = idOf(name);
   if (id === undefined) return missing;
-  return request.method === "PUT"
-    ? update(member, id, { request, headers })
-    : remove(member, id, headers);
+  return request.method === "PUT" ? update(member, id, { request, headers }) : remove(member, id, headers);
 }
 
-async function show(
-  { members, raft }: MembersModules["member"],
-  name: string,
-  headers: Headers,
-): Promise<HttpAnswer> {
+async function show({ members, raft }: MembersModules["member"], name: string, headers: Headers): Promise<HttpAnswer> {
   const all = await members.list({ linearizable: false });
   if (name === "") return jsonLine(200, `{"members":[${all.map(memberJson)}]}`, headers);
   if (name !== "leader") return messageAnswer(404, "Not found", headers);
@@ -56,11 +46,7 @@ async function show(
   return jsonLine(200, memberJson(leader), headers);
 }
 
-async function add(
-  member: MembersModules["member"],
-  request: HttpRequest,
-  headers: Headers,
-): Promise<HttpAnswer> {
+async function add(member: MembersModules["member"], request: HttpRequest, headers: Headers): Promise<HttpAnswer> {
   const peerUrls = await peerUrlsIn(request);
   if (!Array.isArray(peerUrls)) return messageAnswer(...refusalOf(peerUrls), headers);
   return changed(member, { headers }, async () => {
@@ -82,11 +68,7 @@ async function update(
   });
 }
 
-function remove(
-  member: MembersModules["member"],
-  id: bigint,
-  headers: Headers,
-): Promise<HttpAnswer> {
+function remove(member: MembersModules["member"], id: bigint, headers: Headers): Promise<HttpAnswer> {
   return changed(member, { headers, id }, async () => {
     await member.members.remove(id);
     return { status: 204, headers, body: "" };
@@ -123,9 +105,7 @@ async function changed(
 }
 
 function idOf(name: string): bigint | undefined {
-  return /^[0-9a-fA-F]+$/.test(name) && name.replace(/^0+/, "").length <= 16
-    ? BigInt(`0x${name}`)
-    : undefined;
+  return /^[0-9a-fA-F]+$/.test(name) && name.replace(/^0+/, "").length <= 16 ? BigInt(`0x${name}`) : undefined;
 }
 
 function memberJson({ id, name, peerUrls, clientUrls }: ClusterMember): string {

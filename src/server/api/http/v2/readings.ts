@@ -18,11 +18,7 @@ export class Readings {
   answer(reading: Reading, headers: Headers): HttpAnswer {
     if (reading.isShort) return jsonLine(200, [...reading.json()].join(""), headers);
     if (this.#long >= longReadingsMax) throw etcdError("RequestTooManyRequests");
-    return {
-      status: 200,
-      headers: { ...headers, "Content-Type": "application/json" },
-      body: this.#text(reading),
-    };
+    return { status: 200, headers: { ...headers, "Content-Type": "application/json" }, body: this.#text(reading) };
   }
 
   async *#text(reading: Reading): AsyncGenerator<string> {

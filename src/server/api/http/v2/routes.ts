@@ -1,12 +1,7 @@
 // The v2 API, which upstream etcd had up to 3.5 (`--enable-v2`).
 import { type Clock, EtcdError } from "../../../../platform/base/index.ts";
 import type { Metrics } from "../../../../platform/host/index.ts";
-import {
-  type HttpAnswer,
-  type HttpHandler,
-  notFound,
-  textAnswer,
-} from "../../../../wire/http/index.ts";
+import { type HttpAnswer, type HttpHandler, notFound, textAnswer } from "../../../../wire/http/index.ts";
 import type { Member } from "../../../core/index.ts";
 import { messageAnswer, refuseMethod } from "./answers.ts";
 import { KeyMetrics } from "./key-metrics.ts";

@@ -14,28 +14,23 @@ interface StatsModules {
   readonly clock: Clock;
 }
 
-export async function serveStats(
-  modules: StatsModules,
-  { method }: HttpRequest,
-  path: string,
-): Promise<HttpAnswer> {
+export async function serveStats(modules: StatsModules, { method }: HttpRequest, path: string): Promise<HttpAnswer> {
   const name = path.slice(statsPath.length + 1);
   if (!Object.hasOwn(shown, name)) return notFound;
   return refuseMethod(method, "GET") ?? shown[name]!(modules);
 }
 
-const shown: Readonly<Record<string, (modules: StatsModules) => HttpAnswer | Promise<HttpAnswer>>> =
-  {
-    store: ({ member }) => json(JSON.stringify(member.v2.counts)),
-    self: (modules) => json(ownJson(modules)),
-    async leader({ member }) {
-      if (!member.raft.isLeader) return messageAnswer(403, "not current leader");
-      const members = await member.members.list({ linearizable: false });
-      const others = members.filter(({ id }) => id !== member.id);
-      const followers = others.map(({ id }) => `"${idText(id)}":${followerJson(member, id)}`);
-      return json(`{"leader":"${idText(member.id)}","followers":{${followers}}}`);
-    },
-  };
+const shown: Readonly<Record<string, (modules: StatsModules) => HttpAnswer | Promise<HttpAnswer>>> = {
+  store: ({ member }) => json(JSON.stringify(member.v2.counts)),
+  self: (modules) => json(ownJson(modules)),
+  async leader({ member }) {
+    if (!member.raft.isLeader) return messageAnswer(403, "not current leader");
+    const members = await member.members.list({ linearizable: false });
+    const others = members.filter(({ id }) => id !== member.id);
+    const followers = others.map(({ id }) => `"${idText(id)}":${followerJson(member, id)}`);
+    return json(`{"leader":"${idText(member.id)}","followers":{${followers}}}`);
+  },
+};
 
 function json(body: string): HttpAnswer {
   return { status: 200, headers: { "Content-Type": "application/json" }, body };

@@ -40,16 +40,11 @@ export class V2Users {
   // Permission checks
 
   /**
-   * @returns undefined if the client may not use the key. Otherwise its user: "" for a guest, and the certificate's CN while authentication
-   * is disabled.
+   * @returns undefined if the client may not use the key. Otherwise its user: "" for a guest, and the certificate's CN
+   * while authentication is disabled.
    */
-  async authorizeKey(
-    request: HttpRequest,
-    key: string,
-    isRecursive: boolean,
-  ): Promise<string | undefined> {
-    if (!this.#accounts.areEnabled)
-      return [request.peer.certificate()?.subject?.CN].flat().at(-1) ?? "";
+  async authorizeKey(request: HttpRequest, key: string, isRecursive: boolean): Promise<string | undefined> {
+    if (!this.#accounts.areEnabled) return [request.peer.certificate()?.subject?.CN].flat().at(-1) ?? "";
     const isWrite = !isRead(request);
     const user = await this.#userOf(request);
     if (user === "refused") return undefined;
@@ -248,10 +243,7 @@ function orNone<Result>(read: () => Result): Result | undefined {
 }
 
 /** undefined if the body is not JSON of the expected form. */
-async function bodyAs<Result>(
-  { body }: HttpRequest,
-  parse: (text: string) => Result,
-): Promise<Result | undefined> {
+async function bodyAs<Result>({ body }: HttpRequest, parse: (text: string) => Result): Promise<Result | undefined> {
   const text = await readBody(body, jsonBytesMax);
   try {
     return text === undefined ? undefined : parse(text.toString());

@@ -1,10 +1,5 @@
 import { etcdError } from "../../../../platform/base/index.ts";
-import {
-  eventJson,
-  keysRoot,
-  type V2Event,
-  type V2Watcher,
-} from "../../../../store/v2store/index.ts";
+import { eventJson, keysRoot, type V2Event, type V2Watcher } from "../../../../store/v2store/index.ts";
 import type { HttpAnswer, HttpRequest } from "../../../../wire/http/index.ts";
 import type { etcdserverpb } from "../../../../wire/protobuf/index.ts";
 import type { Member } from "../../../core/index.ts";
@@ -48,11 +43,7 @@ export class KeyWaits {
     onGone(() => events.end());
     return {
       status: 200,
-      headers: {
-        ...headers,
-        "Content-Type": "application/json",
-        ...raftHeaders(this.#member, index),
-      },
+      headers: { ...headers, "Content-Type": "application/json", ...raftHeaders(this.#member, index) },
       body: events.lines(stream ? Number.POSITIVE_INFINITY : 1),
     };
   }

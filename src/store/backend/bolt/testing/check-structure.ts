@@ -1,5 +1,5 @@
-// Checks an image as a whole, only by the format and without the reader's code, as `bbolt check` does. Files written by bbolt may
-// have more: inline buckets, a freelist that was not written.
+// Checks an image as a whole, only by the format and without the reader's code, as `bbolt check` does. Files written by
+// bbolt may have more: inline buckets, a freelist that was not written.
 
 const kinds = { branch: 1, leaf: 2, meta: 4, freelist: 16 };
 

@@ -3,11 +3,7 @@ import type { BoltFile } from "../bolt-file.ts";
 import type { BoltBucket, BoltPair } from "../bucket.ts";
 import type { BoltImage } from "../plan-bolt.ts";
 
-export function bucketOf(
-  name: string,
-  pairs: readonly BoltPair[],
-  pairsPerChunk = 100,
-): BoltBucket {
+export function bucketOf(name: string, pairs: readonly BoltPair[], pairsPerChunk = 100): BoltBucket {
   return {
     name,
     async *pairs() {
@@ -36,10 +32,7 @@ export async function bytesOf(image: BoltImage): Promise<Buffer> {
 }
 
 export function sourceOf(file: Buffer): BoltSource {
-  return {
-    sizeBytes: file.length,
-    read: async (offset, length) => file.subarray(offset, offset + length),
-  };
+  return { sizeBytes: file.length, read: async (offset, length) => file.subarray(offset, offset + length) };
 }
 
 export async function pairsOf(file: BoltFile, bucket: string): Promise<BoltPair[]> {
