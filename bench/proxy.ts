@@ -77,8 +77,8 @@ class ProxyProcess {
 
 async function answers(port: number): Promise<boolean> {
   try {
-    const answer = await fetch(`http://127.0.0.1:${port}/health`);
-    return (await answer.text()).includes('"health":"true"');
+    const response = await fetch(`http://127.0.0.1:${port}/health`);
+    return (await response.text()).includes('"health":"true"');
   } catch {
     return false;
   }

@@ -56,8 +56,8 @@ function describeCommand(): string {
 
 function figuresOf(outcome: Outcome): object {
   const { name, unit, target } = outcome.row;
-  const { upstream: official, appliance: ours } = outcome;
-  return { name, unit, target, ratio: ratioOf(outcome), official, ours };
+  const { upstream, appliance: ours } = outcome;
+  return { name, unit, target, ratio: ratioOf(outcome), upstream, ours };
 }
 
 const order = allRows.map(({ name }) => name);

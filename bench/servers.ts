@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { performance } from "node:perf_hooks";
 import { fileURLToPath } from "node:url";
-import { officialFolder } from "../scripts/official/build-official.ts";
+import { upstreamDirectory } from "../scripts/official/build-official.ts";
 import { reservePort } from "../src/platform/base/testing/reserve-port.ts";
 
 export type ServerKind = "upstream" | "appliance";
@@ -17,7 +17,7 @@ const applianceProgram = process.env.ETCD_APPLIANCE ?? fileURLToPath(new URL("..
 const builtVersion = "3.6.16";
 const upstreamProgram =
   process.env.ETCD_OFFICIAL ??
-  [join(officialFolder(builtVersion), "etcd")].find((path) => existsSync(path)) ??
+  [join(upstreamDirectory(builtVersion), "etcd")].find((path) => existsSync(path)) ??
   // Path in Debian's packages.
   "/usr/bin/etcd";
 /** Ticks a second of the times in /proc/<pid>/stat: fixed at 100 for user space on Linux. */
@@ -178,8 +178,8 @@ export function programOf(kind: ServerKind): string {
 
 async function isHealthy(url: string): Promise<boolean> {
   try {
-    const answer = await fetch(`${url}/health`);
-    return (await answer.text()).includes('"health":"true"');
+    const response = await fetch(`${url}/health`);
+    return (await response.text()).includes('"health":"true"');
   } catch {
     return false;
   }

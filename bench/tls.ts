@@ -16,7 +16,7 @@ const execute = promisify(execFile);
 const clientSource = fileURLToPath(new URL("load/connections", import.meta.url));
 
 interface Files {
-  readonly folder: string;
+  readonly directory: string;
   readonly ca: string;
   readonly cert: string;
   readonly key: string;
@@ -28,9 +28,9 @@ type KeyKind = keyof typeof keyKinds;
 
 /** An authority, and one certificate for the server and its clients. */
 async function makeFiles(keys: KeyKind): Promise<Files> {
-  const folder = mkdtempSync(join(tmpdir(), "etcd-bench-tls-"));
+  const directory = mkdtempSync(join(tmpdir(), "etcd-bench-tls-"));
   const request = ["req", "-x509", "-nodes", "-newkey", ...keyKinds[keys]];
-  const issue = (args: string[]) => execute("openssl", [...request, ...args], { cwd: folder });
+  const issue = (args: string[]) => execute("openssl", [...request, ...args], { cwd: directory });
   await issue(["-subj", "/CN=bench", "-out", "ca", "-keyout", "ca-key"]);
   await issue([
     "-subj",
@@ -50,7 +50,7 @@ async function makeFiles(keys: KeyKind): Promise<Files> {
     "-addext",
     "basicConstraints=CA:FALSE",
   ]);
-  return { folder, ca: join(folder, "ca"), cert: join(folder, "cert"), key: join(folder, "key") };
+  return { directory, ca: join(directory, "ca"), cert: join(directory, "cert"), key: join(directory, "key") };
 }
 
 interface Setup {
@@ -74,7 +74,7 @@ async function withServer(
       await server!.remove();
     }
   } finally {
-    rmSync(files.folder, { recursive: true, force: true });
+    rmSync(files.directory, { recursive: true, force: true });
   }
 }
 
@@ -100,8 +100,8 @@ interface Connections {
 /** Clients that connect, show their certificate, make one request and go, over and over again. */
 function newConnections(keys: KeyKind, protocol: "gRPC" | "HTTP/1.1"): Row {
   const run: Row["run"] = (kind) =>
-    withServer({ kind, keys, isMutual: true }, async (server, { folder, ca, cert, key }) => {
-      const program = join(folder, "connections");
+    withServer({ kind, keys, isMutual: true }, async (server, { directory, ca, cert, key }) => {
+      const program = join(directory, "connections");
       await execute("go", ["build", "-C", clientSource, "-o", program, "."]);
       const connect = async (seconds: number) => {
         const { stdout } = await execute(program, [

@@ -130,8 +130,8 @@ function start(name: string): Promise<{ child: ChildProcess; port: number }> {
 }
 
 async function measure(): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), "bench-wire-"));
-  const body = join(folder, "body.bin");
+  const directory = mkdtempSync(join(tmpdir(), "bench-wire-"));
+  const body = join(directory, "body.bin");
   const message = Buffer.alloc(5 + messageBytes, 0x61);
   message[0] = 0;
   message.writeUInt32BE(messageBytes, 1);
@@ -155,7 +155,7 @@ async function measure(): Promise<void> {
       }
     }
   } finally {
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 }
 

@@ -25,11 +25,11 @@ vm.Script = class extends Script {
 
 /** Programs also start without it, as where only others may write. */
 function write(filename, bytecode) {
-  const folder = join(dirname(filename), "compile-cache");
-  const file = join(folder, `${basename(filename, ".code")}-${process.version}`);
+  const directory = join(dirname(filename), "compile-cache");
+  const file = join(directory, `${basename(filename, ".code")}-${process.version}`);
   const unfinished = `${file}.${process.pid}`;
   try {
-    mkdirSync(folder, { recursive: true });
+    mkdirSync(directory, { recursive: true });
     writeFileSync(unfinished, bytecode);
     renameSync(unfinished, file);
   } catch {}
@@ -47,18 +47,18 @@ v8.setFlagsFromString = (flag) => {
 };
 
 if (isBrief) {
-  const folder = mkdtempSync(join(tmpdir(), "etcd-bytecode-"));
-  process.on("exit", () => rmSync(folder, { recursive: true, force: true }));
+  const directory = mkdtempSync(join(tmpdir(), "etcd-bytecode-"));
+  process.on("exit", () => rmSync(directory, { recursive: true, force: true }));
   const nobody = "http://localhost:0";
   process.argv.push(
     "--data-dir",
-    join(folder, "data"),
+    join(directory, "data"),
     "--log-outputs",
     "/dev/null",
     "--listen-client-urls",
-    `unix://${join(folder, "clients")}`,
+    `unix://${join(directory, "clients")}`,
     "--listen-peer-urls",
-    `unix://${join(folder, "peers")}`,
+    `unix://${join(directory, "peers")}`,
     "--advertise-client-urls",
     nobody,
     "--initial-advertise-peer-urls",

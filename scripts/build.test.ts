@@ -40,12 +40,12 @@ async function main() {
 void main();
 `;
 
-let folder = "";
+let directory = "";
 let outDir = "";
 
 before(async () => {
-  folder = mkdtempSync(join(tmpdir(), "etcd build-"));
-  outDir = join(folder, "dist");
+  directory = mkdtempSync(join(tmpdir(), "etcd build-"));
+  outDir = join(directory, "dist");
   // Inside the repository, so that the bundler finds its packages; git ignores the folder.
   const source = join(import.meta.dirname, "../node_modules", ".etcd-build-test.ts");
   writeFileSync(source, program);
@@ -63,7 +63,7 @@ before(async () => {
   }
 });
 
-after(() => rmSync(folder, { recursive: true, force: true }));
+after(() => rmSync(directory, { recursive: true, force: true }));
 
 function run(command: string, args: readonly string[], cwd = "/") {
   const result = spawnSync(command, args, { cwd, encoding: "utf8", timeout: 60_000 });
@@ -73,7 +73,7 @@ function run(command: string, args: readonly string[], cwd = "/") {
 }
 
 test("a built program runs from any directory, with the store, metrics and systemd notify", () => {
-  const store = join(folder, "store 1");
+  const store = join(directory, "store 1");
   const told = JSON.parse(run(join(outDir, "bin", "etcd"), [store, "a b", "$x"])) as object;
   assert.deepEqual(told, {
     value: "value",
@@ -88,14 +88,14 @@ test("a built program runs from any directory, with the store, metrics and syste
 test("existing packages are kept", () => {
   assert.equal(readFileSync(join(outDir, "packages", "etcd.deb"), "utf8"), "packed");
   assert.deepEqual(readdirSync(outDir).sort(), ["bin", "lib", "packages"]);
-  assert.ok(!readdirSync(folder).includes("dist.new"));
+  assert.ok(!readdirSync(directory).includes("dist.new"));
 });
 
 test("a built program starts through links, relative paths and PATH", () => {
-  symlinkSync(join(outDir, "bin", "etcd"), join(folder, "link"));
-  symlinkSync("link", join(folder, "link to link"));
-  assert.equal(run(join(folder, "link to link"), ["--version"]), "etcd Version: test");
-  assert.equal(run("./link", ["--version"], folder), "etcd Version: test");
+  symlinkSync(join(outDir, "bin", "etcd"), join(directory, "link"));
+  symlinkSync("link", join(directory, "link to link"));
+  assert.equal(run(join(directory, "link to link"), ["--version"]), "etcd Version: test");
+  assert.equal(run("./link", ["--version"], directory), "etcd Version: test");
   assert.equal(run("./etcd", ["--version"], join(outDir, "bin")), "etcd Version: test");
   const viaPath = spawnSync("sh", ["-c", "etcd --version"], {
     cwd: outDir,
@@ -113,7 +113,7 @@ test("the program is the process that was started, so signals and systemd reach 
 test("bytecode is cached at build time, and a read-only installation works", () => {
   const cache = join(outDir, "lib", "etcd", "compile-cache");
   for (const name of ["etcd", "etcdctl"]) assert.ok(existsSync(join(cache, `${name}-${process.version}`)), name);
-  const moved = join(folder, "moved");
+  const moved = join(directory, "moved");
   mkdirSync(moved);
   run("cp", ["-r", outDir, moved]);
   run("chmod", ["-R", "a-w", moved]);
@@ -141,7 +141,7 @@ test("a program is one file, with libraries beside it for the few commands that 
 });
 
 test("a built program includes the files that it reads from the repository", () => {
-  const file = join(folder, "written.conf");
+  const file = join(directory, "written.conf");
   const args = ["init", "--single", "--skip-check", "--file", file];
   const { status, stderr } = spawnSync(join(outDir, "bin/etcdctl"), args, { cwd: "/" });
   assert.equal(status, 0, String(stderr));
@@ -151,14 +151,14 @@ test("a built program includes the files that it reads from the repository", () 
 });
 
 test("a build succeeds without sd-notify, and uses no other module for it", () => {
-  assert.equal(compiledSdNotify(folder), undefined);
+  assert.equal(compiledSdNotify(directory), undefined);
   const compiled = compiledSdNotify();
   assert.ok(compiled !== undefined && isLoadable(compiled));
 });
 
 test("a native module compiled for another Node is detected", () => {
   assert.ok(isLoadable(prebuiltClassicLevel(process.arch)));
-  const module = join(folder, "broken.node");
+  const module = join(directory, "broken.node");
   writeFileSync(module, "compiled for another machine");
   assert.ok(!isLoadable(module));
 });

@@ -133,10 +133,10 @@ To have it: ${howToHaveSdNotify}`;
  * Node, it is compiled again.
  */
 export function compiledSdNotify(root = dirname(packages)): string | undefined {
-  const folder = join(root, "node_modules", "sd-notify");
-  const compiled = join(folder, "build", "Release", "notify.node");
+  const directory = join(root, "node_modules", "sd-notify");
+  const compiled = join(directory, "build", "Release", "notify.node");
   if (existsSync(compiled) && isLoadable(compiled)) return compiled;
-  if (!existsSync(folder)) return undefined;
+  if (!existsSync(directory)) return undefined;
   console.error("Compiling sd-notify for the shipped Node ...");
   const env = { ...process.env, npm_config_nodedir: dirname(dirname(shippedNode())) };
   const { status } = spawnSync("npm", ["rebuild", "sd-notify"], { cwd: root, env, stdio: "ignore" });
@@ -172,14 +172,14 @@ function bundledPackages(metafiles: readonly Metafile[]): string[] {
 async function writeLicenses(lib: string, names: readonly string[]): Promise<void> {
   const parts: string[] = [];
   for (const name of names) {
-    const folder = join(packages, name);
-    if (!existsSync(folder)) continue;
-    const manifest = JSON.parse(await readFile(join(folder, "package.json"), "utf8")) as {
+    const directory = join(packages, name);
+    if (!existsSync(directory)) continue;
+    const manifest = JSON.parse(await readFile(join(directory, "package.json"), "utf8")) as {
       version: string;
       license?: string;
     };
-    const file = (await readdir(folder)).find((entry) => /^licen[cs]e/i.test(entry));
-    const text = file === undefined ? "" : await readFile(join(folder, file), "utf8");
+    const file = (await readdir(directory)).find((entry) => /^licen[cs]e/i.test(entry));
+    const text = file === undefined ? "" : await readFile(join(directory, file), "utf8");
     parts.push(`${name} ${manifest.version} (${manifest.license ?? "see text"})\n\n${text.trim()}`);
   }
   await writeFile(join(lib, "THIRD-PARTY-LICENSES"), `${parts.join(`\n\n${"-".repeat(80)}\n\n`)}\n`);

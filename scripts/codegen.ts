@@ -8,8 +8,8 @@ import { emitIndex, emitPackage, emitServices, packageAlias } from "./codegen/em
 import { loadPackages } from "./codegen/schema.ts";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
-export const protoFolder: string = join(root, "proto");
-export const generatedFolder: string = join(root, "src/wire/protobuf/generated");
+export const protoDirectory: string = join(root, "proto");
+export const generatedDirectory: string = join(root, "src/wire/protobuf/generated");
 
 /** Biome ignores the generated folder, so the text is piped through it under another name. */
 function format(source: string): string {
@@ -22,7 +22,7 @@ function format(source: string): string {
 
 /** The generated files: name to content. */
 export function generate(): Map<string, string> {
-  const packages = loadPackages(protoFolder);
+  const packages = loadPackages(protoDirectory);
   const files = new Map<string, string>();
   for (const schema of packages) {
     files.set(`${packageAlias(schema.name)}.ts`, format(emitPackage(schema)));
@@ -34,9 +34,9 @@ export function generate(): Map<string, string> {
 
 function main(): void {
   const files = generate();
-  mkdirSync(generatedFolder, { recursive: true });
-  for (const old of readdirSync(generatedFolder)) rmSync(join(generatedFolder, old));
-  for (const [name, text] of files) writeFileSync(join(generatedFolder, name), text);
+  mkdirSync(generatedDirectory, { recursive: true });
+  for (const old of readdirSync(generatedDirectory)) rmSync(join(generatedDirectory, old));
+  for (const [name, text] of files) writeFileSync(join(generatedDirectory, name), text);
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) main();

@@ -47,28 +47,28 @@ const specialTypes = [
 ];
 
 function fetchModules(): Map<string, string> {
-  const folder = mkdtempSync(join(tmpdir(), "kubernetes-fields-"));
+  const directory = mkdtempSync(join(tmpdir(), "kubernetes-fields-"));
   try {
-    writeFileSync(join(folder, "go.mod"), "module fields\n");
+    writeFileSync(join(directory, "go.mod"), "module fields\n");
     return new Map(
       modules.map((module) => {
-        const answer = execFileSync("go", ["mod", "download", "-json", `${module}@${version}`], {
-          cwd: folder,
+        const response = execFileSync("go", ["mod", "download", "-json", `${module}@${version}`], {
+          cwd: directory,
           encoding: "utf8",
         });
-        return [module, (JSON.parse(answer) as { Dir: string }).Dir];
+        return [module, (JSON.parse(response) as { Dir: string }).Dir];
       }),
     );
   } finally {
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 }
 
-const folders = fetchModules();
+const directories = fetchModules();
 
 function fileOf(path: string): string {
   const module = modules.find((name) => path.startsWith(`${name}/`));
-  return module === undefined ? path : folders.get(module)! + path.slice(module.length);
+  return module === undefined ? path : directories.get(module)! + path.slice(module.length);
 }
 
 /** Fields whose own fields stand in their place, as `Deployment.spec`. Only the Go sources tell. */

@@ -8,7 +8,7 @@ import { startBrowser } from "../test/console/page/browser.ts";
 import { ask, putAll, ServedPage, toBase64 } from "../test/console/page/served-page.ts";
 import { Cluster } from "../test/support/cluster/cluster.ts";
 
-const folder = process.argv[2] ?? fileURLToPath(new URL("../docs/images", import.meta.url));
+const directory = process.argv[2] ?? fileURLToPath(new URL("../docs/images", import.meta.url));
 const bytesMax = 150_000;
 const size = { width: 1200, height: 680 };
 
@@ -87,7 +87,7 @@ const endpoints = cluster.members.map(({ clientUrl }) => clientUrl);
 const served = await ServedPage.start(endpoints.join(","));
 const browser = await startBrowser(size);
 try {
-  await mkdir(folder, { recursive: true });
+  await mkdir(directory, { recursive: true });
   await fill(new URL(endpoints[0]!).host);
   const page = await browser.context.newPage();
   for (const { file, address, scheme = "light", height = size.height, show } of views) {
@@ -95,7 +95,7 @@ try {
     await page.goto("about:blank");
     await page.goto(`${served.url}#${address}`);
     await show(page);
-    const path = join(folder, file);
+    const path = join(directory, file);
     await page.screenshot({ path, clip: { x: 0, y: 0, width: size.width, height } });
     const { size: bytes } = await stat(path);
     if (bytes > bytesMax) throw new Error(`${path} has ${bytes} bytes, want at most ${bytesMax}`);

@@ -101,9 +101,9 @@ async function main(): Promise<void> {
   const dist = join(work, "programs");
   await buildFromSource(dist);
   for (const machine of architectures.filter(({ deb }) => archs.includes(deb))) {
-    const folder = join(work, machine.deb);
-    const programs = await programFiles({ machine, dist, work: folder, epoch });
-    const packages = await debianPackages(usedPackages, { machine, work: folder });
+    const directory = join(work, machine.deb);
+    const programs = await programFiles({ machine, dist, work: directory, epoch });
+    const packages = await debianPackages(usedPackages, { machine, work: directory });
     const isRuntime = ({ path }: TarEntry): boolean => path === "usr/lib/etcd/node";
     const archive = ociArchive({
       machine,

@@ -6,7 +6,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { buildOfficial } from "./official/build-official.ts";
+import { buildUpstream } from "./official/build-official.ts";
 import { runFiles } from "./test/run-files.ts";
 import { Steps } from "./test/steps.ts";
 import { findTestFiles } from "./test/tiers.ts";
@@ -31,7 +31,7 @@ const steps = new Steps();
 for (const version of positionals.length > 0 ? positionals : versionsDefault) {
   await steps.run(`with upstream ${version}`, () => {
     // Random tests have the size of the gate, as they run once for each version.
-    const env = { ETCD_OFFICIAL: join(buildOfficial(version), "etcd"), TEST_TIER: "gate" };
+    const env = { ETCD_OFFICIAL: join(buildUpstream(version), "etcd"), TEST_TIER: "gate" };
     return runFiles(files, { env });
   });
 }

@@ -38,20 +38,20 @@ function environment({ path = "" }: Place): NodeJS.ProcessEnv {
   return { ...process.env, PATH: [path, process.env.PATH].join(delimiter) };
 }
 
-async function cleanFolder(parent: string, name: string): Promise<string> {
-  const folder = join(parent, name);
-  await mkdir(folder);
-  await writeFile(join(folder, "package.json"), '{ "private": true }\n');
-  return folder;
+async function cleanDirectory(parent: string, name: string): Promise<string> {
+  const directory = join(parent, name);
+  await mkdir(directory);
+  await writeFile(join(directory, "package.json"), '{ "private": true }\n');
+  return directory;
 }
 
 /** A fake Node that reports a version that is too old. */
 async function oldNode(parent: string): Promise<string> {
-  const folder = join(parent, "old-node");
-  await mkdir(folder);
-  await writeFile(join(folder, "node"), "#!/bin/sh\necho v20.0.0\n");
-  await chmod(join(folder, "node"), 0o755);
-  return folder;
+  const directory = join(parent, "old-node");
+  await mkdir(directory);
+  await writeFile(join(directory, "node"), "#!/bin/sh\necho v20.0.0\n");
+  await chmod(join(directory, "node"), 0o755);
+  return directory;
 }
 
 /** Every command prints its version, and the server serves a client of the same package. */
@@ -110,7 +110,7 @@ test("a tarball contains the programs, which run on the machine's own Node, and 
   const parent = await temporaryDirectory(t);
   await run({ cwd: root }, "npm", "pack", "--loglevel=error", "--pack-destination", parent);
   const tarball = (await readdir(parent)).find((name) => name.endsWith(".tgz"));
-  const cwd = await cleanFolder(parent, "project");
+  const cwd = await cleanDirectory(parent, "project");
   const archive = join(parent, tarball!);
   await run({ cwd }, "npm", "install", ...quick, "--omit=optional", archive);
   const installed = join(cwd, "node_modules", "etcd-appliance");
@@ -152,7 +152,7 @@ test("an installation from git builds the programs, and brings a Node if the mac
   await git("init", "--quiet");
   await git("add", "--all");
   await git("commit", "--quiet", "--message", "all");
-  const cwd = await cleanFolder(parent, "project");
+  const cwd = await cleanDirectory(parent, "project");
   await run({ cwd }, "npm", "install", ...quick, `git+file://${source}`);
   const shipped = manifest.optionalDependencies[`node-linux-${process.arch}`];
   assert.equal(await assertWorking({ cwd, path: await oldNode(parent) }), `v${shipped}`);

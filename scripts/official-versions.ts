@@ -3,7 +3,7 @@
 // Builds upstream etcd, etcdctl and etcdutl of these versions with Go, once, and prints the path of each etcd, for
 // ETCD_OFFICIAL of tests and benchmarks. ETCD_OFFICIAL_CACHE replaces the cache ~/.cache/etcd-appliance/official.
 import { join } from "node:path";
-import { buildOfficial } from "./official/build-official.ts";
+import { buildUpstream } from "./official/build-official.ts";
 
 const versions = process.argv.slice(2);
 if (versions.length === 0) {
@@ -12,7 +12,7 @@ if (versions.length === 0) {
 }
 for (const version of versions) {
   try {
-    console.log(join(buildOfficial(version), "etcd"));
+    console.log(join(buildUpstream(version), "etcd"));
   } catch (error) {
     console.error(error instanceof Error ? error.message : error);
     process.exitCode = 1;

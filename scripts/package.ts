@@ -38,8 +38,8 @@ async function main(): Promise<void> {
     const parts = await platformParts(machine, join(work, machine.node));
     for (const format of formats) {
       const entries = await packageContents({ format, machine, dist, parts, epoch });
-      const folder = join(work, `${format}-${machine.node}`);
-      const made = await packers[format]({ machine, entries, epoch, compression, outDir, work: folder });
+      const directory = join(work, `${format}-${machine.node}`);
+      const made = await packers[format]({ machine, entries, epoch, compression, outDir, work: directory });
       const { size } = await stat(made);
       console.log(`${relative(root, made)}  ${(size / 1e6).toFixed(1)} MB`);
     }

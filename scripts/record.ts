@@ -4,11 +4,11 @@
 // into the repository. 3.4.23 is Debian's; 3.7.4 is built if it is not in the cache.
 import { spawnSync } from "node:child_process";
 import { join, resolve } from "node:path";
-import { buildOfficial } from "./official/build-official.ts";
+import { buildUpstream } from "./official/build-official.ts";
 
 const root = join(import.meta.dirname, "..");
 const target = resolve(process.argv[2] ?? root);
-const programs = { "3.4.23": "/usr/bin/etcd", "3.7.4": join(buildOfficial("3.7.4"), "etcd") };
+const programs = { "3.4.23": "/usr/bin/etcd", "3.7.4": join(buildUpstream("3.7.4"), "etcd") };
 
 // One process for each version, as the test support reads ETCD_OFFICIAL when it is loaded.
 for (const [version, etcd] of Object.entries(programs)) {

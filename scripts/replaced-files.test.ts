@@ -10,7 +10,7 @@ import { test } from "node:test";
 import { runEtcdctl } from "../src/bin/etcdctl/index.ts";
 import { Client } from "../src/client/core/index.ts";
 import { reservePort } from "../src/platform/base/testing/reserve-port.ts";
-import { fakeWorld } from "../src/platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../src/platform/cli/testing/fake-world.ts";
 import { etcdserverpb, services, v3electionpb, v3lockpb } from "../src/wire/protobuf/index.ts";
 import { temporaryDirectory } from "../test/support/temporary-directory.ts";
 import { buildPrograms } from "./build.ts";
@@ -63,21 +63,21 @@ class BuiltMember {
 }
 
 async function ctl(url: string, ...args: readonly string[]): Promise<string> {
-  const world = fakeWorld();
-  const exit = await runEtcdctl([...args, "--endpoints", url], world);
-  assert.equal(exit, 0, `${args.join(" ")}: ${world.stderrText}`);
-  return world.stdoutText;
+  const io = fakeIo();
+  const exit = await runEtcdctl([...args, "--endpoints", url], io);
+  assert.equal(exit, 0, `${args.join(" ")}: ${io.stderrText}`);
+  return io.stdoutText;
 }
 
 test("a member without its program files serves everything, and stops cleanly", async (t) => {
-  const folder = await temporaryDirectory(t);
-  const outDir = join(folder, "dist");
+  const directory = await temporaryDirectory(t);
+  const outDir = join(directory, "dist");
   const source = join(import.meta.dirname, "../src/bin/etcd.ts");
   await buildPrograms({ outDir, entryPoints: { etcd: source } });
   const [url, peer] = [`http://127.0.0.1:${await reservePort()}`, `http://127.0.0.1:${await reservePort()}`];
   const member = new BuiltMember(join(outDir, "bin/etcd"), url, [
     "--data-dir",
-    join(folder, "data"),
+    join(directory, "data"),
     "--name",
     "m1",
     "--listen-client-urls",
@@ -125,7 +125,7 @@ test("a member without its program files serves everything, and stops cleanly", 
   }
   for (const command of ["endpoint status", "endpoint hashkv", "defrag", "alarm list", "doctor"])
     await ctl(url, ...command.split(" "));
-  const file = join(folder, "snapshot.db");
+  const file = join(directory, "snapshot.db");
   await ctl(url, "snapshot", "save", file);
   assert.ok((await readFile(file)).length > 0);
 

@@ -119,7 +119,7 @@ switch (task) {
   case "crash-states":
     step(node, ["test/store/crash-states/run.ts", ...args]);
     break;
-  case "official":
+  case "upstream":
     step(node, ["scripts/official-versions.ts", ...args]);
     break;
   case "mixed-versions":

@@ -2,8 +2,8 @@
 // simulation finds each. Prints a table; exit 1 if one was not found within its runs.
 import { spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
-import { allMistakes } from "../test/sim/mistakes/all.ts";
-import type { Mistake } from "../test/sim/mistakes/mistake.ts";
+import { allMutants } from "../test/sim/mistakes/all.ts";
+import type { Mutant } from "../test/sim/mistakes/mistake.ts";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const workersMax = 2;
@@ -11,22 +11,22 @@ const minutesPerRun = 0.5;
 const firstSeed = 1;
 
 interface Verdict {
-  readonly mistake: Mistake;
+  readonly mutant: Mutant;
   /** The check that found it; undefined: none did. */
   readonly check: string | undefined;
   readonly seed: string | undefined;
   readonly seconds: number;
 }
 
-async function search(mistake: Mistake): Promise<Verdict> {
+async function search(mutant: Mutant): Promise<Verdict> {
   const startMs = Date.now();
   const simulation =
-    mistake.simulation === "replicas"
+    mutant.simulation === "replicas"
       ? ["test/sim/replicas/run.ts", "--minutes", "1"]
       : ["test/sim/run.ts", "--until-failure", "--minutes", `${minutesPerRun}`];
-  const seeds = ["--seed", `${firstSeed}`, "--runs", `${mistake.seeds}`];
+  const seeds = ["--seed", `${firstSeed}`, "--runs", `${mutant.seeds}`];
   const run = ["--import", "./test/sim/mistakes/plant.ts", ...simulation, ...seeds];
-  const env = { ...process.env, MISTAKE: mistake.name };
+  const env = { ...process.env, MISTAKE: mutant.name };
   const child = spawn(process.execPath, run, { cwd: root, env, stdio: ["ignore", "pipe", "pipe"] });
   let output = "";
   let complaints = "";
@@ -40,29 +40,29 @@ async function search(mistake: Mistake): Promise<Verdict> {
   const found = output.match(/seed (\d+): (?:trace \w+ )?FAILED: (.*)/);
   if (found === null && !/simulated hours|replicas agree/.test(output)) throw new Error(complaints);
   const seconds = (Date.now() - startMs) / 1_000;
-  return { mistake, seed: found?.[1], check: found?.[2], seconds };
+  return { mutant, seed: found?.[1], check: found?.[2], seconds };
 }
 
-function row({ mistake, check = "NOT FOUND", seed, seconds }: Verdict): string {
-  const where = seed === undefined ? `in ${mistake.seeds} runs` : `seed ${seed}`;
-  return `| ${mistake.name} | ${check} | ${where} | ${seconds.toFixed(0)} s |`;
+function row({ mutant, check = "NOT FOUND", seed, seconds }: Verdict): string {
+  const where = seed === undefined ? `in ${mutant.seeds} runs` : `seed ${seed}`;
+  return `| ${mutant.name} | ${check} | ${where} | ${seconds.toFixed(0)} s |`;
 }
 
 const wanted = process.argv[2] ?? "";
-const chosen = allMistakes.filter(({ name }) => name.includes(wanted));
+const chosen = allMutants.filter(({ name }) => name.includes(wanted));
 const waiting = [...chosen];
-const verdicts = new Map<Mistake, Verdict>();
+const verdicts = new Map<Mutant, Verdict>();
 const workers = Array.from({ length: workersMax }, async () => {
-  for (let mistake = waiting.shift(); mistake !== undefined; mistake = waiting.shift()) {
-    const verdict = await search(mistake);
-    verdicts.set(mistake, verdict);
+  for (let mutant = waiting.shift(); mutant !== undefined; mutant = waiting.shift()) {
+    const verdict = await search(mutant);
+    verdicts.set(mutant, verdict);
     console.error(row(verdict));
   }
 });
 await Promise.all(workers);
 console.log("| mistake | found by the check | after | in |\n|---|---|---|---|");
-for (const mistake of chosen) {
-  const verdict = verdicts.get(mistake)!;
+for (const mutant of chosen) {
+  const verdict = verdicts.get(mutant)!;
   console.log(row(verdict));
   if (verdict.check === undefined) process.exitCode = 1;
 }

@@ -1,3 +1,3 @@
 import type { Metafile } from "esbuild";
 
-export function bundleConsolePage(folder: string): Promise<Metafile>;
+export function bundleConsolePage(directory: string): Promise<Metafile>;

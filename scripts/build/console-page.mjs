@@ -12,13 +12,13 @@ const page = join(root, "src", "console", "page");
  * Writes index.html, icon.svg, main.js, main.css and what these load later. Replaces the folder.
  * @returns esbuild's list of what is inside
  */
-export async function bundleConsolePage(folder) {
-  await rm(folder, { recursive: true, force: true });
-  await mkdir(folder, { recursive: true });
+export async function bundleConsolePage(directory) {
+  await rm(directory, { recursive: true, force: true });
+  await mkdir(directory, { recursive: true });
   const { metafile } = await build({
     absWorkingDir: root,
     entryPoints: { main: join(page, "main.tsx") },
-    outdir: folder,
+    outdir: directory,
     bundle: true,
     splitting: true,
     minify: true,
@@ -33,7 +33,7 @@ export async function bundleConsolePage(folder) {
     metafile: true,
     logLevel: "warning",
   });
-  for (const name of ["index.html", "icon.svg"]) await cp(join(page, name), join(folder, name));
+  for (const name of ["index.html", "icon.svg"]) await cp(join(page, name), join(directory, name));
   return metafile;
 }
 

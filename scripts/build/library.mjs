@@ -15,7 +15,7 @@ const entries = { client: "client/library", testing: "client/test-member" };
 
 /** `target`: the folder that gets `lib` and `types`. */
 export async function buildLibrary({ root, target }) {
-  const sources = Object.entries(entries).map(([name, folder]) => [name, `src/${folder}/index.ts`]);
+  const sources = Object.entries(entries).map(([name, directory]) => [name, `src/${directory}/index.ts`]);
   await build({
     absWorkingDir: root,
     entryPoints: { ...Object.fromEntries(sources), guard: "src/client/test-member/guard.ts" },
@@ -43,8 +43,8 @@ async function writeTypes(target) {
     const { status } = spawnSync(process.execPath, args, { stdio: "inherit" });
     if (status !== 0) throw new Error("Cannot write the types of the library: tsc failed");
     const done = new Set();
-    for (const folder of Object.values(entries)) {
-      await copyTypes(join(all, folder, "index.d.ts"), { all, target, done });
+    for (const directory of Object.values(entries)) {
+      await copyTypes(join(all, directory, "index.d.ts"), { all, target, done });
     }
   } finally {
     await rm(all, { recursive: true, force: true });

@@ -27,12 +27,12 @@ test("a member's first start uses the bytecode of a whole start, and loads no TL
   const built = process.env.APPLIANCE_TEST_BUILD;
   if (built === undefined) return t.skip("only npm test makes a build for it");
   const [client, peer] = [await freeAddress(), await freeAddress()];
-  const folder = await temporaryDirectory(t);
-  const file = join(folder, "observer.mjs");
+  const directory = await temporaryDirectory(t);
+  const file = join(directory, "observer.mjs");
   await writeFile(file, observer);
   const flags = loneMemberFlags(client, peer, { client, peer });
   const env = { ...process.env, NODE_OPTIONS: `--import=${pathToFileURL(file)}` };
-  const command = [...ownCommand("etcd"), ...flags, "--data-dir", join(folder, "data")];
+  const command = [...ownCommand("etcd"), ...flags, "--data-dir", join(directory, "data")];
   const member = new EtcdProcess(command, { env });
   t.after(() => member.kill());
   const serves = await member.log.shows(/ready to serve client requests/, { withinMs: 60_000 });

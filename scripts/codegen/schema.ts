@@ -72,11 +72,11 @@ export interface PackageSchema {
 }
 
 /** Every message of every file in `folder`, as protobufjs represents it. */
-export function loadRoot(folder: string): protobuf.Root {
+export function loadRoot(directory: string): protobuf.Root {
   const root = new protobuf.Root();
-  for (const file of readdirSync(folder).sort()) {
+  for (const file of readdirSync(directory).sort()) {
     if (!file.endsWith(".proto") || file === optionsFile) continue;
-    const source = readFileSync(join(folder, file), "utf8");
+    const source = readFileSync(join(directory, file), "utf8");
     protobuf.parse(source, root, { keepCase: true, alternateCommentMode: true });
   }
   root.resolveAll();
@@ -84,9 +84,9 @@ export function loadRoot(folder: string): protobuf.Root {
 }
 
 /** The packages of `folder`, sorted by file name. A file has the name of its package. */
-export function loadPackages(folder: string): PackageSchema[] {
-  const root = loadRoot(folder);
-  return readdirSync(folder)
+export function loadPackages(directory: string): PackageSchema[] {
+  const root = loadRoot(directory);
+  return readdirSync(directory)
     .filter((file) => file.endsWith(".proto") && file !== optionsFile)
     .sort()
     .map((file) => packageSchema(root, basename(file, ".proto")));

@@ -36,7 +36,7 @@ export async function runTarget(
     try {
       await target.decode(input);
     } catch (error) {
-      if (!target.refusals.some((refusal) => error instanceof refusal)) {
+      if (!target.refusals.some((rejection) => error instanceof rejection)) {
         return { runs, failure: { target: target.name, seed, runs, inputHex, error } };
       }
     }

@@ -27,7 +27,7 @@ export interface DebianPackage {
   /** Its control file. */
   readonly control: string;
   /** Where it is unpacked. */
-  readonly folder: string;
+  readonly directory: string;
 }
 
 /**
@@ -42,8 +42,8 @@ export async function debianPackages(
   const state = join(work, "apt");
   const archives = join(work, "archives");
   await rm(archives, { recursive: true, force: true });
-  for (const folder of ["lists/partial", "cache/archives/partial"]) {
-    await mkdir(join(state, folder), { recursive: true });
+  for (const directory of ["lists/partial", "cache/archives/partial"]) {
+    await mkdir(join(state, directory), { recursive: true });
   }
   await mkdir(archives, { recursive: true });
   await writeFile(join(state, "sources.list"), (await debianSources()).join(""));
@@ -68,9 +68,9 @@ export async function debianPackages(
 }
 
 async function unpack(archive: string): Promise<DebianPackage> {
-  const folder = archive.replace(/\.deb$/, "");
-  await run("dpkg-deb", ["--extract", archive, folder]);
+  const directory = archive.replace(/\.deb$/, "");
+  await run("dpkg-deb", ["--extract", archive, directory]);
   const control = await run("dpkg-deb", ["--field", archive]);
   const field = (name: string): string => new RegExp(`^${name}: (.+)$`, "m").exec(control)?.[1] ?? "unknown";
-  return { name: field("Package"), version: field("Version"), control, folder };
+  return { name: field("Package"), version: field("Version"), control, directory };
 }

@@ -91,14 +91,14 @@ const commands = [
 ];
 
 /** Where people's files put the data: upstream's working folder, Bitnami's volume, and the folders of tutorials. */
-const dataFolders = ["var/lib/etcd", "bitnami/etcd/data", "etcd-data", "data"];
+const dataDirectories = ["var/lib/etcd", "bitnami/etcd/data", "etcd-data", "data"];
 
 export async function systemFiles(packages: readonly DebianPackage[]): Promise<TarEntry[]> {
   const found = await Promise.all(packages.map(filesOf));
   const { uid, gid } = ownUser;
   return [
     ...found.flat(),
-    ...(await authorities(packages)),
+    ...(await caBundle(packages)),
     ...commands.map((name) => ({ kind: "link", path: `bin/${name}`, target: "busybox" }) as const),
     text("etc/passwd", `root:x:0:0:root:/root:/bin/sh\netcd:x:${uid}:${gid}:etcd:/var/lib/etcd:/bin/sh\n`),
     text("etc/group", `root:x:0:\netcd:x:${gid}:\n`),
@@ -106,12 +106,12 @@ export async function systemFiles(packages: readonly DebianPackage[]): Promise<T
     // Scanners find here which packages to look up.
     ...packages.map(({ name, control }) => text(`var/lib/dpkg/status.d/${name}`, control)),
     // A platform that starts the image as a user of its own gives it group 0.
-    ...dataFolders.map((path) => ({ kind: "folder", path, mode: 0o770, owner: [uid, 0] }) as const),
+    ...dataDirectories.map((path) => ({ kind: "directory", path, mode: 0o770, owner: [uid, 0] }) as const),
     // A runtime mounts something there, also if the root file system is read-only.
-    ...["dev", "proc", "run", "sys"].map((path) => ({ kind: "folder", path, mode: 0o755 }) as const),
+    ...["dev", "proc", "run", "sys"].map((path) => ({ kind: "directory", path, mode: 0o755 }) as const),
     ...["hostname", "hosts", "resolv.conf"].map((name) => text(`etc/${name}`, "")),
-    { kind: "folder", path: "tmp", mode: 0o1777 },
-    { kind: "folder", path: "root", mode: 0o700 },
+    { kind: "directory", path: "tmp", mode: 0o1777 },
+    { kind: "directory", path: "root", mode: 0o700 },
   ];
 }
 
@@ -119,12 +119,12 @@ function text(path: string, content: string): TarEntry {
   return { kind: "file", path, mode: 0o644, content: Buffer.from(content) };
 }
 
-async function filesOf({ folder }: DebianPackage): Promise<TarEntry[]> {
-  const names = (await readdir(folder, { recursive: true })).sort();
+async function filesOf({ directory }: DebianPackage): Promise<TarEntry[]> {
+  const names = (await readdir(directory, { recursive: true })).sort();
   const wanted = names.filter((path) => libraries.test(`/${path}`) || texts.test(path) || others.has(path));
   return Promise.all(
     wanted.map(async (path): Promise<TarEntry> => {
-      const source = join(folder, path);
+      const source = join(directory, path);
       const facts = await lstat(source);
       if (facts.isSymbolicLink()) return { kind: "link", path, target: await readlink(source) };
       return { kind: "file", path, mode: facts.mode & 0o777, content: await readFile(source) };
@@ -133,9 +133,9 @@ async function filesOf({ folder }: DebianPackage): Promise<TarEntry[]> {
 }
 
 /** As update-ca-certificates joins them. */
-async function authorities(packages: readonly DebianPackage[]): Promise<TarEntry[]> {
-  const { folder } = packages.find(({ name }) => name === "ca-certificates")!;
-  const source = join(folder, "usr/share/ca-certificates/mozilla");
+async function caBundle(packages: readonly DebianPackage[]): Promise<TarEntry[]> {
+  const { directory } = packages.find(({ name }) => name === "ca-certificates")!;
+  const source = join(directory, "usr/share/ca-certificates/mozilla");
   const names = (await readdir(source)).sort();
   const parts = await Promise.all(names.map((name) => readFile(join(source, name), "utf8")));
   return [text("etc/ssl/certs/ca-certificates.crt", parts.join(""))];

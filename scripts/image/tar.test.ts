@@ -8,7 +8,7 @@ test("tar reads an archive with its owners, modes, links and long names", () => 
   const entries: TarEntry[] = [
     { kind: "link", path: "b/sh", target: "busybox" },
     { kind: "file", path: long, mode: 0o644, content: Buffer.from("text") },
-    { kind: "folder", path: "a", mode: 0o1777, owner: [1001, 7] },
+    { kind: "directory", path: "a", mode: 0o1777, owner: [1001, 7] },
   ];
   const archive = tarOf(entries, 86_400);
   assert.deepEqual(tarOf([...entries].reverse(), 86_400), archive);

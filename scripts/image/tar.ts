@@ -13,12 +13,12 @@ interface Place {
 export type TarEntry = Place &
   (
     | { readonly kind: "file"; readonly mode: number; readonly content: Buffer }
-    | { readonly kind: "folder"; readonly mode: number }
+    | { readonly kind: "directory"; readonly mode: number }
     | { readonly kind: "link"; readonly target: string }
   );
 
 const blockBytes = 512;
-const typeFlags = { file: "0", link: "2", folder: "5" } as const;
+const typeFlags = { file: "0", link: "2", directory: "5" } as const;
 
 /** Folders that no entry names belong to root. @param epoch seconds since 1970 */
 export function tarOf(entries: readonly TarEntry[], epoch: number): Buffer {
@@ -26,7 +26,7 @@ export function tarOf(entries: readonly TarEntry[], epoch: number): Buffer {
   for (const entry of entries) {
     for (let at = entry.path.lastIndexOf("/"); at > 0; at = entry.path.lastIndexOf("/", at - 1)) {
       const path = entry.path.slice(0, at);
-      if (!named.has(path)) named.set(path, { kind: "folder", path, mode: 0o755 });
+      if (!named.has(path)) named.set(path, { kind: "directory", path, mode: 0o755 });
     }
     named.set(entry.path, entry);
   }
@@ -41,7 +41,7 @@ export function tarOf(entries: readonly TarEntry[], epoch: number): Buffer {
 
 function header(entry: TarEntry, epoch: number): Buffer {
   const block = Buffer.alloc(blockBytes);
-  const [prefix, name] = splitPath(entry.kind === "folder" ? `${entry.path}/` : entry.path);
+  const [prefix, name] = splitPath(entry.kind === "directory" ? `${entry.path}/` : entry.path);
   const [uid, gid] = entry.owner ?? [0, 0];
   const octal = (value: number, digits: number): string => value.toString(8).padStart(digits, "0");
   block.write(name, 0);

@@ -12,20 +12,20 @@ const programs = { etcd: "server/v3", etcdctl: "etcdctl/v3", etcdutl: "etcdutl/v
 const compilersMax = 2;
 
 /** Folder for the Go programs: ETCD_OFFICIAL_CACHE, or a folder of the user's cache. */
-export function cacheFolder(): string {
+export function cacheDirectory(): string {
   const { ETCD_OFFICIAL_CACHE: own, XDG_CACHE_HOME: cache = join(homedir(), ".cache") } = process.env;
-  return own ?? join(cache, "etcd-appliance", "official");
+  return own ?? join(cache, "etcd-appliance", "upstream");
 }
 
 /** The programs of a version (`3.6.16`) are here once they are built. */
-export function officialFolder(version: string): string {
-  return join(cacheFolder(), version);
+export function upstreamDirectory(version: string): string {
+  return join(cacheDirectory(), version);
 }
 
 /** @throws {Error} With Go's output, if it fails. */
-function go(folder: string, args: readonly string[]): void {
+function go(directory: string, args: readonly string[]): void {
   const env = { ...process.env, GOFLAGS: "-mod=mod" };
-  const { status, error, stderr } = spawnSync("go", args, { cwd: folder, env, encoding: "utf8" });
+  const { status, error, stderr } = spawnSync("go", args, { cwd: directory, env, encoding: "utf8" });
   const command = `go ${args.join(" ")}`;
   if (error !== undefined) {
     throw new Error(
@@ -43,15 +43,15 @@ function go(folder: string, args: readonly string[]): void {
  *
  * @throws {Error} If the version is invalid, Go is missing, or the build fails; the cache is then unchanged.
  */
-export function buildOfficial(version: string): string {
+export function buildUpstream(version: string): string {
   if (!/^3\.([5-9]|\d\d)\.\d+$/.test(version)) {
     throw new Error(`Cannot build upstream etcd ${version}: wanted a version from 3.5.0 on, such as 3.6.16`);
   }
-  const folder = officialFolder(version);
-  if (existsSync(folder)) return folder;
-  console.error(`building upstream etcd ${version} into ${folder} ...`);
-  mkdirSync(cacheFolder(), { recursive: true });
-  const work = mkdtempSync(join(cacheFolder(), `building-${version}-`));
+  const directory = upstreamDirectory(version);
+  if (existsSync(directory)) return directory;
+  console.error(`building upstream etcd ${version} into ${directory} ...`);
+  mkdirSync(cacheDirectory(), { recursive: true });
+  const work = mkdtempSync(join(cacheDirectory(), `building-${version}-`));
   try {
     // `go install <package>@<version>` refuses modules with `replace`, as etcd's are; as dependencies they are
     // accepted.
@@ -63,9 +63,9 @@ export function buildOfficial(version: string): string {
       const target = ["-o", join("built", program), `go.etcd.io/etcd/${module}`];
       go(work, ["build", "-p", String(compilersMax), ...target]);
     }
-    renameSync(join(work, "built"), folder);
+    renameSync(join(work, "built"), directory);
   } finally {
     rmSync(work, { recursive: true, force: true });
   }
-  return folder;
+  return directory;
 }

@@ -5,7 +5,7 @@ import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { cacheFolder } from "./build-official.ts";
+import { cacheDirectory } from "./build-official.ts";
 
 const root = join(import.meta.dirname, "../..");
 const run = promisify(execFile);
@@ -22,19 +22,19 @@ export const releases = [
  * @throws {Error} If the commit is missing, as in a shallow clone, or the build fails; the cache is then unchanged.
  */
 export async function buildRelease(commit: string): Promise<string> {
-  const folder = join(cacheFolder(), `appliance-${commit}`);
-  if (!existsSync(folder)) {
-    await mkdir(cacheFolder(), { recursive: true });
-    const work = await mkdtemp(join(cacheFolder(), `building-${commit}-`));
+  const directory = join(cacheDirectory(), `appliance-${commit}`);
+  if (!existsSync(directory)) {
+    await mkdir(cacheDirectory(), { recursive: true });
+    const work = await mkdtemp(join(cacheDirectory(), `building-${commit}-`));
     try {
       const archive = join(work, "source.tar");
       await run("git", ["archive", "--output", archive, commit], { cwd: root });
       await run("tar", ["--extract", "--file", archive], { cwd: work });
       await run("npm", ["run", "build"], { cwd: work });
-      await rename(join(work, "dist"), folder);
+      await rename(join(work, "dist"), directory);
     } finally {
       await rm(work, { recursive: true, force: true });
     }
   }
-  return join(folder, "bin/etcd");
+  return join(directory, "bin/etcd");
 }

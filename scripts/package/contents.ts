@@ -5,7 +5,7 @@ import { gzipSync } from "node:zlib";
 import { etcdctl } from "../../src/bin/etcdctl/commands.ts";
 import { etcdutl } from "../../src/bin/etcdutl/commands.ts";
 import { completionScript, type Shell } from "../../src/platform/cli/completion/completion-script.ts";
-import { type Entry, fileEntry, folderEntries, textEntry } from "./entries.ts";
+import { directoryEntries, type Entry, fileEntry, textEntry } from "./entries.ts";
 import { type Architecture, identity, root } from "./identity.ts";
 import { backupPage } from "./man/backup-page.ts";
 import { commandPage } from "./man/command-page.ts";
@@ -46,7 +46,7 @@ async function programs({ dist, parts, machine }: ContentsOptions): Promise<Entr
     fileEntry(`usr/bin/${name}`, join(dist, "bin", name), 0o755),
   );
   const replaced = new Set(["node", "classic-level.node", notify, licenses]);
-  const lib = await folderEntries(
+  const lib = await directoryEntries(
     libDir,
     join(dist, "lib", "etcd"),
     (name) => replaced.has(name) || name.startsWith("compile-cache"),

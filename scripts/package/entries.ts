@@ -22,38 +22,38 @@ export async function fileEntry(path: string, file: string, mode: Entry["mode"] 
 }
 
 /** Every file under a folder, sorted by name. @param isLeftOut gets the path within the folder */
-export async function folderEntries(
+export async function directoryEntries(
   path: string,
-  folder: string,
+  directory: string,
   isLeftOut: (name: string) => boolean,
 ): Promise<Entry[]> {
-  const found = await readdir(folder, { recursive: true, withFileTypes: true });
+  const found = await readdir(directory, { recursive: true, withFileTypes: true });
   const names = found
     .filter((entry) => entry.isFile())
-    .map((entry) => join(entry.parentPath, entry.name).slice(folder.length + 1))
+    .map((entry) => join(entry.parentPath, entry.name).slice(directory.length + 1))
     .filter((name) => !isLeftOut(name))
     .sort();
-  return names.map((name) => ({ path: `${path}/${name}`, mode: 0o644, content: { file: join(folder, name) } }));
+  return names.map((name) => ({ path: `${path}/${name}`, mode: 0o644, content: { file: join(directory, name) } }));
 }
 
 /** Writes the files under a folder, all with the same time. @param epoch seconds since 1970 */
-export async function writeTree(folder: string, entries: readonly Entry[], epoch: number): Promise<void> {
+export async function writeTree(directory: string, entries: readonly Entry[], epoch: number): Promise<void> {
   for (const { path, mode, content } of entries) {
-    const target = join(folder, path);
+    const target = join(directory, path);
     await mkdir(dirname(target), { recursive: true, mode: 0o755 });
     if (Buffer.isBuffer(content)) await writeFile(target, content);
     else await copyFile(content.file, target);
     await chmod(target, mode);
     await utimes(target, epoch, epoch);
   }
-  await settleFolders(folder, epoch);
+  await settleDirectories(directory, epoch);
 }
 
 /** Folders come last, since writing into one changes its time. */
-async function settleFolders(folder: string, epoch: number): Promise<void> {
-  for (const entry of await readdir(folder, { withFileTypes: true })) {
-    if (entry.isDirectory()) await settleFolders(join(folder, entry.name), epoch);
+async function settleDirectories(directory: string, epoch: number): Promise<void> {
+  for (const entry of await readdir(directory, { withFileTypes: true })) {
+    if (entry.isDirectory()) await settleDirectories(join(directory, entry.name), epoch);
   }
-  await chmod(folder, 0o755);
-  await utimes(folder, epoch, epoch);
+  await chmod(directory, 0o755);
+  await utimes(directory, epoch, epoch);
 }

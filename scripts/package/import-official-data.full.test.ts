@@ -7,7 +7,7 @@ import { type TestContext, test } from "node:test";
 import { SeededRandom } from "../../src/platform/base/testing/seeded-random.ts";
 import { startOn } from "../../test/bin/etcdutl/etcdutl.ts";
 import type { FoundHash } from "../../test/bin/etcdutl/filling.ts";
-import { requireOfficial } from "../../test/support/official.ts";
+import { requireUpstream } from "../../test/support/official.ts";
 import { ownCommand } from "../../test/support/own-command.ts";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
 import { root } from "./identity.ts";
@@ -21,21 +21,21 @@ interface Machine {
   steps(): readonly string[];
 }
 
-interface Official {
-  readonly folder: string;
+interface Upstream {
+  readonly directory: string;
   readonly hash: FoundHash;
 }
 
 /** A stopped member with a separate log directory. */
-async function official(t: TestContext): Promise<Official | undefined> {
-  if (requireOfficial(t, "etcd") === undefined) return undefined;
-  const folder = join(await temporaryDirectory(t), "official");
-  const [data, wal] = [join(folder, "data"), join(folder, "wal")];
-  const { server, client } = await startOn(t, "official", data, ["--wal-dir", wal]);
+async function upstream(t: TestContext): Promise<Upstream | undefined> {
+  if (requireUpstream(t, "etcd") === undefined) return undefined;
+  const directory = join(await temporaryDirectory(t), "upstream");
+  const [data, wal] = [join(directory, "data"), join(directory, "wal")];
+  const { server, client } = await startOn(t, "upstream", data, ["--wal-dir", wal]);
   await client.fill(new SeededRandom(21), { keys: 100, leases: [7n] });
   const hash = await client.hash();
   await server.stop();
-  return { folder, hash };
+  return { directory, hash };
 }
 
 function put(path: string, text: string): void {
@@ -44,9 +44,9 @@ function put(path: string, text: string): void {
 }
 
 /** A copy of that member, and the script changed to read the settings from a folder. */
-function machineOf({ folder }: Official, place: string, conf: (at: Paths) => string): Machine {
+function machineOf({ directory }: Upstream, place: string, conf: (at: Paths) => string): Machine {
   const at = { dataDir: join(place, "data"), walDir: join(place, "wal") };
-  cpSync(folder, place, { recursive: true });
+  cpSync(directory, place, { recursive: true });
   // Present if the log is on its own disk.
   mkdirSync(join(at.walDir, "lost+found"));
   const [etcdConf, defaults, bin] = ["etcd.conf", "default", "bin"].map((name) => join(place, name));
@@ -92,7 +92,7 @@ async function assertOurs(t: TestContext, { dataDir, walDir }: Machine, hash: Fo
 }
 
 test("data and log are found through flags and variables, and both originals are kept", async (t) => {
-  const theirs = await official(t);
+  const theirs = await upstream(t);
   if (theirs === undefined) return;
   const place = await temporaryDirectory(t);
   const settings: readonly ((at: Paths) => string)[] = [
@@ -116,7 +116,7 @@ test("data and log are found through flags and variables, and both originals are
 });
 
 test("an import interrupted at any rename is completed by the next start", async (t) => {
-  const theirs = await official(t);
+  const theirs = await upstream(t);
   if (theirs === undefined) return;
   const place = await temporaryDirectory(t);
   for (let failing = 1; ; failing++) {
@@ -139,7 +139,7 @@ test("an import interrupted at any rename is completed by the next start", async
 });
 
 test("each step is durable before the next one", async (t) => {
-  const theirs = await official(t);
+  const theirs = await upstream(t);
   if (theirs === undefined) return;
   const machine = machineOf(
     theirs,
@@ -157,7 +157,7 @@ test("each step is durable before the next one", async (t) => {
 });
 
 test("data are not changed if the settings are unclear", async (t) => {
-  const theirs = await official(t);
+  const theirs = await upstream(t);
   if (theirs === undefined) return;
   const place = await temporaryDirectory(t);
   const cases: readonly (readonly [(at: Paths) => string, RegExp])[] = [

@@ -17,12 +17,12 @@ const packers = { deb: buildDeb, rpm: buildRpm } as const;
 type Format = keyof typeof packers;
 const formats = (["deb", "rpm"] as const).filter((format) => isThere(format === "deb" ? "dpkg-deb" : "rpmbuild"));
 
-let folder = "";
+let directory = "";
 
 before(() => {
-  folder = mkdtempSync(join(tmpdir(), "etcd-package-"));
+  directory = mkdtempSync(join(tmpdir(), "etcd-package-"));
 });
-after(() => rmSync(folder, { recursive: true, force: true }));
+after(() => rmSync(directory, { recursive: true, force: true }));
 
 /** A valid script, as checkers expect it of a program. */
 const forMachine = "#!/bin/sh\n# of the machine that it is for\n";
@@ -72,7 +72,7 @@ function say(program: string, ...args: string[]): string {
 }
 
 function place(name: string): string {
-  const path = join(folder, name);
+  const path = join(directory, name);
   mkdirSync(path, { recursive: true });
   return path;
 }
@@ -165,7 +165,7 @@ test("a deb describes itself, replaces Debian's packages, and keeps the operator
 test("an rpm has the same programs, and requires their libraries", async (t) => {
   if (!formats.includes("rpm")) return skipOutsideCi(t, "rpmbuild is missing: apt-get install rpm");
   const path = await make("rpm", "arm64", place("rpm"));
-  const database = ["--dbpath", join(folder, "rpm-db")];
+  const database = ["--dbpath", join(directory, "rpm-db")];
   const lines = say("rpm", ...database, "-qp", "--qf", "[%{FILENAMES} %{FILEMODES:perms} %{FILEUSERNAME}\n]", path)
     .trim()
     .split("\n");

@@ -63,11 +63,11 @@ async function fetchRuntime(machine: Architecture, work: string): Promise<string
     await rm(archive);
     throw new Error(`Cannot use ${name} ${locked.version}: its sum is not that of package-lock.json`);
   }
-  const folder = join(work, name);
-  await rm(folder, { recursive: true, force: true });
-  await mkdir(folder);
-  await run("tar", ["-xzf", archive, "-C", folder, "--strip-components=1", "--no-same-owner"]);
-  return folder;
+  const directory = join(work, name);
+  await rm(directory, { recursive: true, force: true });
+  await mkdir(directory);
+  await run("tar", ["-xzf", archive, "-C", directory, "--strip-components=1", "--no-same-owner"]);
+  return directory;
 }
 
 /**

@@ -11,7 +11,7 @@ import { requireTools, run } from "./tools.ts";
 const payloads = { xz: "w6.xzdio", none: "w.ufdio" } as const;
 
 /** Folders that belong to the package, unlike the system's folders that it only puts files into. */
-const ownFolders = [
+const ownDirectories = [
   "/etc/etcd",
   "/usr/lib/etcd",
   "/usr/share/etcd",
@@ -30,16 +30,16 @@ function fileLine({ path, mode, isConfiguration }: Entry): string {
   return `${kind}%attr(${mode.toString(8).padStart(4, "0")},root,root) "/${path}"`;
 }
 
-function folderLines(entries: readonly Entry[]): string[] {
-  const folders = new Set(ownFolders);
+function directoryLines(entries: readonly Entry[]): string[] {
+  const directories = new Set(ownDirectories);
   for (const { path } of entries) {
     const parts = `/${path}`.split("/").slice(0, -1);
     for (let depth = 2; depth <= parts.length; depth++) {
-      const folder = parts.slice(0, depth).join("/");
-      if (ownFolders.some((own) => folder.startsWith(`${own}/`))) folders.add(folder);
+      const directory = parts.slice(0, depth).join("/");
+      if (ownDirectories.some((own) => directory.startsWith(`${own}/`))) directories.add(directory);
     }
   }
-  return [...folders].sort().map((folder) => `%dir %attr(0755,root,root) "${folder}"`);
+  return [...directories].sort().map((directory) => `%dir %attr(0755,root,root) "${directory}"`);
 }
 
 /** @param recipe packaging/rpm/etcd.spec.in */
@@ -54,7 +54,7 @@ function rpmSpec(recipe: string, entries: readonly Entry[], epoch: number): stri
     maintainer,
     summary: summary.charAt(0).toUpperCase() + summary.slice(1),
     description: description.join("\n"),
-    files: [...folderLines(entries), ...entries.map(fileLine)].join("\n"),
+    files: [...directoryLines(entries), ...entries.map(fileLine)].join("\n"),
     changelog: `* ${date} ${maintainer} - ${versionEpoch}:${version}-${release}\n- Version ${version}; what is new in it is in CHANGELOG.md.`,
   };
   return recipe.replaceAll(/@(\w+)@/g, (whole, name: string) => values[name] ?? whole);

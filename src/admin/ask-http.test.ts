@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { TestAuthority } from "../client/core/testing/certificates.ts";
+import { TestCa } from "../client/core/testing/certificates.ts";
 import { askHttp } from "./ask-http.ts";
 
 const timeoutMs = 10_000;
@@ -24,10 +24,10 @@ async function listen(t: TestContext, server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-async function temporaryFolder(t: TestContext): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "etcdctl-http-"));
-  t.after(() => rm(folder, { recursive: true }));
-  return folder;
+async function temporaryDirectory(t: TestContext): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), "etcdctl-http-"));
+  t.after(() => rm(directory, { recursive: true }));
+  return directory;
 }
 
 test("a server without TLS returns its page and its time", async (t) => {
@@ -35,18 +35,18 @@ test("a server without TLS returns its page and its time", async (t) => {
   const endpoints = [`127.0.0.1:${port}`];
   // The Date header has whole seconds.
   const beforeMs = Date.now() - 1_000;
-  const answer = await askHttp({ endpoints }, { path: "/metrics", timeoutMs });
-  assert.equal(answer.status, 200);
-  assert.equal(answer.text, "up 1\n");
-  const dateMs = answer.date?.getTime() ?? 0;
+  const response = await askHttp({ endpoints }, { path: "/metrics", timeoutMs });
+  assert.equal(response.status, 200);
+  assert.equal(response.text, "up 1\n");
+  const dateMs = response.date?.getTime() ?? 0;
   assert.ok(dateMs >= beforeMs && dateMs <= Date.now());
-  assert.equal(answer.certificate, undefined);
+  assert.equal(response.certificate, undefined);
   const missing = await askHttp({ endpoints }, { path: "/nothing", timeoutMs });
   assert.equal(missing.status, 404);
 });
 
 test("a server at a unix socket is reached there", async (t) => {
-  const path = join(await temporaryFolder(t), "etcd.sock");
+  const path = join(await temporaryDirectory(t), "etcd.sock");
   const server = createPlain(page).listen(path);
   await once(server, "listening");
   t.after(() => server.close());
@@ -55,18 +55,18 @@ test("a server at a unix socket is reached there", async (t) => {
 });
 
 test("a certificate is checked by address and by name, and its expiry is returned", async (t) => {
-  const folder = await temporaryFolder(t);
-  const authority = new TestAuthority(folder);
-  await authority.writeCa();
-  const { cert, key } = await authority.issue("server", { dns: ["localhost"], ip: ["127.0.0.1"] });
+  const directory = await temporaryDirectory(t);
+  const ca = new TestCa(directory);
+  await ca.writeCa();
+  const { cert, key } = await ca.issue("server", { dns: ["localhost"], ip: ["127.0.0.1"] });
   const files = { cert: await readFile(cert), key: await readFile(key) };
   const port = await listen(t, createSecure(files, page));
-  const tls = { caFile: authority.caFile };
+  const tls = { caFile: ca.caFile };
   for (const host of ["127.0.0.1", "localhost"]) {
     const endpoints = [`https://${host}:${port}`];
-    const answer = await askHttp({ endpoints, tls }, { path: "/metrics", timeoutMs });
-    assert.equal(answer.text, "up 1\n");
-    assert.ok((answer.certificate?.end.getTime() ?? 0) > Date.now());
+    const response = await askHttp({ endpoints, tls }, { path: "/metrics", timeoutMs });
+    assert.equal(response.text, "up 1\n");
+    assert.ok((response.certificate?.end.getTime() ?? 0) > Date.now());
     await assert.rejects(askHttp({ endpoints }, { path: "/metrics", timeoutMs }), /certificate/);
   }
 });

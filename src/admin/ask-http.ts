@@ -9,7 +9,7 @@ import { namesOf } from "../platform/tls/index.ts";
 /** Maximum size of a page; no server sends larger ones. */
 const pageBytesMax = 16 * 1024 * 1024;
 
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly status: number;
   readonly text: string;
   /** The server's clock, in whole seconds; undefined if it does not send it. */
@@ -30,7 +30,7 @@ interface ServerCertificate {
 export async function askHttp(
   options: ClientOptions,
   { path, timeoutMs }: { readonly path: string; readonly timeoutMs: number },
-): Promise<HttpAnswer> {
+): Promise<HttpResponse> {
   const { endpoints, tls } = settingsOf(options);
   const endpoint = endpoints[0]!;
   const material = tlsFor(endpoint, tls);
@@ -43,7 +43,7 @@ export async function askHttp(
   };
   if (material === undefined) {
     const { get } = await import("node:http");
-    return answerOf((onAnswer) => get(request, onAnswer));
+    return responseOf((onResponse) => get(request, onResponse));
   }
   const { get } = await import("node:https");
   const serverName = material.serverName ?? endpoint.serverName;
@@ -54,31 +54,31 @@ export async function askHttp(
     ...(isIP(serverName) === 0 ? { servername: serverName } : {}),
     rejectUnauthorized: !material.isUnverified,
   };
-  return answerOf((onAnswer) => get(secure, onAnswer));
+  return responseOf((onResponse) => get(secure, onResponse));
 }
 
 function addressOf(endpoint: Endpoint): RequestOptions {
   return endpoint.kind === "unix" ? { socketPath: endpoint.path } : { host: endpoint.host, port: endpoint.port };
 }
 
-type Get = (onAnswer: (answer: IncomingMessage) => void) => NodeJS.EventEmitter;
+type Get = (onResponse: (response: IncomingMessage) => void) => NodeJS.EventEmitter;
 
-function answerOf(get: Get): Promise<HttpAnswer> {
+function responseOf(get: Get): Promise<HttpResponse> {
   return new Promise((resolve, reject) => {
-    const request = get((answer) => {
-      const certificate = certificateOf(answer);
+    const request = get((response) => {
+      const certificate = certificateOf(response);
       const chunks: Buffer[] = [];
       let bytes = 0;
-      answer.on("error", reject);
-      answer.on("data", (chunk: Buffer) => {
+      response.on("error", reject);
+      response.on("data", (chunk: Buffer) => {
         bytes += chunk.length;
-        if (bytes > pageBytesMax) answer.destroy(new Error(`more than ${pageBytesMax} bytes`));
+        if (bytes > pageBytesMax) response.destroy(new Error(`more than ${pageBytesMax} bytes`));
         else chunks.push(chunk);
       });
-      answer.on("end", () => {
-        const { date, "x-etcd-cluster-id": clusterId } = answer.headers;
+      response.on("end", () => {
+        const { date, "x-etcd-cluster-id": clusterId } = response.headers;
         resolve({
-          status: answer.statusCode ?? 0,
+          status: response.statusCode ?? 0,
           text: Buffer.concat(chunks).toString(),
           date: date === undefined ? undefined : new Date(date),
           certificate,
@@ -139,7 +139,7 @@ export function quantileOf(metrics: Metrics, name: string, share: number): numbe
 // Queries members at their peer addresses, which respond even without a quorum. No user is needed: with TLS, the
 // certificate of this machine's member is enough.
 
-const answerMs = 3_000;
+const responseMs = 3_000;
 
 /** Only used for https. */
 export interface PeerTls {
@@ -153,10 +153,10 @@ export function peerTlsOf({ peerCertFile, peerKeyFile, peerTrustedCaFile }: Sett
 }
 
 /** @throws {Error} if there is no response */
-export function askPeer(tls: PeerTls | undefined, peerUrl: string, path: string): Promise<HttpAnswer> {
+export function askPeer(tls: PeerTls | undefined, peerUrl: string, path: string): Promise<HttpResponse> {
   const isSecure = tls !== undefined && peerUrl.startsWith("https:");
   const options = { endpoints: [peerUrl], ...(isSecure ? { tls } : {}) };
-  return askHttp(options, { path, timeoutMs: answerMs });
+  return askHttp(options, { path, timeoutMs: responseMs });
 }
 
 /**

@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Finding } from "../platform/base/index.ts";
-import { CliError, type CliWorld, exitCodes } from "../platform/cli/index.ts";
+import { CliError, type CliIo, exitCodes } from "../platform/cli/index.ts";
 
 export interface Checked {
   readonly startable: boolean;
@@ -11,13 +11,13 @@ export interface Checked {
 }
 
 /** Its output is a few lines; more is an error. */
-const answerBytesMax = 1024 * 1024;
+const responseBytesMax = 1024 * 1024;
 
 /**
  * @param args - In addition to --check-config; none for the settings of the service.
  * @throws {CliError} if etcd cannot be run
  */
-export async function checkConf(args: readonly string[], { env }: CliWorld): Promise<Checked> {
+export async function checkConf(args: readonly string[], { env }: CliIo): Promise<Checked> {
   const [program, ...before] = etcdProgram();
   const child = spawn(program, [...before, "--check-config=json", ...args], {
     env: Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith("ETCD_"))),
@@ -26,7 +26,7 @@ export async function checkConf(args: readonly string[], { env }: CliWorld): Pro
   const [stdout, stderr] = [child.stdout, child.stderr].map((stream) => {
     let text = "";
     stream.setEncoding("utf8").on("data", (piece: string) => {
-      if (text.length < answerBytesMax) text += piece;
+      if (text.length < responseBytesMax) text += piece;
     });
     return () => text;
   }) as [() => string, () => string];
@@ -48,7 +48,7 @@ function checkFailure(reason: string): CliError {
 
 /** Next to this program, built or as source; otherwise from the PATH. */
 function etcdProgram(): [string, ...string[]] {
-  const folder = dirname(process.argv[1] ?? "");
-  const file = ["etcd.js", "etcd.ts"].map((name) => join(folder, name)).find(existsSync);
+  const directory = dirname(process.argv[1] ?? "");
+  const file = ["etcd.js", "etcd.ts"].map((name) => join(directory, name)).find(existsSync);
   return file === undefined ? ["etcd"] : [process.execPath, file];
 }

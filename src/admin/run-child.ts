@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { constants } from "node:os";
-import type { CliWorld } from "../platform/cli/index.ts";
+import type { CliIo } from "../platform/cli/index.ts";
 
 /** How a program started by etcdctl ended; `text` is Go's description. */
 type ChildEnd =
@@ -14,10 +14,10 @@ const signaledExitCode = 255;
 /** Runs a program with etcdctl's output and without input. */
 export function runChild(
   [program, ...args]: readonly [string, ...string[]],
-  { world, env }: { world: CliWorld; env: Readonly<Record<string, string>> },
+  { io, env }: { io: CliIo; env: Readonly<Record<string, string>> },
 ): Promise<ChildEnd> {
   return new Promise((resolve) => {
-    const child = spawn(program, args, { env: { ...world.env, ...env }, stdio: ["ignore", "inherit", "inherit"] });
+    const child = spawn(program, args, { env: { ...io.env, ...env }, stdio: ["ignore", "inherit", "inherit"] });
     child.once("error", (error: NodeJS.ErrnoException) => {
       resolve({ kind: "not started", text: startFailure(program, error) });
     });

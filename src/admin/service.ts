@@ -47,14 +47,14 @@ async function orComplain(args: readonly string[]): Promise<void> {
   throw new Error(`systemctl ${args.join(" ")}: ${stderr.trim() || `exit status ${exitCode}`}`);
 }
 
-interface Answer {
+interface Response {
   readonly exitCode: number;
   readonly stdout: string;
   readonly stderr: string;
 }
 
 /** Exit code 127 if there is no such program. */
-function systemctl(args: readonly string[]): Promise<Answer> {
+function systemctl(args: readonly string[]): Promise<Response> {
   return new Promise((resolve) => {
     const child = spawn("systemctl", args, { stdio: ["ignore", "pipe", "pipe"] });
     const texts = { stdout: "", stderr: "" };

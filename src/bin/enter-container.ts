@@ -93,7 +93,7 @@ function neededPaths({ settings, provenance }: RunResolution) {
     ...keys.flatMap(({ cert, key }) => [settings[cert], settings[key]]),
   ];
   return {
-    folders: [dataDir, walDir].filter((path) => path !== ""),
+    directories: [dataDir, walDir].filter((path) => path !== ""),
     files: files.filter((path) => path !== ""),
     async check() {
       for (const { key } of keys) {
@@ -167,8 +167,8 @@ function clientUrlsOfOthers({ name, initialCluster, advertiseClientUrls }: Setti
 }
 
 function restoreSnapshot(settings: Settings, given: Environment): void {
-  const { ETCD_INIT_SNAPSHOTS_DIR: folder, ETCD_INIT_SNAPSHOT_FILENAME: name = "" } = given;
-  const file = join(folder || "/init-snapshot", name);
+  const { ETCD_INIT_SNAPSHOTS_DIR: directory, ETCD_INIT_SNAPSHOT_FILENAME: name = "" } = given;
+  const file = join(directory || "/init-snapshot", name);
   const pairs = settings.initialCluster.flatMap(({ name, peerUrls }) => peerUrls.map(({ href }) => `${name}=${href}`));
   const args = [
     "snapshot",

@@ -6,7 +6,7 @@ export {
   withoutMarkup,
 } from "./backend/console-handler.ts";
 export { PageFiles, pageHeaders } from "./backend/page-files.ts";
-export { pageFolder } from "./backend/page-folder.ts";
+export { pageDirectory } from "./backend/page-folder.ts";
 export { foreignRequest, foreignWebsocket, isKnownHost } from "./backend/same-site.ts";
 export { type AskedMember, shownCertificate, shownMembers } from "./backend/shown-facts.ts";
 export type * from "./contract.ts";

@@ -46,15 +46,15 @@ test("when all survivors of five campaign at once, one of them is elected in tha
 
 test("a pre-candidate carries on if the other has a higher id and will withdraw", () => {
   const { member, ask } = asking();
-  const [answer] = ask(2, { context: lowerIdFirst });
-  assert.equal(answer?.reject, false);
+  const [response] = ask(2, { context: lowerIdFirst });
+  assert.equal(response?.reject, false);
   assert.equal(member.node.role, "preCandidate");
 });
 
 test("a pre-candidate withdraws for a member that does not know the rule, and leaves no trace", () => {
   const { member, term, ask } = asking();
-  const [answer] = ask(2);
-  assert.deepEqual([answer?.type, answer?.reject], [preVoteResp, false]);
+  const [response] = ask(2);
+  assert.deepEqual([response?.type, response?.reject], [preVoteResp, false]);
   assert.deepEqual([member.node.role, member.node.leader], ["follower", 0n]);
   assert.equal(member.node.term, term);
 });
@@ -68,8 +68,8 @@ test("a vote that arrives after the withdrawal does not count", () => {
 
 test("a pre-candidate does not withdraw for a member it refuses", () => {
   const { member, ask } = asking();
-  const [answer] = ask(2, { index: 0 });
-  assert.equal(answer?.reject, true);
+  const [response] = ask(2, { index: 0 });
+  assert.equal(response?.reject, true);
   assert.equal(member.node.role, "preCandidate");
 });
 

@@ -54,10 +54,10 @@ function handleRejection(core: Core, progress: Progress, message: Message): void
 function handleAcknowledgement(
   core: Core,
   leader: LeaderState,
-  answer: { readonly progress: Progress; readonly message: Message },
+  response: { readonly progress: Progress; readonly message: Message },
 ): void {
-  const { progress } = answer;
-  const { from, index } = answer.message;
+  const { progress } = response;
+  const { from, index } = response.message;
   if (index > core.log.lastIndex) return;
   const wasPaused = progress.paused;
   const probed = progress.state.kind === "probe" && progress.match === index;
@@ -91,10 +91,10 @@ function moveOn(core: Core, progress: Progress, index: number): void {
 function handleHeartbeatResponse(
   core: Core,
   leader: LeaderState,
-  answer: { readonly progress: Progress; readonly message: Message },
+  response: { readonly progress: Progress; readonly message: Message },
 ): void {
-  const { progress } = answer;
-  const { from, context } = answer.message;
+  const { progress } = response;
+  const { from, context } = response.message;
   progress.recentActive = true;
   progress.resumeProbe();
   // All appends of a full window may have been lost: let one more through to find out.

@@ -83,7 +83,7 @@ test("§5.2: heartbeats keep a follower from campaigning", () => {
 });
 
 test("§5.2: a candidate wins with votes from a majority of the full cluster, and only then", () => {
-  for (const [voters, grants, refusals, role] of [
+  for (const [voters, grants, rejections, role] of [
     [1, 0, 0, "leader"],
     [3, 1, 0, "leader"],
     [3, 1, 1, "leader"],
@@ -96,10 +96,10 @@ test("§5.2: a candidate wins with votes from a majority of the full cluster, an
     const lone = new LoneMember(voters);
     lone.node.campaign();
     lone.settle();
-    for (let i = 0; i < grants + refusals; i++) {
+    for (let i = 0; i < grants + rejections; i++) {
       lone.receive(2 + i, 1, { type: MessageType.voteResp, reject: i >= grants });
     }
-    assert.equal(lone.node.role, role, `${voters} voters, ${grants} for, ${refusals} against`);
+    assert.equal(lone.node.role, role, `${voters} voters, ${grants} for, ${rejections} against`);
   }
 });
 
@@ -114,9 +114,9 @@ test("§5.2: a vote counted twice is one vote", () => {
 
 test("§5.2: each server votes for at most one candidate in a term, first come first served", () => {
   const lone = new LoneMember(3);
-  const answers = [2, 3, 2].flatMap((from) => lone.receive(from, 1, { type: MessageType.vote }));
+  const responses = [2, 3, 2].flatMap((from) => lone.receive(from, 1, { type: MessageType.vote }));
   assert.deepEqual(
-    answers.map(({ to, reject }) => [to, reject]),
+    responses.map(({ to, reject }) => [to, reject]),
     [
       [2n, false],
       [3n, true],
@@ -129,8 +129,8 @@ test("§5.2: a vote survives a crash", () => {
   const lone = new LoneMember(3);
   lone.receive(2, 1, { type: MessageType.vote });
   lone.member.restart();
-  const [answer] = lone.receive(3, 1, { type: MessageType.vote });
-  assert.equal(answer?.reject, true);
+  const [response] = lone.receive(3, 1, { type: MessageType.vote });
+  assert.equal(response?.reject, true);
 });
 
 test("§5.2: a candidate returns to follower if a legitimate leader of its term or later claims leadership", () => {
@@ -217,8 +217,8 @@ test("§5.3: a follower refuses entries if it has no entry with the preceding in
     const lone = new LoneMember(3);
     const log = [entry(1, 1), entry(1, 2)];
     lone.receive(2, 1, { type: MessageType.app, entries: log });
-    const [answer] = lone.receive(2, 2, { type: MessageType.app, index, logTerm, entries: [entry(2, index + 1)] });
-    assert.equal(answer?.reject, true);
+    const [response] = lone.receive(2, 2, { type: MessageType.app, index, logTerm, entries: [entry(2, index + 1)] });
+    assert.equal(response?.reject, true);
     assert.equal(lone.node.lastIndex, 2);
   }
 });
@@ -266,10 +266,10 @@ test("§5.3: the leader brings any follower's log into agreement with its own (f
     let rounds = 0;
     while (follower.node.lastIndex !== 11 || follower.node.termOf(11) !== 8) {
       assert.ok(rounds++ < 4, `few rounds suffice for ${followerTerms}`);
-      const answers = toFollower
+      const responses = toFollower
         .filter(({ to }) => to === 2n)
         .flatMap((message) => follower.receive(1, message.term, message));
-      toFollower = answers.flatMap((answer) => leader.receive(2, answer.term, answer));
+      toFollower = responses.flatMap((response) => leader.receive(2, response.term, response));
     }
     const terms = Array.from({ length: 11 }, (_, i) => follower.node.termOf(i + 1));
     assert.deepEqual(terms, [...leaderTerms, 8]);
@@ -286,8 +286,8 @@ test("§5.4.1: a voter denies its vote if its own log is more up-to-date than th
   ] as const) {
     const lone = new LoneMember(3);
     lone.receive(2, 2, { type: MessageType.app, entries: [entry(1, 1), entry(2, 2)] });
-    const [answer] = lone.receive(3, 4, { type: MessageType.vote, logTerm, index });
-    assert.equal(answer?.reject, !granted, `against ${logTerm}/${index}`);
+    const [response] = lone.receive(3, 4, { type: MessageType.vote, logTerm, index });
+    assert.equal(response?.reject, !granted, `against ${logTerm}/${index}`);
   }
 });
 
@@ -320,8 +320,8 @@ test("§7: a snapshot replaces the log of a follower that lacks what was compact
     data: Buffer.from(JSON.stringify(["2/1 a", "2/2 b"])),
     metadata: { index: 2, term: 2, confState },
   };
-  const [answer] = lone.receive(2, 2, { type: MessageType.snap, snapshot });
-  assert.deepEqual([answer?.type, answer?.index], [MessageType.appResp, 2]);
+  const [response] = lone.receive(2, 2, { type: MessageType.snap, snapshot });
+  assert.deepEqual([response?.type, response?.index], [MessageType.appResp, 2]);
   assert.deepEqual(lone.member.machine.history, ["2/1 a", "2/2 b"]);
   assert.deepEqual([lone.node.firstIndex, lone.node.lastIndex], [3, 2]);
 });

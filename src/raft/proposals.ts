@@ -62,8 +62,8 @@ function proposeAsLeader(core: Core, leader: LeaderState, proposal: ProposedEntr
   if (!leader.progress.has(core.id)) return drops.removed;
   if (leader.transferee !== noMember) return drops.transferring;
   if (type !== EntryType.normal) {
-    const refusal = confChangeRefusal(core, leader, proposal.isLeaveJoint);
-    if (refusal !== undefined) return drops[refusal];
+    const rejection = confChangeRejection(core, leader, proposal.isLeaveJoint);
+    if (rejection !== undefined) return drops[rejection];
   }
   const bytes = leader.uncommittedBytes + data.length;
   // A single proposal larger than the limit passes when nothing else is uncommitted; empty ones always do.
@@ -89,7 +89,7 @@ export function proposeForwarded(
 ): void {
   for (const { type, data } of entries) {
     const isLeaveJoint = type === EntryType.confChangeV2 && core.settings.isLeaveJoint(data);
-    if (type !== EntryType.normal && confChangeRefusal(core, leader, isLeaveJoint) !== undefined) {
+    if (type !== EntryType.normal && confChangeRejection(core, leader, isLeaveJoint) !== undefined) {
       core.info("ignoring a configuration change: one is pending, or it does not fit");
       proposeAsLeader(core, leader, normal(emptyData));
     } else {
@@ -122,7 +122,7 @@ export function normal(data: Buffer): ProposedEntry {
 }
 
 /** At most one change is in the log but not applied: two could produce disjoint majorities (raft thesis 4.1). */
-function confChangeRefusal(
+function confChangeRejection(
   core: Core,
   leader: LeaderState,
   isLeaveJoint: boolean,

@@ -68,11 +68,11 @@ test("a vote is won by more than half, lost when that is out of reach, and open 
     ["yynn?", "pending"],
     ["yyynn", "won"],
   ] as const) {
-    const answers = new Map([
+    const responses = new Map([
       ["y", true],
       ["n", false],
     ]);
-    const result = majorityVote(voters(votes.length), (id) => answers.get(votes[Number(id) - 1]!));
+    const result = majorityVote(voters(votes.length), (id) => responses.get(votes[Number(id) - 1]!));
     assert.equal(result, expected, votes);
   }
 });

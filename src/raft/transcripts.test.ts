@@ -8,11 +8,11 @@ import { test } from "node:test";
 import { parseTranscript, printTranscript, type Step } from "./testing/command.ts";
 import { Interaction } from "./testing/interaction.ts";
 
-const folder = join(import.meta.dirname, "testdata");
+const directory = join(import.meta.dirname, "testdata");
 
-for (const name of readdirSync(folder).sort()) {
+for (const name of readdirSync(directory).sort()) {
   test(`the cluster behaves as in the transcript ${name}`, () => {
-    const path = join(folder, name);
+    const path = join(directory, name);
     const text = readFileSync(path, "utf8");
     const interaction = new Interaction();
     const steps: Step[] = parseTranscript(text).map((step) => ({ ...step, expected: interaction.run(step.command) }));

@@ -5,7 +5,7 @@ import { openSync, writeSync } from "node:fs";
 import { connect } from "node:http2";
 
 const atATime = 8;
-const answerMsMax = 5_000;
+const responseMsMax = 5_000;
 const pauseMs = 20;
 const headBytes = 5;
 
@@ -51,7 +51,7 @@ function put(endpoint, key) {
     request.on("trailers", (trailers) => {
       status ??= trailers["grpc-status"];
     });
-    request.setTimeout(answerMsMax, () => request.close());
+    request.setTimeout(responseMsMax, () => request.close());
     request.on("error", () => {});
     request.on("close", () => resolve(status === "0"));
     request.resume();

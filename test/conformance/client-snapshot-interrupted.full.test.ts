@@ -9,7 +9,7 @@ import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { mayMount, SmallDisk } from "../store/durability/small-disk.ts";
 import { type CommandResult, Conversation, runCommand } from "../support/command.ts";
 import { EtcdClient } from "../support/etcd-client.ts";
-import { requireOfficial } from "../support/official.ts";
+import { requireUpstream } from "../support/official.ts";
 import { ownCommand } from "../support/own-command.ts";
 import { type ServerKind, TestServer } from "../support/server.ts";
 import { skipOutsideCi } from "../support/skip.ts";
@@ -47,17 +47,17 @@ const argsOf = (endpoint: string, path: string): readonly string[] => [
 ];
 
 /** The complete file has the final name, and there is nothing else. */
-async function assertSaves(endpoint: string, folder: string): Promise<void> {
-  const { exit, stderr } = await runCommand(program, argsOf(endpoint, join(folder, "x.db")));
+async function assertSaves(endpoint: string, directory: string): Promise<void> {
+  const { exit, stderr } = await runCommand(program, argsOf(endpoint, join(directory, "x.db")));
   assert.equal(exit, 0, stderr);
-  assert.deepEqual(await readdir(folder), ["x.db"]);
-  assert.ok((await stat(join(folder, "x.db"))).size > values * valueBytes);
+  assert.deepEqual(await readdir(directory), ["x.db"]);
+  assert.ok((await stat(join(directory, "x.db"))).size > values * valueBytes);
 }
 
 /** Resolves when a part of the file exists. */
-async function partBegun(folder: string): Promise<void> {
+async function partBegun(directory: string): Promise<void> {
   for (;;) {
-    const part = await stat(join(folder, "x.db.part")).catch(() => undefined);
+    const part = await stat(join(directory, "x.db.part")).catch(() => undefined);
     if (part !== undefined && part.size > 0) return;
     await new Promise((resolve) => setImmediate(resolve));
   }
@@ -102,21 +102,21 @@ const interruptions: readonly Interruption[] = [
   },
 ];
 
-for (const kind of ["official", "ours"] as const) {
+for (const kind of ["upstream", "ours"] as const) {
   for (const { what, interrupt, exit, left, stderr } of interruptions) {
     test(`a snapshot of ${kind} etcd does not get its name when ${what} meanwhile`, async (t) => {
-      if (kind === "official" && requireOfficial(t, "etcd") === undefined) return;
-      const folder = await temporaryDirectory(t);
+      if (kind === "upstream" && requireUpstream(t, "etcd") === undefined) return;
+      const directory = await temporaryDirectory(t);
       const server = await filledServer(t, kind);
       const proxy = await CuttingProxy.start(t, server.endpoint, { bytesMax: carriedBytes });
-      const save = new Conversation(program, [...argsOf(proxy.endpoint, join(folder, "x.db"))]);
-      await partBegun(folder);
+      const save = new Conversation(program, [...argsOf(proxy.endpoint, join(directory, "x.db"))]);
+      await partBegun(directory);
       await interrupt(save, server);
       const ended: CommandResult = await save.end();
       assert.equal(ended.exit, exit, ended.stderr);
       assert.match(ended.stderr, stderr);
-      assert.deepEqual(await readdir(folder), left);
-      if (!server.hasExited) await assertSaves(server.endpoint, folder);
+      assert.deepEqual(await readdir(directory), left);
+      if (!server.hasExited) await assertSaves(server.endpoint, directory);
     });
   }
 }
@@ -124,8 +124,8 @@ for (const kind of ["official", "ours"] as const) {
 test("a snapshot without enough space does not get its name, and reports that", async (t) => {
   if (!mayMount()) return skipOutsideCi(t, "mounting needs root");
   const server = await filledServer(t, "ours");
-  const folder = await temporaryDirectory(t);
-  const disk = new SmallDisk(join(folder, "disk"), carriedBytes);
+  const directory = await temporaryDirectory(t);
+  const disk = new SmallDisk(join(directory, "disk"), carriedBytes);
   try {
     const path = join(disk.path, "x.db");
     const { exit, stderr } = await runCommand(program, argsOf(server.endpoint, path));

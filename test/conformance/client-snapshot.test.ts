@@ -11,11 +11,11 @@ import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { runCommand } from "../support/command.ts";
 import { GrpcClient } from "../support/grpc-client.ts";
 import {
-  officialEtcdctl,
-  officialMinor,
-  officialSnapshotTool,
-  requireOfficial,
-  startOfficialEtcd,
+  requireUpstream,
+  startUpstreamEtcd,
+  upstreamEtcdctl,
+  upstreamMinor,
+  upstreamSnapshotTool,
 } from "../support/official.ts";
 import { onBoth, startPair, stopPair } from "../support/pair.ts";
 import { TestServer } from "../support/server.ts";
@@ -44,7 +44,7 @@ async function fill(server: TestServer): Promise<void> {
 
 async function save(server: TestServer, path: string): Promise<void> {
   const args = [`--endpoints=${server.endpoint}`, "snapshot", "save", path];
-  const { exit, stderr } = await runCommand(officialEtcdctl, args, { env });
+  const { exit, stderr } = await runCommand(upstreamEtcdctl, args, { env });
   assert.equal(exit, 0, stderr);
 }
 
@@ -57,7 +57,7 @@ interface Status {
 
 async function statusOf(path: string): Promise<Status> {
   const args = ["snapshot", "status", path, "-w", "json"];
-  const { stdout, exit, stderr } = await runCommand(officialSnapshotTool, args, { env });
+  const { stdout, exit, stderr } = await runCommand(upstreamSnapshotTool, args, { env });
   assert.equal(exit, 0, stderr);
   return JSON.parse(stdout) as Status;
 }
@@ -104,8 +104,8 @@ const differencesTo: Readonly<Record<number, readonly string[]>> = {
 };
 
 test("after the same requests the file is upstream etcd's, and upstream tools report the same", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  if (requireOfficial(t, "etcdctl") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcdctl") === undefined) return;
   const pair = await startPair();
   t.after(() => stopPair(pair));
   await onBoth(pair, fill);
@@ -115,14 +115,14 @@ test("after the same requests the file is upstream etcd's, and upstream tools re
     await save(server, path);
     return { content: await contentOf(path), status: await statusOf(path) };
   });
-  const { subject, official } = saved;
-  const isSame = pair.subject.kind === "official" || officialMinor() === 7;
-  const expected = isSame ? [] : differencesTo[officialMinor()];
-  assert.deepEqual(differences(subject.content, official.content), expected);
-  assert.equal(subject.status.revision, official.status.revision);
+  const { subject, upstream } = saved;
+  const isSame = pair.subject.kind === "upstream" || upstreamMinor() === 7;
+  const expected = isSame ? [] : differencesTo[upstreamMinor()];
+  assert.deepEqual(differences(subject.content, upstream.content), expected);
+  assert.equal(subject.status.revision, upstream.status.revision);
   if (!isSame) return;
   // The hash covers all pairs of all buckets, so it can only be the same if they are.
-  assert.deepEqual([subject.status.hash, subject.status.totalKey], [official.status.hash, official.status.totalKey]);
+  assert.deepEqual([subject.status.hash, subject.status.totalKey], [upstream.status.hash, upstream.status.totalKey]);
 });
 
 async function startOurs(t: TestContext): Promise<TestServer> {
@@ -133,16 +133,16 @@ async function startOurs(t: TestContext): Promise<TestServer> {
 
 async function hashOf(endpoint: string): Promise<unknown> {
   const client = new GrpcClient(endpoint);
-  const answer = await client.call(HashKV, etcdserverpb.HashKVRequest.create());
+  const response = await client.call(HashKV, etcdserverpb.HashKVRequest.create());
   client.close();
-  assert.ok("message" in answer, JSON.stringify(answer));
-  const { hash, compactRevision } = answer.message as Record<string, unknown>;
+  assert.ok("message" in response, JSON.stringify(response));
+  const { hash, compactRevision } = response.message as Record<string, unknown>;
   return { hash, compactRevision };
 }
 
 test("upstream etcd verifies and restores the file, and has the same hash", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  if (requireOfficial(t, "etcdctl") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcdctl") === undefined) return;
   const server = await startOurs(t);
   await fill(server);
   const dir = await temporaryDirectory(t);
@@ -150,14 +150,14 @@ test("upstream etcd verifies and restores the file, and has the same hash", asyn
   await save(server, path);
   const dataDir = join(dir, "restored");
   const args = ["snapshot", "restore", path, "--data-dir", dataDir];
-  const { exit, stderr } = await runCommand(officialSnapshotTool, args, { env });
+  const { exit, stderr } = await runCommand(upstreamSnapshotTool, args, { env });
   assert.equal(exit, 0, stderr);
-  const official = await startOfficialEtcd(t, ["--data-dir", dataDir]);
-  assert.deepEqual(await hashOf(official.clientUrl.replace("http://", "")), await hashOf(server.endpoint));
+  const upstream = await startUpstreamEtcd(t, ["--data-dir", dataDir]);
+  assert.deepEqual(await hashOf(upstream.clientUrl.replace("http://", "")), await hashOf(server.endpoint));
 });
 
 test("a file taken during writes is of one revision, and complete up to it", async (t) => {
-  if (requireOfficial(t, "etcdctl") === undefined) return;
+  if (requireUpstream(t, "etcdctl") === undefined) return;
   const server = await startOurs(t);
   const client = new GrpcClient(server.endpoint);
   let isSaving = true;

@@ -8,26 +8,26 @@ import { etcdutl } from "../../src/bin/etcdutl/commands.ts";
 import { type Command, commandPath, flagsOf } from "../../src/platform/cli/command.ts";
 import { type Flag, initialValue, parseFlagValue } from "../../src/platform/cli/flag.ts";
 
-interface OfficialFlag extends Pick<Flag, "name" | "short" | "kind"> {
+interface UpstreamFlag extends Pick<Flag, "name" | "short" | "kind"> {
   /** As given on the command line. */
   readonly default: string;
 }
 
-interface OfficialCommand {
+interface UpstreamCommand {
   /** Without the program's name: `member add`. */
   readonly name: string;
-  readonly flags?: readonly OfficialFlag[];
+  readonly flags?: readonly UpstreamFlag[];
   /** Words that are allowed as its operand. */
   readonly choices?: readonly string[];
 }
 
-interface OfficialProgram {
-  readonly globalFlags: readonly OfficialFlag[];
-  readonly commands: readonly OfficialCommand[];
+interface UpstreamProgram {
+  readonly globalFlags: readonly UpstreamFlag[];
+  readonly commands: readonly UpstreamCommand[];
 }
 
 type ProgramName = "etcdctl" | "etcdutl";
-const official: Readonly<Record<ProgramName, OfficialProgram>> = JSON.parse(
+const upstream: Readonly<Record<ProgramName, UpstreamProgram>> = JSON.parse(
   readFileSync(new URL("testdata/commands.json", import.meta.url), "utf8"),
 );
 const ours: Readonly<Record<ProgramName, Command>> = { etcdctl, etcdutl };
@@ -84,7 +84,7 @@ function flagsAt(path: readonly Command[]): Flag[] {
   return [...own, ...shared].filter(({ name }) => name !== "help");
 }
 
-function assertSame(where: string, wanted: OfficialFlag, flags: readonly Flag[]): void {
+function assertSame(where: string, wanted: UpstreamFlag, flags: readonly Flag[]): void {
   const flag = flags.find(({ name }) => name === wanted.name);
   assert.ok(flag !== undefined, `${where} has no --${wanted.name}`);
   const { kind, short } = flag;
@@ -95,7 +95,7 @@ function assertSame(where: string, wanted: OfficialFlag, flags: readonly Flag[])
   );
 }
 
-function defaultOf({ kind, default: text }: OfficialFlag): unknown {
+function defaultOf({ kind, default: text }: UpstreamFlag): unknown {
   return parseFlagValue(kind, text);
 }
 
@@ -105,7 +105,7 @@ function pathsBelow(path: readonly Command[]): (readonly Command[])[] {
 }
 
 for (const program of ["etcdctl", "etcdutl"] as const) {
-  const { globalFlags, commands } = official[program];
+  const { globalFlags, commands } = upstream[program];
   const root = ours[program];
 
   test(`${program} has every global flag of the upstream one`, () => {
@@ -160,7 +160,7 @@ test("commands that only explain themselves, and the appliance's additions, exis
 test("the page on compatibility names every command, and those that are refused", () => {
   const page = readFileSync(new URL("../../docs/compatibility.md", import.meta.url), "utf8");
   for (const program of ["etcdctl", "etcdutl"] as const) {
-    for (const { name } of official[program].commands) {
+    for (const { name } of upstream[program].commands) {
       const words = `${program} ${name}`;
       const status = new RegExp(`^\\| \`${words}\` \\| (\\w+)`, "m").exec(page)?.[1];
       assert.equal(status, words in refused ? "refused" : "works", words);

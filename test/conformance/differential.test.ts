@@ -4,7 +4,7 @@
 //     TEST_SEED=<seed> ETCD_DIFFERENTIAL_PATH=<path> npm test -- test/conformance/differential.test.ts
 import { test } from "node:test";
 import { byTier } from "../../src/platform/base/testing/test-run.ts";
-import { requireOfficial } from "../support/official.ts";
+import { requireUpstream } from "../support/official.ts";
 import { startPair, stopPair } from "../support/pair.ts";
 import { type ComparedPair, compareSequences } from "./compare-sequences.ts";
 import { sequences } from "./random-sequences.ts";
@@ -21,11 +21,11 @@ async function start(): Promise<ComparedPair> {
 }
 
 test("random sequences on keys and leases get the same answers as from upstream etcd", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   await compareSequences(t, sequences.withoutWatch, { count: byTier({ gate: 40, full: 1_000 }), start });
 });
 
 test("random sequences with watchers get the same answers and events as from upstream etcd", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   await compareSequences(t, sequences.withWatch, { count: byTier({ gate: 15, full: 200 }), start });
 });

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { getText } from "../support/get-text.ts";
-import { requireOfficial } from "../support/official.ts";
+import { requireUpstream } from "../support/official.ts";
 import { type ServerKind, TestServer } from "../support/server.ts";
 
 /** Names and labels; the order of labels has no meaning. */
@@ -25,10 +25,10 @@ async function added(t: TestContext, kind: ServerKind): Promise<Set<string>> {
 }
 
 test("extensive metrics are those of upstream etcd", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const own = await added(t, "ours");
-  const official = await added(t, "official");
-  assert.ok(official.size > 500);
-  assert.deepEqual([...official.difference(own)], []);
+  const upstream = await added(t, "upstream");
+  assert.ok(upstream.size > 500);
+  assert.deepEqual([...upstream.difference(own)], []);
   for (const series of own) assert.match(series, /^grpc_server_handling_seconds/);
 });

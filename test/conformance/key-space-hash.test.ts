@@ -6,7 +6,7 @@ import { promisify } from "node:util";
 import { createMemoryBackend } from "../../src/store/backend/testing/memory-backend.ts";
 import { openStore, type Store } from "../../src/store/mvcc/index.ts";
 import { EagerClock } from "../../src/store/mvcc/testing/eager-clock.ts";
-import { requireOfficial, startOfficialEtcd } from "../support/official.ts";
+import { requireUpstream, startUpstreamEtcd } from "../support/official.ts";
 
 type Operation =
   | { readonly put: string; readonly value: string; readonly lease?: string }
@@ -39,15 +39,15 @@ const transactions: readonly (readonly Operation[])[] = [
   [{ put: "k".repeat(200), value: "a long key" }],
 ];
 
-interface Official {
+interface Upstream {
   post(path: string, body: object): Promise<unknown>;
   hashKv(revision: number): Promise<number>;
 }
 
-async function startOfficial(t: TestContext): Promise<Official | undefined> {
-  const etcdctl = requireOfficial(t, "etcdctl");
-  if (requireOfficial(t, "etcd") === undefined || etcdctl === undefined) return undefined;
-  const { clientUrl } = await startOfficialEtcd(t);
+async function startUpstream(t: TestContext): Promise<Upstream | undefined> {
+  const etcdctl = requireUpstream(t, "etcdctl");
+  if (requireUpstream(t, "etcd") === undefined || etcdctl === undefined) return undefined;
+  const { clientUrl } = await startUpstreamEtcd(t);
   return {
     post: async (path, body) => {
       const response = await fetch(`${clientUrl}/v3/${path}`, { method: "POST", body: JSON.stringify(body) });
@@ -92,34 +92,34 @@ function applyTo(store: Store, operations: readonly Operation[]): void {
   txn.end();
 }
 
-async function compareHashes(official: Official, store: Store): Promise<void> {
+async function compareHashes(upstream: Upstream, store: Store): Promise<void> {
   // 3.4 refuses the compact revision itself, which 3.5 accepts.
   const from = Math.max(2, store.compactRevision + 1);
   for (let revision = from; revision <= store.currentRevision; revision++) {
     const ours = await store.hashKv(revision);
     assert.equal(
       ours.hash,
-      await official.hashKv(revision),
+      await upstream.hashKv(revision),
       `revision ${revision}, compacted at ${store.compactRevision}`,
     );
   }
 }
 
 test("HashKV equals upstream etcd's at every revision, before and after compactions", async (t) => {
-  const official = await startOfficial(t);
-  if (official === undefined) return;
-  await official.post("lease/grant", { ID: leaseId, TTL: 3600 });
+  const upstream = await startUpstream(t);
+  if (upstream === undefined) return;
+  await upstream.post("lease/grant", { ID: leaseId, TTL: 3600 });
   const store = await openStore({ backend: await createMemoryBackend(), clock: new EagerClock() });
   for (const operations of transactions) {
-    await official.post("kv/txn", { success: operations.map(toRequest) });
+    await upstream.post("kv/txn", { success: operations.map(toRequest) });
     applyTo(store, operations);
   }
-  await compareHashes(official, store);
+  await compareHashes(upstream, store);
   for (const revision of [3, 6, 8, 11, store.currentRevision - 1]) {
-    await official.post("kv/compaction", { revision: `${revision}`, physical: true });
+    await upstream.post("kv/compaction", { revision: `${revision}`, physical: true });
     store.compact(revision);
     await store.runCompaction();
-    await compareHashes(official, store);
+    await compareHashes(upstream, store);
   }
   await store.close();
 });

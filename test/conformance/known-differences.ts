@@ -7,7 +7,7 @@ interface KnownDifference {
   readonly what: string;
   readonly reason: string;
   /** Hides the difference in both responses; without it, the tests do not send such requests. */
-  readonly hide?: (answer: PlainMessage) => PlainMessage;
+  readonly hide?: (response: PlainMessage) => PlainMessage;
 }
 
 function without(message: PlainMessage, ...fields: readonly string[]): PlainMessage {
@@ -23,16 +23,16 @@ const knownDifferences: readonly KnownDifference[] = [
     rpc: "/etcdserverpb.Maintenance/Alarm",
     what: "3.4.23 sends no header",
     reason: "Fixed in 3.5.",
-    hide: (answer) => without(answer, "header"),
+    hide: (response) => without(response, "header"),
   },
   {
     rpc: "/etcdserverpb.Maintenance/Status",
     what: "version, sizes of the database, raft indexes, and what 3.4 does not tell",
     reason:
       "The releases differ, upstream etcd's file is bbolt pages, and a starting leader sets the cluster version once or twice.",
-    hide: (answer) =>
+    hide: (response) =>
       without(
-        answer,
+        response,
         "version",
         "dbSize",
         "dbSizeInUse",
@@ -52,14 +52,14 @@ const knownDifferences: readonly KnownDifference[] = [
     rpc: "/etcdserverpb.Maintenance/HashKV",
     what: "3.4.23 does not tell which revision it has hashed",
     reason: "Since 3.6 it is in the answer.",
-    hide: (answer) => without(answer, "hash_revision"),
+    hide: (response) => without(response, "hash_revision"),
   },
   {
     rpc: "/etcdserverpb.Lease/LeaseTimeToLive",
     what: "remaining seconds and the order of keys",
     reason:
       "The two are asked a moment apart, perhaps across a full second; keys come in the random order of a Go map.",
-    hide: (answer) => ({ ...without(answer, Number(answer.TTL) > 0 ? "TTL" : ""), keys: sorted(answer.keys) }),
+    hide: (response) => ({ ...without(response, Number(response.TTL) > 0 ? "TTL" : ""), keys: sorted(response.keys) }),
   },
   {
     rpc: "/etcdserverpb.KV/Range",
@@ -107,8 +107,8 @@ const knownDifferences: readonly KnownDifference[] = [
 ];
 
 /** The response without the known differences. */
-export function hideKnownDifferences(rpc: string, answer: PlainMessage): PlainMessage {
+export function hideKnownDifferences(rpc: string, response: PlainMessage): PlainMessage {
   return knownDifferences
     .filter((difference) => difference.rpc === rpc)
-    .reduce((shown, difference) => difference.hide?.(shown) ?? shown, answer);
+    .reduce((shown, difference) => difference.hide?.(shown) ?? shown, response);
 }

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { etcdserverpb, type MethodDescriptor, services } from "../../src/wire/protobuf/index.ts";
 import type { GrpcClient } from "../support/grpc-client.ts";
-import { requireOfficial } from "../support/official.ts";
+import { requireUpstream } from "../support/official.ts";
 import { startPair, stopPair } from "../support/pair.ts";
 import type { PlainMessage } from "../support/plain-message.ts";
 import { Lockstep } from "./lockstep.ts";
@@ -18,7 +18,7 @@ const everything = { key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };
 
 function withLockstep(name: string, body: (lockstep: Lockstep, t: TestContext) => Promise<void>) {
   test(name, async (t) => {
-    if (requireOfficial(t, "etcd") === undefined) return;
+    if (requireUpstream(t, "etcd") === undefined) return;
     const pair = await startPair();
     t.after(() => stopPair(pair));
     const lockstep = new Lockstep(pair);
@@ -107,10 +107,10 @@ async function watchNow(
     const responses: PlainMessage[] = [];
     let seen = 0;
     while (seen < events) {
-      const answer = await stream.next();
-      assert.ok("message" in answer, JSON.stringify(answer));
-      responses.push(answer.message);
-      seen += ((answer.message.events ?? []) as PlainMessage[]).length;
+      const response = await stream.next();
+      assert.ok("message" in response, JSON.stringify(response));
+      responses.push(response.message);
+      seen += ((response.message.events ?? []) as PlainMessage[]).length;
     }
     stream.close();
     return responses;
@@ -121,7 +121,7 @@ async function watchNow(
 withLockstep("large watch responses are split into the same fragments", async (lockstep) => {
   const watches = [];
   for (const fragment of [true, false]) {
-    for (const client of [lockstep.subject, lockstep.official]) {
+    for (const client of [lockstep.subject, lockstep.upstream]) {
       watches.push(await watchNow(client, { fragment, events: 6 }));
     }
   }
@@ -134,10 +134,10 @@ withLockstep("large watch responses are split into the same fragments", async (l
     );
     await lockstep.call(KV.Txn, TxnRequest.create({ success }));
   }
-  const [subject, official, subjectWhole, officialWhole] = await Promise.all(watches.map(({ responses }) => responses));
-  assert.ok(official?.some((response) => response.fragment === true));
-  assert.deepEqual(subject, official);
-  assert.deepEqual(subjectWhole, officialWhole);
+  const [subject, upstream, subjectWhole, upstreamWhole] = await Promise.all(watches.map(({ responses }) => responses));
+  assert.ok(upstream?.some((response) => response.fragment === true));
+  assert.deepEqual(subject, upstream);
+  assert.deepEqual(subjectWhole, upstreamWhole);
 });
 
 withLockstep("methods and services that do not exist are named in the refusal", async (lockstep) => {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdserverpb, services, v3electionpb, v3lockpb } from "../../src/wire/protobuf/index.ts";
 import type { Answer, GrpcClient } from "../support/grpc-client.ts";
-import { requireOfficial } from "../support/official.ts";
+import { requireUpstream } from "../support/official.ts";
 import { startPair, stopPair } from "../support/pair.ts";
 import type { PlainMessage } from "../support/plain-message.ts";
 import { Lockstep } from "./lockstep.ts";
@@ -16,10 +16,10 @@ const KV = services["etcdserverpb.KV"];
 const everything = etcdserverpb.RangeRequest.create({ key: Buffer.from([0]), rangeEnd: Buffer.from([0]) });
 
 async function withLockstep(
-  t: Parameters<typeof requireOfficial>[0],
+  t: Parameters<typeof requireUpstream>[0],
   body: (lockstep: Lockstep) => Promise<void>,
 ): Promise<void> {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const pair = await startPair();
   t.after(() => stopPair(pair));
   const lockstep = new Lockstep(pair);
@@ -42,16 +42,16 @@ async function withLockstep(
 async function untilKeys(lockstep: Lockstep, count: number): Promise<void> {
   const counted = async (client: GrpcClient): Promise<void> => {
     for (;;) {
-      const answer = await client.call(KV.Range, everything);
-      if ("message" in answer && answer.message.count === count) return;
+      const response = await client.call(KV.Range, everything);
+      if ("message" in response && response.message.count === count) return;
     }
   };
-  await Promise.all([counted(lockstep.subject), counted(lockstep.official)]);
+  await Promise.all([counted(lockstep.subject), counted(lockstep.upstream)]);
 }
 
-function keyOf(answer: Answer): Buffer {
-  assert.ok("message" in answer, JSON.stringify(answer));
-  return Buffer.from(String(answer.message.key));
+function keyOf(response: Answer): Buffer {
+  assert.ok("message" in response, JSON.stringify(response));
+  return Buffer.from(String(response.message.key));
 }
 
 test("the Lock service gives a lock to one client at a time", (t) =>
@@ -73,13 +73,13 @@ test("the Lock service gives a lock to one client at a time", (t) =>
   }));
 
 test("the Lock service creates its own session if no lease is given", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const pair = await startPair();
   t.after(() => stopPair(pair));
   const lockstep = new Lockstep(pair);
   t.after(() => lockstep.close());
   const request = v3lockpb.LockRequest.create({ name: Buffer.from("own") });
-  for (const client of [lockstep.subject, lockstep.official]) {
+  for (const client of [lockstep.subject, lockstep.upstream]) {
     const key = keyOf(await client.call(Lock.Lock, request));
     // The key ends with the lease's ID, which the server chooses.
     const id = BigInt(`0x${/^own\/([0-9a-f]+)$/.exec(key.toString())?.[1]}`);
@@ -96,9 +96,9 @@ test("the Election service elects, proclaims and resigns in turn", (t) =>
       lockstep.call(Election.Campaign, v3electionpb.CampaignRequest.create({ name, lease, value: Buffer.from(value) }));
     const leaderNow = () => lockstep.call(Election.Leader, v3electionpb.LeaderRequest.create({ name }));
     const leaderKey = async () => {
-      const answer = await leaderNow();
-      assert.ok("message" in answer);
-      const { key, create_revision, lease } = answer.message.kv as PlainMessage;
+      const response = await leaderNow();
+      assert.ok("message" in response);
+      const { key, create_revision, lease } = response.message.kv as PlainMessage;
       return v3electionpb.LeaderKey.create({
         name,
         key: Buffer.from(String(key)),

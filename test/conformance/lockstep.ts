@@ -4,7 +4,7 @@ import { etcdserverpb, type MethodDescriptor, services } from "../../src/wire/pr
 import { type Answer, GrpcClient } from "../support/grpc-client.ts";
 import { type PlainMessage, plainOf } from "../support/plain-message.ts";
 import { hideKnownDifferences } from "./known-differences.ts";
-import type { World } from "./random-requests.ts";
+import type { Deps } from "./random-requests.ts";
 
 const { KV, Lease, Maintenance } = {
   KV: services["etcdserverpb.KV"],
@@ -18,7 +18,7 @@ const journalShownMax = 60;
 /** The servers to compare: whatever listens at the endpoints. */
 export interface Compared {
   readonly subject: { readonly endpoint: string };
-  readonly official: { readonly endpoint: string };
+  readonly upstream: { readonly endpoint: string };
   /**
    * The subject's keys have a prefix in its store. That changes hashes. And a deletion without an end gets one, with
    * which upstream etcd refuses to change the same key twice in a transaction; without an end it does not notice.
@@ -28,7 +28,7 @@ export interface Compared {
    * An upstream proxy turns the codes of most errors into "unknown", and answers serializable reads from an outdated
    * cache.
    */
-  readonly isOfficialProxied?: boolean;
+  readonly isUpstreamProxied?: boolean;
 }
 
 /** One server, whose responses go to a transcript that the caller compares. */
@@ -46,26 +46,26 @@ export interface Transcript {
 export class Lockstep {
   readonly subject: GrpcClient;
   /** The subject itself if there is only one server. */
-  readonly official: GrpcClient;
+  readonly upstream: GrpcClient;
   /** One for each server: the subject is the first, and upstream etcd the last. */
   readonly clients: readonly GrpcClient[];
   readonly transcript: Transcript | undefined;
-  readonly world: World = { revision: 1, compacted: 0 };
+  readonly deps: Deps = { revision: 1, compacted: 0 };
   #journal: string[] = [];
   /** Upstream etcd's database may still contain compacted data, which a hash would include. */
   #isRemovalPending = false;
 
   readonly #isNamespaced: boolean;
-  readonly #isOfficialProxied: boolean;
+  readonly #isUpstreamProxied: boolean;
 
   constructor(servers: Compared | Transcribed) {
-    const pair = "official" in servers ? servers : undefined;
+    const pair = "upstream" in servers ? servers : undefined;
     this.#isNamespaced = pair?.isNamespaced === true;
-    this.#isOfficialProxied = pair?.isOfficialProxied === true;
+    this.#isUpstreamProxied = pair?.isUpstreamProxied === true;
     this.transcript = "transcript" in servers ? servers.transcript : undefined;
     this.subject = new GrpcClient(servers.subject.endpoint);
-    this.official = pair === undefined ? this.subject : new GrpcClient(pair.official.endpoint);
-    this.clients = pair === undefined ? [this.subject] : [this.subject, this.official];
+    this.upstream = pair === undefined ? this.subject : new GrpcClient(pair.upstream.endpoint);
+    this.clients = pair === undefined ? [this.subject] : [this.subject, this.upstream];
   }
 
   close(): void {
@@ -107,19 +107,19 @@ export class Lockstep {
   compare(rpc: string, responses: readonly Answer[]): Answer {
     const [subject, official] = [responses[0]!, responses.at(-1)!];
     this.transcript?.response(rpc, subject);
-    const [own, upstream] = [subject, official].map((answer) => {
-      if ("message" in answer || !this.#isOfficialProxied) return shown(rpc, answer);
-      return { ...answer, code: 0 };
+    const [own, upstream] = [subject, official].map((response) => {
+      if ("message" in response || !this.#isUpstreamProxied) return shown(rpc, response);
+      return { ...response, code: 0 };
     });
     assert.deepEqual(own, upstream, rpc);
     if (!("message" in official)) return official;
     const header = official.message.header as PlainMessage | undefined;
-    this.world.revision = Math.max(this.world.revision, Number(header?.revision ?? 0));
+    this.deps.revision = Math.max(this.deps.revision, Number(header?.revision ?? 0));
     return official;
   }
 
   async range(request: etcdserverpb.RangeRequest): Promise<void> {
-    const serializable = request.serializable && !this.#isOfficialProxied;
+    const serializable = request.serializable && !this.#isUpstreamProxied;
     await this.call(KV.Range, etcdserverpb.RangeRequest.create({ ...request, serializable }));
   }
 
@@ -129,13 +129,13 @@ export class Lockstep {
 
   async put(key: Buffer, value: Buffer): Promise<number> {
     await this.call(KV.Put, etcdserverpb.PutRequest.create({ key, value }));
-    return this.world.revision;
+    return this.deps.revision;
   }
 
   async compact(request: etcdserverpb.CompactionRequest): Promise<void> {
-    const answer = await this.call(KV.Compact, request);
-    if (!("message" in answer)) return;
-    this.world.compacted = Number(request.revision);
+    const response = await this.call(KV.Compact, request);
+    if (!("message" in response)) return;
+    this.deps.compacted = Number(request.revision);
     this.#isRemovalPending = !request.physical;
   }
 
@@ -147,7 +147,7 @@ export class Lockstep {
   async hash(request: etcdserverpb.HashKVRequest): Promise<void> {
     if (this.#isNamespaced) return;
     if (this.#isRemovalPending) {
-      const revision = BigInt(this.world.compacted);
+      const revision = BigInt(this.deps.compacted);
       await this.call(KV.Compact, etcdserverpb.CompactionRequest.create({ revision, physical: true }));
       this.#isRemovalPending = false;
     }
@@ -161,9 +161,9 @@ export class Lockstep {
       this.clients.map(async (client) => {
         const stream = client.stream(Lease.LeaseKeepAlive);
         stream.send(request);
-        const answer = await stream.next();
+        const response = await stream.next();
         stream.close();
-        return answer;
+        return response;
       }),
     );
     this.compare(Lease.LeaseKeepAlive.path, responses);
@@ -171,20 +171,20 @@ export class Lockstep {
 
   /** The same keys, versions, leases and history, whatever was requested before. */
   async compareState(): Promise<void> {
-    const { world } = this;
+    const { deps } = this;
     const all = { key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };
     await this.call(KV.Range, etcdserverpb.RangeRequest.create(all));
     await this.call(Lease.LeaseLeases, etcdserverpb.LeaseLeasesRequest.create());
     await this.call(Maintenance.Status, etcdserverpb.StatusRequest.create());
-    for (const revision of [world.revision, world.revision - 2, world.revision - 7]) {
-      if (revision <= world.compacted) continue;
+    for (const revision of [deps.revision, deps.revision - 2, deps.revision - 7]) {
+      if (revision <= deps.compacted) continue;
       await this.hash(etcdserverpb.HashKVRequest.create({ revision: BigInt(revision) }));
     }
   }
 }
 
-function shown(rpc: string, answer: Answer): Answer {
-  return "message" in answer ? { message: hideKnownDifferences(rpc, answer.message) } : answer;
+function shown(rpc: string, response: Answer): Answer {
+  return "message" in response ? { message: hideKnownDifferences(rpc, response.message) } : response;
 }
 
 function deletesWithoutEnd({ success, failure }: etcdserverpb.TxnRequest): boolean {

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { reservePort } from "../../src/platform/base/testing/reserve-port.ts";
 import { runCommand } from "../support/command.ts";
-import { requireOfficial } from "../support/official.ts";
+import { requireUpstream } from "../support/official.ts";
 
 const repository = join(import.meta.dirname, "../..");
 const startWithinMs = 30_000;
@@ -22,12 +22,12 @@ async function copyRepository(into: string): Promise<void> {
 }
 
 async function isHealthy(endpoint: string): Promise<boolean> {
-  const answer = await fetch(`http://${endpoint}/health`).catch(() => undefined);
-  return answer?.ok ?? false;
+  const response = await fetch(`http://${endpoint}/health`).catch(() => undefined);
+  return response?.ok ?? false;
 }
 
 test("npm start in a copy of the repository serves the given ports", async (t) => {
-  const etcdctl = requireOfficial(t, "etcdctl");
+  const etcdctl = requireUpstream(t, "etcdctl");
   if (etcdctl === undefined) return;
   const copy = await mkdtemp(join(tmpdir(), "etcd-npm-start-"));
   await copyRepository(copy);

@@ -14,7 +14,7 @@ import { etcdserverpb } from "../../src/wire/protobuf/index.ts";
 import { BareMember, type BareMemberOptions, bareMinor } from "../support/bare-member.ts";
 import { eventually } from "../support/cluster/eventually.ts";
 import { runCommand } from "../support/command.ts";
-import { officialEtcd, officialEtcdctl, officialMinor, officialVersion, requireOfficial } from "../support/official.ts";
+import { requireUpstream, upstreamEtcd, upstreamEtcdctl, upstreamMinor, upstreamVersion } from "../support/official.ts";
 
 const token = "two-of-a-kind";
 
@@ -33,12 +33,12 @@ class Pair {
 
   /** undefined: the test is skipped. */
   static async create(t: TestContext): Promise<Pair | undefined> {
-    const etcd = requireOfficial(t, "etcd");
-    const etcdctl = requireOfficial(t, "etcdctl");
+    const etcd = requireUpstream(t, "etcd");
+    const etcdctl = requireUpstream(t, "etcdctl");
     if (etcd === undefined || etcdctl === undefined) return undefined;
     const url = async () => `http://127.0.0.1:${await reservePort()}`;
     const urls = new Map([
-      ["official", await url()],
+      ["upstream", await url()],
       ["bare", await url()],
     ]);
     return new Pair(t, urls, await url());
@@ -50,12 +50,12 @@ class Pair {
     return dataDir;
   }
 
-  startOfficial(dataDir: string, extraArgs: readonly string[] = []): Official {
-    const peerUrl = this.#urls.get("official")!;
+  startUpstream(dataDir: string, extraArgs: readonly string[] = []): Upstream {
+    const peerUrl = this.#urls.get("upstream")!;
     const cluster = [...this.#urls].map(([name, url]) => `${name}=${url}`).join(",");
     const args = [
       "--name",
-      "official",
+      "upstream",
       "--data-dir",
       dataDir,
       "--initial-cluster-token",
@@ -73,12 +73,12 @@ class Pair {
       "--logger=zap",
       ...extraArgs,
     ];
-    const official = new Official(spawn(officialEtcd, args, { stdio: "ignore" }));
+    const upstream = new Upstream(spawn(upstreamEtcd, args, { stdio: "ignore" }));
     this.#t.after(async () => {
-      await official.kill();
+      await upstream.kill();
       await rm(dataDir, { recursive: true, force: true });
     });
-    return official;
+    return upstream;
   }
 
   startBare(options: Partial<BareMemberOptions>): BareMember {
@@ -90,7 +90,7 @@ class Pair {
   /** etcdctl, connected to the upstream member. */
   async ctl(...words: string[]): Promise<string> {
     const args = ["--endpoints", this.#clientUrl, ...words];
-    const { stdout, stderr, exit } = await runCommand(officialEtcdctl, args, { env: { ETCDCTL_API: "3" } });
+    const { stdout, stderr, exit } = await runCommand(upstreamEtcdctl, args, { env: { ETCDCTL_API: "3" } });
     assert.equal(exit, 0, stderr);
     return stdout;
   }
@@ -100,7 +100,7 @@ class Pair {
   }
 }
 
-class Official {
+class Upstream {
   readonly #child: ChildProcess;
   readonly #exited: Promise<void>;
 
@@ -117,7 +117,7 @@ class Official {
 
 /** A member that campaigns long after the other one has. */
 const follows = { electionTicks: 100 };
-const officialFollows = [
+const upstreamFollows = [
   "--heartbeat-interval=100",
   "--election-timeout=5000",
   "--initial-election-tick-advance=false",
@@ -138,7 +138,7 @@ function hasApplied({ applied }: BareMember, text: string): () => boolean {
 test("an upstream leader replicates to this raft over this transport", async (t) => {
   const pair = await Pair.create(t);
   if (pair === undefined) return;
-  pair.startOfficial(await pair.newDataDir());
+  pair.startUpstream(await pair.newDataDir());
   const bare = pair.startBare({ raft: follows });
   await bare.until("a leader is known", () => bare.node.leader !== 0n);
   assert.equal(bare.node.role, "follower");
@@ -150,7 +150,7 @@ test("an upstream leader replicates to this raft over this transport", async (t)
 test("an upstream follower forwards proposals and acknowledges entries of this leader", async (t) => {
   const pair = await Pair.create(t);
   if (pair === undefined) return;
-  pair.startOfficial(await pair.newDataDir(), officialFollows);
+  pair.startUpstream(await pair.newDataDir(), upstreamFollows);
   const bare = pair.startBare({});
   await bare.until("the bare member leads", () => bare.node.role === "leader");
   assert.equal(await pair.ctl("put", "key", "forwarded value"), "OK\n");
@@ -161,32 +161,32 @@ test("an upstream follower forwards proposals and acknowledges entries of this l
 test("an upstream member answers this member's queries", async (t) => {
   const pair = await Pair.create(t);
   if (pair === undefined) return;
-  pair.startOfficial(await pair.newDataDir());
+  pair.startUpstream(await pair.newDataDir());
   const bare = pair.startBare({ raft: follows });
   await bare.until("a leader is known", () => bare.node.leader !== 0n);
-  const official = bare.node.leader;
+  const upstream = bare.node.leader;
   const { queries } = bare.transport;
   const granted = await pair.ctl("lease", "grant", "60");
   const leaseId = BigInt(`0x${/lease ([0-9a-f]+) granted/.exec(granted)![1]}`);
   await pair.ctl("put", "leased", "value", `--lease=${leaseId.toString(16)}`);
-  const cluster = `3.${Math.min(officialMinor(), bareMinor)}.0`;
+  const cluster = `3.${Math.min(upstreamMinor(), bareMinor)}.0`;
   // It is decided once all members are known.
   const version = await eventually("the cluster has its version", async () => {
-    const told = await queries.version(official);
+    const told = await queries.version(upstream);
     return told.cluster === cluster && told;
   });
-  assert.deepEqual(version, { server: officialVersion(), cluster, isFlexible: false });
-  assert.equal(await queries.renewLease(official, leaseId), 60n);
-  const lease = await queries.leaseTimeToLive(official, { leaseId, keys: true });
+  assert.deepEqual(version, { server: upstreamVersion(), cluster, isFlexible: false });
+  assert.equal(await queries.renewLease(upstream, leaseId), 60n);
+  const lease = await queries.leaseTimeToLive(upstream, { leaseId, keys: true });
   assert.deepEqual([lease.grantedTtl, lease.keys.map(String)], [60n, ["leased"]]);
   const none = { leaseId: 1n, keys: false };
-  assert.deepEqual(await queries.leaseTimeToLive(official, none), { ttl: -1n, grantedTtl: 0n, keys: [] });
-  await assert.rejects(queries.renewLease(official, 1n), { kind: "LeaseNotFound" });
-  await assert.rejects(queries.promote(official, 1n), { kind: "MemberNotFound" });
-  await assert.rejects(queries.promote(official, official), { kind: "MemberNotLearner" });
-  const { hash, revision, compactRevision } = await queries.hashKv(official, 2);
+  assert.deepEqual(await queries.leaseTimeToLive(upstream, none), { ttl: -1n, grantedTtl: 0n, keys: [] });
+  await assert.rejects(queries.renewLease(upstream, 1n), { kind: "LeaseNotFound" });
+  await assert.rejects(queries.promote(upstream, 1n), { kind: "MemberNotFound" });
+  await assert.rejects(queries.promote(upstream, upstream), { kind: "MemberNotLearner" });
+  const { hash, revision, compactRevision } = await queries.hashKv(upstream, 2);
   assert.ok(hash > 0 && revision === 2 && compactRevision <= 0, `${hash} ${revision} ${compactRevision}`);
-  await assert.rejects(queries.hashKv(official, 99), { kind: "FutureRev" });
+  await assert.rejects(queries.hashKv(upstream, 99), { kind: "FutureRev" });
 });
 
 /** Entries that an upstream member keeps besides its snapshot (DefaultSnapshotCatchUpEntries). */
@@ -203,7 +203,7 @@ test("a snapshot comes from an upstream leader, and another goes to an upstream 
   if (pair === undefined) return;
   const snapshots = ["--snapshot-count=100"];
   const dataDir = await pair.newDataDir();
-  const first = pair.startOfficial(dataDir, snapshots);
+  const first = pair.startUpstream(dataDir, snapshots);
   const before = pair.startBare({ raft: follows });
   await before.until("a leader is known", () => before.node.leader !== 0n);
   const count = catchUpEntries + 1_000;
@@ -215,7 +215,7 @@ test("a snapshot comes from an upstream leader, and another goes to an upstream 
   await first.kill();
 
   // The leader's log no longer has the start, which a member without data needs.
-  const second = pair.startOfficial(dataDir, snapshots);
+  const second = pair.startUpstream(dataDir, snapshots);
   const lagging = pair.startBare({ raft: follows });
   await lagging.until("a snapshot has arrived", () => lagging.state !== undefined);
   assert.equal(await pair.ctl("put", "after", "the snapshot"), "OK\n");
@@ -224,7 +224,7 @@ test("a snapshot comes from an upstream leader, and another goes to an upstream 
   await second.kill();
 
   // The same snapshot makes an empty upstream member a follower of this one.
-  pair.startOfficial(await pair.newDataDir(), officialFollows);
+  pair.startUpstream(await pair.newDataDir(), upstreamFollows);
   const campaigns = setInterval(() => lagging.campaign(), 300);
   t.after(() => clearInterval(campaigns));
   await lagging.until("the bare member leads", () => lagging.node.role === "leader");

@@ -39,9 +39,9 @@ function put(): Promise<Answer> {
 }
 
 async function revision(): Promise<bigint> {
-  const answer = await client.call(kv.Range, RangeRequest.create({ key }));
-  assert.ok("message" in answer);
-  return BigInt((answer.message.header as { revision: number | string }).revision);
+  const response = await client.call(kv.Range, RangeRequest.create({ key }));
+  assert.ok("message" in response);
+  return BigInt((response.message.header as { revision: number | string }).revision);
 }
 
 async function health(): Promise<string> {
@@ -50,10 +50,10 @@ async function health(): Promise<string> {
 
 test("a full key space refuses growth, and a compaction frees space", async () => {
   const puts = Math.ceil(quotaBytes / value.length) + 2;
-  const answers: Answer[] = [];
-  for (let n = 0; n < puts; n++) answers.push(await put());
-  assert.ok("message" in answers[0]!);
-  assert.deepEqual(answers.at(-1), noSpace);
+  const responses: Answer[] = [];
+  for (let n = 0; n < puts; n++) responses.push(await put());
+  assert.ok("message" in responses[0]!);
+  assert.deepEqual(responses.at(-1), noSpace);
 
   assert.match(await health(), /"health":"false","reason":"ALARM NOSPACE"/);
   const grant = LeaseGrantRequest.create({ ttl: 60n });

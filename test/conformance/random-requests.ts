@@ -4,12 +4,12 @@ import { fc } from "../../src/platform/base/testing/fast-check.ts";
 import { etcdserverpb } from "../../src/wire/protobuf/index.ts";
 
 /** The current state of both servers. */
-export interface World {
+export interface Deps {
   revision: number;
   compacted: number;
 }
 
-export type Build<T> = (world: World) => T;
+export type Build<T> = (deps: Deps) => T;
 
 const bytes = (latin1: string) => Buffer.from(latin1, "latin1");
 
@@ -37,17 +37,17 @@ const lease = fc.oneof(
 );
 const rarely = fc.nat(9).map((n) => n === 0);
 
-function revisionNear(base: (world: World) => number, from: number, to: number) {
+function revisionNear(base: (deps: Deps) => number, from: number, to: number) {
   return fc.integer({ min: from, max: to }).map(
     (offset): Build<bigint> =>
-      (world) =>
-        BigInt(Math.max(0, base(world) + offset)),
+      (deps) =>
+        BigInt(Math.max(0, base(deps) + offset)),
   );
 }
 
 const now: fc.Arbitrary<Build<bigint>> = fc.constant(() => 0n);
-const nearCurrent = revisionNear((world) => world.revision, -6, 1);
-const nearCompacted = revisionNear((world) => world.compacted, -1, 2);
+const nearCurrent = revisionNear((deps) => deps.revision, -6, 1);
+const nearCompacted = revisionNear((deps) => deps.compacted, -1, 2);
 
 const readRevision = fc.oneof(
   { weight: 6, arbitrary: now },
@@ -78,14 +78,14 @@ export const range: fc.Arbitrary<Build<etcdserverpb.RangeRequest>> = fc
   })
   .map(
     ({ fields, ...revisions }) =>
-      (world) =>
+      (deps) =>
         etcdserverpb.RangeRequest.create({
           ...fields,
-          revision: revisions.revision(world),
-          minModRevision: revisions.minModRevision(world),
-          maxModRevision: revisions.maxModRevision(world),
-          minCreateRevision: revisions.minCreateRevision(world),
-          maxCreateRevision: revisions.maxCreateRevision(world),
+          revision: revisions.revision(deps),
+          minModRevision: revisions.minModRevision(deps),
+          maxModRevision: revisions.maxModRevision(deps),
+          minCreateRevision: revisions.minCreateRevision(deps),
+          maxCreateRevision: revisions.maxCreateRevision(deps),
         }),
   );
 
@@ -131,8 +131,8 @@ const compare: fc.Arbitrary<Build<etcdserverpb.Compare>> = fc
     value,
     lease,
   })
-  .map(({ fields, version, revision, value, lease }) => (world) => {
-    const at = revision(world);
+  .map(({ fields, version, revision, value, lease }) => (deps) => {
+    const at = revision(deps);
     const given = {
       [CompareTarget.VERSION]: { version },
       [CompareTarget.CREATE]: { createRevision: at },
@@ -146,17 +146,17 @@ const compare: fc.Arbitrary<Build<etcdserverpb.Compare>> = fc
 function requestOpOf(levels: number): fc.Arbitrary<Build<etcdserverpb.RequestOp>> {
   const { RequestOp } = etcdserverpb;
   const flat = [
-    { weight: 5, arbitrary: put.map((build) => (world: World) => RequestOp.create({ requestPut: build(world) })) },
-    { weight: 4, arbitrary: range.map((build) => (world: World) => RequestOp.create({ requestRange: build(world) })) },
+    { weight: 5, arbitrary: put.map((build) => (deps: Deps) => RequestOp.create({ requestPut: build(deps) })) },
+    { weight: 4, arbitrary: range.map((build) => (deps: Deps) => RequestOp.create({ requestRange: build(deps) })) },
     {
       weight: 3,
-      arbitrary: deleteRange.map((build) => (world: World) => RequestOp.create({ requestDeleteRange: build(world) })),
+      arbitrary: deleteRange.map((build) => (deps: Deps) => RequestOp.create({ requestDeleteRange: build(deps) })),
     },
   ];
   if (levels === 0) return fc.oneof(...flat);
   return fc.oneof(...flat, {
     weight: 2,
-    arbitrary: txnOf(levels - 1).map((build) => (world: World) => RequestOp.create({ requestTxn: build(world) })),
+    arbitrary: txnOf(levels - 1).map((build) => (deps: Deps) => RequestOp.create({ requestTxn: build(deps) })),
   });
 }
 
@@ -164,11 +164,11 @@ function txnOf(levels: number): fc.Arbitrary<Build<etcdserverpb.TxnRequest>> {
   const operations = fc.array(requestOpOf(levels), { maxLength: 3 });
   return fc.record({ compare: fc.array(compare, { maxLength: 2 }), success: operations, failure: operations }).map(
     ({ compare, success, failure }) =>
-      (world) =>
+      (deps) =>
         etcdserverpb.TxnRequest.create({
-          compare: compare.map((build) => build(world)),
-          success: success.map((build) => build(world)),
-          failure: failure.map((build) => build(world)),
+          compare: compare.map((build) => build(deps)),
+          success: success.map((build) => build(deps)),
+          failure: failure.map((build) => build(deps)),
         }),
   );
 }
@@ -192,8 +192,8 @@ function isFatal(request: etcdserverpb.TxnRequest): boolean {
 
 export const txn = txnOf(2).map(
   (build): Build<etcdserverpb.TxnRequest> =>
-    (world) => {
-      const request = build(world);
+    (deps) => {
+      const request = build(deps);
       return isFatal(request) ? etcdserverpb.TxnRequest.create() : request;
     },
 );
@@ -202,8 +202,8 @@ export const compaction: fc.Arbitrary<Build<etcdserverpb.CompactionRequest>> = f
   .record({ revision: fc.oneof(nearCurrent, nearCurrent, nearCompacted), physical: fc.boolean() })
   .map(
     ({ revision, physical }) =>
-      (world) =>
-        etcdserverpb.CompactionRequest.create({ revision: revision(world), physical }),
+      (deps) =>
+        etcdserverpb.CompactionRequest.create({ revision: revision(deps), physical }),
   );
 
 const leaseId = fc.oneof(
@@ -239,9 +239,9 @@ export const leaseKeepAlive = leaseId.map((id): Build<etcdserverpb.LeaseKeepAliv
 /** Not at the compacted revision itself: see the known differences. */
 export const hashKv = nearCurrent.map(
   (revision): Build<etcdserverpb.HashKVRequest> =>
-    (world) => {
-      const asked = revision(world);
-      return etcdserverpb.HashKVRequest.create({ revision: asked === BigInt(world.compacted) ? 0n : asked });
+    (deps) => {
+      const asked = revision(deps);
+      return etcdserverpb.HashKVRequest.create({ revision: asked === BigInt(deps.compacted) ? 0n : asked });
     },
 );
 
@@ -250,9 +250,9 @@ const { FilterType } = etcdserverpb;
 /** Not the compacted revision itself: see the known differences. */
 const startRevision = fc.oneof(now, nearCurrent, nearCompacted).map(
   (build): Build<bigint> =>
-    (world) => {
-      const start = build(world);
-      return start === BigInt(world.compacted) ? start + 1n : start;
+    (deps) => {
+      const start = build(deps);
+      return start === BigInt(deps.compacted) ? start + 1n : start;
     },
 );
 
@@ -278,6 +278,6 @@ export const watchCreate = fc
   })
   .map(
     ({ fields, startRevision }): Build<etcdserverpb.WatchCreateRequest> =>
-      (world) =>
-        etcdserverpb.WatchCreateRequest.create({ ...fields, startRevision: startRevision(world) }),
+      (deps) =>
+        etcdserverpb.WatchCreateRequest.create({ ...fields, startRevision: startRevision(deps) }),
   );

@@ -22,30 +22,30 @@ function unary<Request, Response>(
   requests: fc.Arbitrary<random.Build<Request>>,
 ): fc.Arbitrary<Operation> {
   return requests.map((build) => async ({ lockstep }) => {
-    await lockstep.call(method, build(lockstep.world));
+    await lockstep.call(method, build(lockstep.deps));
   });
 }
 
 const compact: fc.Arbitrary<Operation> = random.compaction.map((build) => async ({ lockstep, watches }) => {
   // Otherwise, history that watchers still need might be compacted or not.
   await watches?.settle();
-  await lockstep.compact(build(lockstep.world));
+  await lockstep.compact(build(lockstep.deps));
 });
 
 const range: fc.Arbitrary<Operation> = random.range.map((build) => async ({ lockstep }) => {
-  await lockstep.range(build(lockstep.world));
+  await lockstep.range(build(lockstep.deps));
 });
 
 const txn: fc.Arbitrary<Operation> = random.txn.map((build) => async ({ lockstep }) => {
-  await lockstep.txn(build(lockstep.world));
+  await lockstep.txn(build(lockstep.deps));
 });
 
 const keepAlive: fc.Arbitrary<Operation> = random.leaseKeepAlive.map((build) => async ({ lockstep }) => {
-  await lockstep.keepAlive(build(lockstep.world));
+  await lockstep.keepAlive(build(lockstep.deps));
 });
 
 const hash: fc.Arbitrary<Operation> = random.hashKv.map((build) => async ({ lockstep }) => {
-  await lockstep.hash(build(lockstep.world));
+  await lockstep.hash(build(lockstep.deps));
 });
 
 const { LeaseLeasesRequest } = etcdserverpb;
@@ -86,7 +86,7 @@ const withWatch = [
     weight: 25,
     arbitrary: random.watchCreate.map((build) => async (run: Run) => {
       const watches = await watchesOf(run);
-      await watches.create(build(run.lockstep.world));
+      await watches.create(build(run.lockstep.deps));
     }),
   },
   {

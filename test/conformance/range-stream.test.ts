@@ -7,7 +7,7 @@ import { type TestContext, test } from "node:test";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { etcdctlOf } from "../bin/etcdctl/session.ts";
 import { EtcdClient } from "../support/etcd-client.ts";
-import { officialMinor } from "../support/official.ts";
+import { upstreamMinor } from "../support/official.ts";
 import { type ServerKind, TestServer } from "../support/server.ts";
 
 const { Compact, Put, Range, RangeStream, Txn } = services["etcdserverpb.KV"];
@@ -77,17 +77,17 @@ async function streamed(client: EtcdClient, fields: Partial<etcdserverpb.RangeRe
 }
 
 async function said(client: EtcdClient): Promise<Record<string, unknown>> {
-  const answers: Record<string, unknown> = {};
-  for (const [name, fields] of Object.entries(asked)) answers[name] = await streamed(client, fields);
-  return answers;
+  const responses: Record<string, unknown> = {};
+  for (const [name, fields] of Object.entries(asked)) responses[name] = await streamed(client, fields);
+  return responses;
 }
 
 test("a streamed range is the response of Range in parts, and refused alike", async (t) => {
   const client = await startFilled(t, "ours");
   const ours = await said(client);
   assert.deepEqual(ours.descending, { code: 12, details: "RangeStream does not support custom sort orders" });
-  if (officialMinor() < 7) return;
-  assert.deepEqual(ours, await said(await startFilled(t, "official")));
+  if (upstreamMinor() < 7) return;
+  assert.deepEqual(ours, await said(await startFilled(t, "upstream")));
 });
 
 test("a compaction meanwhile removes nothing from the list", async (t) => {

@@ -28,10 +28,10 @@ test("docs/compatibility.md is right about which RPCs work", async () => {
     const works = statusOf(method.path) === "works";
     // Streams that work do not end by themselves; other tests check what they do.
     if (works && (method.requestStream || method.responseStream)) continue;
-    const answer = await client.call(method, method.request.create());
-    const isRefused = "code" in answer && answer.code === unimplemented;
-    assert.equal(isRefused, !works, method.path);
-    if ("code" in answer && isRefused) assert.ok(answer.details.includes(method.name), method.path);
+    const response = await client.call(method, method.request.create());
+    const isRejected = "code" in response && response.code === unimplemented;
+    assert.equal(isRejected, !works, method.path);
+    if ("code" in response && isRejected) assert.ok(response.details.includes(method.name), method.path);
   }
   client.close();
 });

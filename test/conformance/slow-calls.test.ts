@@ -14,8 +14,8 @@ async function complaintWith(limit: string): Promise<string | undefined> {
   const client = new GrpcClient(server.endpoint);
   try {
     const key = Buffer.from("key");
-    const answer = await client.call(Put, etcdserverpb.PutRequest.create({ key, value: key }));
-    assert.ok("message" in answer);
+    const response = await client.call(Put, etcdserverpb.PutRequest.create({ key, value: key }));
+    assert.ok("message" in response);
   } finally {
     client.close();
     await server.stop();

@@ -26,11 +26,11 @@ import { silentLogger } from "../../src/store/apply/testing/key-space.ts";
 import { EagerClock } from "../../src/store/mvcc/testing/eager-clock.ts";
 import { planStoreImage } from "../../src/store/snapshot/index.ts";
 import {
-  type OfficialEtcd,
-  officialMinor,
-  officialSnapshotTool,
-  requireOfficial,
-  startOfficialEtcd,
+  requireUpstream,
+  startUpstreamEtcd,
+  type UpstreamEtcd,
+  upstreamMinor,
+  upstreamSnapshotTool,
 } from "../support/official.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
@@ -38,11 +38,11 @@ const run = promisify(execFile);
 const clock = new EagerClock();
 
 /** How to query and control an upstream member. */
-class Official {
-  readonly #etcd: OfficialEtcd;
+class Upstream {
+  readonly #etcd: UpstreamEtcd;
   readonly #etcdctl: string;
 
-  constructor(etcd: OfficialEtcd, etcdctl: string) {
+  constructor(etcd: UpstreamEtcd, etcdctl: string) {
     this.#etcd = etcd;
     this.#etcdctl = etcdctl;
   }
@@ -66,60 +66,60 @@ class Official {
   }
 
   async hash(): Promise<object> {
-    const [answer] = JSON.parse(await this.ctl("endpoint", "hashkv", "-w", "json"));
-    const { hash, compact_revision: compactRevision = -1, header } = answer.HashKV;
+    const [response] = JSON.parse(await this.ctl("endpoint", "hashkv", "-w", "json"));
+    const { hash, compact_revision: compactRevision = -1, header } = response.HashKV;
     return { hash, compactRevision, revision: header.revision };
   }
 }
 
 const base64 = (text: string): string => Buffer.from(text).toString("base64");
 
-async function startOfficial(t: TestContext, extraArgs: readonly string[] = []): Promise<Official | undefined> {
-  const etcdctl = requireOfficial(t, "etcdctl");
-  if (requireOfficial(t, "etcd") === undefined || etcdctl === undefined) return undefined;
-  return new Official(await startOfficialEtcd(t, extraArgs), etcdctl);
+async function startUpstream(t: TestContext, extraArgs: readonly string[] = []): Promise<Upstream | undefined> {
+  const etcdctl = requireUpstream(t, "etcdctl");
+  if (requireUpstream(t, "etcd") === undefined || etcdctl === undefined) return undefined;
+  return new Upstream(await startUpstreamEtcd(t, extraArgs), etcdctl);
 }
 
 /** Overwrites, deletions, leases, a compaction, an alarm. Returns what the leases have. */
-async function fillOfficial(official: Official, random: SeededRandom): Promise<ReadonlyMap<bigint, string[]>> {
+async function fillUpstream(upstream: Upstream, random: SeededRandom): Promise<ReadonlyMap<bigint, string[]>> {
   const leases = [11n, 0x7fff_ffff_ffff_ffffn];
-  for (const id of leases) await official.post("lease/grant", { ID: String(id), TTL: "600" });
+  for (const id of leases) await upstream.post("lease/grant", { ID: String(id), TTL: "600" });
   const leaseOf = new Map<string, bigint>();
   for (let n = 0; n < 400; n++) {
     const key = `key ${random.below(40)}`;
     if (random.below(5) === 0) {
-      await official.post("kv/deleterange", { key: base64(key) });
+      await upstream.post("kv/deleterange", { key: base64(key) });
       leaseOf.delete(key);
       continue;
     }
     const lease = leases[random.below(4)] ?? 0n;
-    await official.put(key, random.bytes(random.below(50) === 0 ? 20_000 : 100), lease);
+    await upstream.put(key, random.bytes(random.below(50) === 0 ? 20_000 : 100), lease);
     leaseOf.set(key, lease);
   }
-  await official.ctl("compact", "300");
-  const { member_id: memberID = "" } = (await official.post("maintenance/status", {})).header as unknown as Record<
+  await upstream.ctl("compact", "300");
+  const { member_id: memberID = "" } = (await upstream.post("maintenance/status", {})).header as unknown as Record<
     string,
     string
   >;
-  await official.post("maintenance/alarm", { action: "ACTIVATE", memberID, alarm: "NOSPACE" });
+  await upstream.post("maintenance/alarm", { action: "ACTIVATE", memberID, alarm: "NOSPACE" });
   const keysOf = (id: bigint): string[] => [...leaseOf].filter(([, lease]) => lease === id).map(([key]) => key);
   return new Map(leases.map((id) => [id, keysOf(id).sort()]));
 }
 
 test("an upstream member's store is imported, with leases, alarms and members", async (t) => {
-  const official = await startOfficial(t);
-  if (official === undefined) return;
-  const leases = await fillOfficial(official, new SeededRandom(21));
+  const upstream = await startUpstream(t);
+  if (upstream === undefined) return;
+  const leases = await fillUpstream(upstream, new SeededRandom(21));
   const path = join(await temporaryDirectory(t), "official.db");
-  await official.ctl("snapshot", "save", path);
+  await upstream.ctl("snapshot", "save", path);
   const disk = new MemoryDisk();
   await disk.makeDirectory("/snap");
   const storeFiles = storeFilesOn(disk);
   await storeFiles.receive(10_000, inPieces(await readFile(path), 50_000));
   const backend = await emptyBackend();
-  const list = JSON.parse(await official.ctl("member", "list", "-w", "json"));
+  const list = JSON.parse(await upstream.ctl("member", "list", "-w", "json"));
   const [{ name, peerURLs }] = list.members;
-  const id = BigInt(`0x${(await official.ctl("member", "list")).split(",")[0]}`);
+  const id = BigInt(`0x${(await upstream.ctl("member", "list")).split(",")[0]}`);
   const voters = [id];
   const snapshot = {
     data: Buffer.alloc(0),
@@ -130,19 +130,19 @@ test("an upstream member's store is imported, with leases, alarms and members", 
   const state = await loadState(successor.backend, stateOptions);
   const content = await contentOf(state);
   const { hash, compactRevision, hashRevision: revision } = content.hash;
-  assert.deepEqual({ hash, compactRevision, revision }, await official.hash());
+  assert.deepEqual({ hash, compactRevision, revision }, await upstream.hash());
   assert.deepEqual(new Map(content.leases.map(({ id, keys }) => [id, keys])), leases);
   assert.deepEqual(content.alarms, [`${id} 1`]);
   assert.deepEqual(
     content.members.map((member) => [member.id, member.name, member.peerUrls]),
     [[id, name, peerURLs]],
   );
-  assert.equal(content.clusterVersion, `3.${officialMinor()}.0`);
+  assert.equal(content.clusterVersion, `3.${upstreamMinor()}.0`);
 });
 
 test("upstream tools accept an image of the appliance, and an upstream member serves it", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  if (requireOfficial(t, "etcdctl") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcdctl") === undefined) return;
   const found = await openLive();
   await fillRandomly(found, new SeededRandom(22), { requests: 600 });
   const { alarms, store, backend } = found.live;
@@ -153,13 +153,13 @@ test("upstream tools accept an image of the appliance, and an upstream member se
   await writeFile(path, await bytesOf(image.chunks()));
   image.close();
   const env = { ...process.env, ETCDCTL_API: "3" };
-  const status = await run(officialSnapshotTool, ["snapshot", "status", path, "-w", "json"], { env });
+  const status = await run(upstreamSnapshotTool, ["snapshot", "status", path, "-w", "json"], { env });
   const { revision, totalSize } = JSON.parse(status.stdout);
   assert.deepEqual([revision, totalSize], [store.currentRevision, image.sizeBytes]);
   const dataDir = join(dir, "restored");
   const restore = ["snapshot", "restore", path, "--skip-hash-check", "--data-dir", dataDir];
-  await run(officialSnapshotTool, restore, { env });
-  const official = await startOfficial(t, ["--data-dir", dataDir]);
+  await run(upstreamSnapshotTool, restore, { env });
+  const upstream = await startUpstream(t, ["--data-dir", dataDir]);
   const { hash, compactRevision, hashRevision } = await store.hashKv(0);
-  assert.deepEqual(await official?.hash(), { hash, compactRevision, revision: hashRevision });
+  assert.deepEqual(await upstream?.hash(), { hash, compactRevision, revision: hashRevision });
 });

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import type { Answer, GrpcClient, GrpcStream } from "../support/grpc-client.ts";
-import { officialMinor } from "../support/official.ts";
+import { upstreamMinor } from "../support/official.ts";
 import { type PlainMessage, plainOf } from "../support/plain-message.ts";
 import type { Lockstep } from "./lockstep.ts";
 
@@ -41,13 +41,13 @@ class WatchSide {
   /** Reads until the awaited response arrives, and keeps that one too. */
   async until(isAwaited: (response: PlainMessage) => boolean): Promise<Answer> {
     for (;;) {
-      const answer = await this.#stream.next();
-      if (!("message" in answer)) return answer;
-      const id = String(answer.message.watch_id ?? 0);
+      const response = await this.#stream.next();
+      if (!("message" in response)) return response;
+      const id = String(response.message.watch_id ?? 0);
       const received = this.#received.get(id) ?? [];
-      received.push(answer.message);
+      received.push(response.message);
       this.#received.set(id, received);
-      if (isAwaited(answer.message)) return answer;
+      if (isAwaited(response.message)) return response;
     }
   }
 
@@ -101,17 +101,17 @@ export class WatchPair {
     const request = this.#answerable(etcdserverpb.WatchCreateRequest.create(fields));
     this.#lockstep.note("Watch create", plainOf(etcdserverpb.WatchCreateRequest, request));
     const { startRevision } = request;
-    const isBehind = startRevision > 0n && startRevision <= BigInt(this.#lockstep.world.revision);
-    const answer = await this.#exchange(
+    const isBehind = startRevision > 0n && startRevision <= BigInt(this.#lockstep.deps.revision);
+    const response = await this.#exchange(
       WatchRequest.create({ createRequest: request }),
       (response) => response.created === true,
     );
-    if (answer.canceled === true) return;
-    const id = String(answer.watch_id ?? 0);
+    if (response.canceled === true) return;
+    const id = String(response.watch_id ?? 0);
     const watcher: Watcher = { id, request, isBehind, startedBehind: isBehind };
     this.#watchers.push(watcher);
     // Upstream etcd notices within 100 ms.
-    const isCompacted = isBehind && startRevision < BigInt(this.#lockstep.world.compacted);
+    const isCompacted = isBehind && startRevision < BigInt(this.#lockstep.deps.compacted);
     if (isCompacted) await this.#catchUp(watcher);
   }
 
@@ -131,12 +131,12 @@ export class WatchPair {
 
   async progress(): Promise<void> {
     // See the known differences. Transcripts are of 3.7, whichever version is installed.
-    const isRecent = this.#lockstep.transcript !== undefined || officialMinor() > 4;
+    const isRecent = this.#lockstep.transcript !== undefined || upstreamMinor() > 4;
     if (this.#hasCompactedWatcher && isRecent) return;
     // Servers answer once the first revision of every watcher is there. Each round writes one.
     const starts = this.#watchers.map(({ request }) => Number(request.startRevision));
     do await this.settle();
-    while (this.#lockstep.world.revision < Math.max(...starts));
+    while (this.#lockstep.deps.revision < Math.max(...starts));
     this.#lockstep.note("Watch progress", {});
     await this.#exchange(
       WatchRequest.create({ progressRequest: etcdserverpb.WatchProgressRequest.create() }),
@@ -172,7 +172,7 @@ export class WatchPair {
     if (filters.includes(FilterType.NOPUT)) {
       await this.#lockstep.call(DeleteRange, etcdserverpb.DeleteRangeRequest.create({ key: watched }));
     }
-    await this.#bothReach(watcher.id, this.#lockstep.world.revision);
+    await this.#bothReach(watcher.id, this.#lockstep.deps.revision);
     watcher.isBehind = false;
     const last = this.#sides.at(-1)!.received(watcher.id).at(-1);
     if (last?.canceled !== true) return;
@@ -210,9 +210,9 @@ export class WatchPair {
         return side.until(isAwaited);
       }),
     );
-    const official = this.#lockstep.compare(Watch.path, responses);
-    assert.ok("message" in official, "upstream etcd keeps the stream");
-    return official.message;
+    const upstream = this.#lockstep.compare(Watch.path, responses);
+    assert.ok("message" in upstream, "upstream etcd keeps the stream");
+    return upstream.message;
   }
 
   #compareAndForget(watcher: Watcher): void {

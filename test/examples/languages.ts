@@ -6,7 +6,7 @@ import { runCommand } from "../support/command.ts";
 import { skipOutsideCi } from "../support/skip.ts";
 import type { Launcher } from "./session.ts";
 
-const folder = join(import.meta.dirname, "../../examples");
+const directory = join(import.meta.dirname, "../../examples");
 
 /** The first build downloads and compiles the client libraries. */
 const buildWithinMs = 600_000;
@@ -33,7 +33,7 @@ const go: Language = {
   name: "Go",
   needs: [["go", "version"]],
   async build(scratch) {
-    await buildGo(folder, `${scratch}/`);
+    await buildGo(directory, `${scratch}/`);
     return (program, args) => [join(scratch, program), ...args];
   },
 };
@@ -44,9 +44,9 @@ const python: Language = {
   async build(scratch) {
     const own = join(scratch, "bin/python");
     await run("python3", "-m", "venv", scratch);
-    const requirements = join(folder, "requirements.txt");
+    const requirements = join(directory, "requirements.txt");
     await run(own, "-m", "pip", "install", "--quiet", "--no-deps", "--requirement", requirements);
-    return (program, args) => ["env", "-C", folder, own, "-m", `${program}.main`, ...args];
+    return (program, args) => ["env", "-C", directory, own, "-m", `${program}.main`, ...args];
   },
 };
 
@@ -57,8 +57,8 @@ const java: Language = {
     ["mvn", "--version"],
   ],
   async build() {
-    await run("mvn", "-f", join(folder, "pom.xml"), "--quiet", "--batch-mode", "compile");
-    const target = join(folder, "target");
+    await run("mvn", "-f", join(directory, "pom.xml"), "--quiet", "--batch-mode", "compile");
+    const target = join(directory, "target");
     const path = `${target}/classes:${target}/lib/*`;
     return (program, args) => ["java", ...quickJava, "-cp", path, `${program}.Main`, ...args];
   },
@@ -69,7 +69,7 @@ const typeScript: Language = {
   needs: [],
   build() {
     const node = [process.execPath, "--conditions=etcd-appliance-source"];
-    return Promise.resolve((program, args) => [...node, join(folder, program, "main.ts"), ...args]);
+    return Promise.resolve((program, args) => [...node, join(directory, program, "main.ts"), ...args]);
   },
 };
 

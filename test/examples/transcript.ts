@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-const folder = join(import.meta.dirname, "../../examples");
+const directory = join(import.meta.dirname, "../../examples");
 
 /**
  * A command, or a comment that says what happens to the network or to etcd; and all lines that are printed until the
@@ -16,7 +16,7 @@ export interface Step {
 
 /** The session on the page of a program. */
 export function readTranscript(program: string): readonly Step[] {
-  const page = readFileSync(join(folder, program, "README.md"), "utf8");
+  const page = readFileSync(join(directory, program, "README.md"), "utf8");
   const session = /^```console\n(.*?)^```$/ms.exec(page)?.[1];
   if (session === undefined) throw new Error(`examples/${program}/README.md shows no session`);
   const steps: { action: string; lines: string[] }[] = [];

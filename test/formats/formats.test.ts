@@ -13,17 +13,17 @@ const testdata = join(import.meta.dirname, "testdata");
 for (const archive of readdirSync(testdata)) {
   for (const ending of endings) {
     test(`${archive}: a ${ending} member has all its data, and keeps new ones`, async (t) => {
-      const folder = await temporaryDirectory(t);
-      execFileSync("tar", ["--extract", "--no-same-owner", "--file", join(testdata, archive)], { cwd: folder });
-      const recorded: Contents = JSON.parse(readFileSync(join(folder, `${ending}.json`), "utf8"));
+      const directory = await temporaryDirectory(t);
+      execFileSync("tar", ["--extract", "--no-same-owner", "--file", join(testdata, archive)], { cwd: directory });
+      const recorded: Contents = JSON.parse(readFileSync(join(directory, `${ending}.json`), "utf8"));
       const questions = Object.keys(recorded);
-      const { server } = await startOn(t, "ours", join(folder, ending));
+      const { server } = await startOn(t, "ours", join(directory, ending));
       assert.deepEqual(await contentsOf(server, questions), recorded);
-      assert.ok(!readdirSync(join(folder, ending, "member")).includes("store.damaged"));
+      assert.ok(!readdirSync(join(directory, ending, "member")).includes("store.damaged"));
       await etcdctl(server, "put new value");
       const changed = await contentsOf(server, questions);
       await server.kill();
-      const again = await startOn(t, "ours", join(folder, ending));
+      const again = await startOn(t, "ours", join(directory, ending));
       assert.deepEqual(await contentsOf(again.server, questions), changed);
     });
   }

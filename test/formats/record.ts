@@ -34,15 +34,15 @@ async function fill(server: TestServer): Promise<string[]> {
   return questions;
 }
 
-const folder = mkdtempSync(join(tmpdir(), "etcd-format-"));
+const directory = mkdtempSync(join(tmpdir(), "etcd-format-"));
 for (const ending of endings) {
-  const flags = ["--data-dir", join(folder, ending), "--snapshot-count=20"];
+  const flags = ["--data-dir", join(directory, ending), "--snapshot-count=20"];
   const server = await TestServer.start("ours", flags);
   const contents = await contentsOf(server, await fill(server));
-  writeFileSync(join(folder, `${ending}.json`), JSON.stringify(contents));
+  writeFileSync(join(directory, `${ending}.json`), JSON.stringify(contents));
   if (ending === "killed") await server.kill();
   await server.stop();
 }
 const archive = join(import.meta.dirname, `testdata/format-${format}.tar.gz`);
-execFileSync("tar", ["--create", "--sparse", "--gzip", "--file", archive, "--directory", folder, "."]);
-rmSync(folder, { recursive: true });
+execFileSync("tar", ["--create", "--sparse", "--gzip", "--file", archive, "--directory", directory, "."]);
+rmSync(directory, { recursive: true });

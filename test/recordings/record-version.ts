@@ -2,12 +2,12 @@
 // scripts/record.ts starts it.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { officialEtcd, officialVersion } from "../support/official.ts";
+import { upstreamEtcd, upstreamVersion } from "../support/official.ts";
 import { recordings } from "./recordings.ts";
 
 const [version, directory] = process.argv.slice(2);
-if (officialVersion() !== version) {
-  throw new Error(`Cannot record ${version}: ${officialEtcd} is ${officialVersion()}`);
+if (upstreamVersion() !== version) {
+  throw new Error(`Cannot record ${version}: ${upstreamEtcd} is ${upstreamVersion()}`);
 }
 for (const { path, record } of recordings.filter((recording) => recording.version === version)) {
   const file = join(directory!, path);

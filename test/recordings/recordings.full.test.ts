@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { assertSameTranscript } from "../conformance/same-transcript.ts";
 import { runCommand } from "../support/command.ts";
-import { requireOfficial } from "../support/official.ts";
+import { requireUpstream } from "../support/official.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { recordings } from "./recordings.ts";
 
@@ -14,8 +14,8 @@ const root = join(import.meta.dirname, "../..");
 const recordTimeoutMs = 14 * 60_000;
 
 test("recording again gives the transcripts in the repository", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  if (requireOfficial(t, "etcdctl") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcdctl") === undefined) return;
   const directory = await temporaryDirectory(t);
   const args = [join(root, "scripts/record.ts"), directory];
   const { exit, stderr } = await runCommand(process.execPath, args, { timeoutMs: recordTimeoutMs });

@@ -20,6 +20,6 @@ export const recordings: readonly Recording[] = [
     path: inRepository(etcdctlRecordingFile(version)),
     record: recordEtcdctl,
   })),
-  { version: "3.7.4", path: inRepository(grpcRecordingFile), record: () => grpcTranscript("official") },
+  { version: "3.7.4", path: inRepository(grpcRecordingFile), record: () => grpcTranscript("upstream") },
   { version: "3.7.4", path: inRepository(gatewayRecordingFile), record: recordGateway },
 ];

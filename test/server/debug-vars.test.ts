@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { requireOfficial } from "../support/official.ts";
+import { requireUpstream } from "../support/official.ts";
 import { onBoth, startPair, stopPair } from "../support/pair.ts";
 
 test("/debug/vars has the variables of upstream etcd", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const pair = await startPair();
   t.after(() => stopPair(pair));
-  const { subject, official } = await onBoth(pair, async ({ endpoint }) => {
-    const answer = await fetch(`http://${endpoint}/debug/vars`);
-    const variables = JSON.parse(await answer.text());
+  const { subject, upstream } = await onBoth(pair, async ({ endpoint }) => {
+    const response = await fetch(`http://${endpoint}/debug/vars`);
+    const variables = JSON.parse(await response.text());
     const { id, term, lead, raftState } = variables["raft.status"];
-    const type = answer.headers.get("Content-Type");
+    const type = response.headers.get("Content-Type");
     return { type, names: Object.keys(variables), status: { id, term, lead, raftState } };
   });
-  assert.deepEqual(subject, official);
+  assert.deepEqual(subject, upstream);
 });

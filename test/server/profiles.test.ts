@@ -10,8 +10,8 @@ test("a member with --enable-pprof serves profiles of its CPU time and heap", as
   const server = await TestServer.start("ours", ["--enable-pprof", "--enable-v2"]);
   t.after(() => server.stop());
   const get = async (path: string) => {
-    const answer = await fetch(`http://${server.endpoint}/debug/pprof/${path}`);
-    return { status: answer.status, body: Buffer.from(await answer.arrayBuffer()) };
+    const response = await fetch(`http://${server.endpoint}/debug/pprof/${path}`);
+    return { status: response.status, body: Buffer.from(await response.arrayBuffer()) };
   };
   const profileOf = ({ status, body }: Awaited<ReturnType<typeof get>>) => {
     assert.equal(status, 200);

@@ -16,9 +16,9 @@ async function live(machine: Machine, options: Parameters<typeof beginLife>[1]):
 }
 
 async function remaining({ member, clock }: Life, id: bigint): Promise<number> {
-  const answer = await passTimeUntil(clock, member.leases.timeToLive({ leaseId: id, keys: false }));
-  assert.notEqual(answer.ttl, -1n);
-  return Number(answer.ttl);
+  const response = await passTimeUntil(clock, member.leases.timeToLive({ leaseId: id, keys: false }));
+  assert.notEqual(response.ttl, -1n);
+  return Number(response.ttl);
 }
 
 async function grant({ member, clock }: Life): Promise<bigint> {
@@ -41,8 +41,8 @@ for (const { name, options, leftSeconds } of [
     const left = await remaining(second, id);
     assert.ok(Math.abs(left - leftSeconds) < 6 * 60, `${left} s left, want about ${leftSeconds}`);
     await second.clock.advance((left + 10) * 1_000);
-    const answer = await passTimeUntil(second.clock, second.member.leases.timeToLive({ leaseId: id, keys: false }));
-    assert.equal(answer.ttl, -1n, "it ends in its time");
+    const response = await passTimeUntil(second.clock, second.member.leases.timeToLive({ leaseId: id, keys: false }));
+    assert.equal(response.ttl, -1n, "it ends in its time");
     await second.stop();
   });
 }

@@ -3,7 +3,7 @@ import { get } from "node:https";
 import type { ClientTls } from "./etcd-client.ts";
 
 /** A server under test may be slow, never stuck. */
-const answerWithinMs = 10_000;
+const responseWithinMs = 10_000;
 
 interface GetOptions {
   /** For https URLs. */
@@ -12,7 +12,7 @@ interface GetOptions {
   readonly withinMs?: number;
 }
 
-interface TextAnswer {
+interface TextResponse {
   readonly status: number;
   readonly body: string;
 }
@@ -20,24 +20,24 @@ interface TextAnswer {
 /** Sends a request over HTTP/1.1; undefined without a response. */
 export async function getText(
   url: string,
-  { tls, withinMs = answerWithinMs }: GetOptions = {},
-): Promise<TextAnswer | undefined> {
+  { tls, withinMs = responseWithinMs }: GetOptions = {},
+): Promise<TextResponse | undefined> {
   const signal = AbortSignal.timeout(withinMs);
   try {
     if (tls !== undefined) return await getSecurely(url, tls, signal);
-    const answer = await fetch(url, { signal });
-    return { status: answer.status, body: await answer.text() };
+    const response = await fetch(url, { signal });
+    return { status: response.status, body: await response.text() };
   } catch {
     return undefined;
   }
 }
 
-function getSecurely(url: string, tls: ClientTls, signal: AbortSignal): Promise<TextAnswer> {
+function getSecurely(url: string, tls: ClientTls, signal: AbortSignal): Promise<TextResponse> {
   const [ca, cert, key] = [tls.caFile, tls.cert, tls.key].map((file) => readFileSync(file));
   return new Promise((resolve, reject) => {
-    const request = get(url, { ca, cert, key, signal, agent: false }, (answer) => {
-      answer.toArray().then((parts) => {
-        resolve({ status: answer.statusCode!, body: parts.join("") });
+    const request = get(url, { ca, cert, key, signal, agent: false }, (response) => {
+      response.toArray().then((parts) => {
+        resolve({ status: response.statusCode!, body: parts.join("") });
       }, reject);
     });
     request.on("error", reject);

@@ -4,7 +4,7 @@ import type { Codec, MethodDescriptor } from "../../src/wire/protobuf/index.ts";
 import { EtcdClient } from "./etcd-client.ts";
 import { type PlainMessage, plainOf } from "./plain-message.ts";
 
-const answerWithinMs = 20_000;
+const responseWithinMs = 20_000;
 
 /** The response: a message, or the status of a refusal. */
 export type Answer = { readonly message: PlainMessage } | { readonly code: number; readonly details: string };
@@ -62,11 +62,11 @@ export class GrpcStream<Request, Response> {
   }
 
   /** The next response. @throws {Error} If there is none in time. */
-  async next(timeoutMs = answerWithinMs): Promise<Answer> {
+  async next(timeoutMs = responseWithinMs): Promise<Answer> {
     if (this.#received.length === 0) await this.#arrival(timeoutMs);
-    const answer = this.#received.shift();
-    if (answer === undefined) throw new Error(`no answer on the stream within ${timeoutMs} ms`);
-    return answer;
+    const response = this.#received.shift();
+    if (response === undefined) throw new Error(`no answer on the stream within ${timeoutMs} ms`);
+    return response;
   }
 
   close(): void {
@@ -74,8 +74,8 @@ export class GrpcStream<Request, Response> {
     this.#call.cancel();
   }
 
-  #receive(answer: Answer): void {
-    this.#received.push(answer);
+  #receive(response: Answer): void {
+    this.#received.push(response);
     this.#wake?.();
   }
 

@@ -12,37 +12,37 @@ import { freeAddress } from "./addresses.ts";
 import { EtcdProcess } from "./etcd-process.ts";
 import { getText } from "./get-text.ts";
 
-interface OfficialProgram {
+interface UpstreamProgram {
   readonly path: string;
   readonly debianPackage: string;
   /** A command that succeeds only where the program is complete. */
   readonly probe?: readonly string[];
 }
 
-export const officialEtcd = process.env.ETCD_OFFICIAL ?? "/usr/bin/etcd";
-export const officialEtcdctl = join(dirname(officialEtcd), "etcdctl");
-const etcdutl = join(dirname(officialEtcd), "etcdutl");
+export const upstreamEtcd = process.env.ETCD_OFFICIAL ?? "/usr/bin/etcd";
+export const upstreamEtcdctl = join(dirname(upstreamEtcd), "etcdctl");
+const etcdutl = join(dirname(upstreamEtcd), "etcdutl");
 /** What looks into snapshot files and restores them: etcdctl until 3.5, and with 3.6 etcdutl only. */
-export const officialSnapshotTool = existsSync(etcdutl) ? etcdutl : officialEtcdctl;
+export const upstreamSnapshotTool = existsSync(etcdutl) ? etcdutl : upstreamEtcdctl;
 
 const programs = {
-  etcd: { path: officialEtcd, debianPackage: "etcd-server" },
-  etcdctl: { path: officialEtcdctl, debianPackage: "etcd-client" },
+  etcd: { path: upstreamEtcd, debianPackage: "etcd-server" },
+  etcdctl: { path: upstreamEtcdctl, debianPackage: "etcd-client" },
   /** Debian installs python3-etcd3 for its own interpreter only. */
   "python3-etcd3": { path: "/usr/bin/python3", debianPackage: "python3-etcd3", probe: ["-c", "import etcd3"] },
   python3: { path: "/usr/bin/python3", debianPackage: "python3" },
   "python3-venv": { path: "/usr/bin/python3", debianPackage: "python3-venv", probe: ["-c", "import ensurepip"] },
   h2load: { path: "/usr/bin/h2load", debianPackage: "nghttp2-client" },
-} as const satisfies Record<string, OfficialProgram>;
+} as const satisfies Record<string, UpstreamProgram>;
 
-export type OfficialName = keyof typeof programs;
+export type UpstreamName = keyof typeof programs;
 
-const probed = new Map<OfficialName, boolean>();
+const probed = new Map<UpstreamName, boolean>();
 
-function isInstalled(name: OfficialName): boolean {
+function isInstalled(name: UpstreamName): boolean {
   const known = probed.get(name);
   if (known !== undefined) return known;
-  const program: OfficialProgram = programs[name];
+  const program: UpstreamProgram = programs[name];
   const works =
     existsSync(program.path) && (program.probe === undefined || spawnSync(program.path, program.probe).status === 0);
   probed.set(name, works);
@@ -57,7 +57,7 @@ function isInstalled(name: OfficialName): boolean {
  *
  * @throws {Error} If it is missing and CI is set.
  */
-export function requireOfficial(t: TestContext, name: OfficialName): string | undefined {
+export function requireUpstream(t: TestContext, name: UpstreamName): string | undefined {
   const { path, debianPackage } = programs[name];
   if (isInstalled(name)) return path;
   const missing = `official ${name} is missing at ${path}: apt-get install ${debianPackage}`;
@@ -71,20 +71,20 @@ const debianVersion = "3.4.23";
 let versionKnown: string | undefined;
 
 /** `3.5.35`: what upstream etcd says it is. */
-export function officialVersion(): string {
+export function upstreamVersion(): string {
   if (versionKnown === undefined) {
-    const { stdout } = spawnSync(officialEtcd, ["--version"], { encoding: "utf8" });
+    const { stdout } = spawnSync(upstreamEtcd, ["--version"], { encoding: "utf8" });
     versionKnown = /^etcd Version: (3\.\d+\.\d+)/.exec(stdout ?? "")?.[1] ?? debianVersion;
   }
   return versionKnown;
 }
 
 /** The `5` of 3.5.35: whether it can do what came or went with a version. */
-export function officialMinor(): number {
-  return Number(officialVersion().split(".")[1]);
+export function upstreamMinor(): number {
+  return Number(upstreamVersion().split(".")[1]);
 }
 
-export interface OfficialEtcd {
+export interface UpstreamEtcd {
   readonly child: ChildProcess;
   readonly clientUrl: string;
   readonly peerUrl: string;
@@ -95,12 +95,12 @@ export interface OfficialEtcd {
  * Starts a one-member upstream etcd in a fresh directory and waits until it is healthy. It ends with the test.
  * Call `requireOfficial(t, "etcd")` first.
  */
-export async function startOfficialEtcd(t: TestContext, extraArgs: readonly string[] = []): Promise<OfficialEtcd> {
+export async function startUpstreamEtcd(t: TestContext, extraArgs: readonly string[] = []): Promise<UpstreamEtcd> {
   const dataDir = await mkdtemp(join(tmpdir(), "official-etcd-"));
   const [client, peer] = [await freeAddress(), await freeAddress()];
   const [clientUrl, peerUrl] = [`http://${client}`, `http://${peer}`];
   const server = new EtcdProcess([
-    officialEtcd,
+    upstreamEtcd,
     "--data-dir",
     dataDir,
     "--listen-client-urls",

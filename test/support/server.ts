@@ -4,17 +4,17 @@ import { join } from "node:path";
 import { freeAddress } from "./addresses.ts";
 import { type Addresses, EtcdProcess, fastDataParent, loneMemberFlags, withQuickPasswords } from "./etcd-process.ts";
 import { getText } from "./get-text.ts";
-import { officialEtcd } from "./official.ts";
+import { upstreamEtcd } from "./official.ts";
 import { ownCommand } from "./own-command.ts";
 
-export type ServerKind = "ours" | "official";
+export type ServerKind = "ours" | "upstream";
 
 const readyWithinMs = 30_000;
 const stopWithinMs = 10_000;
 
 /** The program and its first arguments. */
 export function serverCommand(kind: ServerKind, nodeArgs: readonly string[] = []): readonly string[] {
-  return kind === "ours" ? ownCommand("etcd", nodeArgs) : [officialEtcd];
+  return kind === "ours" ? ownCommand("etcd", nodeArgs) : [upstreamEtcd];
 }
 
 /**

@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { CertificateFiles, TestAuthority } from "../../src/client/core/testing/certificates.ts";
+import type { CertificateFiles, TestCa } from "../../src/client/core/testing/certificates.ts";
 import { reservePort } from "../../src/platform/base/testing/reserve-port.ts";
 import { withQuickPasswords } from "./etcd-process.ts";
 import { getText } from "./get-text.ts";
@@ -12,13 +12,13 @@ import { type ServerKind, serverCommand } from "./server.ts";
 
 /** The server's certificate and its trusted authorities. */
 export interface TlsIdentity {
-  readonly authority: TestAuthority;
+  readonly ca: TestCa;
   /** For localhost and 127.0.0.1. */
   readonly server: CertificateFiles;
   /** Of an accepted client, to check whether the server is ready. */
   readonly client: CertificateFiles;
   /** For the data of upstream etcd. */
-  readonly folder: string;
+  readonly directory: string;
 }
 
 export interface TlsServer {
@@ -33,9 +33,9 @@ export async function startTlsServer(
   identity: TlsIdentity,
   extraArgs: readonly string[] = [],
 ): Promise<TlsServer> {
-  const { authority, folder, server } = identity;
+  const { ca, directory, server } = identity;
   const endpoint = `127.0.0.1:${await reservePort()}`;
-  const dataDir = join(folder, `data-${endpoint.split(":")[1]}`);
+  const dataDir = join(directory, `data-${endpoint.split(":")[1]}`);
   const [program, ...programArgs] = serverCommand(kind);
   const args = [
     ...programArgs,
@@ -56,7 +56,7 @@ export async function startTlsServer(
     "--key-file",
     server.key,
     "--trusted-ca-file",
-    authority.caFile,
+    ca.caFile,
     "--client-cert-auth",
     ...withQuickPasswords(extraArgs),
   ];
@@ -75,8 +75,8 @@ export async function startTlsServer(
 }
 
 /** The cluster version is the last thing that a new member itself sets. */
-async function isReady(endpoint: string, { authority, client }: TlsIdentity): Promise<boolean> {
-  const tls = { caFile: authority.caFile, ...client };
-  const answer = await getText(`https://${endpoint}/version`, { tls, withinMs: 5_000 });
-  return answer !== undefined && /"etcdcluster":"3\.[1-9]/.test(answer.body);
+async function isReady(endpoint: string, { ca, client }: TlsIdentity): Promise<boolean> {
+  const tls = { caFile: ca.caFile, ...client };
+  const response = await getText(`https://${endpoint}/version`, { tls, withinMs: 5_000 });
+  return response !== undefined && /"etcdcluster":"3\.[1-9]/.test(response.body);
 }

@@ -52,10 +52,10 @@ test("man and mandoc report no errors in any page", (t) => {
   ];
   const there = checkers.filter(([program]) => isThere(program));
   if (there.length === 0) return skipOutsideCi(t, "neither mandoc nor man is here: apt-get install mandoc");
-  const folder = mkdtempSync(join(tmpdir(), "etcd-pages-"));
-  t.after(() => rmSync(folder, { recursive: true }));
+  const directory = mkdtempSync(join(tmpdir(), "etcd-pages-"));
+  t.after(() => rmSync(directory, { recursive: true }));
   for (const [name, text] of made) {
-    const file = join(folder, basename(name));
+    const file = join(directory, basename(name));
     writeFileSync(file, text);
     for (const [program, ...args] of there) {
       const env = { ...process.env, LC_ALL: "C.UTF-8", MANWIDTH: "80" };

@@ -5,7 +5,7 @@ import {
   badArguments,
   CliError,
   type CliInvocation,
-  type CliWorld,
+  type CliIo,
   exitCodes,
   interruption,
   QuietExit,
@@ -15,12 +15,12 @@ import { type MadeBackup, saveBackup } from "./make-backup.ts";
 import { type BackupSettings, readSettings } from "./settings.ts";
 
 export async function backup(invocation: CliInvocation): Promise<void> {
-  const { world } = invocation;
+  const { io } = invocation;
   try {
     await runBackup(invocation);
   } catch (error) {
-    if (!(error instanceof CliError) || !isToJournal(world.env)) throw error;
-    tell(world, "error", `Error: ${error.message}`);
+    if (!(error instanceof CliError) || !isToJournal(io.env)) throw error;
+    tell(io, "error", `Error: ${error.message}`);
     throw new QuietExit(error.exitCode);
   }
 }
@@ -33,13 +33,13 @@ async function runBackup(invocation: CliInvocation): Promise<void> {
   const setting = await settingOf(invocation);
   const { format, text } = setting.output;
   if (format !== "simple" && format !== "json") throw unsupported(format);
-  const { world } = invocation;
-  const begunMs = world.nowMs();
+  const { io } = invocation;
+  const begunMs = io.nowMs();
   const made = await orFail(async () => {
-    return await saveBackup({ settings, setting, world, signal: interruption(world) });
+    return await saveBackup({ settings, setting, io, signal: interruption(io) });
   });
-  if (made.clearance.kind === "hold") warnOfHold(made, settings.directory, world);
-  const tookMs = world.nowMs() - begunMs;
+  if (made.clearance.kind === "hold") warnOfHold(made, settings.directory, io);
+  const tookMs = io.nowMs() - begunMs;
   text.line(format === "json" ? jsonOf(made, settings, tookMs) : sentenceOf(made, settings, tookMs));
   text.flush();
 }
@@ -49,11 +49,11 @@ async function follow(invocation: CliInvocation): Promise<void> {
   useAdvertisedEndpoints(invocation);
   const setting = await settingOf(invocation);
   const { followChanges } = await import("./follow.ts");
-  await orFail(() => followChanges({ settings, setting, world: invocation.world }));
+  await orFail(() => followChanges({ settings, setting, io: invocation.io }));
 }
 
 /** The default on a machine that runs a member. */
-function useAdvertisedEndpoints({ flags, world: { env } }: CliInvocation): void {
+function useAdvertisedEndpoints({ flags, io: { env } }: CliInvocation): void {
   const advertised = env.ETCD_ADVERTISE_CLIENT_URLS ?? "";
   if (advertised === "" || flags.isGiven("endpoints")) return;
   if (env.ETCDCTL_ENDPOINTS !== undefined) return;
@@ -62,7 +62,7 @@ function useAdvertisedEndpoints({ flags, world: { env } }: CliInvocation): void 
 }
 
 /** Uses the member's certificate unless another one is configured. Member certificates are also valid for clients. */
-function useMemberCertificate({ flags, env }: Pick<CliInvocation, "flags"> & Pick<CliWorld, "env">): void {
+function useMemberCertificate({ flags, env }: Pick<CliInvocation, "flags"> & Pick<CliIo, "env">): void {
   const named = ["cacert", "cert", "key"].some(
     (flag) => flags.isGiven(flag) || env[`ETCDCTL_${flag.toUpperCase()}`] !== undefined,
   );
@@ -86,11 +86,11 @@ async function orFail<T>(work: () => Promise<T>): Promise<T> {
   }
 }
 
-function warnOfHold({ backup, clearance }: MadeBackup, path: string, world: CliWorld): void {
+function warnOfHold({ backup, clearance }: MadeBackup, path: string, io: CliIo): void {
   if (clearance.kind !== "hold") return;
   const { ahead } = clearance;
   const text = `nothing was removed, since ${ahead.name} is ahead of revision ${backup.revision}: the cluster was restored to an earlier state, or is another one. Move the old backups out of ${path} when they are no longer needed`;
-  tell(world, "warn", `warning: ${text}`);
+  tell(io, "warn", `warning: ${text}`);
 }
 
 function removedOf({ clearance }: MadeBackup): string[] {

@@ -46,8 +46,8 @@ function contentOf(frame: ChangeFrame): [kind: (typeof kinds)[number], body: Buf
     case "begin":
       return ["begin", numbers(frame.clusterId, BigInt(frame.after))];
     case "changes": {
-      const answer = etcdserverpb.WatchResponse.create({ events: frame.events });
-      const events = etcdserverpb.WatchResponse.encode(answer);
+      const response = etcdserverpb.WatchResponse.create({ events: frame.events });
+      const events = etcdserverpb.WatchResponse.encode(response);
       const kind = frame.isLate ? "late changes" : "changes";
       return [kind, Buffer.concat([numbers(BigInt(frame.atMs)), events])];
     }

@@ -23,7 +23,7 @@ export interface CopySettings {
   readonly region: string;
   readonly isVirtualHost: boolean;
   /** Empty: Node's default certificate authorities. */
-  readonly authorityFile: string;
+  readonly caFile: string;
   /** Empty: the systemd credential `backup-copy`. */
   readonly credentialsFile: string;
 }
@@ -38,15 +38,15 @@ export async function openCopyStore(
   owner?: Account,
 ): Promise<CopyStore> {
   if (settings.to.startsWith("/")) return new CommandStore(settings.to, owner);
-  const { authorityFile, credentialsFile, isVirtualHost, region, to } = settings;
-  const folder = env.CREDENTIALS_DIRECTORY ?? "";
-  const path = credentialsFile || (folder === "" ? "" : join(folder, "backup-copy"));
+  const { caFile, credentialsFile, isVirtualHost, region, to } = settings;
+  const directory = env.CREDENTIALS_DIRECTORY ?? "";
+  const path = credentialsFile || (directory === "" ? "" : join(directory, "backup-copy"));
   if (path === "") {
     throw new Error("ETCD_BACKUP_COPY_CREDENTIALS must name the file with the keys for the bucket");
   }
-  const authorities = authorityFile === "" ? undefined : await readFile(authorityFile);
+  const caBundle = caFile === "" ? undefined : await readFile(caFile);
   const credentials = await readS3Credentials(path);
-  const store = new S3Store({ url: new URL(to), region, isVirtualHost, authorities, credentials });
+  const store = new S3Store({ url: new URL(to), region, isVirtualHost, caBundle, credentials });
   return {
     place: store.place,
     list: () => store.list(),

@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { setTimeout as pause } from "node:timers/promises";
 import { type Account, childOptions } from "../../platform/host/index.ts";
-import { answerBytesMax, attemptsMax, commandMsMax, copyRetryMs } from "./limits.ts";
+import { attemptsMax, commandMsMax, copyRetryMs, responseBytesMax } from "./limits.ts";
 
 /** Where copies of backups are kept: by S3, or by a command. Names are those of the files. */
 export interface CopyStore {
@@ -63,7 +63,7 @@ export class CommandStore implements CopyStore {
   }
 
   #runOnce(args: readonly string[]): Promise<string> {
-    const options = { maxBuffer: answerBytesMax, timeout: commandMsMax, ...childOptions(this.#owner) };
+    const options = { maxBuffer: responseBytesMax, timeout: commandMsMax, ...childOptions(this.#owner) };
     return new Promise((resolve, reject) => {
       execFile(this.place, args, options, (error, stdout, stderr) => {
         if (error === null) return resolve(stdout);

@@ -8,8 +8,8 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { Setting } from "../../bin/etcdctl/connection.ts";
 import { tell } from "../../bin/etcdctl/log-line.ts";
 import { Client } from "../../client/core/index.ts";
-import { ClientError, officialText, Status } from "../../client/light/index.ts";
-import { type CliWorld, interruption } from "../../platform/cli/index.ts";
+import { ClientError, Status, upstreamText } from "../../client/light/index.ts";
+import { type CliIo, interruption } from "../../platform/cli/index.ts";
 import { becomeAccount, hostDisk, makeNamesDurable, tryLock } from "../../platform/host/index.ts";
 import { etcdserverpb, type mvccpb, services } from "../../wire/protobuf/index.ts";
 import { type Backup, newestBackup, prepareBackupDirectory } from "./backup-directory.ts";
@@ -34,12 +34,12 @@ const lockName = ".etcd-backup-changes-lock";
 interface Following {
   readonly settings: BackupSettings;
   readonly setting: Setting;
-  readonly world: CliWorld;
+  readonly io: CliIo;
 }
 
 /** @throws {Error} if the directory cannot be used, or another process records there */
 export async function followChanges(following: Following): Promise<void> {
-  const { settings, world } = following;
+  const { settings, io } = following;
   const { directory } = settings;
   // `ps` and `top` would show Node's name for the thread.
   await writeFile("/proc/self/comm", "etcdctl").catch(() => undefined);
@@ -51,7 +51,7 @@ export async function followChanges(following: Following): Promise<void> {
   }
   const lock = tryLock(join(directory, lockName));
   if (lock === undefined) throw new Error(`changes are already recorded to ${directory}`);
-  const signal = interruption(world);
+  const signal = interruption(io);
   const copying = copyRegularly(following);
   let waitMs: number = retryMs.first;
   try {
@@ -65,9 +65,9 @@ export async function followChanges(following: Following): Promise<void> {
       } catch (error) {
         if (signal.aborted) break;
         if (error instanceof GapError) {
-          tell(world, "error", `${error.message}: another backup is made, and changes are recorded after it`);
+          tell(io, "error", `${error.message}: another backup is made, and changes are recorded after it`);
           if ((await makeBackup(following, signal)) !== undefined) continue;
-        } else tell(world, "warn", `changes are not recorded: ${reasonOf(error)}`);
+        } else tell(io, "warn", `changes are not recorded: ${reasonOf(error)}`);
       }
       await pause(waitMs, undefined, { signal }).catch(() => undefined);
       waitMs = Math.min(2 * waitMs, retryMs.most);
@@ -79,16 +79,16 @@ export async function followChanges(following: Following): Promise<void> {
 }
 
 /** Copies the recorded changes periodically, so that they survive the loss of this machine. */
-function copyRegularly({ settings, world }: Following): NodeJS.Timeout | undefined {
+function copyRegularly({ settings, io }: Following): NodeJS.Timeout | undefined {
   const { copies, directory } = settings;
   if (copies === undefined) return undefined;
   let isCopying = false;
   return setInterval(() => {
     if (isCopying) return;
     isCopying = true;
-    openCopyStore(copies, world.env)
+    openCopyStore(copies, io.env)
       .then((store) => copyMissing(directory, store))
-      .catch((error: Error) => tell(world, "warn", `changes are not copied: ${error.message}`))
+      .catch((error: Error) => tell(io, "warn", `changes are not copied: ${error.message}`))
       .finally(() => {
         isCopying = false;
       });
@@ -96,15 +96,15 @@ function copyRegularly({ settings, world }: Following): NodeJS.Timeout | undefin
 }
 
 function reasonOf(error: unknown): string {
-  return error instanceof ClientError ? officialText(error) : (error as Error).message;
+  return error instanceof ClientError ? upstreamText(error) : (error as Error).message;
 }
 
 /** Undefined if the backup failed, or another process is making one. */
-async function makeBackup({ settings, setting, world }: Following, signal: AbortSignal): Promise<Backup | undefined> {
+async function makeBackup({ settings, setting, io }: Following, signal: AbortSignal): Promise<Backup | undefined> {
   try {
-    return (await saveBackup({ settings, setting, world, signal })).backup;
+    return (await saveBackup({ settings, setting, io, signal })).backup;
   } catch (error) {
-    if (!signal.aborted) tell(world, "warn", `no backup: ${(error as Error).message}`);
+    if (!signal.aborted) tell(io, "warn", `no backup: ${(error as Error).message}`);
     return undefined;
   }
 }
@@ -118,16 +118,16 @@ interface Recording {
 /** Ends when there is a later backup, or the signal aborts. @throws {GapError | Error} */
 async function recordAfter(backup: Backup, recording: Recording): Promise<void> {
   const { following, signal, onRecording } = recording;
-  const { settings, setting, world } = following;
+  const { settings, setting, io } = following;
   const { directory } = settings;
   const place = await placeAfter(directory, backup);
   const client = new Client({ ...setting.clientOptions, onFailedAttempt: () => {} });
   try {
-    const session = new Session({ client, directory, backup, place, world, signal });
+    const session = new Session({ client, directory, backup, place, io, signal });
     await session.run({
       onRecording(last) {
         onRecording();
-        world.stderr.write(`recording changes after revision ${last}, with ${backup.name}\n`);
+        io.stderr.write(`recording changes after revision ${last}, with ${backup.name}\n`);
       },
     });
   } finally {
@@ -235,7 +235,7 @@ interface SessionOptions {
   readonly directory: string;
   readonly backup: Backup;
   readonly place: Place;
-  readonly world: Pick<CliWorld, "date" | "nowMs">;
+  readonly io: Pick<CliIo, "date" | "nowMs">;
   readonly signal: AbortSignal;
 }
 
@@ -258,7 +258,7 @@ class Session {
 
   /** Ends when there is a later backup, or the signal aborts. @throws {GapError | ClientError | Error} */
   async run({ onRecording }: { onRecording(last: number): void }): Promise<void> {
-    const { client, signal, world } = this.#options;
+    const { client, signal, io } = this.#options;
     const stream = await client.stream(Watch, { signal });
     const everything = Buffer.from([0]);
     const createRequest = WatchCreateRequest.create({
@@ -269,18 +269,18 @@ class Session {
     const leave = (): void => stream.cancel();
     signal.addEventListener("abort", leave);
     stream.send(WatchRequest.create({ createRequest }));
-    let askedMs = world.nowMs();
+    let askedMs = io.nowMs();
     let syncedMs = askedMs;
     let failure: unknown;
     const ticker = setInterval(() => {
-      const nowMs = world.nowMs();
+      const nowMs = io.nowMs();
       if (this.#asked !== undefined) {
         if (nowMs - this.#asked.nowMs < silenceMsMax) return;
         const message = `the server has not answered for ${silenceMsMax / 1_000} s`;
         stream.cancel(new ClientError({ code: Status.unavailable, message }));
       } else if (nowMs - askedMs >= askEveryMs) {
         askedMs = nowMs;
-        this.#asked = { atMs: world.date().getTime(), nowMs };
+        this.#asked = { atMs: io.date().getTime(), nowMs };
         stream.send(WatchRequest.create({ progressRequest: WatchProgressRequest.create({}) }));
       }
       if (nowMs - syncedMs < syncEveryMs) return;
@@ -292,13 +292,13 @@ class Session {
     }, syncEveryMs);
     try {
       if (signal.aborted) leave();
-      for await (const answer of stream.responses()) {
-        if (answer.canceled) throw refusalOf(answer, this.#last);
-        if (answer.created) {
-          await this.#begin(answer.header!);
+      for await (const response of stream.responses()) {
+        if (response.canceled) throw rejectionOf(response, this.#last);
+        if (response.created) {
+          await this.#begin(response.header!);
           onRecording(this.#last);
-        } else if (answer.events.length > 0) await this.#record(answer.events);
-        else if (await this.#noteQuiet(answer.header!.revision)) return;
+        } else if (response.events.length > 0) await this.#record(response.events);
+        else if (await this.#noteQuiet(response.header!.revision)) return;
       }
       if (failure !== undefined) throw failure;
       if (!signal.aborted) throw new Error("the server ended the watch");
@@ -331,7 +331,7 @@ class Session {
   }
 
   async #record(events: readonly mvccpb.Event[]): Promise<void> {
-    const atMs = this.#options.world.date().getTime();
+    const atMs = this.#options.io.date().getTime();
     let next = this.#last;
     for (const { kv } of events) {
       const revision = kv!.modRevision;
@@ -398,7 +398,7 @@ class Session {
   }
 }
 
-function refusalOf({ compactRevision, cancelReason }: etcdserverpb.WatchResponse, last: number): Error {
+function rejectionOf({ compactRevision, cancelReason }: etcdserverpb.WatchResponse, last: number): Error {
   if (compactRevision === 0) return new Error(cancelReason || "the server refused the watch");
   return new GapError(`revisions ${last + 1} to ${compactRevision} were compacted before they were recorded`);
 }

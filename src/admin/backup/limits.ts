@@ -27,7 +27,7 @@ export const copyRetryMs = { first: 500, most: 10_000 } as const;
 /** Idle timeout of a connection. */
 export const idleMsMax = 60_000;
 /** Maximum size of a response, except for file downloads. */
-export const answerBytesMax = 16 << 20;
+export const responseBytesMax = 16 << 20;
 /** How often a growing file of changes is copied again. */
 export const copyChangesEveryMs = 60_000;
 /** Timeout of the copy command, per file. */

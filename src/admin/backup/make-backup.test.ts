@@ -38,20 +38,20 @@ test("without a backup the time of the last success is 0", () => {
 });
 
 test("the file is replaced atomically, and readable by all whatever the umask", async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), "etcd-backup-metrics-"));
+  const directory = await mkdtemp(join(tmpdir(), "etcd-backup-metrics-"));
   const umask = process.umask(0o077);
   t.after(async () => {
     process.umask(umask);
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   });
-  const path = join(folder, "etcd_backup.prom");
+  const path = join(directory, "etcd_backup.prom");
   await writeFile(path, "older");
-  const power = await PowerCut.watch(t, folder);
+  const power = await PowerCut.watch(t, directory);
   await writeMetricsFile(path, "newer\n");
   assert.deepEqual(power.left(), { "etcd_backup.prom": "newer\n" });
   assert.equal(await readFile(path, "utf8"), "newer\n");
   assert.equal((await stat(path)).mode & 0o777, 0o644);
-  assert.deepEqual(await readdir(folder), ["etcd_backup.prom"]);
-  const nowhere = join(folder, "none", "x.prom");
+  assert.deepEqual(await readdir(directory), ["etcd_backup.prom"]);
+  const nowhere = join(directory, "none", "x.prom");
   await assert.rejects(writeMetricsFile(nowhere, ""), /cannot write .*none\/x\.prom: ENOENT/);
 });

@@ -4,8 +4,8 @@ import { type Setting, withClosed } from "../../bin/etcdctl/connection.ts";
 import { tell } from "../../bin/etcdctl/log-line.ts";
 import { saveWithSum } from "../../bin/etcdctl/snapshot.ts";
 import { Client } from "../../client/core/index.ts";
-import { ClientError, officialText } from "../../client/light/index.ts";
-import { CliError, type CliWorld } from "../../platform/cli/index.ts";
+import { ClientError, upstreamText } from "../../client/light/index.ts";
+import { CliError, type CliIo } from "../../platform/cli/index.ts";
 import { actAs, asOwnerOfName, replaceFile } from "../../platform/host/index.ts";
 import type { TestRestore } from "../../store/datadir/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
@@ -24,34 +24,34 @@ import type { BackupSettings } from "./settings.ts";
 interface SaveOptions {
   readonly settings: BackupSettings;
   readonly setting: Setting;
-  readonly world: CliWorld;
+  readonly io: CliIo;
   readonly signal: AbortSignal;
 }
 
 /** @throws {Error} with all earlier backups still there */
-export async function saveBackup({ settings, setting, world, signal }: SaveOptions): Promise<MadeBackup> {
-  const begunMs = world.nowMs();
+export async function saveBackup({ settings, setting, io, signal }: SaveOptions): Promise<MadeBackup> {
+  const begunMs = io.nowMs();
   const directory = await openBackupDirectory(settings.directory);
   const { copies, retention } = settings;
   const work = async (): Promise<MadeBackup> => {
-    const made = await makeBackup(directory, { setting, retention }, { world, signal });
+    const made = await makeBackup(directory, { setting, retention }, { io, signal });
     if (copies === undefined) return made;
     const { copyMissing, openCopyStore } = await import("./copies.ts");
     try {
-      const store = await openCopyStore(copies, world.env, directory.owner);
+      const store = await openCopyStore(copies, io.env, directory.owner);
       return { ...made, copied: await unlessAborted(copyMissing(directory.path, store), signal) };
     } catch (error) {
       const text = `${made.backup.name} is saved, but not copied: ${(error as Error).message}`;
       throw new Error(text, { cause: error });
     }
   };
-  return making(work, { directory, settings, world, begunMs });
+  return making(work, { directory, settings, io, begunMs });
 }
 
 interface Run {
   readonly directory: BackupDirectory;
   readonly settings: BackupSettings;
-  readonly world: CliWorld;
+  readonly io: CliIo;
   readonly begunMs: number;
 }
 
@@ -61,7 +61,7 @@ async function making(work: () => Promise<MadeBackup>, backup: Run): Promise<Mad
     const made = await work().catch(async (error: unknown) => {
       // A failure to write the metrics must not hide the backup's error.
       await tellMetrics(false, backup).catch((other: Error) => {
-        tell(backup.world, "warn", other.message);
+        tell(backup.io, "warn", other.message);
       });
       throw error;
     });
@@ -72,7 +72,7 @@ async function making(work: () => Promise<MadeBackup>, backup: Run): Promise<Mad
   }
 }
 
-async function tellMetrics(isSuccess: boolean, { directory, settings, world, begunMs }: Run) {
+async function tellMetrics(isSuccess: boolean, { directory, settings, io, begunMs }: Run) {
   if (settings.metricsFile === undefined) return;
   const backups = newestFirst(await directory.list());
   const [newest] = backups;
@@ -80,7 +80,7 @@ async function tellMetrics(isSuccess: boolean, { directory, settings, world, beg
     directory: directory.path,
     kept: backups.length,
     newest: newest && { ...newest, sizeBytes: await directory.sizeOf(newest) },
-    run: { isSuccess, endedAt: world.date(), durationMs: world.nowMs() - begunMs },
+    run: { isSuccess, endedAt: io.date(), durationMs: io.nowMs() - begunMs },
   });
   await writeMetricsFile(settings.metricsFile, text);
 }
@@ -102,12 +102,12 @@ export interface MadeBackup {
 async function makeBackup(
   directory: BackupDirectory,
   { setting, retention }: { readonly setting: Setting; readonly retention: Retention },
-  { world, signal }: { readonly world: CliWorld; readonly signal: AbortSignal },
+  { io, signal }: { readonly io: CliIo; readonly signal: AbortSignal },
 ): Promise<MadeBackup> {
-  const takenAt = world.date();
+  const takenAt = io.date();
   const earlier = await directory.list();
-  const { endpoint, bytes: sizeBytes } = await download(directory, setting, { world, signal });
-  const tried = await unlessAborted(tryIt(directory, world), signal);
+  const { endpoint, bytes: sizeBytes } = await download(directory, setting, { io, signal });
+  const tried = await unlessAborted(tryIt(directory, io), signal);
   const backup = backupOf(takenAt, tried.store.revision);
   await directory.accept(backup);
   const others = earlier.filter(({ name }) => name !== backup.name);
@@ -127,10 +127,10 @@ async function removeOr(directory: BackupDirectory, old: Backup, made: Backup): 
   }
 }
 
-async function tryIt({ owner, unverified, restored }: BackupDirectory, world: CliWorld): Promise<TestRestore> {
+async function tryIt({ owner, unverified, restored }: BackupDirectory, io: CliIo): Promise<TestRestore> {
   const { memberTools, testRestore } = await import("../../store/datadir/index.ts");
   try {
-    return await actAs(owner, () => testRestore(unverified, restored, memberTools(world)));
+    return await actAs(owner, () => testRestore(unverified, restored, memberTools(io)));
   } catch (error) {
     const text = `the test restore failed, so the snapshot is not kept: ${sentenceOfFailure(error as Error)}`;
     throw new Error(text, { cause: error });
@@ -170,24 +170,24 @@ interface Download {
 async function download(
   directory: BackupDirectory,
   setting: Setting,
-  { world, signal }: { readonly world: CliWorld; readonly signal: AbortSignal },
+  { io, signal }: { readonly io: CliIo; readonly signal: AbortSignal },
 ): Promise<Download> {
-  const refusals: string[] = [];
+  const rejections: string[] = [];
   for (const endpoint of setting.clientOptions.endpoints) {
     try {
-      const bytes = await downloadFrom(endpoint, directory, setting, { world, signal });
+      const bytes = await downloadFrom(endpoint, directory, setting, { io, signal });
       return { endpoint, bytes };
     } catch (error) {
-      const refused = signal.aborted ? undefined : refusalOf(error);
+      const refused = signal.aborted ? undefined : rejectionOf(error);
       if (refused === undefined) throw error;
-      refusals.push(`${endpoint}: ${refused}`);
+      rejections.push(`${endpoint}: ${refused}`);
     }
   }
-  throw new Error(`no endpoint gave a snapshot: ${refusals.join("; ")}`);
+  throw new Error(`no endpoint gave a snapshot: ${rejections.join("; ")}`);
 }
 
 /** The error of a server or connection; undefined for all other errors. */
-function refusalOf(error: unknown): string | undefined {
+function rejectionOf(error: unknown): string | undefined {
   // Errors of the client's work are already converted for the command line.
   if (!(error instanceof CliError)) return undefined;
   return error.cause instanceof ClientError ? innermost(error.cause) : error.message;
@@ -195,14 +195,14 @@ function refusalOf(error: unknown): string | undefined {
 
 /** The root cause, which is more specific than an unreachable endpoint. */
 function innermost(error: ClientError): string {
-  return error.cause instanceof ClientError ? innermost(error.cause) : officialText(error);
+  return error.cause instanceof ClientError ? innermost(error.cause) : upstreamText(error);
 }
 
 async function downloadFrom(
   endpoint: string,
   directory: BackupDirectory,
   { clientOptions, options }: Setting,
-  { world, signal }: { readonly world: CliWorld; readonly signal: AbortSignal },
+  { io, signal }: { readonly io: CliIo; readonly signal: AbortSignal },
 ): Promise<number> {
   const own = {
     ...clientOptions,
@@ -220,7 +220,7 @@ async function downloadFrom(
       const bytes = await saveWithSum(directory.unverified, pieces, { onOpened: () => {}, owner: directory.owner });
       if (reason !== undefined) {
         const text = `warning: no quorum answered (${reason}): what this member has was saved, which may be older`;
-        tell(world, "warn", text);
+        tell(io, "warn", text);
       }
       return bytes;
     },
@@ -235,7 +235,7 @@ async function reasonOfNoQuorum(client: Client, timeoutMs: number | undefined): 
     return undefined;
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
-    const reason = officialText(error);
+    const reason = upstreamText(error);
     // A permission error also proves that there is a quorum.
     return reason.includes("permission denied") ? undefined : reason;
   }
@@ -243,11 +243,11 @@ async function reasonOfNoQuorum(client: Client, timeoutMs: number | undefined): 
 
 /** Passes the chunks through. Fails if there is not enough disk space for them and the test restore. */
 async function* withRoom(
-  answers: AsyncIterable<etcdserverpb.SnapshotResponse>,
+  responses: AsyncIterable<etcdserverpb.SnapshotResponse>,
   directory: BackupDirectory,
 ): AsyncGenerator<Buffer> {
   let isFirst = true;
-  for await (const { blob, remainingBytes } of answers) {
+  for await (const { blob, remainingBytes } of responses) {
     if (isFirst) {
       const bytes = blob.length + Number(remainingBytes);
       await directory.needRoom(2 * bytes + restoreExtraBytes, "the backup and its test restore");

@@ -9,7 +9,7 @@ import type { LookupFunction } from "node:net";
 import { pipeline } from "node:stream/promises";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Copy, CopyStore } from "./copy-store.ts";
-import { answerBytesMax, attemptsMax, copyRetryMs, idleMsMax, partBytes } from "./limits.ts";
+import { attemptsMax, copyRetryMs, idleMsMax, partBytes, responseBytesMax } from "./limits.ts";
 
 interface S3Target {
   /** `https://HOST/BUCKET/PREFIX` */
@@ -18,7 +18,7 @@ interface S3Target {
   /** Whether the bucket is part of the host name instead of the path. */
   readonly isVirtualHost: boolean;
   /** PEM; undefined: Node's default certificate authorities. */
-  readonly authorities: Buffer | undefined;
+  readonly caBundle: Buffer | undefined;
   readonly credentials: S3Credentials;
 }
 
@@ -30,13 +30,13 @@ interface S3Request {
   readonly body?: Buffer;
 }
 
-interface S3Answer {
+interface S3Response {
   readonly text: string;
   readonly etag: string;
 }
 
 /** The server refused a request. Not retryable. */
-class S3Refusal extends Error {
+class S3Rejection extends Error {
   override readonly name = "S3Refusal";
 }
 
@@ -52,11 +52,11 @@ export class S3Store implements CopyStore {
   constructor(target: S3Target, { lookup }: { readonly lookup?: LookupFunction } = {}) {
     this.#target = target;
     this.#lookup = lookup;
-    const [bucket = "", ...folders] = decodeURIComponent(target.url.pathname)
+    const [bucket = "", ...directories] = decodeURIComponent(target.url.pathname)
       .split("/")
       .filter((part) => part !== "");
     this.#bucket = bucket;
-    this.#prefix = folders.map((folder) => `${folder}/`).join("");
+    this.#prefix = directories.map((directory) => `${directory}/`).join("");
     this.place = target.url.href;
   }
 
@@ -127,20 +127,20 @@ export class S3Store implements CopyStore {
 
   async get(name: string, path: string): Promise<void> {
     await this.#trying(async () => {
-      const answer = await this.#send({ method: "GET", key: this.#prefix + name });
-      await refuseFailure(answer);
-      await pipeline(answer, createWriteStream(path, { mode: 0o600, flush: true }));
-      const expected = Number(answer.headers["content-length"] ?? Number.NaN);
+      const response = await this.#send({ method: "GET", key: this.#prefix + name });
+      await rejectFailure(response);
+      await pipeline(response, createWriteStream(path, { mode: 0o600, flush: true }));
+      const expected = Number(response.headers["content-length"] ?? Number.NaN);
       const { size } = await stat(path);
       if (size !== expected) throw new Error(`${name} ended after ${size} of ${expected} bytes`);
     });
   }
 
-  #ask(request: S3Request): Promise<S3Answer> {
+  #ask(request: S3Request): Promise<S3Response> {
     return this.#trying(async () => {
-      const answer = await this.#send(request);
-      await refuseFailure(answer);
-      return { text: await textOf(answer), etag: answer.headers.etag ?? "" };
+      const response = await this.#send(request);
+      await rejectFailure(response);
+      return { text: await textOf(response), etag: response.headers.etag ?? "" };
     });
   }
 
@@ -150,7 +150,7 @@ export class S3Store implements CopyStore {
         return await attempt();
       } catch (error) {
         const { message } = error as Error;
-        if (error instanceof S3Refusal || count === attemptsMax) {
+        if (error instanceof S3Rejection || count === attemptsMax) {
           throw new Error(`${this.place}: ${message}`, { cause: error });
         }
       }
@@ -160,7 +160,7 @@ export class S3Store implements CopyStore {
   }
 
   #send({ method, key = "", query = {}, body = Buffer.alloc(0) }: S3Request) {
-    const { authorities, credentials, isVirtualHost, region, url } = this.#target;
+    const { caBundle, credentials, isVirtualHost, region, url } = this.#target;
     const host = isVirtualHost ? `${this.#bucket}.${url.host}` : url.host;
     const path = encodePath(isVirtualHost ? `/${key}` : `/${this.#bucket}/${key}`);
     const headers = signedHeaders(
@@ -180,7 +180,7 @@ export class S3Store implements CopyStore {
     return new Promise<IncomingMessage>((resolve, reject) => {
       const request: ClientRequest =
         url.protocol === "https:"
-          ? secureRequest({ ...options, ...(authorities === undefined ? {} : { ca: authorities }) })
+          ? secureRequest({ ...options, ...(caBundle === undefined ? {} : { ca: caBundle }) })
           : plainRequest(options);
       request.on("response", resolve).on("error", reject);
       request.on("timeout", () => {
@@ -191,20 +191,20 @@ export class S3Store implements CopyStore {
   }
 }
 
-async function refuseFailure(answer: IncomingMessage): Promise<void> {
-  const { statusCode: status = 0 } = answer;
+async function rejectFailure(response: IncomingMessage): Promise<void> {
+  const { statusCode: status = 0 } = response;
   if (status >= 200 && status < 300) return;
-  const message = errorText(await textOf(answer), status);
+  const message = errorText(await textOf(response), status);
   const mayPass = status >= 500 || status === 429 || status === 408;
-  throw mayPass ? new Error(message) : new S3Refusal(message);
+  throw mayPass ? new Error(message) : new S3Rejection(message);
 }
 
-async function textOf(answer: IncomingMessage): Promise<string> {
+async function textOf(response: IncomingMessage): Promise<string> {
   const chunks: Buffer[] = [];
   let bytes = 0;
-  for await (const chunk of answer as AsyncIterable<Buffer>) {
+  for await (const chunk of response as AsyncIterable<Buffer>) {
     bytes += chunk.length;
-    if (bytes > answerBytesMax) throw new Error(`an answer of more than ${answerBytesMax} bytes`);
+    if (bytes > responseBytesMax) throw new Error(`an answer of more than ${responseBytesMax} bytes`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString();

@@ -84,7 +84,7 @@ export interface BackupSettings {
  * remove backups that were meant to be kept.
  * @throws {CliError}
  */
-export function readSettings({ flags, world: { env } }: CliInvocation): BackupSettings {
+export function readSettings({ flags, io: { env } }: CliInvocation): BackupSettings {
   const variables = new Map(backupFlags.map(({ name }) => [backupVariable(name), name]));
   for (const [variable, text = ""] of Object.entries(env)) {
     if (!variable.startsWith(backupVariablePrefix)) continue;
@@ -135,7 +135,7 @@ export function copySettings(settingOf: (flag: string) => string): CopySettings 
     to,
     region: settingOf("copy-region"),
     isVirtualHost: style === "virtual-host",
-    authorityFile: settingOf("copy-cacert"),
+    caFile: settingOf("copy-cacert"),
     credentialsFile: settingOf("copy-credentials"),
   };
 }

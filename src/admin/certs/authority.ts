@@ -26,7 +26,7 @@ export const memberMark = "etcd-member";
 const dayMs = 24 * 3_600_000;
 /** For machines whose clock is behind. */
 const backdatedMs = 3_600_000;
-const authorityDays = 3_650;
+const caDays = 3_650;
 
 export interface Issued {
   readonly name: string;
@@ -86,9 +86,9 @@ interface OpenOptions {
   readonly mayMake?: boolean;
 }
 
-export class Authority {
+export class Ca {
   readonly path: string;
-  readonly folder: string;
+  readonly directory: string;
   /** Whether this process has created it. */
   readonly isNew: boolean;
   readonly #now: Date;
@@ -96,35 +96,35 @@ export class Authority {
   #content: Content;
 
   /** Locks the authority until `close`. @throws {CliError} */
-  static async open(folder: string, { now, mayMake = false }: OpenOptions): Promise<Authority> {
-    const path = join(folder, "authority.json");
+  static async open(directory: string, { now, mayMake = false }: OpenOptions): Promise<Ca> {
+    const path = join(directory, "authority.json");
     let found = await readContent(path);
     if (found === undefined && !mayMake) {
       const advice = "create one with etcdctl certs init, or use --ca-dir";
-      throw new CliError(exitCodes.error, `there is no authority in ${folder}: ${advice}`);
+      throw new CliError(exitCodes.error, `there is no authority in ${directory}: ${advice}`);
     }
     const isNew = found === undefined;
     try {
-      await makeDurableDirectory(folder, { mode: 0o700 });
-      const lock = tryLock(join(folder, ".lock"));
+      await makeDurableDirectory(directory, { mode: 0o700 });
+      const lock = tryLock(join(directory, ".lock"));
       if (lock === undefined) throw new Error("another etcdctl is using it");
       found = (await readContent(path)) ?? (await newContent(now));
-      const authority = new Authority(path, found, { folder, isNew, now, lock });
-      if (isNew) await authority.#save(found);
-      return authority;
+      const ca = new Ca(path, found, { directory, isNew, now, lock });
+      if (isNew) await ca.#save(found);
+      return ca;
     } catch (error) {
       if (error instanceof CliError) throw error;
-      throw ioError(`cannot use ${folder}`, error);
+      throw ioError(`cannot use ${directory}`, error);
     }
   }
 
   private constructor(
     path: string,
     content: Content,
-    options: Pick<Authority, "folder" | "isNew"> & { readonly now: Date; readonly lock: { release(): void } },
+    options: Pick<Ca, "directory" | "isNew"> & { readonly now: Date; readonly lock: { release(): void } },
   ) {
     this.path = path;
-    this.folder = options.folder;
+    this.directory = options.directory;
     this.isNew = options.isNew;
     this.#now = options.now;
     this.#lock = options.lock;
@@ -255,12 +255,12 @@ export class Authority {
     signer: Signer,
     request: Omit<CertificateRequest, "from" | "publicKey">,
   ): Promise<{ readonly certificate: X509Certificate; readonly key: string }> {
-    const authority = new X509Certificate(signer.certificate);
+    const ca = new X509Certificate(signer.certificate);
     const { publicKey, privateKey } = newKeys();
-    const end = Math.min(request.to.getTime(), authority.validToDate.getTime());
+    const end = Math.min(request.to.getTime(), ca.validToDate.getTime());
     const certificate = await issueCertificate(
       { ...request, to: new Date(end), from: this.#backdated, publicKey },
-      { subject: subjectOf(authority), privateKey: createPrivateKey(signer.key) },
+      { subject: subjectOf(ca), privateKey: createPrivateKey(signer.key) },
     );
     return { certificate, key: pemOf(privateKey) };
   }
@@ -330,9 +330,9 @@ async function makeSigner(now: Date): Promise<Signer> {
     {
       subject,
       publicKey,
-      isAuthority: true,
+      isCa: true,
       from: new Date(now.getTime() - backdatedMs),
-      to: new Date(now.getTime() + authorityDays * dayMs),
+      to: new Date(now.getTime() + caDays * dayMs),
     },
     { subject, privateKey },
   );

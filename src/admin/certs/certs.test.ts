@@ -6,9 +6,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { runEtcdctl } from "../../bin/etcdctl/commands.ts";
-import { fakeWorld } from "../../platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../platform/cli/testing/fake-world.ts";
 import { namesOf, readCertificates, readRevocationList } from "../../platform/tls/index.ts";
-import { TestAuthority } from "../../platform/tls/testing/test-authority.ts";
+import { TestCa } from "../../platform/tls/testing/test-authority.ts";
 
 const dayMs = 24 * 3_600_000;
 const conf = `ETCD_NAME=m1
@@ -24,15 +24,15 @@ ETCD_PEER_KEY_FILE=PKI/m1.key
 `;
 
 async function machine(t: TestContext) {
-  const folder = await mkdtemp(join(tmpdir(), "etcdctl-certs-"));
-  t.after(() => rm(folder, { recursive: true, force: true }));
-  const file = join(folder, "etcd.conf");
-  await writeFile(file, conf.replaceAll("PKI", join(folder, "pki")));
-  const at = (...path: string[]) => join(folder, ...path);
+  const directory = await mkdtemp(join(tmpdir(), "etcdctl-certs-"));
+  t.after(() => rm(directory, { recursive: true, force: true }));
+  const file = join(directory, "etcd.conf");
+  await writeFile(file, conf.replaceAll("PKI", join(directory, "pki")));
+  const at = (...path: string[]) => join(directory, ...path);
   const run = async (...args: string[]) => {
-    const world = fakeWorld();
-    const exitCode = await runEtcdctl(["certs", ...args, "--file", file], world);
-    return { exitCode, stdout: world.stdoutText, stderr: world.stderrText };
+    const io = fakeIo();
+    const exitCode = await runEtcdctl(["certs", ...args, "--file", file], io);
+    return { exitCode, stdout: io.stdoutText, stderr: io.stderrText };
   };
   return {
     at,
@@ -58,8 +58,8 @@ test("members get certificates for all names in the settings, and files where th
     dns: ["m1.test", "localhost", "etcd-member"],
     ip: ["10.0.0.1", "127.0.0.1", "0:0:0:0:0:0:0:1"],
   });
-  const [authority] = readCertificates({ setting: "", path: "" }, await readFile(at("pki/ca.crt")));
-  assert.ok(own.verify(authority!.publicKey));
+  const [ca] = readCertificates({ setting: "", path: "" }, await readFile(at("pki/ca.crt")));
+  assert.ok(own.verify(ca!.publicKey));
   const other = at("ca", "members", "m2");
   assert.ok(printed.includes(`Next:\n  tar -cC ${other} pki | ssh root@10.0.0.2 tar -xC ${at()}`));
   assert.deepEqual(await readdir(join(other, "pki")), ["ca.crt", "m2.crt", "m2.key", "revoked.crl"]);
@@ -99,7 +99,7 @@ test("files of other authorities are left as they are", async (t) => {
   const { at, certs, run } = await machine(t);
   await certs("init");
   await certs("issue", "client", "app");
-  const other = await TestAuthority.create(t);
+  const other = await TestCa.create(t);
   const { cert, key } = await other.issue("m1");
   await certs("issue", "member");
   for (const [path, foreign] of [
@@ -206,7 +206,7 @@ test("the authority is replaced in three steps, and one that was broken off is f
 
 test("mistakes are told with what is allowed", async (t) => {
   const { certs, run } = await machine(t);
-  const refusals: [string[], RegExp][] = [
+  const rejections: [string[], RegExp][] = [
     [["renew"], /there is no authority in .*: create one with etcdctl certs init/],
     [["issue", "member", "m4"], /members must be given as NAME=ADDRESS,\.\.\.: "m4"/],
     [["issue", "client"], /needs names/],
@@ -214,7 +214,7 @@ test("mistakes are told with what is allowed", async (t) => {
     [["issue", "client", "m1"], /m1 is a member already: want another name/],
     [["issue", "client", "a", "--days", "0"], /--days must be at least 1: 0/],
   ];
-  for (const [args, message] of refusals) {
+  for (const [args, message] of rejections) {
     const { exitCode, stderr } = await run(...args);
     assert.notEqual(exitCode, 0, args.join(" "));
     assert.match(stderr, message);

@@ -7,21 +7,21 @@ import { type ClientOptions, LightClient } from "../../client/light/index.ts";
 import { badArguments, CliError, type CliInvocation, exitCodes, unsupported } from "../../platform/cli/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { askHttp } from "../ask-http.ts";
-import { Authority, type HolderRequest, type Issued } from "./authority.ts";
+import { Ca, type HolderRequest, type Issued } from "./authority.ts";
 import { Deliveries, isDue, type Outcome, provide } from "./deliveries.ts";
 import { type HostSettings, readHostSettings, tlsSettings, withOwnHosts } from "./host-settings.ts";
 
 interface Work {
   readonly invocation: CliInvocation;
   readonly output: Output;
-  readonly authority: Authority;
+  readonly ca: Ca;
   readonly deliveries: Deliveries;
   readonly host: HostSettings | undefined;
   readonly now: Date;
 }
 
 /** By default next to the settings file. */
-export function authorityFolder({ flags }: Pick<CliInvocation, "flags">): string {
+export function caDirectory({ flags }: Pick<CliInvocation, "flags">): string {
   return resolve(flags.text("ca-dir") || join(dirname(flags.text("file")), "ca"));
 }
 
@@ -32,7 +32,7 @@ function again({ flags }: CliInvocation): string {
 }
 
 /** Opens the authority, runs the work, and prints the next steps. */
-async function withAuthority(
+async function withCa(
   invocation: CliInvocation,
   work: (work: Work) => Promise<readonly string[]>,
   { mayMake = false }: { readonly mayMake?: boolean } = {},
@@ -40,28 +40,28 @@ async function withAuthority(
   const output = prepare(invocation);
   const { format, text } = output;
   if (format !== "simple") throw unsupported(format);
-  const { flags, world } = invocation;
-  const now = world.date();
+  const { flags, io } = invocation;
+  const now = io.date();
   const host = await readHostSettings(flags.text("file"));
-  const authority = await Authority.open(authorityFolder(invocation), { now, mayMake });
+  const ca = await Ca.open(caDirectory(invocation), { now, mayMake });
   try {
-    const deliveries = await Deliveries.begin(authority, flags.text("file"), host);
-    const facts = { invocation, output, authority, deliveries, host, now };
+    const deliveries = await Deliveries.begin(ca, flags.text("file"), host);
+    const facts = { invocation, output, ca, deliveries, host, now };
     const last = await work(facts);
     const steps = [...deliveries.steps(), ...last];
     if (steps.length > 0) text.line("Next:");
     for (const step of steps) text.line(`  ${step}`);
     text.flush();
   } finally {
-    authority.close();
+    ca.close();
   }
 }
 
-export async function makeAuthority(invocation: CliInvocation): Promise<void> {
+export async function makeCa(invocation: CliInvocation): Promise<void> {
   const { args } = invocation;
   if (args.length > 0) throw badArguments("certs init command accepts no arguments");
-  const run = async ({ authority, output: { text } }: Work) => {
-    const { certificate, isNew, path } = authority;
+  const run = async ({ ca, output: { text } }: Work) => {
+    const { certificate, isNew, path } = ca;
     const name = certificate.subject.slice("CN=".length);
     const end = certificate.validToDate.toISOString().slice(0, 10);
     const action = isNew ? "Created" : "Found";
@@ -69,11 +69,11 @@ export async function makeAuthority(invocation: CliInvocation): Promise<void> {
     text.line("Whoever has this file can issue certificates: keep it secret, and back it up");
     return [`${again(invocation)} issue member`, `${again(invocation)} issue client NAME`];
   };
-  await withAuthority(invocation, run, { mayMake: true });
+  await withCa(invocation, run, { mayMake: true });
 }
 
 export async function issueMembers(invocation: CliInvocation): Promise<void> {
-  await withAuthority(invocation, async (work) => {
+  await withCa(invocation, async (work) => {
     const { host } = work;
     const members = invocation.args.length > 0 ? invocation.args.map(givenMember) : host?.members;
     if (members === undefined) {
@@ -104,7 +104,7 @@ function givenMember(text: string): Pick<HolderRequest, "name" | "hosts"> {
 export async function issueClients(invocation: CliInvocation): Promise<void> {
   const { args } = invocation;
   if (args.length === 0) throw badArguments("certs issue client command needs names");
-  await withAuthority(invocation, async (work) => {
+  await withCa(invocation, async (work) => {
     for (const name of args) await issue(work, { name: checkedName(name), kind: "client" });
     return [];
   });
@@ -116,7 +116,7 @@ export async function issuePrometheus(invocation: CliInvocation): Promise<void> 
   if (invocation.args.length > 0) {
     throw badArguments("certs issue prometheus command accepts no arguments");
   }
-  await withAuthority(invocation, async (work) => {
+  await withCa(invocation, async (work) => {
     await issue(work, prometheus);
     const lines = [
       "add to prometheus.yml, with the paths where Prometheus can read the files:",
@@ -129,9 +129,9 @@ export async function issuePrometheus(invocation: CliInvocation): Promise<void> 
   });
 }
 
-function targetsOf({ host, authority }: Work): string[] {
+function targetsOf({ host, ca }: Work): string[] {
   const port = new URL(host?.clientUrls[0] ?? "https://localhost:2379").port;
-  const members = authority.holders.filter(({ kind }) => kind === "member");
+  const members = ca.holders.filter(({ kind }) => kind === "member");
   return members.map(({ hosts }) => `"${hosts[0]!.includes(":") ? `[${hosts[0]}]` : hosts[0]}:${port}"`);
 }
 
@@ -140,8 +140,8 @@ async function issue(
   holder: Pick<HolderRequest, "name" | "kind"> & { readonly hosts?: readonly string[] },
   isForced = false,
 ): Promise<void> {
-  const { authority, invocation } = work;
-  const other = authority.holders.find(({ name }) => name === holder.name);
+  const { ca, invocation } = work;
+  const other = ca.holders.find(({ name }) => name === holder.name);
   if (other !== undefined && other.kind !== holder.kind) {
     throw badArguments(`${holder.name} is a ${other.kind} already: want another name`);
   }
@@ -166,13 +166,13 @@ function checkedName(name: string): string {
 }
 
 export async function renew(invocation: CliInvocation): Promise<void> {
-  await withAuthority(invocation, async (work) => {
+  await withCa(invocation, async (work) => {
     const { args, flags } = invocation;
-    const { authority, now, output } = work;
-    const all = authority.holders;
+    const { ca, now, output } = work;
+    const all = ca.holders;
     const chosen =
       args.length > 0
-        ? args.map((name) => holderNamed(authority, name))
+        ? args.map((name) => holderNamed(ca, name))
         : all.filter((holder) => flags.bool("all") || isDue(holder, now));
     if (chosen.length === 0) {
       output.text.line(`No certificate needs renewal: all ${all.length} have more than a third of their lifetime left`);
@@ -189,22 +189,22 @@ async function renewOne(work: Work, holder: Issued): Promise<void> {
   await issue(work, { name: holder.name, kind: holder.kind, hosts }, true);
 }
 
-function holderNamed(authority: Authority, name: string): Issued {
-  const holder = authority.holders.find((one) => one.name === name);
+function holderNamed(ca: Ca, name: string): Issued {
+  const holder = ca.holders.find((one) => one.name === name);
   if (holder !== undefined) return holder;
-  const names = authority.holders.map((one) => one.name).join(", ") || "nobody";
+  const names = ca.holders.map((one) => one.name).join(", ") || "nobody";
   throw badArguments(`${name} has no valid certificate. Valid are those of ${names}`);
 }
 
 export async function revoke(invocation: CliInvocation): Promise<void> {
   const { args } = invocation;
   if (args.length === 0) throw badArguments("certs revoke command needs names");
-  await withAuthority(invocation, async (work) => {
-    const { authority, output } = work;
+  await withCa(invocation, async (work) => {
+    const { ca, output } = work;
     for (const name of args) {
-      const isKnown = authority.issued.some((one) => one.name === name);
-      if (!isKnown) holderNamed(authority, name);
-      const isNew = await authority.revoke(name);
+      const isKnown = ca.issued.some((one) => one.name === name);
+      if (!isKnown) holderNamed(ca, name);
+      const isNew = await ca.revoke(name);
       output.text.line(isNew ? `Revoked all certificates of ${name}` : `${name} has no valid certificate left`);
     }
     await giveTrust(work, ["member"]);
@@ -214,49 +214,49 @@ export async function revoke(invocation: CliInvocation): Promise<void> {
 
 /** Writes authorities and revocation list for all holders. */
 async function giveTrust(work: Work, kinds: readonly Issued["kind"][]): Promise<void> {
-  const { authority, deliveries, output, host } = work;
-  const holders = authority.holders.filter(({ kind }) => kinds.includes(kind));
+  const { ca, deliveries, output, host } = work;
+  const holders = ca.holders.filter(({ kind }) => kinds.includes(kind));
   // This machine's member needs the list even if its own certificate is revoked.
-  const own = host !== undefined && authority.issued.find((one) => deliveries.isHere(one));
+  const own = host !== undefined && ca.issued.find((one) => deliveries.isHere(one));
   const all = own && !holders.some((one) => deliveries.isHere(one)) ? [...holders, own] : holders;
   for (const holder of all) {
     for (const path of await deliveries.give(holder)) output.text.line(`  wrote ${path}`);
   }
 }
 
-export async function rotateAuthority(invocation: CliInvocation): Promise<void> {
+export async function rotateCa(invocation: CliInvocation): Promise<void> {
   if (invocation.args.length > 0) {
     throw badArguments("certs rotate-ca command accepts no arguments");
   }
-  await withAuthority(invocation, async (work) => {
-    const { authority, output } = work;
+  await withCa(invocation, async (work) => {
+    const { ca, output } = work;
     const { text } = output;
     const next = `${again(invocation)} rotate-ca    (when the files are in place everywhere)`;
-    switch (authority.rotation) {
+    switch (ca.rotation) {
       case "none":
-        for (const holder of authority.holders) await work.deliveries.check(holder);
-        await authority.introduceNext();
+        for (const holder of ca.holders) await work.deliveries.check(holder);
+        await ca.introduceNext();
         text.line("Step 1 of 3: created a new authority, trusted together with the old one");
         await giveTrust(work, ["member", "client"]);
         return [next];
       case "introduced":
-        for (const holder of authority.holders) await work.deliveries.check(holder);
+        for (const holder of ca.holders) await work.deliveries.check(holder);
         await beReady(work, { mustShowIt: false });
-        await authority.useNext();
+        await ca.useNext();
         text.line("Step 2 of 3: the new authority issues new certificates");
-        for (const holder of authority.holders) await renewOne(work, holder);
+        for (const holder of ca.holders) await renewOne(work, holder);
         return [next];
       case "replaced": {
         // An interrupted step is completed first.
-        const { serialNumber } = authority.certificate;
-        const left = authority.holders.filter(({ issuer, isPending }) => issuer !== serialNumber || isPending === true);
+        const { serialNumber } = ca.certificate;
+        const left = ca.holders.filter(({ issuer, isPending }) => issuer !== serialNumber || isPending === true);
         if (left.length > 0) {
           text.line("Step 2 of 3, continued: some certificates were not replaced yet");
           for (const holder of left) await renewOne(work, holder);
           return [next];
         }
         await beReady(work, { mustShowIt: true });
-        await authority.dropFormer();
+        await ca.dropFormer();
         text.line("Step 3 of 3: the old authority is no longer trusted");
         await giveTrust(work, ["member", "client"]);
         return [];
@@ -266,7 +266,7 @@ export async function rotateAuthority(invocation: CliInvocation): Promise<void> 
 }
 
 async function beReady(
-  { invocation: { flags }, authority, host }: Work,
+  { invocation: { flags }, ca, host }: Work,
   { mustShowIt }: { readonly mustShowIt: boolean },
 ): Promise<void> {
   if (flags.bool("force")) return;
@@ -275,7 +275,7 @@ async function beReady(
     const advice = "use --endpoints, or --force to continue without asking";
     throw new CliError(exitCodes.error, `this machine has no member to ask: ${advice}`);
   }
-  await askMembers(authority, { endpoints, mustShowIt });
+  await askMembers(ca, { endpoints, mustShowIt });
 }
 
 // Checks whether all members are ready for the next step in replacing the authority, with a certificate that the new
@@ -286,7 +286,7 @@ const { MemberList } = services["etcdserverpb.Cluster"];
 /** Members read new files within a second. */
 const patienceMs = 5_000;
 const betweenMs = 200;
-const answerMs = 2_000;
+const responseMs = 2_000;
 
 interface Question {
   /** Client URLs of any members. */
@@ -296,17 +296,17 @@ interface Question {
 }
 
 /** @throws {CliError} with all members that are not ready, and the reasons */
-export async function askMembers(authority: Authority, { endpoints, mustShowIt }: Question): Promise<void> {
-  const folder = await mkdtemp(join(authority.folder, "probe-"));
+export async function askMembers(ca: Ca, { endpoints, mustShowIt }: Question): Promise<void> {
+  const directory = await mkdtemp(join(ca.directory, "probe-"));
   try {
     // With authentication, only a known user may list the members.
-    const probe = await authority.issueProbe("root");
+    const probe = await ca.issueProbe("root");
     const tls = {
-      caFile: join(folder, "ca.crt"),
-      certFile: join(folder, "probe.crt"),
-      keyFile: join(folder, "probe.key"),
+      caFile: join(directory, "ca.crt"),
+      certFile: join(directory, "probe.crt"),
+      keyFile: join(directory, "probe.key"),
     };
-    await writeFile(tls.caFile, mustShowIt ? probe.authority : authority.trusted);
+    await writeFile(tls.caFile, mustShowIt ? probe.authority : ca.trusted);
     await writeFile(tls.certFile, probe.certificate);
     await writeFile(tls.keyFile, probe.key, { mode: 0o600 });
     const options: ClientOptions = { endpoints, tls, whenUnreachable: "fail" };
@@ -318,7 +318,7 @@ export async function askMembers(authority: Authority, { endpoints, mustShowIt }
     const failures = (await Promise.all(members.map(ask))).filter((text) => text !== undefined);
     if (failures.length > 0) throw notReady(failures.sort().join(", "));
   } finally {
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
   }
 }
 
@@ -332,7 +332,7 @@ async function membersOf(options: ClientOptions): Promise<Asked[]> {
     const client = new LightClient(options);
     try {
       const request = etcdserverpb.MemberListRequest.create({ linearizable: true });
-      return await client.unary(MemberList, request, { timeoutMs: answerMs });
+      return await client.unary(MemberList, request, { timeoutMs: responseMs });
     } finally {
       client.close();
     }
@@ -348,7 +348,7 @@ async function membersOf(options: ClientOptions): Promise<Asked[]> {
 }
 
 async function untilAnswered(options: ClientOptions): Promise<undefined> {
-  await patiently(() => askHttp(options, { path: "/version", timeoutMs: answerMs }));
+  await patiently(() => askHttp(options, { path: "/version", timeoutMs: responseMs }));
 }
 
 async function patiently<T>(ask: () => Promise<T>): Promise<T> {

@@ -17,30 +17,30 @@ import {
   replaceFile,
 } from "../../platform/host/index.ts";
 import { isRevocationListOf, readCertificates } from "../../platform/tls/index.ts";
-import type { Authority, HolderRequest, Issued, MadeCertificate } from "./authority.ts";
-import { certificateFolder, filesIn, type HostSettings, type MemberFiles } from "./host-settings.ts";
+import type { Ca, HolderRequest, Issued, MadeCertificate } from "./authority.ts";
+import { certificateDirectory, filesIn, type HostSettings, type MemberFiles } from "./host-settings.ts";
 
 type OwnMember = Pick<HostSettings, "name" | "files">;
 type Holder = Pick<Issued, "name" | "kind" | "hosts">;
 
 export class Deliveries {
-  readonly #authority: Authority;
+  readonly #ca: Ca;
   readonly #settingsFile: string;
   readonly #host: OwnMember | undefined;
   readonly #owner: Account | undefined;
   readonly #undelivered = new Map<string, Holder>();
 
   /** @param host - Undefined if this machine has no member. */
-  static async begin(authority: Authority, settingsFile: string, host: OwnMember | undefined): Promise<Deliveries> {
+  static async begin(ca: Ca, settingsFile: string, host: OwnMember | undefined): Promise<Deliveries> {
     const owner = isRoot() ? await accountOf({ isService: true }) : undefined;
-    return new Deliveries(authority, { settingsFile, host, owner });
+    return new Deliveries(ca, { settingsFile, host, owner });
   }
 
   private constructor(
-    authority: Authority,
+    ca: Ca,
     facts: { readonly settingsFile: string; readonly host: OwnMember | undefined; readonly owner: Account | undefined },
   ) {
-    this.#authority = authority;
+    this.#ca = ca;
     this.#settingsFile = facts.settingsFile;
     this.#host = facts.host;
     this.#owner = facts.owner;
@@ -52,25 +52,25 @@ export class Deliveries {
 
   filesOf({ name, kind }: Pick<Holder, "name" | "kind">): MemberFiles {
     if (this.isHere({ name, kind })) return this.#host!.files;
-    if (kind === "client") return { ...filesIn(this.folderOf({ name, kind }), name), revoked: [] };
-    const folder = join(this.folderOf({ name, kind }), "pki");
-    return filesIn(folder, name);
+    if (kind === "client") return { ...filesIn(this.directoryOf({ name, kind }), name), revoked: [] };
+    const directory = join(this.directoryOf({ name, kind }), "pki");
+    return filesIn(directory, name);
   }
 
   /** The folder to copy to the holder. */
-  folderOf({ name, kind }: Pick<Holder, "name" | "kind">): string {
-    return join(this.#authority.folder, `${kind}s`, name);
+  directoryOf({ name, kind }: Pick<Holder, "name" | "kind">): string {
+    return join(this.#ca.directory, `${kind}s`, name);
   }
 
   /** Call it before changing anything. @throws {CliError} if a file of the holder may not be replaced */
   async check(holder: Pick<Holder, "name" | "kind">): Promise<void> {
-    await checkFiles(this.filesOf(holder), this.#authority.known);
+    await checkFiles(this.filesOf(holder), this.#ca.known);
   }
 
   /** @param made - Undefined: only authorities and revocation list. @returns the paths of changed files */
   async give(holder: Holder, made?: MadeCertificate): Promise<string[]> {
     const owner = holder.kind === "member" ? this.#owner : undefined;
-    const options = { authority: this.#authority, owner };
+    const options = { ca: this.#ca, owner };
     const written = await writeFiles(this.filesOf(holder), made, options);
     if (written.length > 0 && !this.isHere(holder)) this.#undelivered.set(holder.name, holder);
     return written;
@@ -82,31 +82,28 @@ export class Deliveries {
       if (holder.kind === "member") return this.copyCommand(holder, ["pki"]);
       const { name } = holder;
       const flags = `--cacert ca.crt --cert ${name}.crt --key ${name}.key`;
-      return `copy ${this.folderOf(holder)} to ${name}    (etcdctl ${flags})`;
+      return `copy ${this.directoryOf(holder)} to ${name}    (etcdctl ${flags})`;
     });
   }
 
   /** tar preserves owners and modes. */
   copyCommand(holder: Holder, names: readonly string[]): string {
-    const target = dirname(certificateFolder(this.#settingsFile));
-    return `tar -cC ${this.folderOf(holder)} ${names.join(" ")} | ssh root@${holder.hosts[0]!} tar -xC ${target}`;
+    const target = dirname(certificateDirectory(this.#settingsFile));
+    return `tar -cC ${this.directoryOf(holder)} ${names.join(" ")} | ssh root@${holder.hosts[0]!} tar -xC ${target}`;
   }
 }
 
 // Writes certificates, keys and revocation lists. Never replaces files of another authority.
 
 interface WriteOptions {
-  readonly authority: Authority;
+  readonly ca: Ca;
   /** Owner of files written by root. @default the current user */
   readonly owner: Account | undefined;
 }
 
 /** @throws {CliError} if a file exists and is not from this authority */
-async function checkFiles(
-  { pairs, authorities, revoked }: MemberFiles,
-  known: readonly X509Certificate[],
-): Promise<void> {
-  for (const path of authorities) await mustBeOurs(path, (bytes) => areAmong(known, bytes));
+async function checkFiles({ pairs, caBundle, revoked }: MemberFiles, known: readonly X509Certificate[]): Promise<void> {
+  for (const path of caBundle) await mustBeOurs(path, (bytes) => areAmong(known, bytes));
   for (const path of revoked) await mustBeOurs(path, (bytes) => isRevocationListOf(known, bytes));
   for (const { cert, key } of pairs) {
     await mustBeOurs(cert, (bytes) => isSignedBy(known, bytes));
@@ -120,14 +117,14 @@ async function checkFiles(
  * @throws {CliError}
  */
 async function writeFiles(
-  { pairs, authorities, revoked }: MemberFiles,
+  { pairs, caBundle, revoked }: MemberFiles,
   made: MadeCertificate | undefined,
-  { authority, owner }: WriteOptions,
+  { ca, owner }: WriteOptions,
 ): Promise<string[]> {
   // The certificate is written before the key: after a crash in between, it proves that the key may be replaced.
   const files = [
-    ...authorities.map((path) => ({ path, content: authority.trusted, mode: 0o644 })),
-    ...revoked.map((path) => ({ path, content: authority.revocationList, mode: 0o644 })),
+    ...caBundle.map((path) => ({ path, content: ca.trusted, mode: 0o644 })),
+    ...revoked.map((path) => ({ path, content: ca.revocationList, mode: 0o644 })),
     ...(made === undefined
       ? []
       : pairs.flatMap(({ cert, key }) => [
@@ -142,7 +139,7 @@ async function writeFiles(
     try {
       // Replacing a file follows no link in its directory, so only the path to that directory matters.
       await asOwnerOfName(dirname(path), async () => {
-        await makeFolder(dirname(path), owner);
+        await makeDirectory(dirname(path), owner);
         await replaceFile(path, content, { mode, owner: owner && ownership(owner) });
       });
     } catch (error) {
@@ -158,7 +155,7 @@ function ownership({ uid, gids }: Account): { readonly uid: number; readonly gid
 }
 
 /** An existing directory keeps its owner and mode. */
-async function makeFolder(path: string, owner: Account | undefined): Promise<void> {
+async function makeDirectory(path: string, owner: Account | undefined): Promise<void> {
   if (await isThere(path)) return;
   await makeDurableDirectory(path, { mode: 0o700 });
   if (owner !== undefined) await lchown(path, owner.uid, owner.gids[0]!);
@@ -198,7 +195,7 @@ export interface Outcome {
 }
 
 interface IssueOptions {
-  readonly authority: Authority;
+  readonly ca: Ca;
   readonly deliveries: Deliveries;
   readonly now: Date;
   /** Replaces valid certificates, too. */
@@ -207,8 +204,8 @@ interface IssueOptions {
 
 /** Keeps a certificate that is in place, has the right names and is not due for renewal. */
 export async function provide(request: HolderRequest, options: IssueOptions): Promise<Outcome> {
-  const { authority, deliveries, now, isForced = false } = options;
-  const holder = authority.holders.find(({ name }) => name === request.name);
+  const { ca, deliveries, now, isForced = false } = options;
+  const holder = ca.holders.find(({ name }) => name === request.name);
   const isKept =
     !isForced &&
     holder !== undefined &&
@@ -217,9 +214,9 @@ export async function provide(request: HolderRequest, options: IssueOptions): Pr
     !isDue(holder, now) &&
     (await isInPlace(holder, deliveries));
   await deliveries.check(request);
-  const made = isKept ? undefined : await authority.issue(request);
+  const made = isKept ? undefined : await ca.issue(request);
   const written = await deliveries.give(request, made);
-  if (made !== undefined) await authority.settle(request.name);
+  if (made !== undefined) await ca.settle(request.name);
   const end = made === undefined ? holder!.to : new X509Certificate(made.certificate).validToDate;
   const action = made === undefined ? "Kept the" : "Issued a";
   const names = request.hosts.length === 0 ? "" : ` (${request.hosts.join(", ")})`;

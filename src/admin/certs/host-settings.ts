@@ -23,7 +23,7 @@ interface MemberHosts {
 /** Paths without duplicates: several settings may have the same one. */
 export interface MemberFiles {
   readonly pairs: readonly { readonly cert: string; readonly key: string }[];
-  readonly authorities: readonly string[];
+  readonly caBundle: readonly string[];
   readonly revoked: readonly string[];
 }
 
@@ -45,26 +45,26 @@ export function withOwnHosts(hosts: readonly string[]): readonly string[] {
 }
 
 /** The folder for certificates beside a settings file, the same on all machines. */
-export function certificateFolder(settingsFile: string): string {
+export function certificateDirectory(settingsFile: string): string {
   return join(dirname(resolve(settingsFile)), "pki");
 }
 
 /** Certificate and key are named after the member, since several members may share a machine. */
-export function filesIn(folder: string, name: string): MemberFiles {
+export function filesIn(directory: string, name: string): MemberFiles {
   return {
-    pairs: [{ cert: join(folder, `${name}.crt`), key: join(folder, `${name}.key`) }],
-    authorities: [join(folder, "ca.crt")],
-    revoked: [join(folder, "revoked.crl")],
+    pairs: [{ cert: join(directory, `${name}.crt`), key: join(directory, `${name}.key`) }],
+    caBundle: [join(directory, "ca.crt")],
+    revoked: [join(directory, "revoked.crl")],
   };
 }
 
 /** Settings to use these files, and to require certificates of clients and members. */
-export function tlsSettings({ pairs, authorities, revoked }: MemberFiles): [string, string][] {
+export function tlsSettings({ pairs, caBundle, revoked }: MemberFiles): [string, string][] {
   const [{ cert, key }] = pairs as [MemberFiles["pairs"][number]];
   return ["", "PEER_"].flatMap((side): [string, string][] => [
     [`ETCD_${side}CERT_FILE`, cert],
     [`ETCD_${side}KEY_FILE`, key],
-    [`ETCD_${side}TRUSTED_CA_FILE`, authorities[0]!],
+    [`ETCD_${side}TRUSTED_CA_FILE`, caBundle[0]!],
     [`ETCD_${side}CLIENT_CERT_AUTH`, "true"],
     side === "" ? ["ETCD_CLIENT_CRL_FILE", revoked[0]!] : ["ETCD_PEER_CRL_FILE", revoked[0]!],
     ...(side === "" ? [] : [["ETCD_PEER_CERT_ALLOWED_HOSTNAME", memberMark] as [string, string]]),
@@ -90,7 +90,7 @@ export async function readHostSettings(file: string): Promise<HostSettings | und
     .map((member) => ({ name: member.name, hosts: withOwnHosts(hostsOf(member.peerUrls)) }));
   return {
     ...own,
-    files: filesNamed(settings, filesIn(certificateFolder(file), name)),
+    files: filesNamed(settings, filesIn(certificateDirectory(file), name)),
     isSecure: settings.certFile !== "",
     members: [own, ...others],
     clientUrls: advertiseClientUrls.map(({ href }) => href),
@@ -138,11 +138,11 @@ function filesNamed(settings: Settings, usual: MemberFiles): MemberFiles {
   ].filter(({ cert, key }) => isOwn(cert) && isOwn(key));
   const unique = new Map(pairs.map((pair) => [pair.cert, pair]));
   const named = (paths: readonly string[]) => [...new Set(paths.filter(isOwn))];
-  const authorities = named([settings.trustedCaFile, settings.peerTrustedCaFile]);
+  const caBundle = named([settings.trustedCaFile, settings.peerTrustedCaFile]);
   const revoked = named([settings.clientCrlFile, settings.peerCrlFile]);
   return {
     pairs: unique.size === 0 ? usual.pairs : [...unique.values()],
-    authorities: authorities.length === 0 ? usual.authorities : authorities,
+    caBundle: caBundle.length === 0 ? usual.caBundle : caBundle,
     revoked: revoked.length === 0 ? usual.revoked : revoked,
   };
 }

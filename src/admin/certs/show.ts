@@ -16,8 +16,8 @@ import { serviceFiles } from "../../platform/config/index.ts";
 import { isThere } from "../../platform/host/index.ts";
 import { namesOf } from "../../platform/tls/index.ts";
 import { checkConf } from "../check-conf.ts";
-import { Authority, type Issued, memberMark } from "./authority.ts";
-import { authorityFolder } from "./certs.ts";
+import { Ca, type Issued, memberMark } from "./authority.ts";
+import { caDirectory } from "./certs.ts";
 import { type HostSettings, readHostSettings } from "./host-settings.ts";
 
 interface Shown {
@@ -29,15 +29,15 @@ interface Shown {
 }
 
 export async function show(invocation: CliInvocation): Promise<void> {
-  const { args, flags, world } = invocation;
+  const { args, flags, io } = invocation;
   if (args.length > 0) throw badArguments("certs show command accepts no arguments");
   const { format, text } = prepare(invocation);
   if (format !== "simple" && format !== "json") throw unsupported(format);
-  const now = world.date();
+  const now = io.date();
   const host = await readHostSettings(flags.text("file"));
-  const folder = authorityFolder(invocation);
-  const hasAuthority = await hasAuthorityIn(folder);
-  const shown = hasAuthority ? await allIssued(folder, now) : await ownAlone(host);
+  const directory = caDirectory(invocation);
+  const hasCa = await hasCaIn(directory);
+  const shown = hasCa ? await allIssued(directory, now) : await ownAlone(host);
   const findings = worstFirst([
     ...shown.flatMap((one) => examine(one, now)),
     ...(host === undefined ? [] : await examineHost(invocation, host)),
@@ -46,9 +46,9 @@ export async function show(invocation: CliInvocation): Promise<void> {
     const certificates = shown.map((one) => ({ ...one, daysLeft: daysLeft(one, now) }));
     text.line(JSON.stringify({ certificates, findings }));
   } else {
-    if (!hasAuthority) {
+    if (!hasCa) {
       const rest = shown.length === 0 ? "and no certificate" : "only the certificate";
-      text.line(`Found no authority in ${folder}, ${rest} of this machine's member`);
+      text.line(`Found no authority in ${directory}, ${rest} of this machine's member`);
     }
     const names = Math.max(0, ...shown.map(({ name }) => name.length));
     for (const one of shown) text.line(`${one.name.padEnd(names)}  ${factsOf(one, now)}`);
@@ -58,14 +58,14 @@ export async function show(invocation: CliInvocation): Promise<void> {
   if (findings.some(({ severity }) => severity === "problem")) throw new QuietExit(exitCodes.error);
 }
 
-function hasAuthorityIn(folder: string): Promise<boolean> {
-  return isThere(join(folder, "authority.json"));
+function hasCaIn(directory: string): Promise<boolean> {
+  return isThere(join(directory, "authority.json"));
 }
 
 /** The certificates issued by this machine's authority or, without an authority, the certificate of its member. */
 export async function certificatesHere(invocation: CliInvocation): Promise<Shown[]> {
-  const folder = authorityFolder(invocation);
-  if (await hasAuthorityIn(folder)) return allIssued(folder, invocation.world.date());
+  const directory = caDirectory(invocation);
+  if (await hasCaIn(directory)) return allIssued(directory, invocation.io.date());
   return ownAlone(await readHostSettings(invocation.flags.text("file")));
 }
 
@@ -81,10 +81,10 @@ function daysLeft({ end }: Shown, now: Date): number {
 }
 
 /** The authority, the newest certificate of each holder, and holders whose certificates are all revoked. */
-async function allIssued(folder: string, now: Date): Promise<Shown[]> {
-  const authority = await Authority.open(folder, { now });
+async function allIssued(directory: string, now: Date): Promise<Shown[]> {
+  const ca = await Ca.open(directory, { now });
   try {
-    const { certificate, holders, issued } = authority;
+    const { certificate, holders, issued } = ca;
     const isOut = ({ name }: Issued) => !holders.some((holder) => holder.name === name);
     const out = new Map(issued.filter(isOut).map((one) => [one.name, one]));
     const end = certificate.validToDate;
@@ -100,7 +100,7 @@ async function allIssued(folder: string, now: Date): Promise<Shown[]> {
       })),
     ];
   } finally {
-    authority.close();
+    ca.close();
   }
 }
 
@@ -127,7 +127,7 @@ function examine({ name, kind, end, isRevoked }: Shown, now: Date): Finding[] {
 const tlsFlag = /^--(peer-|client-)*(cert|key|trusted-ca|crl)-file$/;
 
 /** Problems with the certificates of this machine's member. */
-async function examineHost({ flags, world }: CliInvocation, { name, isSecure }: HostSettings): Promise<Finding[]> {
+async function examineHost({ flags, io }: CliInvocation, { name, isSecure }: HostSettings): Promise<Finding[]> {
   const file = flags.text("file");
   if (!isSecure) {
     const text = `${file} names no certificate: connections are in plain text`;
@@ -136,7 +136,7 @@ async function examineHost({ flags, world }: CliInvocation, { name, isSecure }: 
   }
   const args = file === serviceFiles[0] ? [] : ["--config-file", file];
   try {
-    const { findings } = await checkConf(args, world);
+    const { findings } = await checkConf(args, io);
     return findings.filter(({ about }) => tlsFlag.test(about));
   } catch (error) {
     if (!(error instanceof CliError)) throw error;

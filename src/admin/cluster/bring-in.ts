@@ -1,6 +1,6 @@
 // Adds a member as a learner, and promotes it once it has caught up. Each step is idempotent.
 import { setTimeout as pause } from "node:timers/promises";
-import { ClientError, officialText } from "../../client/light/index.ts";
+import { ClientError, upstreamText } from "../../client/light/index.ts";
 import { CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { changed } from "../lasting-changes.ts";
@@ -70,7 +70,7 @@ export async function promoted(access: ClusterAccess, id: bigint, withinMs: numb
       return;
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
-      const text = officialText(error);
+      const text = upstreamText(error);
       if (!notYet.test(text)) {
         if (/can only promote a learner/.test(text)) return;
         throw new CliError(exitCodes.error, text, { cause: error });
@@ -94,7 +94,7 @@ export interface Newcomer {
 
 /** The step that adds and promotes a learner while the operator sets up its machine. */
 export function bringInStep(
-  { flags, world }: CliInvocation,
+  { flags, io }: CliInvocation,
   access: ClusterAccess,
   { name, address, peerUrl, advice }: Newcomer,
 ): Step {
@@ -103,7 +103,7 @@ export function bringInStep(
     async run() {
       const id = await addLearner(access, peerUrl);
       const isStarted = (await findByPeerUrl(access, peerUrl))?.status !== undefined;
-      if (!isStarted) for (const line of advice) world.stdout.write(`      ${line}\n`);
+      if (!isStarted) for (const line of advice) io.stdout.write(`      ${line}\n`);
       await promoted(access, id, flags.durationMs("wait"));
       await access.settled(flags.durationMs("wait"));
       return `${name} votes`;

@@ -1,7 +1,7 @@
 // The cluster as seen from this machine: its members, their reachable endpoints and their status.
 import { setTimeout as pause } from "node:timers/promises";
 import { type Setting, settingOf, withEndpoint } from "../../bin/etcdctl/connection.ts";
-import { ClientError, officialText, Status as StatusCode, type UnaryCaller } from "../../client/light/index.ts";
+import { ClientError, Status as StatusCode, type UnaryCaller, upstreamText } from "../../client/light/index.ts";
 import { CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
 import { etcdserverpb, type MethodDescriptor, services } from "../../wire/protobuf/index.ts";
 import { askHttp, readMetrics } from "../ask-http.ts";
@@ -12,7 +12,7 @@ const { Alarm, HashKV, MoveLeader, Status } = services["etcdserverpb.Maintenance
 
 const betweenLooksMs = 200;
 /** Transient errors: an election, or members connected for less than five seconds. */
-const passingRefusal =
+const passingRejection =
   /unhealthy cluster|not enough started members|leader changed|timed out|no leader|stopped|leadership/;
 /** A member within this many entries of the leader counts as caught up. Under load the lag is never zero. */
 const entriesBehindMax = 500;
@@ -94,18 +94,18 @@ export class ClusterAccess {
       withinMs: 30_000,
       look: async () => {
         try {
-          const answer = await this.ask(method, request);
+          const response = await this.ask(method, request);
           changed(`the cluster took ${method.name} ${plainText(request)}`);
-          return { answer };
+          return { answer: response };
         } catch (error) {
           if (!(error instanceof ClientError)) throw error;
-          if (error.isPassing || passingRefusal.test(error.message)) throw error;
+          if (error.isPassing || passingRejection.test(error.message)) throw error;
           return { refusal: error };
         }
       },
     });
     if (outcome.answer !== undefined) return outcome.answer;
-    throw new CliError(exitCodes.error, officialText(outcome.refusal!));
+    throw new CliError(exitCodes.error, upstreamText(outcome.refusal!));
   }
 
   /** @param isAgreed - false also works without a quorum. @throws {CliError} if no endpoint responds */
@@ -113,7 +113,7 @@ export class ClusterAccess {
     const request = etcdserverpb.MemberListRequest.create({ linearizable: isAgreed });
     const list = await this.ask(MemberList, request).catch((error: unknown) => {
       if (!(error instanceof ClientError)) throw error;
-      const text = `cannot get the members from ${this.endpoints.join(", ")}: ${officialText(error)}`;
+      const text = `cannot get the members from ${this.endpoints.join(", ")}: ${upstreamText(error)}`;
       throw new CliError(exitCodes.badConnection, text, { cause: error });
     });
     const given = await Promise.all(this.endpoints.map((endpoint) => this.#look(endpoint)));
@@ -162,7 +162,7 @@ export class ClusterAccess {
       return { endpoint, status, failure: undefined };
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
-      return { endpoint: undefined, status: undefined, failure: officialText(error) };
+      return { endpoint: undefined, status: undefined, failure: upstreamText(error) };
     }
   }
 
@@ -335,7 +335,7 @@ export async function patiently<T>({ what, withinMs, look }: Patience<T>): Promi
     } catch (error) {
       if (error instanceof CliError && error.exitCode !== exitCodes.badConnection) throw error;
       if (error instanceof ClientError && error.code === StatusCode.permissionDenied) throw error;
-      reason = `: ${error instanceof ClientError ? officialText(error) : (error as Error).message}`;
+      reason = `: ${error instanceof ClientError ? upstreamText(error) : (error as Error).message}`;
     }
     if (performance.now() > deadlineMs) {
       const seconds = Math.round(withinMs / 1_000);

@@ -2,7 +2,7 @@
 import { createSocket } from "node:dgram";
 import { isIP } from "node:net";
 import { badArguments, CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
-import { certificateFolder } from "../certs/host-settings.ts";
+import { certificateDirectory } from "../certs/host-settings.ts";
 import { type Host, parseHosts, readPorts } from "../init/plan.ts";
 import { bringInStep, recordPeerUrls } from "./bring-in.ts";
 import { ClusterAccess, type MemberReport } from "./cluster-access.ts";
@@ -92,7 +92,7 @@ async function plannedCluster(
       replacesData: false,
     }),
   );
-  for (const file of files) refuseTaken(file, members, peerUrlOf(file));
+  for (const file of files) rejectTaken(file, members, peerUrlOf(file));
   const initialCluster = [
     ...members.flatMap((member) => urlsOf(member).map((peerUrl) => `${member.name}=${peerUrl}`)),
     ...files
@@ -107,7 +107,7 @@ function areAllLocal(hosts: readonly Host[]): boolean {
 }
 
 /** Refuses a name that is in use. A member with the same peer URL was added by an earlier run, and is accepted. */
-function refuseTaken({ name }: JoinFile, members: readonly MemberReport[], peerUrl: string): void {
+function rejectTaken({ name }: JoinFile, members: readonly MemberReport[], peerUrl: string): void {
   const taken = members.find((member) => member.name === name);
   if (taken === undefined || taken.peerUrls.includes(peerUrl)) return;
   const text = `${name} is a member already, at ${taken.peerUrls.join(", ")}`;
@@ -184,7 +184,7 @@ function ownSettings(
   ]);
   if (ownAddress === undefined) return changed;
   const ports = { client: portOf(clientUrls[0]!), peer: portOf(peerUrls[0]!) };
-  const certificates = isSecure ? certificateFolder(file) : undefined;
+  const certificates = isSecure ? certificateDirectory(file) : undefined;
   const place = { name, address: ownAddress, dataDir: "", ports, certificates };
   return addressSettings({ kind: "join", ...place, learner: false, add: false }, initialCluster);
 }

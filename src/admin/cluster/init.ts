@@ -22,7 +22,7 @@ import {
   clearData,
   hasData,
   putText,
-  refuseOtherMember,
+  rejectOtherMember,
   startOwn,
   writeJoinSettings,
 } from "./own-member.ts";
@@ -45,17 +45,17 @@ async function initFromFile(invocation: CliInvocation): Promise<void> {
   const settingsFile = flags.text("file");
   if (settingsFile === "-") throw badArguments("--from needs a settings file to write, not -");
   const plan = joinPlanOf(flags.isGiven("data-dir") ? withDataDir(file, flags) : file, settingsFile);
-  await refuseOtherMember(invocation, plan.name);
+  await rejectOtherMember(invocation, plan.name);
   const files = Object.entries(file.certificates);
   const tls = tlsOfMember(plan);
   if (files.length === 0 && tls !== undefined && !(await isThere(tls.certFile))) {
     const command = `etcdctl certs issue member ${plan.name}=${plan.address}`;
     throw badArguments(`there is no ${tls.certFile} yet: run "${command}" on the machine with the authority`);
   }
-  const folder = plan.certificates!;
+  const directory = plan.certificates!;
   const certificates: Step = {
-    text: `write the certificate of ${plan.name} to ${folder}`,
-    run: () => writeCertificates(folder, files),
+    text: `write the certificate of ${plan.name} to ${directory}`,
+    run: () => writeCertificates(directory, files),
   };
   const written = files.length > 0 ? [certificates] : [];
   if (file.moved !== undefined) {
@@ -114,17 +114,17 @@ function withDataDir(file: JoinFile, flags: CliInvocation["flags"]): JoinFile {
 }
 
 async function writeCertificates(
-  folder: string,
+  directory: string,
   files: readonly (readonly [name: string, base64: string])[],
 ): Promise<undefined> {
   const account = process.getuid!() === 0 ? await accountOf({ isService: true }) : undefined;
   const owner = account && { uid: account.uid, gid: account.gids[0]! };
-  await makeDurableDirectory(folder);
+  await makeDurableDirectory(directory);
   for (const [name, base64] of files) {
     const mode = name.endsWith(".key") ? 0o600 : 0o644;
-    await replaceFile(join(folder, name), Buffer.from(base64, "base64"), { mode, owner });
+    await replaceFile(join(directory, name), Buffer.from(base64, "base64"), { mode, owner });
   }
-  changed(`the files in ${folder} are written`);
+  changed(`the files in ${directory} are written`);
 }
 
 /** Members are added one after the other, as a cluster has only one learner at a time. */
@@ -198,7 +198,7 @@ async function initReplacement(invocation: CliInvocation): Promise<void> {
   const peerUrl = url(plan, { host: plan.address, port: plan.ports.peer });
   const notePath = `${flags.text("file")}.replacing-${name}`;
   const work = { invocation, access, plan, peerUrl, notePath };
-  await refuseOtherMember(invocation, name);
+  await rejectOtherMember(invocation, name);
   const note = await readFile(notePath, "utf8").catch(() => undefined);
   // The replacement has this peer URL, and either has not started or has a different ID than the removed member.
   const isSuccessor = (member: MemberReport) =>
@@ -211,7 +211,7 @@ async function initReplacement(invocation: CliInvocation): Promise<void> {
     throw badArguments(`there is no member ${name} to replace: the members are ${names}`);
   }
   const others = members.filter((member) => member !== dead && member !== successor);
-  await refuseLiving(access, others, dead);
+  await rejectLiving(access, others, dead);
   const isSetUp = successor !== undefined && hasStarted(successor);
   await carryOut(invocation, {
     title: `Replace ${dead?.shown ?? name} by this machine (${plan.address})`,
@@ -247,7 +247,7 @@ function planOf({ flags }: CliInvocation, name: string, former: MemberReport | u
 }
 
 /** @throws {CliError} if the member to replace is alive, or the other members are unhealthy */
-async function refuseLiving(
+async function rejectLiving(
   access: ClusterAccess,
   others: readonly MemberReport[],
   dead: MemberReport | undefined,

@@ -3,7 +3,7 @@
 import { readFile } from "node:fs/promises";
 import { badArguments, CliError, exitCodes } from "../../platform/cli/index.ts";
 import { type MovedPeers, replaceFile } from "../../platform/host/index.ts";
-import { certificateFolder, filesIn } from "../certs/host-settings.ts";
+import { certificateDirectory, filesIn } from "../certs/host-settings.ts";
 import { type JoinPlan, type Ports, parseHosts, url } from "../init/plan.ts";
 import { changed } from "../lasting-changes.ts";
 import type { MemberReport } from "./cluster-access.ts";
@@ -104,13 +104,13 @@ export function movedFile(
 /** For the settings file at this path. */
 export function joinPlanOf(file: JoinFile, settingsFile: string): JoinPlan {
   const { address, dataDir, isSecure, name, ports } = file;
-  const certificates = isSecure ? certificateFolder(settingsFile) : undefined;
+  const certificates = isSecure ? certificateDirectory(settingsFile) : undefined;
   const place = { name, address, dataDir, ports, certificates };
   return { kind: "join", ...place, learner: true, add: false };
 }
 
 export function tlsOfMember(plan: JoinPlan) {
   if (plan.certificates === undefined) return undefined;
-  const { authorities, pairs } = filesIn(plan.certificates, plan.name);
-  return { caFile: authorities[0]!, certFile: pairs[0]!.cert, keyFile: pairs[0]!.key };
+  const { caBundle, pairs } = filesIn(plan.certificates, plan.name);
+  return { caFile: caBundle[0]!, certFile: pairs[0]!.cert, keyFile: pairs[0]!.key };
 }

@@ -4,8 +4,8 @@ import { readFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import type { CliInvocation } from "../../platform/cli/index.ts";
 import { isThere } from "../../platform/host/index.ts";
-import { Authority } from "../certs/authority.ts";
-import { authorityFolder } from "../certs/certs.ts";
+import { Ca } from "../certs/authority.ts";
+import { caDirectory } from "../certs/certs.ts";
 import { Deliveries, provide } from "../certs/deliveries.ts";
 import { readHostSettings, withOwnHosts } from "../certs/host-settings.ts";
 import { changed } from "../lasting-changes.ts";
@@ -65,15 +65,15 @@ export async function issueForMachines(
   machines: readonly Machine[],
   hasOwn: boolean,
 ): Promise<ReadonlyMap<string, Files> | undefined> {
-  const folder = authorityFolder(invocation);
-  if (!(await isThere(join(folder, "authority.json")))) return undefined;
-  const now = invocation.world.date();
+  const directory = caDirectory(invocation);
+  if (!(await isThere(join(directory, "authority.json")))) return undefined;
+  const now = invocation.io.date();
   const file = invocation.flags.text("file");
   const host = hasOwn ? await readHostSettings(file) : undefined;
-  const authority = await Authority.open(folder, { now });
+  const ca = await Ca.open(directory, { now });
   try {
-    const deliveries = await Deliveries.begin(authority, file, host);
-    const options = { authority, deliveries, now };
+    const deliveries = await Deliveries.begin(ca, file, host);
+    const options = { ca, deliveries, now };
     if (host !== undefined) {
       await provide({ name: host.name, hosts: host.hosts, kind: "member", days: validDays }, options);
     }
@@ -82,13 +82,13 @@ export async function issueForMachines(
       const holder = { name, hosts: withOwnHosts([address]), kind: "member" } as const;
       await provide({ ...holder, days: validDays }, options);
       changed(`${name} has a certificate for ${address}`);
-      const { authorities, pairs, revoked } = deliveries.filesOf(holder);
-      const paths = [...authorities, ...revoked, ...pairs.flatMap(({ cert, key }) => [cert, key])];
+      const { caBundle, pairs, revoked } = deliveries.filesOf(holder);
+      const paths = [...caBundle, ...revoked, ...pairs.flatMap(({ cert, key }) => [cert, key])];
       const read = async (path: string) => [basename(path), (await readFile(path)).toString("base64")];
       issued.set(name, Object.fromEntries(await Promise.all(paths.map(read))));
     }
     return issued;
   } finally {
-    authority.close();
+    ca.close();
   }
 }

@@ -60,7 +60,7 @@ export async function moveCluster(invocation: CliInvocation): Promise<void> {
 
 function moveStep(work: Work, { clientUrl, file, member, to }: Move<MemberReport>): Step {
   const { access, invocation, own, restarter } = work;
-  const { flags, world } = invocation;
+  const { flags, io } = invocation;
   const settingsFile = flags.text("file");
   const isOwn = own?.member.id === member.id;
   let before: string | undefined;
@@ -77,7 +77,7 @@ function moveStep(work: Work, { clientUrl, file, member, to }: Move<MemberReport
         await restarter.restart(member);
       } else if (!isThere) {
         for (const line of adviceFor(invocation, file)) {
-          world.stdout.write(`      ${line}\n`);
+          io.stdout.write(`      ${line}\n`);
         }
       }
       await access.answersAt(clientUrl, member, withinMs);
@@ -179,8 +179,8 @@ async function moveOffline(invocation: CliInvocation): Promise<void> {
     const text = `the list has no address for ${settings.name}, the member of this machine`;
     throw badArguments(`${text}: give the same list on all machines`);
   }
-  refuseElsewhere(own);
-  await refuseRunning(settings, own);
+  rejectElsewhere(own);
+  await rejectRunning(settings, own);
   const others = files.filter((file) => file !== own);
   await carryOut(invocation, {
     title: `Bring ${settings.name} back at ${own.address}`,
@@ -238,13 +238,13 @@ function filesFor(members: readonly ListedMember[], hosts: readonly Host[]): rea
   return moves.map(({ file }) => ({ ...file, moved }));
 }
 
-function refuseElsewhere({ address, name }: JoinFile): void {
+function rejectElsewhere({ address, name }: JoinFile): void {
   if (isIP(address) === 0 || isThisMachine(address)) return;
   throw badArguments(`this machine, that of ${name}, does not have the address ${address}`);
 }
 
 /** @throws {CliError} if the cluster has a quorum, in which case members must move one at a time */
-async function refuseRunning(settings: Settings, own: JoinFile): Promise<void> {
+async function rejectRunning(settings: Settings, own: JoinFile): Promise<void> {
   const advertised = settings.initialAdvertisePeerUrls.map(({ href }) => href);
   if (advertised.includes(peerUrlOf(own))) return;
   for (const peerUrl of ownPeerUrls(settings)) {
@@ -263,7 +263,7 @@ function stayingNotes(members: readonly ListedMember[], hosts: readonly Host[]):
 
 /** The steps to run on the machine that the file is for. */
 export function returnSteps(invocation: CliInvocation, file: JoinFile, advice: readonly string[]): Step[] {
-  const { flags, world } = invocation;
+  const { flags, io } = invocation;
   const settingsFile = flags.text("file");
   const plan = joinPlanOf(file, settingsFile);
   return [
@@ -282,7 +282,7 @@ export function returnSteps(invocation: CliInvocation, file: JoinFile, advice: r
     {
       text: "wait for a majority, which records the addresses",
       async run() {
-        for (const line of advice) world.stdout.write(`      ${line}\n`);
+        for (const line of advice) io.stdout.write(`      ${line}\n`);
         return majority(file, tlsOfMember(plan), flags.durationMs("wait"));
       },
     },

@@ -20,10 +20,10 @@ export async function writeJoinSettings(
   plan: JoinPlan,
   initialCluster: string,
 ): Promise<string> {
-  const { flags, world } = invocation;
+  const { flags, io } = invocation;
   const file = flags.text("file");
   const { kind } = await existingConf(file);
-  const day = world.date().toISOString().slice(0, 10);
+  const day = io.date().toISOString().slice(0, 10);
   const title = `Written by etcdctl init on ${day}: a joining member, ${plan.name}.`;
   const staged = await StagedConf.write(file, fillConf(joinSettings(plan, initialCluster), title));
   try {
@@ -32,13 +32,13 @@ export async function writeJoinSettings(
     await staged.discard();
     throw error;
   }
-  const kept = await staged.putInPlace(kind === "changed", world.date());
+  const kept = await staged.putInPlace(kind === "changed", io.date());
   changed(`${file} is written`);
   return kept === undefined ? `wrote ${file}` : `wrote ${file}; the old file is kept as ${kept}`;
 }
 
 /** @throws {CliError} if the settings are those of another member, and --force is not given */
-export async function refuseOtherMember({ flags }: CliInvocation, name: string): Promise<void> {
+export async function rejectOtherMember({ flags }: CliInvocation, name: string): Promise<void> {
   const file = flags.text("file");
   if (flags.bool("force") || (await existingConf(file)).kind !== "changed") return;
   const host = await readHostSettings(file);
@@ -56,16 +56,16 @@ export async function hasData(dataDir: string): Promise<boolean> {
 
 /** Stops the service, and moves its data aside. @throws {CliError} if another process uses them */
 export async function clearData(invocation: CliInvocation, dataDir: string): Promise<string> {
-  const { flags, world } = invocation;
+  const { flags, io } = invocation;
   const unit = serviceOf(flags.text("file"));
-  if (unit !== undefined) await systemctl(world, "stop", unit);
+  if (unit !== undefined) await systemctl(io, "stop", unit);
   const { findDataOwner } = await import("../../store/datadir/index.ts");
   const lock = await actAs(await findDataOwner(dataDir), async () => tryLock(join(dataDir, dataDirLockName)));
   if (lock === undefined) {
     throw new CliError(exitCodes.error, `a running member uses ${dataDir}: stop it first`);
   }
   lock.release();
-  const time = world
+  const time = io
     .date()
     .toISOString()
     .replace(/[-:]|\.\d+/g, "");
@@ -107,17 +107,17 @@ export async function putText(file: string, text: string): Promise<void> {
  * @param how - systemd waits until a member serves, for which it may need others.
  * @throws {CliError}
  */
-export async function startOwn({ flags, world }: CliInvocation, how?: "without waiting"): Promise<string> {
+export async function startOwn({ flags, io }: CliInvocation, how?: "without waiting"): Promise<string> {
   const file = flags.text("file");
   const unit = serviceOf(file);
   if (unit === undefined) return `start it: etcd --config-file ${file}`;
-  await systemctl(world, "enable", unit);
-  await systemctl(world, "restart", ...(how === undefined ? [] : ["--no-block"]), unit);
+  await systemctl(io, "enable", unit);
+  await systemctl(io, "restart", ...(how === undefined ? [] : ["--no-block"]), unit);
   return how === undefined ? `${unit} runs` : `${unit} starts`;
 }
 
-async function systemctl(world: CliInvocation["world"], ...args: string[]): Promise<void> {
-  const end = await runChild(["systemctl", ...args], { world, env: {} });
+async function systemctl(io: CliInvocation["io"], ...args: string[]): Promise<void> {
+  const end = await runChild(["systemctl", ...args], { io, env: {} });
   if (end.kind === "succeeded") return changed(`systemctl ${args.join(" ")}`);
   throw new CliError(exitCodes.error, `systemctl ${args.join(" ")}: ${end.text}`);
 }

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { runEtcdctl } from "../../bin/etcdctl/commands.ts";
-import { fakeWorld } from "../../platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../platform/cli/testing/fake-world.ts";
 
 /** Breaks every connection. */
 async function lostUrl(t: TestContext): Promise<string> {
@@ -35,12 +35,12 @@ async function peerUrlOf(t: TestContext, id: number, { candidates, has, members 
   const server = createServer(({ url }, response) => {
     const member = id.toString(16);
     const state = { member, leader: "0", revision: 7, ...has, candidates: candidates?.() };
-    const answers = new Map([
+    const responses = new Map([
       ["/members", members?.() ?? "[]"],
       ["/version", JSON.stringify({ etcdserver: "3.5.35" })],
       ...(has === undefined ? [] : ([["/appliance/state", JSON.stringify(state)]] as const)),
     ]);
-    const answer = answers.get(url!);
+    const answer = responses.get(url!);
     response.writeHead(answer === undefined ? 404 : 200).end(answer);
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -71,13 +71,13 @@ async function recover(t: TestContext, { asked, has }: Other, ...flags: string[]
     );
   const candidates = () => (asked === undefined ? [] : [{ member: "2", ...asked }]);
   own = await peerUrlOf(t, 1, { has: { lastTerm: 3, lastIndex: 20 }, candidates, members });
-  const folder = await mkdtemp(join(tmpdir(), "etcd-recover-"));
-  t.after(() => rm(folder, { recursive: true }));
-  const file = join(folder, "etcd.conf");
+  const directory = await mkdtemp(join(tmpdir(), "etcd-recover-"));
+  t.after(() => rm(directory, { recursive: true }));
+  const file = join(directory, "etcd.conf");
   await writeFile(file, `ETCD_NAME=m1\nETCD_LISTEN_PEER_URLS=${own}\n`);
-  const world = fakeWorld({ env: { ETCDCTL_ENDPOINTS: nobody } });
-  const exit = await runEtcdctl(["cluster", "recover", "--dry-run", "--file", file, ...flags], world);
-  return { exit, text: world.stdoutText + world.stderrText };
+  const io = fakeIo({ env: { ETCDCTL_ENDPOINTS: nobody } });
+  const exit = await runEtcdctl(["cluster", "recover", "--dry-run", "--file", file, ...flags], io);
+  return { exit, text: io.stdoutText + io.stderrText };
 }
 
 const others = [

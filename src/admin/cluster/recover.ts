@@ -61,9 +61,9 @@ export async function recoverCluster(invocation: CliInvocation): Promise<void> {
   const without = flags.list("without");
   const isKept = ({ has, name }: Survivor) => has !== "lost" && !without.includes(name);
   if (!isBegun) {
-    refuseNeedless(members);
+    rejectNeedless(members);
     const patience = { isAwaited: isKept, withinMs: flags.durationMs("wait") };
-    refuseBehind(await heardOut(survey, settings, patience), isKept);
+    rejectBehind(await heardOut(survey, settings, patience), isKept);
   }
   const kept = members.filter((member) => member.id !== own.id && isKept(member));
   const note = isBegun ? begun : noteOf(kept, own, flags.text("data-dir"));
@@ -112,7 +112,7 @@ async function readNote(path: string): Promise<Note | undefined> {
 }
 
 /** @throws {CliError} if a majority of the voters is alive */
-function refuseNeedless(members: readonly Survivor[]): void {
+function rejectNeedless(members: readonly Survivor[]): void {
   const voters = members.filter(({ isLearner }) => !isLearner);
   const alive = voters.filter(({ has }) => has !== "lost");
   if (alive.length * 2 <= voters.length) return;
@@ -122,7 +122,7 @@ function refuseNeedless(members: readonly Survivor[]): void {
 }
 
 /** @throws {CliError} if the log of another kept survivor is ahead, or may be */
-function refuseBehind({ members, own }: Survey, isKept: (member: Survivor) => boolean): void {
+function rejectBehind({ members, own }: Survey, isKept: (member: Survivor) => boolean): void {
   const refuse = (text: string) => new CliError(exitCodes.error, text);
   const compared = members.filter(isKept);
   const mute = compared.find(({ has }) => has === "mute");

@@ -3,7 +3,7 @@ import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { homedir, networkInterfaces } from "node:os";
 import { dirname, join } from "node:path";
 import { formatGoDuration } from "../../platform/base/index.ts";
-import { badArguments, CliError, type CliInvocation, type CliWorld, exitCodes } from "../../platform/cli/index.ts";
+import { badArguments, CliError, type CliInvocation, type CliIo, exitCodes } from "../../platform/cli/index.ts";
 import { replaceFile } from "../../platform/host/index.ts";
 import { readHostSettings } from "../certs/host-settings.ts";
 import { serviceFile } from "../init/plan.ts";
@@ -26,7 +26,7 @@ interface Work {
 type Running = MemberReport & { readonly process: ProcessFacts };
 
 export async function restartCluster(invocation: CliInvocation): Promise<void> {
-  const { args, flags, world } = invocation;
+  const { args, flags, io } = invocation;
   if (args.length > 0) throw badArguments("cluster restart command accepts no arguments");
   if (!flags.bool("when-safe")) {
     throw badArguments("--when-safe is needed: members are only restarted while the others are well");
@@ -37,7 +37,7 @@ export async function restartCluster(invocation: CliInvocation): Promise<void> {
   await checkTarget(access, members, flags.text("target-version"));
   const clusterId = members[0]!.status!.header!.clusterId;
   const times = new Map(members.map(({ id, process }) => [id, process.startedAtSeconds]));
-  const progress = await RestartProgress.open(world, clusterId, times);
+  const progress = await RestartProgress.open(io, clusterId, times);
   const isDone = ({ id, process }: Running) => progress.isDone(id, process.startedAtSeconds);
   const left = inOrder(members.filter((member) => !isDone(member)));
   const notes = [
@@ -157,18 +157,14 @@ class RestartProgress {
   }
 
   /** Loads saved progress, if any. Writes nothing. */
-  static async open(
-    world: CliWorld,
-    clusterId: bigint,
-    startedAt: ReadonlyMap<bigint, number>,
-  ): Promise<RestartProgress> {
-    const home = world.env.XDG_STATE_HOME || join(world.env.HOME || homedir(), ".local/state");
+  static async open(io: CliIo, clusterId: bigint, startedAt: ReadonlyMap<bigint, number>): Promise<RestartProgress> {
+    const home = io.env.XDG_STATE_HOME || join(io.env.HOME || homedir(), ".local/state");
     const path = join(home, "etcdctl", `restart-${clusterId.toString(16)}.json`);
     const former = await readBegun(path);
-    const ageMs = world.date().getTime() - new Date(former?.at ?? 0).getTime();
+    const ageMs = io.date().getTime() - new Date(former?.at ?? 0).getTime();
     if (former !== undefined && ageMs < validMs) return new RestartProgress(path, former, true);
     const times = [...startedAt].map(([id, seconds]) => [id.toString(16), seconds]);
-    const begun = { at: world.date().toISOString(), startedAt: Object.fromEntries(times) };
+    const begun = { at: io.date().toISOString(), startedAt: Object.fromEntries(times) };
     return new RestartProgress(path, begun, false);
   }
 
@@ -216,7 +212,7 @@ export interface Restarter {
 }
 
 /** @throws {CliError} if the command has no placeholder for the member's machine */
-export async function restarterOf({ flags, world }: CliInvocation): Promise<Restarter> {
+export async function restarterOf({ flags, io }: CliInvocation): Promise<Restarter> {
   const given = flags.text("restart-command");
   const units = await ownUnits();
   const commandFor = (member: Place) => {
@@ -229,10 +225,10 @@ export async function restarterOf({ flags, world }: CliInvocation): Promise<Rest
     async restart(member) {
       const command = commandFor(member);
       if (command === undefined) {
-        world.stdout.write(`      restart it there, as with: systemctl restart etcd\n`);
+        io.stdout.write(`      restart it there, as with: systemctl restart etcd\n`);
         return;
       }
-      const end = await runChild(["/bin/sh", "-c", command], { world, env: {} });
+      const end = await runChild(["/bin/sh", "-c", command], { io, env: {} });
       if (end.kind === "succeeded") return changed(`${member.name} is restarted`);
       throw new CliError(exitCodes.error, `"${command}" failed: ${end.text}`);
     },
@@ -251,10 +247,10 @@ function filled(command: string, { host, name, shown }: Place): string {
 
 /** The units of this machine's members, by the name of the member. */
 async function ownUnits(): Promise<ReadonlyMap<string, string>> {
-  const folder = dirname(serviceFile);
-  const files = (await readdir(folder).catch(() => [])).filter((name) => name.endsWith(".conf"));
+  const directory = dirname(serviceFile);
+  const files = (await readdir(directory).catch(() => [])).filter((name) => name.endsWith(".conf"));
   const units = new Map<string, string>();
-  for (const file of files.map((name) => join(folder, name))) {
+  for (const file of files.map((name) => join(directory, name))) {
     const unit = serviceOf(file)!;
     // The unit names the member after the file, unless the file has a name.
     const settings = await readHostSettings(file).catch(() => undefined);

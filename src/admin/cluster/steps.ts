@@ -3,7 +3,7 @@ import {
   badArguments,
   CliError,
   type CliInvocation,
-  type CliWorld,
+  type CliIo,
   exitCodes,
   QuietExit,
 } from "../../platform/cli/index.ts";
@@ -28,14 +28,14 @@ interface Task {
 }
 
 /** @throws {CliError} naming the failed step, after rolling back the earlier steps as far as possible */
-export async function carryOut({ flags, world }: CliInvocation, task: Task): Promise<void> {
+export async function carryOut({ flags, io }: CliInvocation, task: Task): Promise<void> {
   const { notes, steps, title } = task;
-  const say = (line: string) => world.stdout.write(`${line}\n`);
+  const say = (line: string) => io.stdout.write(`${line}\n`);
   say(`${title}:`);
   for (const [at, { text }] of steps.entries()) say(`  ${at + 1}. ${text}`);
   for (const note of notes) say(`Note: ${note}`);
   if (flags.bool("dry-run")) return;
-  if (!flags.bool("yes")) await confirm(world);
+  if (!flags.bool("yes")) await confirm(io);
   for (const [at, step] of steps.entries()) {
     say(`[${at + 1}/${steps.length}] ${step.text}`);
     try {
@@ -43,24 +43,24 @@ export async function carryOut({ flags, world }: CliInvocation, task: Task): Pro
       const result = await (isLast ? step.run() : changedBy(step.text, () => step.run()));
       if (result !== undefined) say(`      ${result}`);
     } catch (error) {
-      await takeBack(steps.slice(0, at + 1), world);
+      await takeBack(steps.slice(0, at + 1), io);
       throw failureOf(step, error);
     }
   }
   say("Done");
 }
 
-async function confirm(world: CliWorld): Promise<void> {
-  if (!world.stdin.isTerminal) {
+async function confirm(io: CliIo): Promise<void> {
+  if (!io.stdin.isTerminal) {
     throw badArguments("without a terminal --yes is needed to go on, or --dry-run to only look");
   }
-  const answer = await ask(world, { text: "Go on? yes or no", check: oneOf("yes", "no") });
-  if (answer === "yes") return;
-  world.stdout.write("Nothing was changed\n");
+  const response = await ask(io, { text: "Go on? yes or no", check: oneOf("yes", "no") });
+  if (response === "yes") return;
+  io.stdout.write("Nothing was changed\n");
   throw new QuietExit(exitCodes.error);
 }
 
-async function takeBack(done: readonly Step[], { stderr }: CliWorld): Promise<void> {
+async function takeBack(done: readonly Step[], { stderr }: CliIo): Promise<void> {
   for (const { text, undo } of done.toReversed()) {
     if (undo === undefined) continue;
     try {

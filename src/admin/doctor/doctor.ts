@@ -1,16 +1,16 @@
 import { clusterEndpoints, type Reaching, type Setting, settingOf, withCaller } from "../../bin/etcdctl/connection.ts";
-import { ClientError, officialText, parseEndpoint, type UnaryCaller } from "../../client/light/index.ts";
+import { ClientError, parseEndpoint, type UnaryCaller, upstreamText } from "../../client/light/index.ts";
 import { type Finding, findingText, worstFirst } from "../../platform/base/index.ts";
 import {
   badArguments,
   type CliInvocation,
-  type CliWorld,
+  type CliIo,
   exitCodes,
   QuietExit,
   unsupported,
 } from "../../platform/cli/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { askHttp, type HttpAnswer, parseMetrics } from "../ask-http.ts";
+import { askHttp, type HttpResponse, parseMetrics } from "../ask-http.ts";
 import {
   type ClusterFacts,
   examineBackups,
@@ -25,14 +25,14 @@ const { Range } = services["etcdserverpb.KV"];
 const { Alarm, Status } = services["etcdserverpb.Maintenance"];
 
 export async function doctor(invocation: CliInvocation): Promise<void> {
-  const { args, flags, world } = invocation;
+  const { args, flags, io } = invocation;
   if (args.length > 0) {
     throw badArguments("doctor command accepts no arguments");
   }
   const setting = await settingOf(invocation);
   const { format, text } = setting.output;
   if (format !== "simple" && format !== "json") throw unsupported(format);
-  const findings = await findingsAt(await clusterEndpoints(flags, setting), { world, flags, setting });
+  const findings = await findingsAt(await clusterEndpoints(flags, setting), { io, flags, setting });
   if (format === "json") text.line(JSON.stringify(findings));
   else for (const finding of findings) text.line(findingText(finding));
   text.flush();
@@ -41,7 +41,7 @@ export async function doctor(invocation: CliInvocation): Promise<void> {
   }
 }
 
-interface Examined extends Pick<CliInvocation, "world" | "flags"> {
+interface Examined extends Pick<CliInvocation, "io" | "flags"> {
   readonly setting: Setting;
   /** Skips the settings and backups of this machine. */
   readonly isClusterOnly?: boolean;
@@ -50,9 +50,9 @@ interface Examined extends Pick<CliInvocation, "world" | "flags"> {
 /** The worst first. @param flags with `--backup` */
 export async function findingsAt(
   endpoints: readonly string[],
-  { world, flags, setting, isClusterOnly = false }: Examined,
+  { io, flags, setting, isClusterOnly = false }: Examined,
 ): Promise<Finding[]> {
-  const facts = await gatherFacts(world, setting, endpoints);
+  const facts = await gatherFacts(io, setting, endpoints);
   return worstFirst([
     ...examineCluster(facts),
     ...facts.servers.flatMap((server) => examineServer(server, facts.now)),
@@ -64,13 +64,13 @@ export async function findingsAt(
 
 /** Queries every endpoint, and the cluster through any of them. Read-only. */
 export async function gatherFacts(
-  world: Pick<CliWorld, "date">,
+  io: Pick<CliIo, "date">,
   setting: Reaching,
   endpoints: readonly string[],
 ): Promise<ClusterFacts> {
-  const servers = await Promise.all(endpoints.map((endpoint) => gatherServer(world, setting, endpoint)));
+  const servers = await Promise.all(endpoints.map((endpoint) => gatherServer(io, setting, endpoint)));
   const cluster = await withCaller(quiet(setting), endpoints, (caller) => gatherCluster(caller, setting));
-  return { now: world.date(), servers, ...cluster };
+  return { now: io.date(), servers, ...cluster };
 }
 
 /** Failed attempts are findings here, and need no log lines. */
@@ -83,9 +83,9 @@ async function gatherCluster(caller: UnaryCaller, { options }: Reaching) {
   const alarmRequest = etcdserverpb.AlarmRequest.create();
   // The key need not exist. A permission error also proves that there is a quorum.
   const rangeRequest = etcdserverpb.RangeRequest.create({ key: Buffer.from("health") });
-  const list = await unlessRefused(caller.unary(MemberList, listRequest, options));
-  const alarm = await unlessRefused(caller.unary(Alarm, alarmRequest, options));
-  const quorum = await unlessRefused(caller.unary(Range, rangeRequest, options));
+  const list = await unlessRejected(caller.unary(MemberList, listRequest, options));
+  const alarm = await unlessRejected(caller.unary(Alarm, alarmRequest, options));
+  const quorum = await unlessRejected(caller.unary(Range, rangeRequest, options));
   const isAnswered = quorum.failure === undefined || quorum.failure.includes("permission denied");
   return {
     members: list.answer?.members,
@@ -98,22 +98,22 @@ type Outcome<T> =
   | { readonly answer: T; readonly failure: undefined }
   | { readonly answer: undefined; readonly failure: string };
 
-async function unlessRefused<T>(call: Promise<T>): Promise<Outcome<T>> {
+async function unlessRejected<T>(call: Promise<T>): Promise<Outcome<T>> {
   try {
     return { answer: await call, failure: undefined };
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
-    return { answer: undefined, failure: officialText(error) };
+    return { answer: undefined, failure: upstreamText(error) };
   }
 }
 
-async function gatherServer(world: Pick<CliWorld, "date">, setting: Reaching, endpoint: string): Promise<ServerFacts> {
+async function gatherServer(io: Pick<CliIo, "date">, setting: Reaching, endpoint: string): Promise<ServerFacts> {
   const { options } = setting;
   const request = etcdserverpb.StatusRequest.create();
   const status = await withCaller(quiet(setting), [endpoint], (caller) =>
-    unlessRefused(caller.unary(Status, request, options)),
+    unlessRejected(caller.unary(Status, request, options)),
   );
-  const page = await metricsPage(world, setting, endpoint);
+  const page = await metricsPage(io, setting, endpoint);
   const { tls } = parseEndpoint(endpoint);
   return {
     endpoint,
@@ -130,20 +130,20 @@ async function gatherServer(world: Pick<CliWorld, "date">, setting: Reaching, en
 const dateResolutionMs = 1_000;
 
 async function metricsPage(
-  world: Pick<CliWorld, "date">,
+  io: Pick<CliIo, "date">,
   { clientOptions, options }: Reaching,
   endpoint: string,
-): Promise<(HttpAnswer & { readonly clockAheadMs: number | undefined }) | undefined> {
-  const askedAt = world.date().getTime();
+): Promise<(HttpResponse & { readonly clockAheadMs: number | undefined }) | undefined> {
+  const askedAt = io.date().getTime();
   try {
-    const answer = await askHttp(
+    const response = await askHttp(
       { ...clientOptions, endpoints: [endpoint] },
       { path: "/metrics", timeoutMs: options.timeoutMs ?? 5_000 },
     );
-    const middle = (askedAt + world.date().getTime()) / 2;
-    const told = answer.date === undefined ? undefined : answer.date.getTime();
+    const middle = (askedAt + io.date().getTime()) / 2;
+    const told = response.date === undefined ? undefined : response.date.getTime();
     const clockAheadMs = told === undefined ? undefined : told + dateResolutionMs / 2 - middle;
-    return { ...answer, clockAheadMs };
+    return { ...response, clockAheadMs };
   } catch {
     // The status call reports why a server cannot be reached.
     return undefined;

@@ -8,13 +8,13 @@ import { examineBackups } from "./examine.ts";
 const now = new Date("2030-06-15T12:00:00Z");
 
 async function place(t: TestContext): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "etcdctl-doctor-"));
-  t.after(() => rm(folder, { recursive: true }));
-  return folder;
+  const directory = await mkdtemp(join(tmpdir(), "etcdctl-doctor-"));
+  t.after(() => rm(directory, { recursive: true }));
+  return directory;
 }
 
-async function fileOf(folder: string, name: string, writtenAt: string): Promise<string> {
-  const path = join(folder, name);
+async function fileOf(directory: string, name: string, writtenAt: string): Promise<string> {
+  const path = join(directory, name);
   await writeFile(path, "");
   await utimes(path, new Date(writtenAt), new Date(writtenAt));
   return path;
@@ -26,8 +26,8 @@ async function said(path: string, ofService: string): Promise<string> {
 }
 
 test("without a path the service's backups are checked, if it exists on this machine", async (t) => {
-  const folder = await place(t);
-  const ofService = join(folder, "default");
+  const directory = await place(t);
+  const ofService = join(directory, "default");
   assert.equal(await said("", ofService), "note: their age is unknown");
   await mkdir(ofService);
   assert.equal(await said("", ofService), `problem: there is no snapshot file at ${ofService}`);
@@ -36,14 +36,14 @@ test("without a path the service's backups are checked, if it exists on this mac
   await fileOf(ofService, ".etcd-backup-lock", "2030-06-15T11:59:00Z");
   await mkdir(join(ofService, ".etcd-backup-in-progress"));
   assert.equal(await said("", ofService), `fine: the newest, ${path}, is 9 hours old`);
-  assert.equal(await said(path, folder), `fine: the newest, ${path}, is 9 hours old`);
+  assert.equal(await said(path, directory), `fine: the newest, ${path}, is 9 hours old`);
   await utimes(path, new Date("2030-06-14T02:15:09Z"), new Date("2030-06-14T02:15:09Z"));
   assert.equal(await said("", ofService), `warning: the newest, ${path}, is 33 hours old`);
 });
 
 test("the age of unreadable backups is unknown", async (t) => {
-  const folder = await place(t);
+  const directory = await place(t);
   // A name that is too long causes an error other than "missing", even for root, who may read everything.
-  const path = join(folder, "x".repeat(300));
-  assert.match(await said(path, folder), /^note: their age is unknown: ENAMETOOLONG/);
+  const path = join(directory, "x".repeat(300));
+  assert.match(await said(path, directory), /^note: their age is unknown: ENAMETOOLONG/);
 });

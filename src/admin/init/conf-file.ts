@@ -110,10 +110,10 @@ async function ownerFor(target: string): Promise<FileOptions["owner"]> {
 }
 
 /** Writes the files of other machines. @throws {CliError} if one of them exists */
-export async function writeOther(folder: string, name: string, text: string): Promise<string> {
-  const path = join(folder, `${name}.conf`);
+export async function writeOther(directory: string, name: string, text: string): Promise<string> {
+  const path = join(directory, `${name}.conf`);
   try {
-    await makeDurableDirectory(folder);
+    await makeDurableDirectory(directory);
     await writeNewFile(path, text, { mode: confMode });
     return path;
   } catch (error) {
@@ -160,15 +160,15 @@ interface Checking {
 }
 
 /** Prints the findings. @throws {QuietExit} if no member could start */
-export async function checkStaged({ flags, world }: CliInvocation, { staged, file, told }: Checking): Promise<void> {
-  const checked = await checkConf(["--config-file", staged.path], world);
+export async function checkStaged({ flags, io }: CliInvocation, { staged, file, told }: Checking): Promise<void> {
+  const checked = await checkConf(["--config-file", staged.path], io);
   for (const trouble of troubles(checked)) {
     const line = trouble.replaceAll(staged.path, file);
     told.add(line);
-    world.stderr.write(`${line}\n`);
+    io.stderr.write(`${line}\n`);
   }
   if (checked.startable) return;
-  world.stderr.write(
+  io.stderr.write(
     `${flags.bool("tls") ? "Only certificates were" : "Nothing was"} written: no member could start so. --skip-check writes all the same, as for another machine.\n`,
   );
   throw new QuietExit(exitCodes.error);

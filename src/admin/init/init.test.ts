@@ -7,28 +7,28 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { runEtcdctl } from "../../bin/etcdctl/commands.ts";
 import { answering, FakeServer } from "../../client/core/testing/fake-server.ts";
-import { fakeWorld } from "../../platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../platform/cli/testing/fake-world.ts";
 import { PowerCut } from "../../platform/host/testing/power-cut.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { fillConf, quotedValue, StagedConf } from "./conf-file.ts";
 import { startCommand } from "./init.ts";
-import { refuseUnreachable } from "./join-cluster.ts";
+import { rejectUnreachable } from "./join-cluster.ts";
 import { parseHosts } from "./plan.ts";
 import { shippedConf } from "./shipped-conf.ts";
 
 const { MemberAdd, MemberList } = services["etcdserverpb.Cluster"];
 
-function folder(t: TestContext): string {
+function directory(t: TestContext): string {
   const path = mkdtempSync(join(tmpdir(), "etcdctl-init-"));
   t.after(() => rmSync(path, { recursive: true, force: true }));
   return path;
 }
 
-async function init(args: readonly string[], answers?: string) {
-  const terminal = answers === undefined ? {} : { stdin: answers, secrets: [] };
-  const world = fakeWorld(terminal);
-  const exitCode = await runEtcdctl(["init", ...args], world);
-  return { exitCode, stdout: world.stdoutText, stderr: world.stderrText };
+async function init(args: readonly string[], responses?: string) {
+  const terminal = responses === undefined ? {} : { stdin: responses, secrets: [] };
+  const io = fakeIo(terminal);
+  const exitCode = await runEtcdctl(["init", ...args], io);
+  return { exitCode, stdout: io.stdoutText, stderr: io.stderrText };
 }
 
 /** The active lines of a file. */
@@ -48,7 +48,7 @@ test("values are quoted for systemd", () => {
 });
 
 test("a single member listens on localhost unless an address is given", async (t) => {
-  const file = join(folder(t), "etcd.conf");
+  const file = join(directory(t), "etcd.conf");
   const { exitCode, stdout, stderr } = await init(["--single", "--skip-check", "--file", file]);
   assert.deepEqual({ exitCode, stderr }, { exitCode: 0, stderr: "" });
   assert.match(stdout, /^Wrote .*: a member alone, default\nNext:\n {2}etcd --config-file /);
@@ -97,7 +97,7 @@ test("a proxy gets the endpoints of the cluster, and the files for them", async 
 const three = "m1=10.0.0.1,m2=10.0.0.2,m3=fd00::3";
 
 test("a new cluster has the same list and token on every machine", async (t) => {
-  const path = folder(t);
+  const path = directory(t);
   const file = join(path, "etcd.conf");
   const others = join(path, "others");
   const { exitCode, stdout } = await init([
@@ -127,7 +127,7 @@ test("a new cluster has the same list and token on every machine", async (t) => 
 });
 
 test("without files for the other machines, their commands and lines are printed", async (t) => {
-  const file = join(folder(t), "etcd.conf");
+  const file = join(directory(t), "etcd.conf");
   const given = ["--cluster", three, "--name", "m2", "--token", "prod", "--peer-port", "3380"];
   const { stdout } = await init([...given, "--file", file, "--skip-check"]);
   assert.match(
@@ -138,7 +138,7 @@ test("without files for the other machines, their commands and lines are printed
 });
 
 test("with TLS there are certificates for all machines, and settings that use them", async (t) => {
-  const path = folder(t);
+  const path = directory(t);
   const file = join(path, "etcd.conf");
   const args = ["--tls", "--cluster", three, "--name", "m1", "--file", file, "--skip-check"];
   const { exitCode, stdout, stderr } = await init(args);
@@ -164,7 +164,7 @@ test("with TLS there are certificates for all machines, and settings that use th
 });
 
 test("a member joins over TLS once it has its certificate", async (t) => {
-  const path = folder(t);
+  const path = directory(t);
   const place = ["--name", "m4", "--address", "10.0.0.4", "--file", join(path, "etcd.conf")];
   const joining = ["--tls", "--join", "--endpoints", "https://10.0.0.1:2379", ...place];
   const { exitCode, stderr } = await init([...joining, "--skip-check"]);
@@ -174,7 +174,7 @@ test("a member joins over TLS once it has its certificate", async (t) => {
 });
 
 test("an edited file is not replaced, or a copy is kept", async (t) => {
-  const path = folder(t);
+  const path = directory(t);
   const file = join(path, "etcd.conf");
   writeFileSync(file, shippedConf());
   assert.equal((await init(["--single", "--skip-check", "--file", file])).exitCode, 0);
@@ -193,9 +193,9 @@ test("an edited file is not replaced, or a copy is kept", async (t) => {
 });
 
 test("missing flags are asked for at a terminal, again after a wrong answer", async (t) => {
-  const file = join(folder(t), "etcd.conf");
-  const answers = `no\n2\nm1\n${three}\nm9\nm1\n/srv/etcd\n`;
-  const { exitCode, stderr, stdout } = await init(["--file", file, "--skip-check"], answers);
+  const file = join(directory(t), "etcd.conf");
+  const responses = `no\n2\nm1\n${three}\nm9\nm1\n/srv/etcd\n`;
+  const { exitCode, stderr, stdout } = await init(["--file", file, "--skip-check"], responses);
   assert.equal(exitCode, 0, stderr);
   assert.match(stderr, /--cluster must be NAME=ADDRESS/);
   assert.match(stderr, /one of m1, m2, m3 is needed/);
@@ -228,7 +228,7 @@ async function cluster(t: TestContext) {
 
 test("a joining member gets the running cluster's list, and prints the command for the cluster", async (t) => {
   const { members, endpoint } = await cluster(t);
-  const file = join(folder(t), "etcd.conf");
+  const file = join(directory(t), "etcd.conf");
   const args = ["--join", "--name", "m3", "--address", "10.0.0.3", "--skip-check", "--learner"];
   const { exitCode, stdout, stderr } = await init([...args, "--endpoints", endpoint, "--file", file]);
   assert.equal(exitCode, 0, stderr);
@@ -248,9 +248,9 @@ test("a joining member gets the running cluster's list, and prints the command f
 });
 
 test("invalid flags are refused by name, and nothing is written", async (t) => {
-  const path = folder(t);
+  const path = directory(t);
   const file = join(path, "etcd.conf");
-  const refusals: [string[], RegExp][] = [
+  const rejections: [string[], RegExp][] = [
     [["--single", "--join"], /one of --single, --cluster, --join and --proxy is needed; given: --single, --join/],
     [["--single", "--token", "a"], /--token goes with --cluster, not with --single/],
     [["--single", "--address", "10.0.0.1:2379"], /--address must be an IP address or a host name/],
@@ -266,7 +266,7 @@ test("invalid flags are refused by name, and nothing is written", async (t) => {
     [["--join", "--name", "a", "--address", "10.0.0.1"], /--join needs --endpoints/],
     [["--single", "-w", "json"], /json not supported as output format/],
   ];
-  for (const [args, message] of refusals) {
+  for (const [args, message] of rejections) {
     const { exitCode, stderr } = await init([...args, "--file", file]);
     assert.notEqual(exitCode, 0);
     assert.match(stderr, message);
@@ -276,7 +276,7 @@ test("invalid flags are refused by name, and nothing is written", async (t) => {
 });
 
 test("a power cut at any moment leaves the old settings or the new ones, and all files in the end", async (t) => {
-  const path = folder(t);
+  const path = directory(t);
   const file = join(path, "etcd.conf");
   writeFileSync(file, "old");
   const power = await PowerCut.watch(t, path);
@@ -310,11 +310,11 @@ test("a member whose peer URL is on localhost is named before anybody joins it",
   const { Member } = etcdserverpb;
   const members = [Member.create({ id: 10n, name: "m1", peerUrls: ["http://localhost:2380"] })];
   assert.throws(
-    () => refuseUnreachable({ address: "10.0.0.2" }, members),
+    () => rejectUnreachable({ address: "10.0.0.2" }, members),
     /^CliError: member m1 can be reached only on its own machine, .* etcdctl member update a --peer-urls /,
   );
-  refuseUnreachable({ address: "127.0.0.1" }, members);
-  refuseUnreachable({ address: "10.0.0.2" }, [Member.create({ name: "m1", peerUrls: ["http://10.0.0.1:2380"] })]);
+  rejectUnreachable({ address: "127.0.0.1" }, members);
+  rejectUnreachable({ address: "10.0.0.2" }, [Member.create({ name: "m1", peerUrls: ["http://10.0.0.1:2380"] })]);
 });
 
 test("a further member of this machine is started by its own unit", () => {
@@ -324,7 +324,7 @@ test("a further member of this machine is started by its own unit", () => {
 });
 
 test("a file that is replaced several times within a second is kept each time", async (t) => {
-  const place = folder(t);
+  const place = directory(t);
   const file = join(place, "etcd.conf");
   const now = new Date("2030-01-02T03:04:05Z");
   for (const text of ["a", "b", "c"]) {

@@ -30,27 +30,27 @@ const certificatesLater =
 const kindWords = { single: "a member alone", cluster: "a new cluster", join: "a joining member", proxy: "a proxy" };
 
 export async function init(invocation: CliInvocation): Promise<void> {
-  const { args, flags, world } = invocation;
+  const { args, flags, io } = invocation;
   if (args.length > 0) throw badArguments("init command accepts no arguments");
   const output = prepare(invocation);
   const { format, text } = output;
   if (format !== "simple") throw unsupported(format);
   const isAsked = !isPlanned(flags);
   if (isAsked) {
-    if (!world.stdin.isTerminal) {
+    if (!io.stdin.isTerminal) {
       throw badArguments("without a terminal one of --single, --cluster, --join and --proxy is needed");
     }
-    await askPlan(world, flags);
+    await askPlan(io, flags);
   }
   const plan = readPlan(flags, () => `etcd-${randomBytes(tokenBytes).toString("hex")}`);
   const file = flags.text("file");
   const isReplacing = file !== "-" && (await mayReplace(invocation, { file, isAsked }));
   const joining = plan.kind === "join" ? await secureJoining(invocation, plan) : undefined;
   const { settings, memberId } = await settingsFor(invocation, plan, output);
-  const conf = fillConf(settings, titleOf(plan, world.date()));
+  const conf = fillConf(settings, titleOf(plan, io.date()));
   if (file === "-") {
-    world.stdout.write(conf);
-    if (isSecure(plan) && plan.kind !== "join") world.stderr.write(certificatesLater);
+    io.stdout.write(conf);
+    if (isSecure(plan) && plan.kind !== "join") io.stderr.write(certificatesLater);
     return;
   }
   const staged = await StagedConf.write(file, conf);
@@ -59,7 +59,7 @@ export async function init(invocation: CliInvocation): Promise<void> {
   const told = new Set<string>();
   try {
     if (isSecure(plan) && plan.kind !== "join") {
-      const otherConfs = flags.text("other-hosts") === "" ? confsOfOthers(plan, world.date()) : none;
+      const otherConfs = flags.text("other-hosts") === "" ? confsOfOthers(plan, io.date()) : none;
       secured = await secureNewCluster(invocation, { file, staged, otherConfs });
     }
     if (!flags.bool("skip-check")) await checkStaged(invocation, { staged, file, told });
@@ -68,16 +68,16 @@ export async function init(invocation: CliInvocation): Promise<void> {
     await staged.discard();
     throw error;
   }
-  const kept = await staged.putInPlace(isReplacing, world.date());
+  const kept = await staged.putInPlace(isReplacing, io.date());
   text.line(`Wrote ${file}: ${kindWords[plan.kind]}, ${plan.name}`);
   if (kept !== undefined) text.line(`The old file is kept as ${kept}`);
-  if (secured?.authorityPath !== undefined) {
-    text.line(`The authority for certificates is ${secured.authorityPath}: keep it secret, and back it up`);
+  if (secured?.caPath !== undefined) {
+    text.line(`The authority for certificates is ${secured.caPath}: keep it secret, and back it up`);
   }
   const isService = file === serviceFile;
   if (isService && !flags.bool("skip-check")) {
     // The service may have further settings in /etc/default/etcd.
-    for (const line of troubles(await checkConf([], world))) {
+    for (const line of troubles(await checkConf([], io))) {
       if (!told.has(line)) text.line(line);
     }
   }
@@ -92,7 +92,7 @@ export async function init(invocation: CliInvocation): Promise<void> {
 
 /** Whether there is an old file to keep. @throws {CliError} if it must not be replaced */
 async function mayReplace(
-  { flags, world }: CliInvocation,
+  { flags, io }: CliInvocation,
   { file, isAsked }: { readonly file: string; readonly isAsked: boolean },
 ): Promise<boolean> {
   const { kind } = await existingConf(file);
@@ -100,8 +100,8 @@ async function mayReplace(
   if (flags.bool("force")) return true;
   if (isAsked) {
     const question = `${file} has been changed since it was installed. Replace it, keeping the old one? yes or no`;
-    const answer = await ask(world, { text: question, check: oneOf("yes", "no") });
-    if (answer === "yes") return true;
+    const response = await ask(io, { text: question, check: oneOf("yes", "no") });
+    if (response === "yes") return true;
   }
   const advice = "--force replaces it and keeps the old one, --file names another, --file - prints";
   throw new CliError(
@@ -138,12 +138,12 @@ function titleOf({ kind, name }: Plan, now: Date): string {
   return `Written by etcdctl init on ${now.toISOString().slice(0, 10)}: ${kindWords[kind]}, ${name}.`;
 }
 
-async function writeOtherFiles(plan: Plan, { flags, world }: CliInvocation): Promise<ReadonlyMap<string, string>> {
+async function writeOtherFiles(plan: Plan, { flags, io }: CliInvocation): Promise<ReadonlyMap<string, string>> {
   const written = new Map<string, string>();
-  const folder = flags.text("other-hosts");
-  if (folder === "") return written;
-  for (const [name, conf] of confsOfOthers(plan, world.date())) {
-    written.set(name, await writeOther(folder, name, conf));
+  const directory = flags.text("other-hosts");
+  if (directory === "") return written;
+  for (const [name, conf] of confsOfOthers(plan, io.date())) {
+    written.set(name, await writeOther(directory, name, conf));
   }
   return written;
 }

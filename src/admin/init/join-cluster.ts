@@ -24,18 +24,18 @@ export async function joinCluster(invocation: CliInvocation, plan: JoinPlan, out
   return withCaller(setting, endpoints, async (caller) => {
     const request = etcdserverpb.MemberListRequest.create({ linearizable: true });
     const { members } = await caller.unary(MemberList, request, options);
-    refuseUnreachable(plan, members);
+    rejectUnreachable(plan, members);
     const isListed = members.some(({ peerUrls }) => peerUrls.includes(peerUrl));
     if (isListed || !plan.add) return joinedAs(plan, { members, peerUrl });
     const add = { peerUrls: [peerUrl], isLearner: plan.learner };
     const addRequest = etcdserverpb.MemberAddRequest.create(add);
-    const answer = await caller.unary(MemberAdd, addRequest, options);
-    return joinedAs(plan, { members: answer.members, peerUrl });
+    const response = await caller.unary(MemberAdd, addRequest, options);
+    return joinedAs(plan, { members: response.members, peerUrl });
   });
 }
 
 /** @throws {CliError} if a member can be reached only on its own machine, and this is another one */
-export function refuseUnreachable(
+export function rejectUnreachable(
   { address }: Pick<JoinPlan, "address">,
   members: readonly etcdserverpb.Member[],
 ): void {

@@ -1,8 +1,8 @@
 // What to set up, and the resulting settings.
 import { isIP } from "node:net";
-import { badArguments, CliError, type CliWorld, exitCodes, type FlagValues } from "../../platform/cli/index.ts";
+import { badArguments, CliError, type CliIo, exitCodes, type FlagValues } from "../../platform/cli/index.ts";
 import { serviceFiles } from "../../platform/config/index.ts";
-import { certificateFolder, filesIn, tlsSettings } from "../certs/host-settings.ts";
+import { certificateDirectory, filesIn, tlsSettings } from "../certs/host-settings.ts";
 
 export interface Host {
   readonly name: string;
@@ -129,7 +129,7 @@ export function readPlan(flags: FlagValues, makeToken: () => string): Plan {
     const given = chosen.length === 0 ? "none is given" : `given: --${chosen.join(", --")}`;
     throw badArguments(`one of --single, --cluster, --join and --proxy is needed; ${given}`);
   }
-  refuseUnused(flags, chosen[0]!);
+  rejectUnused(flags, chosen[0]!);
   const dataDir = flags.text("data-dir");
   if (!dataDir.startsWith("/")) {
     throw badArguments(`--data-dir must be an absolute path: ${JSON.stringify(dataDir)}`);
@@ -182,11 +182,11 @@ export const serviceFile: string = serviceFiles[0]!;
 function certificatesFor(flags: FlagValues): string | undefined {
   if (!flags.bool("tls")) return undefined;
   const file = flags.text("file");
-  return certificateFolder(file === "-" ? serviceFile : file);
+  return certificateDirectory(file === "-" ? serviceFile : file);
 }
 
 /** Refuses flags that would have no effect. */
-function refuseUnused(flags: FlagValues, kind: (typeof kinds)[number]): void {
+function rejectUnused(flags: FlagValues, kind: (typeof kinds)[number]): void {
   const used: Readonly<Record<string, readonly string[]>> = {
     add: ["join"],
     learner: ["join"],
@@ -267,111 +267,114 @@ interface Question {
   /** Used for an empty answer. */
   readonly fallback?: string;
   /** @throws {CliError} saying what is allowed */
-  check?(answer: string): void;
+  check?(response: string): void;
 }
 
 /**
  * Questions are printed to standard error, as the file may go to standard output.
  * @throws {CliError} at the end of the input
  */
-export async function ask(world: CliWorld, { text, fallback, check }: Question): Promise<string> {
+export async function ask(io: CliIo, { text, fallback, check }: Question): Promise<string> {
   const shown = fallback === undefined ? `${text}: ` : `${text} [${fallback}]: `;
   for (let attempt = 1; ; attempt++) {
-    world.stderr.write(shown);
-    const line = await world.stdin.readLine();
+    io.stderr.write(shown);
+    const line = await io.stdin.readLine();
     if (line === undefined) throw new CliError(exitCodes.interrupted, "the questions were not answered");
-    const answer = line.trim() || (fallback ?? "");
+    const response = line.trim() || (fallback ?? "");
     try {
-      if (answer === "") throw badArguments("an answer is needed");
-      check?.(answer);
-      return answer;
+      if (response === "") throw badArguments("an answer is needed");
+      check?.(response);
+      return response;
     } catch (error) {
       if (!(error instanceof CliError) || attempt === attemptsMax) throw error;
-      world.stderr.write(`${error.message}\n`);
+      io.stderr.write(`${error.message}\n`);
     }
   }
 }
 
 /** @throws {CliError} */
-export async function askPlan(world: CliWorld, flags: FlagValues): Promise<void> {
+export async function askPlan(io: CliIo, flags: FlagValues): Promise<void> {
   if (!flags.isGiven("tls")) {
     const text = "Encrypt connections and accept only clients and members with a certificate (TLS)? yes or no";
-    const answer = await ask(world, { text, fallback: "yes", check: oneOf("yes", "no") });
-    flags.set("tls", String(answer === "yes"));
+    const response = await ask(io, { text, fallback: "yes", check: oneOf("yes", "no") });
+    flags.set("tls", String(response === "yes"));
   }
-  const kind = await ask(world, {
+  const kind = await ask(io, {
     text: "What is to be set up? 1: a member alone, 2: a new cluster, 3: a member of a running cluster",
     fallback: "1",
     check: oneOf("1", "2", "3"),
   });
-  if (kind === "1") await askSingle(world, flags);
-  else if (kind === "2") await askCluster(world, flags);
-  else await askJoin(world, flags);
-  await askInto("data-dir", { world, flags }, { text: "Directory for the data" });
+  if (kind === "1") await askSingle(io, flags);
+  else if (kind === "2") await askCluster(io, flags);
+  else await askJoin(io, flags);
+  await askInto("data-dir", { io, flags }, { text: "Directory for the data" });
 }
 
 interface Asked {
-  readonly world: CliWorld;
+  readonly io: CliIo;
   readonly flags: FlagValues;
 }
 
 /** Skips questions that flags have answered. */
-async function askInto(flag: string, { world, flags }: Asked, question: Question): Promise<void> {
+async function askInto(flag: string, { io, flags }: Asked, question: Question): Promise<void> {
   if (flags.isGiven(flag)) return;
   const initial = flags.text(flag);
   const withInitial = initial === "" ? question : { fallback: initial, ...question };
-  flags.set(flag, await ask(world, withInitial));
+  flags.set(flag, await ask(io, withInitial));
 }
 
-async function askSingle(world: CliWorld, flags: FlagValues): Promise<void> {
+async function askSingle(io: CliIo, flags: FlagValues): Promise<void> {
   flags.set("single", "true");
-  const asked = { world, flags };
+  const asked = { io, flags };
   await askInto("name", asked, { ...nameQuestion, fallback: "default" });
   await askInto("address", asked, {
     text: "Address by which clients reach this machine (localhost: none from elsewhere)",
     fallback: "localhost",
-    check: (answer) => checkAddress("the address", answer),
+    check: (response) => checkAddress("the address", response),
   });
 }
 
-async function askCluster(world: CliWorld, flags: FlagValues): Promise<void> {
+async function askCluster(io: CliIo, flags: FlagValues): Promise<void> {
   await askInto(
     "cluster",
-    { world, flags },
-    { text: "All members, as NAME=ADDRESS,NAME=ADDRESS", check: (answer) => void parseHosts(answer) },
+    { io, flags },
+    { text: "All members, as NAME=ADDRESS,NAME=ADDRESS", check: (response) => void parseHosts(response) },
   );
   const names = parseHosts(flags.text("cluster")).map(({ name }) => name);
   await askInto(
     "name",
-    { world, flags },
+    { io, flags },
     { text: `Which of them is this machine (${names.join(", ")})`, check: oneOf(...names) },
   );
 }
 
-async function askJoin(world: CliWorld, flags: FlagValues): Promise<void> {
+async function askJoin(io: CliIo, flags: FlagValues): Promise<void> {
   flags.set("join", "true");
-  const asked = { world, flags };
+  const asked = { io, flags };
   if (!flags.isGiven("endpoints")) {
     const scheme = flags.bool("tls") ? "https" : "http";
     const text = `Client address of a running member, as ${scheme}://10.0.0.1:2379`;
-    flags.set("endpoints", await ask(world, { text }));
+    flags.set("endpoints", await ask(io, { text }));
   }
   await askInto("name", asked, nameQuestion);
   await askInto("address", asked, {
     text: "Address by which the others reach this machine",
-    check: (answer) => checkAddress("the address", answer),
+    check: (response) => checkAddress("the address", response),
   });
   if (flags.isGiven("add")) return;
   const text = "Tell the cluster now (member add)? yes or no";
-  const answer = await ask(world, { text, fallback: "yes", check: oneOf("yes", "no") });
-  flags.set("add", String(answer === "yes"));
+  const response = await ask(io, { text, fallback: "yes", check: oneOf("yes", "no") });
+  flags.set("add", String(response === "yes"));
 }
 
-const nameQuestion: Question = { text: "Name of this member", check: (answer) => void checkedName("the name", answer) };
+const nameQuestion: Question = {
+  text: "Name of this member",
+  check: (response) => void checkedName("the name", response),
+};
 
-export function oneOf(...words: readonly string[]): (answer: string) => void {
-  return (answer) => {
-    if (!words.includes(answer)) throw badArguments(`one of ${words.join(", ")} is needed`);
+export function oneOf(...words: readonly string[]): (response: string) => void {
+  return (response) => {
+    if (!words.includes(response)) throw badArguments(`one of ${words.join(", ")} is needed`);
   };
 }
 

@@ -3,8 +3,8 @@
 import { basename, join } from "node:path";
 import { badArguments, CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
 import { isThere, makeDurableDirectory, replaceFile } from "../../platform/host/index.ts";
-import { Authority } from "../certs/authority.ts";
-import { authorityFolder } from "../certs/certs.ts";
+import { Ca } from "../certs/authority.ts";
+import { caDirectory } from "../certs/certs.ts";
 import { Deliveries, provide } from "../certs/deliveries.ts";
 import { filesIn, readHostSettings } from "../certs/host-settings.ts";
 import type { StagedConf } from "./conf-file.ts";
@@ -19,7 +19,7 @@ export interface Secured {
   readonly credentials: string;
   /** Commands that copy files to the other machines, by name. */
   readonly copyCommands: ReadonlyMap<string, string>;
-  readonly authorityPath: string | undefined;
+  readonly caPath: string | undefined;
 }
 
 interface NewCluster {
@@ -34,27 +34,27 @@ export async function secureNewCluster(
   invocation: CliInvocation,
   { file, staged, otherConfs }: NewCluster,
 ): Promise<Secured> {
-  const now = invocation.world.date();
+  const now = invocation.io.date();
   const host = (await readHostSettings(staged.path))!;
-  const authority = await Authority.open(authorityFolder(invocation), { now, mayMake: true });
+  const ca = await Ca.open(caDirectory(invocation), { now, mayMake: true });
   try {
-    const deliveries = await Deliveries.begin(authority, file, host);
+    const deliveries = await Deliveries.begin(ca, file, host);
     const copyCommands = new Map<string, string>();
     for (const { name, hosts } of host.members) {
       const holder = { name, hosts, kind: "member" } as const;
-      await provide({ ...holder, days: validDays }, { authority, deliveries, now });
+      await provide({ ...holder, days: validDays }, { ca, deliveries, now });
       if (deliveries.isHere(holder)) continue;
       const conf = otherConfs.get(name);
       if (conf !== undefined) {
-        await writeConf(join(deliveries.folderOf(holder), basename(file)), conf);
+        await writeConf(join(deliveries.directoryOf(holder), basename(file)), conf);
       }
       const names = conf === undefined ? ["pki"] : ["pki", basename(file)];
       copyCommands.set(name, deliveries.copyCommand(holder, names));
     }
-    await provide({ ...operator, days: validDays }, { authority, deliveries, now });
-    return { credentials: credentialsOf(deliveries.filesOf(operator)), copyCommands, authorityPath: authority.path };
+    await provide({ ...operator, days: validDays }, { ca, deliveries, now });
+    return { credentials: credentialsOf(deliveries.filesOf(operator)), copyCommands, caPath: ca.path };
   } finally {
-    authority.close();
+    ca.close();
   }
 }
 
@@ -84,16 +84,16 @@ export async function secureJoining(
       `there is no ${cert} yet: run "${command}" on the machine with the authority, then the command that it prints`,
     );
   }
-  const own = { cacert: files.authorities[0]!, cert, key };
+  const own = { cacert: files.caBundle[0]!, cert, key };
   if (!flags.isGiven("cert")) {
     for (const [flag, path] of Object.entries(own)) if (!flags.isGiven(flag)) flags.set(flag, path);
   }
-  return { credentials: credentialsOf(files), copyCommands: new Map(), authorityPath: undefined };
+  return { credentials: credentialsOf(files), copyCommands: new Map(), caPath: undefined };
 }
 
-function credentialsOf({ authorities, pairs }: ReturnType<typeof filesIn>): string {
+function credentialsOf({ caBundle, pairs }: ReturnType<typeof filesIn>): string {
   const { cert, key } = pairs[0]!;
-  return `ETCDCTL_CACERT=${authorities[0]!} ETCDCTL_CERT=${cert} ETCDCTL_KEY=${key}`;
+  return `ETCDCTL_CACERT=${caBundle[0]!} ETCDCTL_CERT=${cert} ETCDCTL_KEY=${key}`;
 }
 
 export function isSecure({ certificates }: Pick<Plan, "certificates">): boolean {

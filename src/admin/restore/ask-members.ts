@@ -149,7 +149,7 @@ async function restoredOthers(settings: Settings): Promise<readonly RestoredMemb
 }
 
 /** @throws {CliError} if another member was restored to different data, as shown by its token */
-export async function refuseOtherData(
+export async function rejectOtherData(
   settings: Settings,
   { revision, token }: { readonly revision: number; readonly token: string },
 ): Promise<void> {

@@ -14,7 +14,7 @@ interface BackupPlace {
 }
 
 /** From the flag, the environment, or the settings of the service. @throws {CliError} */
-async function backupPlaceOf({ flags, world: { env } }: CliInvocation, memberFile: string): Promise<BackupPlace> {
+async function backupPlaceOf({ flags, io: { env } }: CliInvocation, memberFile: string): Promise<BackupPlace> {
   const ofService = await serviceSettings(memberFile);
   const settingOf = (name: string): string => {
     const variable = backupVariable(name);
@@ -37,13 +37,13 @@ export async function findPoint(
   invocation: CliInvocation,
   wanted: Wanted,
 ): Promise<ChosenPoint & { readonly directory: string }> {
-  const { flags, world } = invocation;
+  const { flags, io } = invocation;
   const { copies, directory } = await backupPlaceOf(invocation, flags.text("file"));
   if (copies !== undefined) {
     const owner = await prepareBackupDirectory(directory);
-    const store = await openCopyStore(copies, world.env, owner);
+    const store = await openCopyStore(copies, io.env, owner);
     for (const name of await fetchFor(wanted, directory, store)) {
-      world.stderr.write(`fetched ${name} from ${store.place}\n`);
+      io.stderr.write(`fetched ${name} from ${store.place}\n`);
     }
   }
   const point = await choosePoint(directory, wanted).catch((error: Error) => {

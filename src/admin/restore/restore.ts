@@ -5,7 +5,7 @@ import {
   badArguments,
   CliError,
   type CliInvocation,
-  type CliWorld,
+  type CliIo,
   exitCodes,
   interruption,
   QuietExit,
@@ -16,7 +16,7 @@ import { type ChosenPoint, timeText } from "../backup/recorded.ts";
 import { readMemberSettings } from "../certs/host-settings.ts";
 import { ask, oneOf } from "../init/plan.ts";
 import { findService, type Service, serviceOf } from "../service.ts";
-import { MemberAddress, refuseOtherData, restoreLike } from "./ask-members.ts";
+import { MemberAddress, rejectOtherData, restoreLike } from "./ask-members.ts";
 import { findPoint } from "./backup-settings.ts";
 import { MemberData, type Replacement, type RestoreNote } from "./member-data.ts";
 import { wantedPoint } from "./wanted.ts";
@@ -50,14 +50,14 @@ interface Plan {
 
 class Restore {
   readonly #invocation: CliInvocation;
-  readonly #world: CliWorld;
+  readonly #io: CliIo;
   readonly #file: string;
   /** Puts the old data back; undefined while the old data is in place. */
   #putBack: (() => Promise<void>) | undefined;
 
   constructor(invocation: CliInvocation) {
     this.#invocation = invocation;
-    this.#world = invocation.world;
+    this.#io = invocation.io;
     this.#file = invocation.flags.text("file");
   }
 
@@ -73,13 +73,13 @@ class Restore {
       throw new Error("etcd is running, and not as a service that systemd knows: stop it first");
     }
     await this.#confirm();
-    const signal = interruption(this.#world);
+    const signal = interruption(this.#io);
     await plan.data.prepare();
     const restored = await this.#build(plan);
     if (signal.aborted) return this.#giveUp(plan);
     try {
-      refuseWrittenData(plan, restored);
-      await refuseOtherData(plan.settings, restored);
+      rejectWrittenData(plan, restored);
+      await rejectOtherData(plan.settings, restored);
     } catch (error) {
       await plan.data.removeUnfinished();
       throw error;
@@ -128,7 +128,7 @@ class Restore {
     const { flags } = this.#invocation;
     const [path, ...others] = args;
     if (others.length > 0) throw badArguments("restore command accepts one file");
-    const point = wantedPoint(flags, this.#world.date());
+    const point = wantedPoint(flags, this.#io.date());
     const ways = [path !== undefined, flags.bool("latest"), point !== undefined];
     if (ways.filter(Boolean).length !== 1) {
       throw badArguments("one of --latest, --revision, --at, --like and a file is needed");
@@ -156,12 +156,12 @@ class Restore {
 
   async #confirm(): Promise<void> {
     if (this.#invocation.flags.bool("yes")) return;
-    if (!this.#world.stdin.isTerminal) {
+    if (!this.#io.stdin.isTerminal) {
       throw badArguments("without a terminal --yes is needed; --dry-run only says what would happen");
     }
     const text = "Restore this member? yes or no";
-    const answer = await ask(this.#world, { text, check: oneOf("yes", "no") });
-    if (answer === "no") throw new CliError(exitCodes.error, "nothing was changed");
+    const response = await ask(this.#io, { text, check: oneOf("yes", "no") });
+    if (response === "no") throw new CliError(exitCodes.error, "nothing was changed");
   }
 
   /** Builds the restored data without disturbing the running member. */
@@ -188,7 +188,7 @@ class Restore {
           return isAgain ? note.raisedTo : raisedAbove(Math.max(highest, revision));
         },
       },
-      memberTools(this.#world),
+      memberTools(this.#io),
     );
     await data.finish({
       backup: basename(chosen.point.snapshot),
@@ -196,7 +196,7 @@ class Restore {
       raisedTo: restored.raisedTo,
       token: restored.token,
       name: token,
-      restoredAt: timeText(this.#world.date().getTime()),
+      restoredAt: timeText(this.#io.date().getTime()),
     });
     return restored;
   }
@@ -216,7 +216,7 @@ class Restore {
       await data.removeUnfinished();
       throw error;
     }
-    const time = this.#world
+    const time = this.#io
       .date()
       .toISOString()
       .replace(/[-:]|\.\d+/g, "");
@@ -284,7 +284,7 @@ class Restore {
   }
 
   #say(line: string): void {
-    this.#world.stdout.write(`${line}\n`);
+    this.#io.stdout.write(`${line}\n`);
   }
 }
 
@@ -300,7 +300,7 @@ function describeDropped({ chosen, currentRevision, isWritten, note }: Plan): st
  * With the same token, the member would rejoin the cluster that has those writes, and get them back.
  * @throws {CliError}
  */
-function refuseWrittenData({ isWritten, note }: Plan, { token }: RestoredPoint): void {
+function rejectWrittenData({ isWritten, note }: Plan, { token }: RestoredPoint): void {
   if (!isWritten || note?.token !== token) return;
   throw new CliError(
     exitCodes.error,

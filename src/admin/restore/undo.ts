@@ -86,14 +86,14 @@ function shellWord(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
-async function confirm({ flags, world }: CliInvocation): Promise<void> {
+async function confirm({ flags, io }: CliInvocation): Promise<void> {
   if (flags.bool("yes")) return;
-  if (!world.stdin.isTerminal) {
+  if (!io.stdin.isTerminal) {
     throw badArguments("without a terminal --yes is needed; --dry-run only shows the difference");
   }
   const text = "Write this? yes or no";
-  const answer = await ask(world, { text, check: oneOf("yes", "no") });
-  if (answer === "no") throw new CliError(exitCodes.error, "nothing was changed");
+  const response = await ask(io, { text, check: oneOf("yes", "no") });
+  if (response === "no") throw new CliError(exitCodes.error, "nothing was changed");
 }
 
 /** @throws {CliError | Error} */
@@ -102,8 +102,8 @@ async function revisionFor(
   { client, options }: StreamingConnection,
   { key, isPrefix }: { readonly key: Buffer; readonly isPrefix: boolean },
 ): Promise<number> {
-  const { flags, world } = invocation;
-  const wanted = wantedPoint(flags, world.date());
+  const { flags, io } = invocation;
+  const wanted = wantedPoint(flags, io.date());
   if (wanted?.kind === "revision") return wanted.revision;
   if (wanted !== undefined) {
     // Only the backups can map a time to a revision.
@@ -135,13 +135,13 @@ async function pairsAt({ client, options }: StreamingConnection, range: KeyRange
     const { header, kvs, more } = await client.unary(Range, request, options);
     if (at === 0) at = header!.revision;
     pairs.push(...kvs);
-    refuseTooMany(pairs.length);
+    rejectTooMany(pairs.length);
     if (!more) return { pairs, revision: at };
     from = Buffer.concat([kvs.at(-1)!.key, Buffer.from([0])]);
   }
 }
 
-function refuseTooMany(keys: number): void {
+function rejectTooMany(keys: number): void {
   if (keys <= undoneKeysMax) return;
   const text = `undo takes at most ${undoneKeysMax} keys: choose a longer prefix, or restore the cluster`;
   throw new CliError(exitCodes.error, text);
@@ -175,8 +175,8 @@ async function pairsThen(
   try {
     const [key, end] = [range.key, range.rangeEnd].map((bytes) => bytes.toString("latin1"));
     const reading = { point, key: key!, end: end!, scratch };
-    const pairs = await orCliError(readPoint(reading, memberTools(invocation.world)));
-    refuseTooMany(pairs.length);
+    const pairs = await orCliError(readPoint(reading, memberTools(invocation.io)));
+    rejectTooMany(pairs.length);
     return { pairs, source: point.snapshot };
   } finally {
     await removeAsOwner(scratch);
@@ -202,9 +202,9 @@ async function write({ client, options }: StreamingConnection, differences: read
   }
   let written = 0;
   for (const batch of batchesOf(differences)) {
-    const answer = await client.unary(Txn, txnFor(batch, leases), options);
-    if (!answer.succeeded) {
-      const names = changedSince(batch, answer).map((key) => goQuote(key));
+    const response = await client.unary(Txn, txnFor(batch, leases), options);
+    if (!response.succeeded) {
+      const names = changedSince(batch, response).map((key) => goQuote(key));
       const before = written === 0 ? "nothing was written" : `${countOf(written)} as before already`;
       const text = `${names.join(", ")} changed meanwhile, and ${before}: run the command again`;
       throw new CliError(exitCodes.error, text);

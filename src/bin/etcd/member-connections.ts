@@ -5,7 +5,7 @@ import { connect, isIP, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { openTunnel, webProxyFor } from "../../platform/host/index.ts";
 import type { SecureAgent, TunnelTo } from "../../platform/tls/index.ts";
-import type { ProxyWorld } from "../../proxy/reverse/index.ts";
+import type { ProxyDeps } from "../../proxy/reverse/index.ts";
 import { type PeerDialer, peerDialer } from "../../server/peer/index.ts";
 import type { ProxyTls } from "./proxy-tls.ts";
 
@@ -14,7 +14,7 @@ const idleConnectionsMax = 128;
 /** Idle connections are closed before a firewall drops their state. */
 const idleMaxMs = 60_000;
 
-interface MemberConnections extends Pick<ProxyWorld, "dial" | "wayTo"> {
+interface MemberConnections extends Pick<ProxyDeps, "dial" | "wayTo"> {
   readonly dialPeer: PeerDialer;
 }
 

@@ -1,7 +1,7 @@
 // TLS of a proxy: its listeners, and its connections to members.
 import type { AgentOptions } from "node:http";
 import { SecureAgent, TlsAcceptor, type TunnelTo } from "../../platform/tls/index.ts";
-import { isTls, openSide, type Resolved, type Side, type TlsModules } from "../../server/service/index.ts";
+import { isTls, openSide, type Resolved, type Side, type TlsDeps } from "../../server/service/index.ts";
 
 export interface ProxyTls {
   /** undefined if no listener uses TLS. */
@@ -18,11 +18,11 @@ export interface ProxyTls {
 }
 
 /** @throws {Error} for a file that cannot be used, in one line that names it and its setting */
-export async function openProxyTls(resolved: Resolved, modules: TlsModules): Promise<ProxyTls> {
-  const { clock, logger } = modules;
+export async function openProxyTls(resolved: Resolved, deps: TlsDeps): Promise<ProxyTls> {
+  const { clock, logger } = deps;
   const { settings } = resolved;
-  const client = await openSide("client", resolved, modules);
-  const peer = await openSide("peer", resolved, modules);
+  const client = await openSide("client", resolved, deps);
+  const peer = await openSide("peer", resolved, deps);
   const { certFile, clientCertFile, trustedCaFile, autoTls } = settings;
   // As in etcd's v2 proxy, the files for peers are used if there are none for clients.
   const hasFiles = autoTls || [certFile, clientCertFile, trustedCaFile].some((file) => file !== "");

@@ -27,8 +27,8 @@ import {
   ClusterProxy,
   decodeKnownCluster,
   encodeKnownCluster,
+  type ProxyDeps,
   type ProxyOptions,
-  type ProxyWorld,
 } from "../../proxy/reverse/index.ts";
 import { listUrls } from "../../server/bootstrap/index.ts";
 import { fetchMembers } from "../../server/peer/index.ts";
@@ -40,12 +40,12 @@ import { openProxyTls, type ProxyTls } from "./proxy-tls.ts";
 /** How long running requests may take to finish when the proxy stops. */
 const stopGraceMs = 1_000;
 /** Timeout for a request to a peer URL. */
-const peerAnswerMs = 5_000;
+const peerResponseMs = 5_000;
 
 /** Runs a reverse proxy to the cluster until it is told to stop. */
 export async function runProxy(resolution: RunResolution): Promise<void> {
   const start = { settings: resolution.settings, env: process.env, caller: "bin/run-proxy.ts" };
-  await startServer(start, (world) => serve(resolution, world));
+  await startServer(start, (deps) => serve(resolution, deps));
 }
 
 async function serve(
@@ -70,16 +70,16 @@ async function serve(
   });
   await prepareDataDir(settings.dataDir, { lockName: dataDirLockName, ourStore: storeDir });
   const lock = await lockDataDir(settings.dataDir, { clock, log: logger });
-  const folder = join(settings.dataDir, "proxy");
-  await mkdir(folder, { recursive: true, mode: 0o700 });
-  const file = join(folder, "cluster");
-  const world = worldOf(settings, { clock, logger, metrics, tls, file });
+  const directory = join(settings.dataDir, "proxy");
+  await mkdir(directory, { recursive: true, mode: 0o700 });
+  const file = join(directory, "cluster");
+  const deps = depsOf(settings, { clock, logger, metrics, tls, file });
   const options = await optionsOf(resolution, { clock, logger: log.logger("proxy"), file });
-  const proxy = new ClusterProxy(options, world);
+  const proxy = new ClusterProxy(options, deps);
   const listeners = await listen(settings, proxy, tls);
   for (const { url } of listeners) logger.info("serving client traffic", { address: url });
   proxy.start();
-  surviveUncaughtErrors(world.onInternalError);
+  surviveUncaughtErrors(deps.onInternalError);
   compileSooner();
   let isReady = false;
   proxy.onChange(() => {
@@ -162,7 +162,7 @@ interface Surroundings {
   readonly file: string;
 }
 
-function worldOf(settings: Settings, { clock, logger, metrics, tls, file }: Surroundings): ProxyWorld {
+function depsOf(settings: Settings, { clock, logger, metrics, tls, file }: Surroundings): ProxyDeps {
   const { dialPeer, ...connections } = memberConnections(tls, process.env);
   const resolver = new Resolver();
   // The lookup repeats every second while no member is reachable, so it logs at debug level. The proxy logs each
@@ -185,7 +185,7 @@ function worldOf(settings: Settings, { clock, logger, metrics, tls, file }: Surr
       return listUrls(settings, { logger: quiet, lookupSrv: (name) => resolver.resolveSrv(name) });
     },
     async askPeer(url) {
-      const asked = { clock, dial: dialPeer, timeoutMs: peerAnswerMs };
+      const asked = { clock, dial: dialPeer, timeoutMs: peerResponseMs };
       const { clusterId, membersJson } = await fetchMembers(url, asked);
       return { clusterId, members: decodeMembers(membersJson) };
     },

@@ -1,6 +1,6 @@
 // `etcd gateway` and `etcd grpc-proxy`: argv -> command table -> exit code.
 import { apiVersion, etcdVersion } from "../../platform/base/index.ts";
-import { type Command, processWorld, runProgram } from "../../platform/cli/index.ts";
+import { type Command, processIo, runProgram } from "../../platform/cli/index.ts";
 import { grpcProxy } from "../../proxy/grpc/index.ts";
 import { gateway } from "../../proxy/tcp/index.ts";
 
@@ -10,5 +10,5 @@ const root: Command = { name: "etcd", short: "A server of etcd", commands };
 
 export function runSubProgram(argv: readonly string[]): Promise<number> {
   const program = { root, version: etcdVersion, apiVersion, help: "plain" } as const;
-  return runProgram(program, argv, processWorld());
+  return runProgram(program, argv, processIo());
 }

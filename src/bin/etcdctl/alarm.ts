@@ -1,13 +1,13 @@
 import { badArguments, type CliInvocation } from "../../platform/cli/index.ts";
 import { enumName, etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { type Connection, withConnection } from "./connection.ts";
-import { headerFields, type Output, printAnswer } from "./print.ts";
+import { headerFields, type Output, printResponse } from "./print.ts";
 
 const { AlarmAction, AlarmRequest, AlarmType } = etcdserverpb;
 const { Alarm } = services["etcdserverpb.Maintenance"];
 
 export async function showAlarms(invocation: CliInvocation): Promise<void> {
-  refuseOperands(invocation.args, "list");
+  rejectOperands(invocation.args, "list");
   await withConnection(invocation, async (connection) => {
     printAlarms(connection.output, await listAlarms(connection));
   });
@@ -15,7 +15,7 @@ export async function showAlarms(invocation: CliInvocation): Promise<void> {
 
 /** Disarms one alarm after the other, and returns those that were active. */
 export async function disarmAlarms(invocation: CliInvocation): Promise<void> {
-  refuseOperands(invocation.args, "disarm");
+  rejectOperands(invocation.args, "disarm");
   await withConnection(invocation, async (connection) => {
     const disarmed: etcdserverpb.AlarmMember[] = [];
     for (const member of (await listAlarms(connection)).alarms) {
@@ -26,7 +26,7 @@ export async function disarmAlarms(invocation: CliInvocation): Promise<void> {
 }
 
 /** @throws {CliError} */
-function refuseOperands(args: readonly string[], command: string): void {
+function rejectOperands(args: readonly string[], command: string): void {
   if (args.length === 0) return;
   throw badArguments(`alarm ${command} command accepts no arguments`);
 }
@@ -45,7 +45,7 @@ function disarm(
 }
 
 function printAlarms(output: Output, message: etcdserverpb.AlarmResponse): void {
-  printAnswer(output, {
+  printResponse(output, {
     codec: etcdserverpb.AlarmResponse,
     message,
     simple(text) {

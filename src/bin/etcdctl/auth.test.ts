@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { answering, FakeServer, Refusal } from "../../client/core/testing/fake-server.ts";
-import { fakeWorld } from "../../platform/cli/testing/fake-world.ts";
+import { answering, FakeServer, Rejection } from "../../client/core/testing/fake-server.ts";
+import { fakeIo } from "../../platform/cli/testing/fake-world.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { runEtcdctl } from "./commands.ts";
 
@@ -10,12 +10,12 @@ const { AuthStatusResponse, ResponseHeader } = etcdserverpb;
 const header = { clusterId: 11n, memberId: 12n, revision: 2, raftTerm: 3 };
 
 async function statusOf(t: TestContext, enabled: boolean, format: string) {
-  const answer = AuthStatusResponse.create({ header: ResponseHeader.create(header), enabled });
-  const method = answering(AuthStatus, () => ({ ...answer, authRevision: 1 }));
+  const response = AuthStatusResponse.create({ header: ResponseHeader.create(header), enabled });
+  const method = answering(AuthStatus, () => ({ ...response, authRevision: 1 }));
   const { endpoint } = await FakeServer.start(t, [method]);
-  const world = fakeWorld({ env: { ETCDCTL_ENDPOINTS: endpoint } });
-  const exit = await runEtcdctl(["auth", "status", "-w", format], world);
-  return { exit, stdout: world.stdoutText, stderr: world.stderrText };
+  const io = fakeIo({ env: { ETCDCTL_ENDPOINTS: endpoint } });
+  const exit = await runEtcdctl(["auth", "status", "-w", format], io);
+  return { exit, stdout: io.stdoutText, stderr: io.stderrText };
 }
 
 /** The output of etcdctl 3.5.35 and 3.6.16. */
@@ -47,18 +47,18 @@ test("auth status has neither a table nor fields", async (t) => {
 test("a server of 3.4 does not support auth status", async (t) => {
   const text = "unknown method AuthStatus for service etcdserverpb.Auth";
   const method = answering(AuthStatus, () => {
-    throw new Refusal(12, text);
+    throw new Rejection(12, text);
   });
   const { endpoint } = await FakeServer.start(t, [method]);
-  const world = fakeWorld({ env: { ETCDCTL_ENDPOINTS: endpoint } });
-  assert.equal(await runEtcdctl(["auth", "status"], world), 1);
-  const [log, error] = world.stderrText.trimEnd().split("\n");
+  const io = fakeIo({ env: { ETCDCTL_ENDPOINTS: endpoint } });
+  assert.equal(await runEtcdctl(["auth", "status"], io), 1);
+  const [log, error] = io.stderrText.trimEnd().split("\n");
   assert.equal(JSON.parse(log!).error, `rpc error: code = Unimplemented desc = ${text}`);
   assert.equal(error, `Error: rpc error: code = Unimplemented desc = ${text}`);
 });
 
 test("auth status takes no operand", async () => {
-  const world = fakeWorld();
-  assert.equal(await runEtcdctl(["auth", "status", "x"], world), 128);
-  assert.equal(world.stderrText, "Error: auth status command does not accept any arguments\n");
+  const io = fakeIo();
+  assert.equal(await runEtcdctl(["auth", "status", "x"], io), 128);
+  assert.equal(io.stderrText, "Error: auth status command does not accept any arguments\n");
 });

@@ -9,28 +9,28 @@ import {
   services,
 } from "../../wire/protobuf/index.ts";
 import { withConnection } from "./connection.ts";
-import { headerFields, printAnswer } from "./print.ts";
+import { headerFields, printResponse } from "./print.ts";
 
 const { AuthEnable, RoleAdd, UserGrantRole, AuthDisable } = services["etcdserverpb.Auth"];
 const { AuthEnableRequest, AuthRoleAddRequest, AuthUserGrantRoleRequest } = etcdserverpb;
 
 /** A response with a header and sometimes more. */
-type AuthAnswer = AnyMessage & { readonly header: etcdserverpb.ResponseHeader | undefined };
+type AuthResponse = AnyMessage & { readonly header: etcdserverpb.ResponseHeader | undefined };
 
 /** A call, and how its response is printed. */
-interface AuthCall<Request, Answer extends AuthAnswer> {
-  readonly method: MethodDescriptor<Request, Answer>;
+interface AuthCall<Request, Response extends AuthResponse> {
+  readonly method: MethodDescriptor<Request, Response>;
   readonly request: Request;
-  readonly codec: Codec<Answer>;
-  simple(text: TextOutput, answer: Answer): void;
+  readonly codec: Codec<Response>;
+  simple(text: TextOutput, response: Response): void;
   /** Lines below the header in the format "fields"; undefined if it is not supported. */
-  readonly fields: ((text: TextOutput, answer: Answer) => void) | undefined;
+  readonly fields: ((text: TextOutput, response: Response) => void) | undefined;
 }
 
 /** @throws {CliError} */
-export async function callAuth<Request, Answer extends AuthAnswer>(
+export async function callAuth<Request, Response extends AuthResponse>(
   invocation: CliInvocation,
-  { method, request, codec, simple, fields }: AuthCall<Request, Answer>,
+  { method, request, codec, simple, fields }: AuthCall<Request, Response>,
 ): Promise<void> {
   await withConnection(invocation, async ({ caller, output, options }) => {
     const message = await caller.unary(method, request, options);
@@ -40,7 +40,7 @@ export async function callAuth<Request, Answer extends AuthAnswer>(
         fields?.(text, message);
       },
     };
-    printAnswer(output, {
+    printResponse(output, {
       codec,
       message,
       simple: (text) => simple(text, message),
@@ -67,7 +67,7 @@ export async function enableAuth(invocation: CliInvocation): Promise<void> {
       await makeRoot(caller, options);
       await enable();
     });
-    invocation.world.stdout.write("Authentication Enabled\n");
+    invocation.io.stdout.write("Authentication Enabled\n");
   });
 }
 
@@ -85,7 +85,7 @@ export async function disableAuth(invocation: CliInvocation): Promise<void> {
   operandsOf(invocation, 0, "auth disable command does not accept any arguments");
   await withConnection(invocation, async ({ caller, options }) => {
     await caller.unary(AuthDisable, etcdserverpb.AuthDisableRequest.create(), options);
-    invocation.world.stdout.write("Authentication Disabled\n");
+    invocation.io.stdout.write("Authentication Disabled\n");
   });
 }
 

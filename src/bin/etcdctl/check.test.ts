@@ -1,10 +1,10 @@
 // Output and side effects of the checks, at a server that stores keys and does not report its memory.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { answering, FakeServer, Refusal } from "../../client/core/testing/fake-server.ts";
+import { answering, FakeServer, Rejection } from "../../client/core/testing/fake-server.ts";
 import { ClientError, type UnaryCaller } from "../../client/light/index.ts";
 import { type CliInvocation, type Command, FlagValues, QuietExit, TextOutput } from "../../platform/cli/index.ts";
-import { fakeWorld } from "../../platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../platform/cli/testing/fake-world.ts";
 import { etcdserverpb, mvccpb, services } from "../../wire/protobuf/index.ts";
 import { checkDatascale, checkPerf, type WriteLoad, writeLoad } from "./check.ts";
 import { check } from "./commands/cluster.ts";
@@ -27,7 +27,7 @@ async function serve(t: TestContext, { refuses = false } = {}) {
   const server = await FakeServer.start(t, [
     answering(Put, ({ key }) => {
       clockMs += 10;
-      if (refuses) throw new Refusal(8, "etcdserver: too many requests");
+      if (refuses) throw new Rejection(8, "etcdserver: too many requests");
       keys.add(key.toString("latin1"));
       return PutResponse.create();
     }),
@@ -56,26 +56,26 @@ function invoke(
   { endpoint, nowMs }: { readonly endpoint: string; readonly nowMs: () => number },
   given: Readonly<Record<string, string>>,
 ) {
-  const world = fakeWorld();
+  const io = fakeIo();
   const command: Command = check.commands!.find((one) => one.name === name)!;
   const flags = new FlagValues(command.flags!);
   for (const [flag, text] of Object.entries({ prefix, ...given })) flags.set(flag, text);
   const program = { root: command, version: "", apiVersion: "" };
   const invocation: CliInvocation = {
-    world: { ...world, nowMs },
+    io: { ...io, nowMs },
     program,
     flags,
     path: [command],
     args: [],
     argsBeforeDash: undefined,
   };
-  const text = new TextOutput(world.stdout);
+  const text = new TextOutput(io.stdout);
   const setting: Setting = {
     output: { format: "simple", isHex: false, text },
     clientOptions: { endpoints: [endpoint] },
     options: { timeoutMs: 5_000 },
   };
-  return { world, invocation, setting };
+  return { io, invocation, setting };
 }
 
 const short = { load: { clients: 3, writesPerSecond: 100 }, seconds: 0.3 };
@@ -84,9 +84,9 @@ test("check perf passes with a fast server, and leaves nothing behind", async (t
   const { server, keys, done } = await serve(t);
   keys.add("other");
   const given = { "auto-compact": "true", "auto-defrag": "true" };
-  const { world, invocation, setting } = invoke("perf", server, given);
+  const { io, invocation, setting } = invoke("perf", server, given);
   await checkPerf(invocation, setting, short);
-  const lines = world.stdoutText.split("\n").map((line) => line.replace(/\d[\d.]*s?/g, "<n>"));
+  const lines = io.stdoutText.split("\n").map((line) => line.replace(/\d[\d.]*s?/g, "<n>"));
   assert.deepEqual(lines.slice(0, 2), ["Compacting with revision <n>", "Compacted with revision <n>"]);
   assert.deepEqual(lines.slice(-5), [
     "PASS: Throughput is <n> writes/s",
@@ -101,11 +101,11 @@ test("check perf passes with a fast server, and leaves nothing behind", async (t
 
 test("check perf fails if the server refuses requests", async (t) => {
   const { server } = await serve(t, { refuses: true });
-  const { world, invocation, setting } = invoke("perf", server, {});
+  const { io, invocation, setting } = invoke("perf", server, {});
   await assert.rejects(checkPerf(invocation, setting, short), QuietExit);
-  assert.match(world.stdoutText, /^FAIL: too many errors\nFAIL: ERROR\(etcdserver: too many requests\) -> \d+\n/);
-  assert.match(world.stdoutText, /FAIL: Throughput too low: 1 writes\/s\n/);
-  assert.match(world.stdoutText, /\nFAIL\n$/);
+  assert.match(io.stdoutText, /^FAIL: too many errors\nFAIL: ERROR\(etcdserver: too many requests\) -> \d+\n/);
+  assert.match(io.stdoutText, /FAIL: Throughput too low: 1 writes\/s\n/);
+  assert.match(io.stdoutText, /\nFAIL\n$/);
 });
 
 test("no check starts if its prefix has keys, as it would delete them", async (t) => {
@@ -123,11 +123,11 @@ test("no check starts if its prefix has keys, as it would delete them", async (t
 
 test("check datascale writes nothing if the server does not report its memory", async (t) => {
   const { server, keys } = await serve(t);
-  const { world, invocation, setting } = invoke("datascale", server, {});
+  const { io, invocation, setting } = invoke("datascale", server, {});
   const load = { clients: 2, keys: 10 };
   await assert.rejects(checkDatascale(invocation, setting, load), QuietExit);
   const told = /FAIL: Could not read process_resident_memory_bytes before the put operations\.\n$/;
-  assert.match(world.stdoutText, told);
+  assert.match(io.stdoutText, told);
   assert.equal(keys.size, 0);
 });
 

@@ -5,16 +5,16 @@ import {
   ClientError,
   type ClientOptions,
   LightClient,
-  officialText,
   prefixRange,
   type UnaryCaller,
+  upstreamText,
 } from "../../client/light/index.ts";
 import {
   badArguments,
   badInput,
   CliError,
   type CliInvocation,
-  type CliWorld,
+  type CliIo,
   exitCodes,
   type FlagValues,
   goQuoteText,
@@ -37,7 +37,7 @@ export async function checkPerformance(invocation: CliInvocation): Promise<void>
 
 /** Exported for tests, which cannot take a minute. */
 export async function checkPerf(
-  { world, flags }: CliInvocation,
+  { io, flags }: CliInvocation,
   { clientOptions, options }: Setting,
   { load, seconds }: { readonly load: PerfLoad; readonly seconds: number },
 ): Promise<void> {
@@ -47,8 +47,8 @@ export async function checkPerf(
     const [first] = callers;
     const hint = `'etcdctl del --prefix ${prefix}'`;
     await requireNoKeys(first!, prefix, { options, hint });
-    const progress = new ProgressLine(world);
-    const begunMs = world.nowMs();
+    const progress = new ProgressLine(io);
+    const begunMs = io.nowMs();
     const measured = await writeLoad({
       callers,
       prefix,
@@ -56,20 +56,20 @@ export async function checkPerf(
       valueBytes: perfValueBytes,
       writesPerSecond: load.writesPerSecond,
       until: { seconds },
-      signal: interruption(world),
-      nowMs: world.nowMs,
+      signal: interruption(io),
+      nowMs: io.nowMs,
       onWrite: (writes) =>
         progress.show(() => {
-          const passed = Math.floor((world.nowMs() - begunMs) / 1_000);
+          const passed = Math.floor((io.nowMs() - begunMs) / 1_000);
           return `${passed} of ${seconds} seconds, ${writes} writes`;
         }),
     });
     progress.clear();
-    await cleanUp(first!, prefix, { world, isCompacted: flags.bool("auto-compact") });
+    await cleanUp(first!, prefix, { io, isCompacted: flags.bool("auto-compact") });
     return measured;
   });
-  if (flags.bool("auto-defrag")) await defragmentEach(clientOptions, world);
-  if (!printVerdict(summary, load, world)) throw new QuietExit(exitCodes.error);
+  if (flags.bool("auto-defrag")) await defragmentEach(clientOptions, io);
+  if (!printVerdict(summary, load, io)) throw new QuietExit(exitCodes.error);
 }
 
 /** Throughput must exceed this fraction of the target rate. */
@@ -78,10 +78,10 @@ const slowestSecondsMax = 0.5;
 const deviationSecondsMax = 0.1;
 
 /** @returns whether the servers passed */
-function printVerdict(summary: Summary, load: PerfLoad, world: CliWorld): boolean {
-  let hasPassed = !printErrors(summary.errors, world);
+function printVerdict(summary: Summary, load: PerfLoad, io: CliIo): boolean {
+  let hasPassed = !printErrors(summary.errors, io);
   const judge = (isGood: boolean, sentences: { good: string; bad: string }): void => {
-    world.stdout.write(`${isGood ? sentences.good : sentences.bad}\n`);
+    io.stdout.write(`${isGood ? sentences.good : sentences.bad}\n`);
     hasPassed &&= isGood;
   };
   const { requestsPerSecond, slowestSeconds, standardDeviationSeconds } = summary;
@@ -100,7 +100,7 @@ function printVerdict(summary: Summary, load: PerfLoad, world: CliWorld): boolea
     good: `PASS: Stddev is ${deviation}s`,
     bad: `Stddev too high: ${deviation}s`,
   });
-  world.stdout.write(hasPassed ? "PASS\n" : "FAIL\n");
+  io.stdout.write(hasPassed ? "PASS\n" : "FAIL\n");
   return hasPassed;
 }
 
@@ -118,25 +118,25 @@ export async function checkDataScale(invocation: CliInvocation): Promise<void> {
 
 /** Exported for tests, which have less time. */
 export async function checkDatascale(
-  { world, flags }: CliInvocation,
+  { io, flags }: CliInvocation,
   { clientOptions, options }: Setting,
   load: DatascaleLoad,
 ): Promise<void> {
   const prefix = flags.text("prefix");
   if (prefix === "") throw badArguments("--prefix must not be empty");
   const { clients, keys } = load;
-  const memory = (when: string) => residentBytes(clientOptions, world, when);
+  const memory = (when: string) => residentBytes(clientOptions, io, when);
   const { summary, usedBytes } = await withCallers(clientOptions, clients, async (callers) => {
     const [first] = callers;
     const hint = `etcdctl del --prefix ${prefix}`;
     await requireNoKeys(first!, prefix, { options, hint });
     const before = await memory("before");
     const pairBytes = datascaleKeyBytes + datascaleValueBytes;
-    world.stdout.write(
+    io.stdout.write(
       `Start data scale check for work load [${keys} key-value pairs, ${pairBytes} bytes per key-value, ${clients} concurrent clients].\n`,
     );
-    const signal = interruption(world);
-    const progress = new ProgressLine(world);
+    const signal = interruption(io);
+    const progress = new ProgressLine(io);
     const measured = await writeLoad({
       callers,
       prefix,
@@ -144,26 +144,26 @@ export async function checkDatascale(
       valueBytes: datascaleValueBytes,
       until: { writes: keys },
       signal,
-      nowMs: world.nowMs,
+      nowMs: io.nowMs,
       onWrite: (writes) => progress.show(() => `${writes} of ${keys} keys`),
     });
     progress.clear();
     const after = await memory("after");
     const revision = await deleteKeys(first!, prefix);
-    if (flags.bool("auto-compact")) await compactTo(first!, revision, world);
+    if (flags.bool("auto-compact")) await compactTo(first!, revision, io);
     if (signal.aborted) throw new QuietExit(exitCodes.interrupted);
     return { summary: measured, usedBytes: after - before };
   });
-  if (flags.bool("auto-defrag")) await defragmentEach(clientOptions, world);
-  if (printErrors(summary.errors, world)) throw new QuietExit(exitCodes.error);
+  if (flags.bool("auto-defrag")) await defragmentEach(clientOptions, io);
+  if (printErrors(summary.errors, io)) throw new QuietExit(exitCodes.error);
   const megabytes = (usedBytes / 1_024 / 1_024).toFixed(2);
-  world.stdout.write(`PASS: Approximate system memory used : ${megabytes} MB.\n`);
+  io.stdout.write(`PASS: Approximate system memory used : ${megabytes} MB.\n`);
 }
 
 const residentMemory = "process_resident_memory_bytes";
 
 /** Memory of the first server. @throws {QuietExit} if it does not report it */
-async function residentBytes(clientOptions: ClientOptions, { stdout }: CliWorld, when: string): Promise<number> {
+async function residentBytes(clientOptions: ClientOptions, { stdout }: CliIo, when: string): Promise<number> {
   const endpoints = clientOptions.endpoints.slice(0, 1);
   let reason = `could not find: ${residentMemory}`;
   try {
@@ -279,7 +279,7 @@ export async function writeLoad(load: WriteLoad): Promise<Summary> {
         latencies.succeeded((nowMs() - sentMs) / 1_000);
       } catch (error) {
         if (!(error instanceof ClientError)) throw error;
-        latencies.failed(officialText(error));
+        latencies.failed(upstreamText(error));
       }
       ended += 1;
       load.onWrite(ended);
@@ -369,12 +369,12 @@ async function requireNoKeys(
 /** @returns the revision of the deletion @throws {ClientError} */
 async function deleteKeys(caller: UnaryCaller, prefix: string): Promise<number> {
   const request = etcdserverpb.DeleteRangeRequest.create(prefixRange(Buffer.from(prefix)));
-  const answer = await caller.unary(DeleteRange, request, { timeoutMs: cleanupTimeoutMs });
-  return answer.header?.revision ?? 0;
+  const response = await caller.unary(DeleteRange, request, { timeoutMs: cleanupTimeoutMs });
+  return response.header?.revision ?? 0;
 }
 
 /** @throws {ClientError} */
-async function compactTo(caller: UnaryCaller, revision: number, { stdout }: CliWorld): Promise<void> {
+async function compactTo(caller: UnaryCaller, revision: number, { stdout }: CliIo): Promise<void> {
   stdout.write(`Compacting with revision ${revision}\n`);
   const request = etcdserverpb.CompactionRequest.create({ revision: BigInt(revision), physical: true });
   await caller.unary(Compact, request, { timeoutMs: cleanupTimeoutMs });
@@ -382,19 +382,19 @@ async function compactTo(caller: UnaryCaller, revision: number, { stdout }: CliW
 }
 
 /** @throws {ClientError} */
-async function defragmentEach(clientOptions: ClientOptions, world: CliWorld): Promise<void> {
+async function defragmentEach(clientOptions: ClientOptions, io: CliIo): Promise<void> {
   for (const endpoint of clientOptions.endpoints) {
-    world.stdout.write(`Defragmenting ${goQuoteText(endpoint)}\n`);
+    io.stdout.write(`Defragmenting ${goQuoteText(endpoint)}\n`);
     await withCallers({ ...clientOptions, endpoints: [endpoint] }, 1, async ([caller]) => {
       const request = etcdserverpb.DefragmentRequest.create();
       await caller!.unary(Defragment, request, { timeoutMs: cleanupTimeoutMs });
     });
-    world.stdout.write(`Defragmented ${goQuoteText(endpoint)}\n`);
+    io.stdout.write(`Defragmented ${goQuoteText(endpoint)}\n`);
   }
 }
 
 /** Prints lines about failed requests. @returns whether there were any */
-function printErrors(errors: ReadonlyMap<string, number>, { stdout }: CliWorld): boolean {
+function printErrors(errors: ReadonlyMap<string, number>, { stdout }: CliIo): boolean {
   if (errors.size === 0) return false;
   stdout.write("FAIL: too many errors\n");
   for (const [text, count] of errors) stdout.write(`FAIL: ERROR(${text}) -> ${count}\n`);
@@ -405,16 +405,16 @@ function printErrors(errors: ReadonlyMap<string, number>, { stdout }: CliWorld):
 async function cleanUp(
   caller: UnaryCaller,
   prefix: string,
-  { world, isCompacted }: { world: CliWorld; isCompacted: boolean },
+  { io, isCompacted }: { io: CliIo; isCompacted: boolean },
 ): Promise<void> {
   let revision: number;
   try {
     revision = await deleteKeys(caller, prefix);
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
-    const text = officialText(error);
-    world.stdout.write(`FAIL: Cleanup failed during key deletion: ERROR(${text})\n`);
+    const text = upstreamText(error);
+    io.stdout.write(`FAIL: Cleanup failed during key deletion: ERROR(${text})\n`);
     return;
   }
-  if (isCompacted) await compactTo(caller, revision, world);
+  if (isCompacted) await compactTo(caller, revision, io);
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { reservePort } from "../../platform/base/testing/reserve-port.ts";
 import { type Command, commandPath } from "../../platform/cli/index.ts";
-import { fakeWorld } from "../../platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../platform/cli/testing/fake-world.ts";
 import { etcdctl, runEtcdctl } from "./commands.ts";
 
 function pathsBelow(path: readonly Command[]): (readonly Command[])[] {
@@ -36,9 +36,9 @@ interface Given {
 }
 
 async function run(argv: readonly string[], given: Given = {}) {
-  const world = fakeWorld(given);
-  const exit = await runEtcdctl(argv, world);
-  return { exit, stdout: world.stdoutText, stderr: world.stderrText };
+  const io = fakeIo(given);
+  const exit = await runEtcdctl(argv, io);
+  return { exit, stdout: io.stdoutText, stderr: io.stderrText };
 }
 
 /** A port without a listener. */

@@ -2,7 +2,7 @@
 
 import { apiVersion, etcdVersion } from "../../platform/base/index.ts";
 import {
-  type CliWorld,
+  type CliIo,
   type Command,
   completionCommand,
   exitCodes,
@@ -87,15 +87,15 @@ export const etcdctl: Command = {
 };
 
 /** Runs `etcdctl <argv…>` and returns the exit code. */
-export async function runEtcdctl(argv: readonly string[], world: CliWorld): Promise<number> {
-  const api = world.env.ETCDCTL_API ?? "";
+export async function runEtcdctl(argv: readonly string[], io: CliIo): Promise<number> {
+  const api = io.env.ETCDCTL_API ?? "";
   if (api !== "" && api !== "3") {
     const text =
       api === "2"
         ? "API version 2 is not supported: use etcdctl of etcd 3.4, or curl"
         : `unsupported API version: ${api}`;
-    world.stderr.write(`${text}\n`);
+    io.stderr.write(`${text}\n`);
     return exitCodes.error;
   }
-  return runProgram({ root: etcdctl, version: etcdVersion, apiVersion }, argv, world);
+  return runProgram({ root: etcdctl, version: etcdVersion, apiVersion }, argv, io);
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { test } from "node:test";
-import { fakeWorld } from "../../platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../platform/cli/testing/fake-world.ts";
 import { runEtcdctl } from "./commands.ts";
 
 for (const commandLine of ["lock a", "elect a b", "elect -l a"]) {
@@ -14,11 +14,11 @@ for (const commandLine of ["lock a", "elect a b", "elect -l a"]) {
     await once(silent, "listening");
     t.after(() => silent.close());
     const { port } = silent.address() as AddressInfo;
-    const world = fakeWorld({ env: { ETCDCTL_ENDPOINTS: `127.0.0.1:${port}` } });
-    const ended = runEtcdctl(commandLine.split(" "), world);
+    const io = fakeIo({ env: { ETCDCTL_ENDPOINTS: `127.0.0.1:${port}` } });
+    const ended = runEtcdctl(commandLine.split(" "), io);
     await once(silent, "connection");
-    world.interrupt();
+    io.interrupt();
     assert.notEqual(await ended, 0);
-    assert.match(world.stderrText, /Error: context canceled/);
+    assert.match(io.stderrText, /Error: context canceled/);
   });
 }

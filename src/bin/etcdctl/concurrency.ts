@@ -12,7 +12,7 @@ import {
   badArguments,
   CliError,
   type CliInvocation,
-  type CliWorld,
+  type CliIo,
   exitCodes,
   interruption,
 } from "../../platform/cli/index.ts";
@@ -20,22 +20,22 @@ import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { type StreamingConnection, withClient } from "./connection.ts";
 import { rangeFields, rangeLines } from "./kv.ts";
 import { logWarning } from "./log-line.ts";
-import { type Output, printAnswer } from "./print.ts";
+import { type Output, printResponse } from "./print.ts";
 
 const { Range } = services["etcdserverpb.KV"];
 const { RangeRequest, RangeResponse } = etcdserverpb;
 
 export async function lock(invocation: CliInvocation): Promise<void> {
-  const { world, args, flags } = invocation;
+  const { io, args, flags } = invocation;
   const [name, program, ...programArgs] = args;
   if (name === undefined) {
     const text = "lock takes a lock name argument and an optional command to execute";
     throw badArguments(text);
   }
   await withClient(invocation, async ({ client, output }) => {
-    const interrupted = interruption(world);
+    const interrupted = interruption(io);
     const ttlSeconds = flags.number("ttl");
-    if (ttlSeconds <= 0) warnOfTtl(world);
+    if (ttlSeconds <= 0) warnOfTtl(io);
     const session = await openSession(client, { ttlSeconds, signal: interrupted });
     const mutex = new Mutex(session, name);
     await mutex.lock({ signal: interrupted }).catch((error: unknown) => {
@@ -44,7 +44,7 @@ export async function lock(invocation: CliInvocation): Promise<void> {
     });
     if (program !== undefined) {
       const env = { ETCD_LOCK_KEY: mutex.key, ETCD_LOCK_REV: String(mutex.header?.revision ?? 0) };
-      const end = await runChild([program, ...programArgs], { world, env });
+      const end = await runChild([program, ...programArgs], { io, env });
       await mutex.unlock().catch((error: unknown) => {
         if (end.kind === "succeeded") throw error;
       });
@@ -61,14 +61,14 @@ export async function lock(invocation: CliInvocation): Promise<void> {
 }
 
 /** Warns that the client library's default TTL is used instead. The message is that of upstream etcdctl 3.5. */
-function warnOfTtl(world: CliWorld): void {
+function warnOfTtl(io: CliIo): void {
   const text = "WithTTL(): TTL should be > 0, preserving current TTL";
   const fields = { logger: "etcd-client", "current-session-ttl": defaultTtlSeconds };
-  logWarning(world, text, fields);
+  logWarning(io, text, fields);
 }
 
 export async function elect(invocation: CliInvocation): Promise<void> {
-  const { world, args, flags } = invocation;
+  const { io, args, flags } = invocation;
   const [name, proposal, ...others] = args;
   if (name === undefined || others.length > 0) {
     throw badArguments("elect takes one election name argument and an optional proposal argument");
@@ -81,7 +81,7 @@ export async function elect(invocation: CliInvocation): Promise<void> {
     throw badArguments("proposal given but -l is set");
   }
   await withClient(invocation, async (connection) => {
-    const interrupted = interruption(world);
+    const interrupted = interruption(io);
     if (proposal === undefined) await observe(connection, { name, interrupted });
     else await campaign(connection, { name, proposal, interrupted });
   });
@@ -96,8 +96,8 @@ interface Observation {
 async function observe({ client, output }: StreamingConnection, { name, interrupted }: Observation): Promise<void> {
   const election = new Election(await openSession(client, { signal: interrupted }), name);
   try {
-    for await (const answer of election.observe({ signal: interrupted })) {
-      printOwner(output, answer);
+    for await (const response of election.observe({ signal: interrupted })) {
+      printOwner(output, response);
     }
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
@@ -124,7 +124,7 @@ async function campaign(
 
 /** Prints an owner's key like `get`. */
 function printOwner(output: Output, message: etcdserverpb.RangeResponse): void {
-  printAnswer(output, {
+  printResponse(output, {
     codec: RangeResponse,
     message,
     simple: (text) => rangeLines(text, message, output),

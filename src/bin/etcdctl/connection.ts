@@ -5,19 +5,19 @@ import {
   type ClientOptions,
   type FailedAttempt,
   LightClient,
-  officialText,
   Status,
   statusText,
   type TlsOptions,
   tlsOfFlags,
   type UnaryCaller,
+  upstreamText,
 } from "../../client/light/index.ts";
 import { formatGoDuration, shownValue } from "../../platform/base/index.ts";
 import {
   badArguments,
   CliError,
   type CliInvocation,
-  type CliWorld,
+  type CliIo,
   exitCodes,
   type Flag,
   type FlagValues,
@@ -147,11 +147,11 @@ export function asCliError(
   { exitCode = exitCodes.error, sentence = (text) => text }: CliErrorOptions = {},
 ): unknown {
   if (!(error instanceof ClientError)) return error;
-  return new CliError(exitCode, sentence(officialText(error)), { cause: error });
+  return new CliError(exitCode, sentence(upstreamText(error)), { cause: error });
 }
 
 /** The servers' endpoints: from `--endpoints`, or from DNS with `--discovery-srv`. @throws {CliError} */
-export async function endpointsOf({ world, flags }: CliInvocation): Promise<readonly string[]> {
+export async function endpointsOf({ io, flags }: CliInvocation): Promise<readonly string[]> {
   const domain = flags.text("discovery-srv");
   // Empty entries, for example from an unset variable in a script or an extra comma, are ignored.
   const given = flags
@@ -163,7 +163,7 @@ export async function endpointsOf({ world, flags }: CliInvocation): Promise<read
   if (flags.bool("insecure-discovery")) return found.length > 0 ? found : given;
   const secure = found.filter((endpoint) => {
     const isPlain = endpoint.startsWith("http://");
-    if (isPlain) world.stderr.write(`ignoring discovered insecure endpoint "${endpoint}"\n`);
+    if (isPlain) io.stderr.write(`ignoring discovered insecure endpoint "${endpoint}"\n`);
     return !isPlain;
   });
   return secure.length > 0 ? secure : given;
@@ -190,7 +190,7 @@ export async function clusterEndpoints(flags: FlagValues, setting: Setting): Pro
       return members.flatMap(({ clientUrls }) => clientUrls);
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
-      const text = `failed to fetch endpoints from etcd cluster member list: ${officialText(error)}`;
+      const text = `failed to fetch endpoints from etcd cluster member list: ${upstreamText(error)}`;
       throw new CliError(exitCodes.error, text, { cause: error });
     }
   });
@@ -235,22 +235,22 @@ const watchVariables = ["ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END"];
  * @throws {CliError}
  */
 export function prepare(invocation: CliInvocation): Output {
-  const { world, flags, path } = invocation;
+  const { io, flags, path } = invocation;
   const shared = path.slice(0, -1).flatMap(({ sharedFlags = [] }) => sharedFlags);
   const known = path.at(-1)!.name === "watch" ? watchVariables : [];
-  readEnvironment(world, flags, { prefix: "ETCDCTL", flags: shared, known: [...known, apiVariable] });
+  readEnvironment(io, flags, { prefix: "ETCDCTL", flags: shared, known: [...known, apiVariable] });
   if (flags.bool("debug")) printSettings(invocation, shared);
-  return { format: formatOf(flags), isHex: flags.bool("hex"), text: new TextOutput(world.stdout) };
+  return { format: formatOf(flags), isHex: flags.bool("hex"), text: new TextOutput(io.stdout) };
 }
 
 /** The version of etcd's API to use; only one is left. */
 const apiVariable = "ETCDCTL_API";
 
-function printSettings({ world, flags }: CliInvocation, shared: readonly Flag[]): void {
+function printSettings({ io, flags }: CliInvocation, shared: readonly Flag[]): void {
   for (const { name } of shared.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
     const value = flags.shown(name);
     const shown = typeof value === "number" ? formatGoDuration(value) : goValue(value);
-    world.stderr.write(`ETCDCTL_${name.toUpperCase().replaceAll("-", "_")}=${shownValue(name, shown)}\n`);
+    io.stderr.write(`ETCDCTL_${name.toUpperCase().replaceAll("-", "_")}=${shownValue(name, shown)}\n`);
   }
 }
 
@@ -263,11 +263,11 @@ const dialMsMax = 2 ** 30;
 
 /** The client's options, for these endpoints. @throws {CliError} */
 export async function clientOptions(
-  { world, flags }: CliInvocation,
+  { io, flags }: CliInvocation,
   endpoints: readonly string[],
 ): Promise<ClientOptions> {
   const tls = tlsOptions(flags, endpoints);
-  const credentials = await readCredentials(world, {
+  const credentials = await readCredentials(io, {
     user: flags.text("user"),
     password: flags.text("password"),
     prompt: "Password: ",
@@ -281,7 +281,7 @@ export async function clientOptions(
     ...messageLimits(flags),
     ...(tls === undefined ? {} : { tls }),
     ...(credentials === undefined ? {} : { credentials }),
-    onFailedAttempt: (attempt) => warnOfAttempt(world, attempt),
+    onFailedAttempt: (attempt) => warnOfAttempt(io, attempt),
   };
 }
 
@@ -299,18 +299,18 @@ function messageLimits(flags: FlagValues): Pick<ClientOptions, "sendBytesMax" | 
 }
 
 /** Logs failed attempts like upstream etcdctl. A cancelled one does not count as failed. */
-function warnOfAttempt(world: CliWorld, { attempt, endpoint, error }: FailedAttempt): void {
+function warnOfAttempt(io: CliIo, { attempt, endpoint, error }: FailedAttempt): void {
   if (error.code === Status.cancelled) return;
   const line = {
     level: "warn",
-    ts: world.date().toISOString(),
+    ts: io.date().toISOString(),
     logger: "etcd-client",
     msg: "retrying of unary invoker failed",
     target: `etcd-endpoints://${endpoint}`,
     attempt,
     error: statusText(error),
   };
-  world.stderr.write(`${JSON.stringify(line)}\n`);
+  io.stderr.write(`${JSON.stringify(line)}\n`);
 }
 
 /** Undefined: plain connections, unless an endpoint says otherwise. */

@@ -1,10 +1,10 @@
-import { ClientError, officialText, Status as StatusCode, type UnaryCaller } from "../../client/light/index.ts";
+import { ClientError, Status as StatusCode, type UnaryCaller, upstreamText } from "../../client/light/index.ts";
 import { formatGoDuration, goJsonString, humanBytes } from "../../platform/base/index.ts";
 import {
   asciiTable,
   CliError,
   type CliInvocation,
-  type CliWorld,
+  type CliIo,
   exitCodes,
   goQuoteText,
   QuietExit,
@@ -40,15 +40,13 @@ interface Health {
 }
 
 export async function health(invocation: CliInvocation): Promise<void> {
-  const { world, flags } = invocation;
+  const { io, flags } = invocation;
   const setting = await settingOf(invocation);
   const endpoints = await clusterEndpoints(flags, setting);
   const found = await Promise.all(
-    endpoints.map((endpoint) =>
-      withEndpoint(setting, endpoint, (caller) => probe(caller, { endpoint, setting, world })),
-    ),
+    endpoints.map((endpoint) => withEndpoint(setting, endpoint, (caller) => probe(caller, { endpoint, setting, io }))),
   );
-  print(found, setting.output, world);
+  print(found, setting.output, io);
   if (found.some(({ error }) => error !== "")) {
     throw new CliError(exitCodes.error, "unhealthy cluster");
   }
@@ -57,15 +55,15 @@ export async function health(invocation: CliInvocation): Promise<void> {
 interface Probe {
   readonly endpoint: string;
   readonly setting: Setting;
-  readonly world: CliWorld;
+  readonly io: CliIo;
 }
 
-async function probe(caller: UnaryCaller, { endpoint, setting, world }: Probe): Promise<Health> {
-  const refusal = await faultOf(caller.authenticate(setting.options));
-  if (refusal !== undefined) return { endpoint, took: "", error: officialText(refusal) };
-  const startMs = world.nowMs();
+async function probe(caller: UnaryCaller, { endpoint, setting, io }: Probe): Promise<Health> {
+  const rejection = await faultOf(caller.authenticate(setting.options));
+  if (rejection !== undefined) return { endpoint, took: "", error: upstreamText(rejection) };
+  const startMs = io.nowMs();
   const readError = await readFault(caller, setting);
-  const took = formatGoDuration(world.nowMs() - startMs);
+  const took = formatGoDuration(io.nowMs() - startMs);
   const error = readError !== "" ? readError : await alarmFault(caller, setting);
   return { endpoint, took, error };
 }
@@ -75,7 +73,7 @@ async function readFault(caller: UnaryCaller, { options }: Setting): Promise<str
   const request = RangeRequest.create({ key: probedKey });
   const fault = await faultOf(caller.unary(Range, request, options));
   if (fault === undefined || fault.code === StatusCode.permissionDenied) return "";
-  return officialText(fault);
+  return upstreamText(fault);
 }
 
 async function faultOf(call: Promise<unknown>): Promise<ClientError | undefined> {
@@ -101,7 +99,7 @@ async function alarmFault(caller: UnaryCaller, { options }: Setting): Promise<st
   }
 }
 
-function print(found: readonly Health[], output: Output, { stderr }: CliWorld): void {
+function print(found: readonly Health[], output: Output, { stderr }: CliIo): void {
   printReport(output, {
     simple(text) {
       for (const { endpoint, took, error } of found) {
@@ -140,7 +138,7 @@ function healthJson({ endpoint, took, error }: Health): string {
   return `{${members.join(",")}}`;
 }
 
-type StatusAnswer = EndpointAnswer<etcdserverpb.StatusResponse>;
+type StatusAnswer = EndpointResponse<etcdserverpb.StatusResponse>;
 
 const statusColumns = [
   "endpoint",
@@ -156,103 +154,103 @@ const statusColumns = [
 ];
 
 export async function status(invocation: CliInvocation): Promise<void> {
-  const { world, flags } = invocation;
+  const { io, flags } = invocation;
   const setting = await settingOf(invocation);
-  const { answers, lastError } = await askEach({
+  const { answers: responses, lastError } = await askEach({
     endpoints: await clusterEndpoints(flags, setting),
     setting,
-    world,
+    io,
     what: "status",
     ask: (caller) => caller.unary(Status, StatusRequest.create(), setting.options),
   });
   printReport(setting.output, {
     simple(text) {
-      for (const answer of answers) text.line(statusRow(answer).join(", "));
+      for (const response of responses) text.line(statusRow(response).join(", "));
     },
     fields(text) {
-      for (const answer of answers) statusLines(text, answer);
+      for (const response of responses) statusLines(text, response);
     },
-    table: () => asciiTable(statusColumns, answers.map(statusRow)),
-    json: () => `[${answers.map(statusJson).join(",")}]`,
+    table: () => asciiTable(statusColumns, responses.map(statusRow)),
+    json: () => `[${responses.map(statusJson).join(",")}]`,
   });
   if (lastError !== undefined) throw new QuietExit(exitCodes.error);
 }
 
-function statusRow({ endpoint, answer }: StatusAnswer): string[] {
-  const memberId = answer.header?.memberId ?? 0n;
+function statusRow({ endpoint, answer: response }: StatusAnswer): string[] {
+  const memberId = response.header?.memberId ?? 0n;
   return [
     endpoint,
     memberId.toString(16),
-    answer.version,
-    humanBytes(answer.dbSize),
-    String(answer.leader === memberId),
-    String(answer.isLearner),
-    String(answer.raftTerm),
-    String(answer.raftIndex),
-    String(answer.raftAppliedIndex),
-    answer.errors.join(", "),
+    response.version,
+    humanBytes(response.dbSize),
+    String(response.leader === memberId),
+    String(response.isLearner),
+    String(response.raftTerm),
+    String(response.raftIndex),
+    String(response.raftAppliedIndex),
+    response.errors.join(", "),
   ];
 }
 
-function statusLines(text: TextOutput, { endpoint, answer }: StatusAnswer): void {
-  headerFields(text, answer.header);
-  text.line(`"Version" : ${goQuoteText(answer.version)}`);
-  text.line(`"DBSize" : ${answer.dbSize}`);
-  text.line(`"Leader" : ${answer.leader}`);
-  text.line(`"IsLearner" : ${answer.isLearner}`);
-  text.line(`"RaftIndex" : ${answer.raftIndex}`);
-  text.line(`"RaftAppliedIndex" : ${answer.raftAppliedIndex}`);
-  text.line(`"Errors" : [${answer.errors.join(" ")}]`);
+function statusLines(text: TextOutput, { endpoint, answer: response }: StatusAnswer): void {
+  headerFields(text, response.header);
+  text.line(`"Version" : ${goQuoteText(response.version)}`);
+  text.line(`"DBSize" : ${response.dbSize}`);
+  text.line(`"Leader" : ${response.leader}`);
+  text.line(`"IsLearner" : ${response.isLearner}`);
+  text.line(`"RaftIndex" : ${response.raftIndex}`);
+  text.line(`"RaftAppliedIndex" : ${response.raftAppliedIndex}`);
+  text.line(`"Errors" : [${response.errors.join(" ")}]`);
   text.line(`"Endpoint" : ${goQuoteText(endpoint)}`);
   text.line();
 }
 
-function statusJson({ endpoint, answer }: StatusAnswer): string {
-  return `{"Endpoint":${goJsonString(endpoint)},"Status":${messageJson(StatusResponse, answer)}}`;
+function statusJson({ endpoint, answer: response }: StatusAnswer): string {
+  return `{"Endpoint":${goJsonString(endpoint)},"Status":${messageJson(StatusResponse, response)}}`;
 }
 
-type HashAnswer = EndpointAnswer<etcdserverpb.HashKVResponse>;
+type HashResponse = EndpointResponse<etcdserverpb.HashKVResponse>;
 
 export async function hashKv(invocation: CliInvocation): Promise<void> {
-  const { world, flags } = invocation;
+  const { io, flags } = invocation;
   const revision = flags.integer("rev");
   const setting = await settingOf(invocation);
-  const { answers, lastError } = await askEach({
+  const { answers: responses, lastError } = await askEach({
     endpoints: await clusterEndpoints(flags, setting),
     setting,
-    world,
+    io,
     what: "hash",
     ask: (caller) => caller.unary(HashKV, HashKVRequest.create({ revision }), setting.options),
   });
   printReport(setting.output, {
     simple(text) {
-      for (const answer of answers) text.line(hashRow(answer).join(", "));
+      for (const response of responses) text.line(hashRow(response).join(", "));
     },
     fields(text) {
-      for (const answer of answers) hashLines(text, answer);
+      for (const response of responses) hashLines(text, response);
     },
-    table: () => asciiTable(["endpoint", "hash"], answers.map(hashRow)),
-    json: () => `[${answers.map(hashJson).join(",")}]`,
+    table: () => asciiTable(["endpoint", "hash"], responses.map(hashRow)),
+    json: () => `[${responses.map(hashJson).join(",")}]`,
   });
   if (lastError !== undefined) throw asCliError(lastError);
 }
 
-function hashRow({ endpoint, answer }: HashAnswer): string[] {
-  return [endpoint, String(answer.hash)];
+function hashRow({ endpoint, answer: response }: HashResponse): string[] {
+  return [endpoint, String(response.hash)];
 }
 
-function hashLines(text: TextOutput, { endpoint, answer }: HashAnswer): void {
-  headerFields(text, answer.header);
+function hashLines(text: TextOutput, { endpoint, answer: response }: HashResponse): void {
+  headerFields(text, response.header);
   text.line(`"Endpoint" : ${goQuoteText(endpoint)}`);
-  text.line(`"Hash" : ${answer.hash}`);
+  text.line(`"Hash" : ${response.hash}`);
   text.line();
 }
 
-function hashJson({ endpoint, answer }: HashAnswer): string {
-  return `{"Endpoint":${goJsonString(endpoint)},"HashKV":${messageJson(HashKVResponse, answer)}}`;
+function hashJson({ endpoint, answer: response }: HashResponse): string {
+  return `{"Endpoint":${goJsonString(endpoint)},"HashKV":${messageJson(HashKVResponse, response)}}`;
 }
 
-interface EndpointAnswer<T> {
+interface EndpointResponse<T> {
   readonly endpoint: string;
   readonly answer: T;
 }
@@ -260,28 +258,28 @@ interface EndpointAnswer<T> {
 interface Question<T> {
   readonly endpoints: readonly string[];
   readonly setting: Setting;
-  readonly world: CliWorld;
+  readonly io: CliIo;
   /** What is requested, such as `status`, for the error message. */
   readonly what: string;
   ask(caller: UnaryCaller): Promise<T>;
 }
 
 /** Queries one endpoint after the other. Failures are printed to standard error. */
-async function askEach<T>({ endpoints, setting, world, what, ask }: Question<T>) {
-  const answers: EndpointAnswer<T>[] = [];
+async function askEach<T>({ endpoints, setting, io, what, ask }: Question<T>) {
+  const responses: EndpointResponse<T>[] = [];
   let lastError: ClientError | undefined;
   await checkCredentials(setting);
   for (const endpoint of endpoints) {
     await withEndpoint(setting, endpoint, async (caller) => {
       try {
-        answers.push({ endpoint, answer: await ask(caller) });
+        responses.push({ endpoint, answer: await ask(caller) });
       } catch (error) {
         if (!(error instanceof ClientError)) throw error;
         lastError = error;
-        const text = officialText(error);
-        world.stderr.write(`Failed to get the ${what} of endpoint ${endpoint} (${text})\n`);
+        const text = upstreamText(error);
+        io.stderr.write(`Failed to get the ${what} of endpoint ${endpoint} (${text})\n`);
       }
     });
   }
-  return { answers, lastError };
+  return { answers: responses, lastError };
 }

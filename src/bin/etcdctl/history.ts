@@ -7,7 +7,7 @@ import {
   badArguments,
   CliError,
   type CliInvocation,
-  type CliWorld,
+  type CliIo,
   exitCodes,
   unsupported,
 } from "../../platform/cli/index.ts";
@@ -30,7 +30,7 @@ interface KeyChange extends Change {
 
 /** Lists the revisions of a key that no compaction has removed, with their writers. */
 export async function history(invocation: CliInvocation): Promise<void> {
-  const { args, flags, world } = invocation;
+  const { args, flags, io } = invocation;
   const [key, ...others] = args;
   if (key === undefined || others.length > 0) {
     throw badArguments("history command needs one argument as key");
@@ -39,7 +39,7 @@ export async function history(invocation: CliInvocation): Promise<void> {
     if (!["simple", "table", "json"].includes(output.format)) throw unsupported(output.format);
     const changes = await changesOf({ client, options }, Buffer.from(key));
     const writers = new Writers(changes);
-    for (const path of flags.list("audit-log")) await readLines(path, { world, writers });
+    for (const path of flags.list("audit-log")) await readLines(path, { io, writers });
     print(output, changes, writers);
   });
 }
@@ -84,17 +84,17 @@ async function changesFrom(
 ): Promise<KeyChange[]> {
   const changes: KeyChange[] = [];
   if ((end.last ?? end.revision) < range.startRevision) return changes;
-  let quietAnswers = 0;
+  let quietResponses = 0;
   if (end.last === undefined) client.requestProgress();
   for await (const { events } of client.watch(range)) {
-    quietAnswers = events.length === 0 ? quietAnswers + 1 : 0;
+    quietResponses = events.length === 0 ? quietResponses + 1 : 0;
     for (const { type, kv } of events) {
       const change = changeOf(kv!, type === mvccpb.EventType.DELETE ? "DELETE" : "PUT");
       if (change.revision <= end.revision) changes.push(change);
       if (change.revision >= (end.last ?? end.revision)) return changes;
     }
     if (end.last !== undefined) continue;
-    if (quietAnswers === 2) return changes;
+    if (quietResponses === 2) return changes;
     if (events.length > 0) continue;
     await pause(catchUpMs);
     client.requestProgress();
@@ -109,11 +109,11 @@ function changeOf({ modRevision, value }: mvccpb.KeyValue, type: Change["type"])
 /** @throws {CliError} */
 async function readLines(
   path: string,
-  { world, writers }: { readonly world: CliWorld; readonly writers: Writers },
+  { io, writers }: { readonly io: CliIo; readonly writers: Writers },
 ): Promise<void> {
   if (path === "-") {
     for (;;) {
-      const line = await world.stdin.readLine();
+      const line = await io.stdin.readLine();
       if (line === undefined) return;
       writers.read(line);
     }

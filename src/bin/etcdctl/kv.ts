@@ -21,7 +21,7 @@ import {
   messageJson,
   messageJsonMembers,
   type Output,
-  printAnswer,
+  printResponse,
 } from "./print.ts";
 
 const { Range, RangeStream, Put, DeleteRange, Compact } = services["etcdserverpb.KV"];
@@ -76,7 +76,7 @@ function printRange(message: etcdserverpb.RangeResponse, output: Output, flags: 
     output.text.flush();
     return;
   }
-  printAnswer(output, {
+  printResponse(output, {
     codec: RangeResponse,
     message,
     simple: (text) => rangeLines(text, message, { isHex: output.isHex, isValueOnly }),
@@ -85,11 +85,11 @@ function printRange(message: etcdserverpb.RangeResponse, output: Output, flags: 
 }
 
 export async function put(invocation: CliInvocation): Promise<void> {
-  const { args, flags, world } = invocation;
-  const request = await putRequestOf(args, flags, () => world.stdin.readAll());
+  const { args, flags, io } = invocation;
+  const request = await putRequestOf(args, flags, () => io.stdin.readAll());
   await withConnection(invocation, async ({ caller, output, options }) => {
     const message = await caller.unary(Put, request, options);
-    printAnswer(output, {
+    printResponse(output, {
       codec: etcdserverpb.PutResponse,
       message,
       simple: (text) => putLines(text, message, output),
@@ -99,10 +99,10 @@ export async function put(invocation: CliInvocation): Promise<void> {
 }
 
 export async function del(invocation: CliInvocation): Promise<void> {
-  const request = deleteRequestOf(invocation.args, invocation.flags, invocation.world.stderr);
+  const request = deleteRequestOf(invocation.args, invocation.flags, invocation.io.stderr);
   await withConnection(invocation, async ({ caller, output, options }) => {
     const message = await caller.unary(DeleteRange, request, options);
-    printAnswer(output, {
+    printResponse(output, {
       codec: etcdserverpb.DeleteRangeResponse,
       message,
       simple: (text) => deleteLines(text, message, output),
@@ -112,14 +112,14 @@ export async function del(invocation: CliInvocation): Promise<void> {
 }
 
 export async function compact(invocation: CliInvocation): Promise<void> {
-  const { args, flags, world } = invocation;
+  const { args, flags, io } = invocation;
   if (args.length !== 1) throw badArguments("compaction command needs 1 argument");
   const revision = revisionOf(args[0]!);
   const physical = flags.bool("physical");
   await withConnection(invocation, async ({ caller, options }) => {
     const request = etcdserverpb.CompactionRequest.create({ revision, physical });
     await caller.unary(Compact, request, options);
-    world.stdout.write(`compacted revision ${revision}\n`);
+    io.stdout.write(`compacted revision ${revision}\n`);
   });
 }
 
@@ -150,7 +150,7 @@ export function rangeRequestOf(args: readonly string[], flags: FlagValues): etcd
   if (args.length === 0) {
     throw badArguments("get command needs one argument as key and an optional argument as range_end");
   }
-  refuseBothRanges(flags);
+  rejectBothRanges(flags);
   if (flags.bool("keys-only") && flags.bool("count-only")) {
     throw badArguments("`--keys-only` and `--count-only` cannot be set at the same time, choose one");
   }
@@ -251,7 +251,7 @@ export function deleteRequestOf(
   if (args.length === 0 || args.length > 2) {
     throw badArguments("del command needs one argument as key and an optional argument as range_end");
   }
-  refuseBothRanges(flags);
+  rejectBothRanges(flags);
   const range = keyRangeOf(args, flags);
   if (args.length > 1 && !flags.bool("range")) stderr.write(`${rangeWarning}\n`);
   return etcdserverpb.DeleteRangeRequest.create({ ...range, prevKv: flags.bool("prev-kv") });
@@ -278,7 +278,7 @@ function keyRangeOf(args: readonly string[], flags: FlagValues): KeyRange {
 }
 
 /** @throws {CliError} */
-function refuseBothRanges(flags: FlagValues): void {
+function rejectBothRanges(flags: FlagValues): void {
   if (flags.bool("prefix") && flags.bool("from-key")) {
     throw badArguments("`--prefix` and `--from-key` cannot be set at the same time, choose one");
   }
@@ -290,11 +290,11 @@ export function rangeLines(text: TextOutput, { kvs }: etcdserverpb.RangeResponse
   for (const pair of kvs) keyValueLines(text, pair, style);
 }
 
-export function rangeFields(text: TextOutput, answer: etcdserverpb.RangeResponse): void {
-  headerFields(text, answer.header);
-  for (const pair of answer.kvs) keyValueFields(text, pair);
-  text.line(`"More" : ${answer.more}`);
-  text.line(`"Count" : ${answer.count}`);
+export function rangeFields(text: TextOutput, response: etcdserverpb.RangeResponse): void {
+  headerFields(text, response.header);
+  for (const pair of response.kvs) keyValueFields(text, pair);
+  text.line(`"More" : ${response.more}`);
+  text.line(`"Count" : ${response.count}`);
 }
 
 export function putLines(text: TextOutput, { prevKv }: etcdserverpb.PutResponse, style: KeyValueStyle): void {
@@ -316,23 +316,23 @@ export function deleteLines(
   for (const pair of prevKvs) keyValueLines(text, pair, style);
 }
 
-export function deleteFields(text: TextOutput, answer: etcdserverpb.DeleteRangeResponse): void {
-  headerFields(text, answer.header);
-  text.line(`"Deleted" : ${answer.deleted}`);
-  for (const pair of answer.prevKvs) keyValueFields(text, pair, "Prev");
+export function deleteFields(text: TextOutput, response: etcdserverpb.DeleteRangeResponse): void {
+  headerFields(text, response.header);
+  text.line(`"Deleted" : ${response.deleted}`);
+  for (const pair of response.prevKvs) keyValueFields(text, pair, "Prev");
 }
 
 /**
  * Like `--write-out=json`, with keys and values as text. Invalid UTF-8 becomes base64, and the name says so:
  * "value_base64". Characters with a meaning in HTML are not escaped.
  */
-function textJson(answer: etcdserverpb.RangeResponse): string {
-  const { header } = answer;
-  const pairs = answer.kvs.map(pairJson).join(",");
+function textJson(response: etcdserverpb.RangeResponse): string {
+  const { header } = response;
+  const pairs = response.kvs.map(pairJson).join(",");
   const members = [
     ...(header === undefined ? [] : [`"header":${messageJson(ResponseHeader, header)}`]),
     ...(pairs === "" ? [] : [`"kvs":[${pairs}]`]),
-    ...messageJsonMembers(RangeResponse, { ...answer, header: undefined, kvs: [] }),
+    ...messageJsonMembers(RangeResponse, { ...response, header: undefined, kvs: [] }),
   ];
   return `{${members.join(",")}}`;
 }

@@ -9,7 +9,7 @@ import {
 } from "../../platform/cli/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { asCliError, withClient, withConnection } from "./connection.ts";
-import { headerFields, messageJsonMembers, type Output, printAnswer } from "./print.ts";
+import { headerFields, messageJsonMembers, type Output, printResponse } from "./print.ts";
 
 const { LeaseGrant, LeaseRevoke, LeaseTimeToLive, LeaseLeases } = services["etcdserverpb.Lease"];
 const { ResponseHeader } = etcdserverpb;
@@ -22,7 +22,7 @@ export async function grant(invocation: CliInvocation): Promise<void> {
       throw asCliError(error, { sentence: (text) => `failed to grant lease (${text})` });
     });
     const { header, id, error } = message;
-    printAnswer(output, {
+    printResponse(output, {
       codec: etcdserverpb.LeaseGrantResponse,
       message,
       simple: (text) => text.line(`lease ${leaseText(id)} granted with TTL(${message.ttl}s)`),
@@ -56,7 +56,7 @@ export async function revoke(invocation: CliInvocation): Promise<void> {
     const message = await caller.unary(LeaseRevoke, request, options).catch((error: unknown) => {
       throw asCliError(error, { sentence: (text) => `failed to revoke lease (${text})` });
     });
-    printAnswer(output, {
+    printResponse(output, {
       codec: etcdserverpb.LeaseRevokeResponse,
       message,
       simple: (text) => text.line(`lease ${leaseText(id)} revoked`),
@@ -65,7 +65,7 @@ export async function revoke(invocation: CliInvocation): Promise<void> {
   });
 }
 
-type Answer = etcdserverpb.LeaseTimeToLiveResponse;
+type Response = etcdserverpb.LeaseTimeToLiveResponse;
 
 export async function timeToLive(invocation: CliInvocation): Promise<void> {
   const missing = "lease timetolive command needs lease ID as argument";
@@ -76,7 +76,7 @@ export async function timeToLive(invocation: CliInvocation): Promise<void> {
     const message = await caller.unary(LeaseTimeToLive, request, options).catch((error: unknown) => {
       throw asCliError(error, { exitCode: exitCodes.badConnection });
     });
-    printAnswer(output, {
+    printResponse(output, {
       codec: etcdserverpb.LeaseTimeToLiveResponse,
       message,
       simple: (text) => simpleLine(text, message, keys),
@@ -87,7 +87,7 @@ export async function timeToLive(invocation: CliInvocation): Promise<void> {
   });
 }
 
-function simpleLine(text: TextOutput, { id, ttl, grantedTtl, keys }: Answer, withKeys: boolean) {
+function simpleLine(text: TextOutput, { id, ttl, grantedTtl, keys }: Response, withKeys: boolean) {
   if (grantedTtl === 0n && ttl === -1n) {
     text.line(`lease ${leaseText(id)} already expired`);
     return;
@@ -100,7 +100,7 @@ function simpleLine(text: TextOutput, { id, ttl, grantedTtl, keys }: Answer, wit
   text.line();
 }
 
-function fieldLines(text: TextOutput, { header, id, ttl, grantedTtl, keys }: Answer): void {
+function fieldLines(text: TextOutput, { header, id, ttl, grantedTtl, keys }: Response): void {
   headerFields(text, header);
   text.line(`"ID" : ${id}`);
   text.line(`"TTL" : ${ttl}`);
@@ -108,7 +108,7 @@ function fieldLines(text: TextOutput, { header, id, ttl, grantedTtl, keys }: Ans
   for (const key of keys) text.line(`"Key" : ${goQuote(key)}`);
 }
 
-function json({ header, id, ttl, grantedTtl, keys }: Answer): string {
+function json({ header, id, ttl, grantedTtl, keys }: Response): string {
   const list = keys.length === 0 ? "null" : `[${keys.map(goBase64).join(",")}]`;
   return jsonBesideHeader(header, [`"id":${id}`, `"ttl":${ttl}`, `"granted-ttl":${grantedTtl}`, `"keys":${list}`]);
 }
@@ -120,7 +120,7 @@ export async function list(invocation: CliInvocation): Promise<void> {
       throw asCliError(error, { exitCode: exitCodes.badConnection });
     });
     const { header, leases } = message;
-    printAnswer(output, {
+    printResponse(output, {
       codec: etcdserverpb.LeaseLeasesResponse,
       message,
       simple(text) {
@@ -146,7 +146,7 @@ export async function keepAlive(invocation: CliInvocation): Promise<void> {
         print(output, await client.keepAliveOnce(id, options));
         return;
       }
-      for await (const answer of client.keepAlive(id)) print(output, answer);
+      for await (const response of client.keepAlive(id)) print(output, response);
     } catch (error) {
       throw asCliError(error, { exitCode: exitCodes.badConnection });
     }
@@ -158,7 +158,7 @@ export async function keepAlive(invocation: CliInvocation): Promise<void> {
 
 function print(output: Output, message: etcdserverpb.LeaseKeepAliveResponse): void {
   const { header, id, ttl } = message;
-  printAnswer(output, {
+  printResponse(output, {
     codec: etcdserverpb.LeaseKeepAliveResponse,
     message,
     simple: (text) => text.line(`lease ${leaseText(id)} keepalived with TTL(${ttl})`),

@@ -89,7 +89,7 @@ export async function du(invocation: CliInvocation): Promise<void> {
   await withConnection(invocation, async ({ caller, output, options }) => {
     const { format, text } = output;
     if (format !== "simple" && format !== "json") throw unsupported(format);
-    const progress = new ProgressLine(invocation.world);
+    const progress = new ProgressLine(invocation.io);
     const total: Usage = { name: levels.prefix, keys: 0, bytes: 0 };
     const print = makePrinter(output);
     let usage: Usage | undefined;

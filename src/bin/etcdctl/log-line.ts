@@ -1,17 +1,17 @@
-import type { CliWorld } from "../../platform/cli/index.ts";
+import type { CliIo } from "../../platform/cli/index.ts";
 import { isJournal, priorities } from "../../platform/host/index.ts";
 
 /** Fields that upstream etcdctl's logger adds to level, time and message. */
 type LogFields = Readonly<Record<string, string | number>>;
 
 /** Writes a message in the format of upstream etcdctl's log to standard error. */
-export function logInfo(world: CliWorld, message: string, fields?: LogFields): void {
-  logLine(world, { level: "info", message, fields });
+export function logInfo(io: CliIo, message: string, fields?: LogFields): void {
+  logLine(io, { level: "info", message, fields });
 }
 
 /** Like `logInfo`, for a possible mistake. */
-export function logWarning(world: CliWorld, message: string, fields?: LogFields): void {
-  logLine(world, { level: "warn", message, fields });
+export function logWarning(io: CliIo, message: string, fields?: LogFields): void {
+  logLine(io, { level: "warn", message, fields });
 }
 
 interface LogLine {
@@ -20,7 +20,7 @@ interface LogLine {
   readonly fields: LogFields | undefined;
 }
 
-function logLine({ stderr, date }: CliWorld, { level, message, fields = {} }: LogLine): void {
+function logLine({ stderr, date }: CliIo, { level, message, fields = {} }: LogLine): void {
   const { logger, ...others } = fields;
   const line = {
     level,
@@ -36,11 +36,11 @@ function logLine({ stderr, date }: CliWorld, { level, message, fields = {} }: Lo
 // priority (sd-daemon(3)).
 
 /** Writes one line to standard error, with its priority if that is the journal. */
-export function tell({ env, stderr }: CliWorld, level: "warn" | "error", line: string): void {
+export function tell({ env, stderr }: CliIo, level: "warn" | "error", line: string): void {
   stderr.write(`${isToJournal(env) ? `<${priorities[level]}>` : ""}${line}\n`);
 }
 
 /** Whether standard error is the journal. */
-export function isToJournal(env: CliWorld["env"]): boolean {
+export function isToJournal(env: CliIo["env"]): boolean {
   return isJournal(2, env.JOURNAL_STREAM);
 }

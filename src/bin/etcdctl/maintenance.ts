@@ -1,4 +1,4 @@
-import { ClientError, officialText } from "../../client/light/index.ts";
+import { ClientError, upstreamText } from "../../client/light/index.ts";
 import {
   badArguments,
   CliError,
@@ -19,14 +19,14 @@ import {
   withConnection,
   withEndpoint,
 } from "./connection.ts";
-import { printAnswer } from "./print.ts";
+import { printResponse } from "./print.ts";
 
 const { Defragment, MoveLeader, Status, Downgrade } = services["etcdserverpb.Maintenance"];
 const { DowngradeAction } = etcdserverpb;
 
 /** Defragments one member at a time, since defragmentation blocks the member. */
 export async function defragment(invocation: CliInvocation): Promise<void> {
-  const { world, flags } = invocation;
+  const { io, flags } = invocation;
   const dataDir = flags.text("data-dir");
   if (dataDir !== "") {
     const text = `Cannot defragment ${dataDir} here: run etcdutl defrag --data-dir ${dataDir}`;
@@ -39,11 +39,11 @@ export async function defragment(invocation: CliInvocation): Promise<void> {
     await withEndpoint(setting, endpoint, async (caller) => {
       try {
         await caller.unary(Defragment, etcdserverpb.DefragmentRequest.create(), setting.options);
-        world.stdout.write(`Finished defragmenting etcd member[${endpoint}]\n`);
+        io.stdout.write(`Finished defragmenting etcd member[${endpoint}]\n`);
       } catch (error) {
         if (!(error instanceof ClientError)) throw error;
-        const reason = officialText(error);
-        world.stderr.write(`Failed to defragment etcd member[${endpoint}] (${reason})\n`);
+        const reason = upstreamText(error);
+        io.stderr.write(`Failed to defragment etcd member[${endpoint}] (${reason})\n`);
         failures += 1;
       }
     });
@@ -70,7 +70,7 @@ function moveFrom(endpoint: string, targetId: bigint, setting: Setting): Promise
     const move = etcdserverpb.MoveLeaderRequest.create({ targetId });
     const message = await caller.unary(MoveLeader, move, options);
     const [from, to] = [leader, targetId].map((id) => id.toString(16));
-    printAnswer(output, {
+    printResponse(output, {
       codec: etcdserverpb.MoveLeaderResponse,
       message,
       simple: (text) => text.line(`Leadership transferred from ${from} to ${to}`),
@@ -117,7 +117,7 @@ async function askForDowngrade(invocation: CliInvocation, name: DowngradeName): 
     const request = etcdserverpb.DowngradeRequest.create({ action: actions[name], version });
     const message = await caller.unary(Downgrade, request, options);
     const sentence = `Downgrade ${name} success, cluster version ${message.version}`;
-    printAnswer(output, { codec: etcdserverpb.DowngradeResponse, message, simple: (text) => text.line(sentence) });
+    printResponse(output, { codec: etcdserverpb.DowngradeResponse, message, simple: (text) => text.line(sentence) });
   });
 }
 
@@ -130,7 +130,7 @@ function versionOperand(args: readonly string[]): string {
 }
 
 /** Turns the keys of the v2 API of a stopped member into v3 keys. The v2 keys stay. */
-export async function migrate({ flags, world }: CliInvocation): Promise<void> {
+export async function migrate({ flags, io }: CliInvocation): Promise<void> {
   const dataDir = flags.text("data-dir");
   if (dataDir === "") {
     throw new CliError(exitCodes.badArguments, "migrate needs --data-dir: that of a stopped member");
@@ -140,13 +140,13 @@ export async function migrate({ flags, world }: CliInvocation): Promise<void> {
   }
   const { findDataOwner, memberTools } = await import("../../store/datadir/index.ts");
   const { migrateV2Keys } = await loadV2Migration();
-  world.stdout.write("using default transformer\n");
+  io.stdout.write("using default transformer\n");
   try {
     const leavesOutTtls = flags.bool("no-ttl");
-    const migrate = () => migrateV2Keys({ dataDir, leavesOutTtls }, memberTools(world));
+    const migrate = () => migrateV2Keys({ dataDir, leavesOutTtls }, memberTools(io));
     await actAs(await findDataOwner(dataDir), migrate);
   } catch (error) {
     throw new CliError(exitCodes.error, error instanceof Error ? error.message : String(error));
   }
-  world.stdout.write("finished transforming keys\n");
+  io.stdout.write("finished transforming keys\n");
 }

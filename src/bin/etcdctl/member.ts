@@ -13,7 +13,7 @@ import {
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { withConnection } from "./connection.ts";
 import { isSerializable } from "./global-flags.ts";
-import { headerFields, messageJson, printAnswer } from "./print.ts";
+import { headerFields, messageJson, printResponse } from "./print.ts";
 
 const { MemberAdd, MemberList, MemberRemove, MemberUpdate, MemberPromote } = services["etcdserverpb.Cluster"];
 const { MemberListResponse } = etcdserverpb;
@@ -30,10 +30,10 @@ export async function addMember(invocation: CliInvocation): Promise<void> {
       etcdserverpb.MemberListRequest.create({ linearizable: true }),
       options,
     );
-    refuseTaken(name, members);
+    rejectTaken(name, members);
     const request = etcdserverpb.MemberAddRequest.create({ peerUrls, isLearner });
     const message = await caller.unary(MemberAdd, request, options);
-    printAnswer(output, {
+    printResponse(output, {
       codec: etcdserverpb.MemberAddResponse,
       message,
       simple(text) {
@@ -59,7 +59,7 @@ function nameOperand(args: readonly string[]): string {
  * Servers do not know the name of a member that has never run. A member with a duplicate name could not start, and a
  * cluster that already counts it as a voter may have lost its majority.
  */
-function refuseTaken(name: string, members: readonly etcdserverpb.Member[]): void {
+function rejectTaken(name: string, members: readonly etcdserverpb.Member[]): void {
   const taken = members.find((member) => member.name === name);
   if (taken === undefined || name === "") return;
   throw new CliError(
@@ -74,10 +74,10 @@ interface Added {
 }
 
 /** The settings to start the new member with. */
-function settingLines(text: TextOutput, name: string, { peerUrls, answer }: Added): void {
-  const cluster = answer.members.flatMap((member) =>
+function settingLines(text: TextOutput, name: string, { peerUrls, answer: response }: Added): void {
+  const cluster = response.members.flatMap((member) =>
     member.peerUrls.map((url) => {
-      const called = member.id === answer.member?.id ? name : member.name;
+      const called = member.id === response.member?.id ? name : member.name;
       return `${called}=${url}`;
     }),
   );
@@ -95,7 +95,7 @@ export async function removeMember(invocation: CliInvocation): Promise<void> {
     const request = etcdserverpb.MemberRemoveRequest.create({ id });
     const message = await caller.unary(MemberRemove, request, options);
     const cluster = paddedId(message.header?.clusterId);
-    printAnswer(output, {
+    printResponse(output, {
       codec: etcdserverpb.MemberRemoveResponse,
       message,
       simple: (text) => text.line(`Member ${paddedId(id)} removed from cluster ${cluster}`),
@@ -110,7 +110,7 @@ export async function updateMember(invocation: CliInvocation): Promise<void> {
     const request = etcdserverpb.MemberUpdateRequest.create({ id, peerUrls });
     const message = await caller.unary(MemberUpdate, request, options);
     const cluster = paddedId(message.header?.clusterId);
-    printAnswer(output, {
+    printResponse(output, {
       codec: etcdserverpb.MemberUpdateResponse,
       message,
       simple: (text) => text.line(`Member ${paddedId(id)} updated in cluster ${cluster}`),
@@ -125,7 +125,7 @@ export async function promoteMember(invocation: CliInvocation): Promise<void> {
     const request = etcdserverpb.MemberPromoteRequest.create({ id });
     const message = await caller.unary(MemberPromote, request, options);
     const cluster = paddedId(message.header?.clusterId);
-    printAnswer(output, {
+    printResponse(output, {
       codec: etcdserverpb.MemberPromoteResponse,
       message,
       simple: (text) => text.line(`Member ${paddedId(id)} promoted in cluster ${cluster}`),
@@ -133,7 +133,7 @@ export async function promoteMember(invocation: CliInvocation): Promise<void> {
   });
 }
 
-type Answer = etcdserverpb.MemberListResponse;
+type Response = etcdserverpb.MemberListResponse;
 
 const columns = ["ID", "Status", "Name", "Peer Addrs", "Client Addrs", "Is Learner"];
 
@@ -142,7 +142,7 @@ export async function listMembers(invocation: CliInvocation): Promise<void> {
   await withConnection(invocation, async ({ caller, output, options }) => {
     const request = etcdserverpb.MemberListRequest.create({ linearizable });
     const message = await caller.unary(MemberList, request, options);
-    printAnswer(output, {
+    printResponse(output, {
       codec: MemberListResponse,
       message,
       simple(text) {
@@ -155,7 +155,7 @@ export async function listMembers(invocation: CliInvocation): Promise<void> {
   });
 }
 
-function rowsOf({ members }: Answer): string[][] {
+function rowsOf({ members }: Response): string[][] {
   return members.map(({ id, name, peerUrls, clientUrls, isLearner }) => [
     id.toString(16),
     name === "" ? "unstarted" : "started",
@@ -166,7 +166,7 @@ function rowsOf({ members }: Answer): string[][] {
   ]);
 }
 
-function fieldLines(text: TextOutput, { header, members }: Answer): void {
+function fieldLines(text: TextOutput, { header, members }: Response): void {
   headerFields(text, header);
   for (const { id, name, peerUrls, clientUrls, isLearner } of members) {
     text.line(`"ID" : ${id}`);
@@ -179,7 +179,7 @@ function fieldLines(text: TextOutput, { header, members }: Answer): void {
 }
 
 /** The only JSON that `--hex` changes: identifiers are text, and the client URLs have another name. */
-function jsonWithHexIds({ header, members }: Answer): string {
+function jsonWithHexIds({ header, members }: Response): string {
   const head = [
     `"cluster_id":"${(header?.clusterId ?? 0n).toString(16)}"`,
     `"member_id":"${(header?.memberId ?? 0n).toString(16)}"`,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ClientError, Status, type UnaryCaller } from "../../client/light/index.ts";
-import { fakeWorld } from "../../platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../platform/cli/testing/fake-world.ts";
 import { type etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
 import { putOf, writeAtDestination } from "./mirror.ts";
 
@@ -24,10 +24,10 @@ function destination(failures: readonly ClientError[], pauseMs: number) {
     authenticate: async () => {},
     close: () => {},
   };
-  const world = fakeWorld();
+  const io = fakeIo();
   const stop = new AbortController();
-  const to = { caller, options: { timeoutMs: 5_000 }, world, signal: stop.signal, pauseMs };
-  return { to, sent, world, stop };
+  const to = { caller, options: { timeoutMs: 5_000 }, io, signal: stop.signal, pauseMs };
+  return { to, sent, io, stop };
 }
 
 const pair = mvccpb.KeyValue.create({ key: Buffer.from("k"), value: Buffer.from("v") });
@@ -35,11 +35,11 @@ const nowhere = Buffer.alloc(0);
 const writes = [putOf(pair, { prefix: nowhere, destinationPrefix: nowhere })];
 
 test("an unchanged write is repeated until the destination is back", async () => {
-  const { to, sent, world } = destination([away, late, away], 1);
+  const { to, sent, io } = destination([away, late, away], 1);
   await writeAtDestination(to, writes);
   assert.equal(sent.length, 4);
   for (const request of sent) assert.deepEqual(request.success, writes);
-  assert.equal(world.stderrText.match(/; trying again\n/g)?.length, 3);
+  assert.equal(io.stderrText.match(/; trying again\n/g)?.length, 3);
 });
 
 test("a write refused by the destination ends the mirror", async () => {

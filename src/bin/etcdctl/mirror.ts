@@ -5,15 +5,15 @@ import {
   ClientError,
   type ClientOptions,
   LightClient,
-  officialText,
   prefixRange,
   tlsOfFlags,
   type UnaryCaller,
+  upstreamText,
 } from "../../client/light/index.ts";
 import {
   badArguments,
   type CliInvocation,
-  type CliWorld,
+  type CliIo,
   exitCodes,
   interruption,
   ProgressLine,
@@ -29,7 +29,7 @@ const { RangeRequest, DeleteRangeRequest, PutRequest, RequestOp } = etcdserverpb
 const zeroByte = Buffer.of(0);
 
 export async function makeMirror(invocation: CliInvocation): Promise<void> {
-  const { world, args, flags } = invocation;
+  const { io, args, flags } = invocation;
   const [endpoint, ...others] = args;
   if (endpoint === undefined || others.length > 0) {
     throw badArguments("make-mirror takes one destination argument");
@@ -45,10 +45,10 @@ export async function makeMirror(invocation: CliInvocation): Promise<void> {
       setting,
       () => new LightClient(toDestination),
       async (caller) => {
-        const destination = { caller, options, world, signal: interruption(world) };
+        const destination = { caller, options, io, signal: interruption(io) };
         const limits = { operationsMax, bytesMax: batchBytesMax };
         const mirror = { client, options, destination, mapping, limits, firstRevision };
-        await mirrorUntilStopped(mirror, world);
+        await mirrorUntilStopped(mirror, io);
       },
     );
   });
@@ -65,8 +65,8 @@ interface Mirror {
 }
 
 /** Runs until it is interrupted; always ends with an exit code and, if possible, with the revision to continue from. */
-async function mirrorUntilStopped(mirror: Mirror, world: CliWorld): Promise<void> {
-  const progress = new ProgressLine(world);
+async function mirrorUntilStopped(mirror: Mirror, io: CliIo): Promise<void> {
+  const progress = new ProgressLine(io);
   let keys = 0;
   /** The destination has everything up to this revision. */
   let doneRevision = mirror.firstRevision > 1 ? mirror.firstRevision - 1 : 0;
@@ -74,7 +74,7 @@ async function mirrorUntilStopped(mirror: Mirror, world: CliWorld): Promise<void
     keys += more;
     progress.show(() => `${keys} keys, up to revision ${doneRevision}`);
   };
-  const report = setInterval(() => world.stdout.write(`${keys}\n`), reportMs);
+  const report = setInterval(() => io.stdout.write(`${keys}\n`), reportMs);
   try {
     if (doneRevision === 0) doneRevision = await copyPresent(mirror, count);
     for await (const { events } of changes(mirror, doneRevision + 1)) {
@@ -91,7 +91,7 @@ async function mirrorUntilStopped(mirror: Mirror, world: CliWorld): Promise<void
     clearInterval(report);
     progress.clear();
     if (doneRevision > 0) {
-      world.stderr.write(`mirrored up to revision ${doneRevision}: go on with --rev ${doneRevision + 1}\n`);
+      io.stderr.write(`mirrored up to revision ${doneRevision}: go on with --rev ${doneRevision + 1}\n`);
     }
   }
   throw new QuietExit(exitCodes.interrupted);
@@ -104,18 +104,18 @@ async function copyPresent(mirror: Mirror, count: (keys: number) => void): Promi
   let revision = 0;
   for (let key: Buffer | undefined = first; key !== undefined; ) {
     const request = RangeRequest.create({ key, rangeEnd, limit: BigInt(pageKeysMax), revision: BigInt(revision) });
-    const answer: etcdserverpb.RangeResponse = await client.unary(Range, request, {
+    const response: etcdserverpb.RangeResponse = await client.unary(Range, request, {
       ...options,
       signal: mirror.destination.signal,
     });
-    if (revision === 0) revision = answer.header?.revision ?? 0;
+    if (revision === 0) revision = response.header?.revision ?? 0;
     await writeBatches(
       mirror,
-      answer.kvs.map((pair) => putOf(pair, mapping)),
+      response.kvs.map((pair) => putOf(pair, mapping)),
     );
-    count(answer.kvs.length);
-    const last = answer.kvs.at(-1);
-    key = answer.more && last !== undefined ? Buffer.concat([last.key, zeroByte]) : undefined;
+    count(response.kvs.length);
+    const last = response.kvs.at(-1);
+    key = response.more && last !== undefined ? Buffer.concat([last.key, zeroByte]) : undefined;
   }
   return revision;
 }
@@ -144,7 +144,7 @@ function mappingOf({ flags }: CliInvocation): KeyMapping {
 
 /** A client for the destination, with the `--dest-…` flags; all other settings are those of the source. */
 async function destinationOptions(
-  { world, flags }: CliInvocation,
+  { io, flags }: CliInvocation,
   endpoint: string,
   source: ClientOptions,
 ): Promise<ClientOptions> {
@@ -156,7 +156,7 @@ async function destinationOptions(
     insecureTransport: flags.bool("dest-insecure-transport"),
   };
   const tls = tlsOfFlags(tlsFlags, [endpoint]);
-  const credentials = await readCredentials(world, {
+  const credentials = await readCredentials(io, {
     user: flags.text("dest-user"),
     password: flags.text("dest-password"),
     prompt: "Destination Password: ",
@@ -172,7 +172,7 @@ async function destinationOptions(
 export interface Destination {
   readonly caller: UnaryCaller;
   readonly options: CallOptions;
-  readonly world: CliWorld;
+  readonly io: CliIo;
   readonly signal: AbortSignal;
   /** How long to wait after a write with an unknown outcome. @default `unknownOutcomePauseMs` */
   readonly pauseMs?: number;
@@ -184,7 +184,7 @@ export interface Destination {
  * @throws {ClientError} if it is refused
  */
 export async function writeAtDestination(
-  { caller, options, world, signal, pauseMs = unknownOutcomePauseMs }: Destination,
+  { caller, options, io, signal, pauseMs = unknownOutcomePauseMs }: Destination,
   operations: readonly etcdserverpb.RequestOp[],
 ): Promise<void> {
   signal.throwIfAborted();
@@ -196,8 +196,8 @@ export async function writeAtDestination(
       return;
     } catch (error) {
       if (!(error instanceof ClientError) || !error.isPassing) throw error;
-      const reason = officialText(error);
-      world.stderr.write(`destination: ${reason}; trying again\n`);
+      const reason = upstreamText(error);
+      io.stderr.write(`destination: ${reason}; trying again\n`);
       await pause(pauseMs, undefined, { signal });
     } finally {
       late.end();

@@ -11,7 +11,7 @@ import {
 } from "../../wire/protobuf/index.ts";
 
 /** The output of a command, in every format that it supports. */
-interface Answer<T extends AnyMessage> {
+interface Response<T extends AnyMessage> {
   readonly codec: Codec<T>;
   readonly message: T;
   simple(text: TextOutput): void;
@@ -26,25 +26,25 @@ interface Answer<T extends AnyMessage> {
 }
 
 /** Prints the response in the format of `--write-out`. @throws {CliError} for an unsupported format */
-export function printAnswer<T extends AnyMessage>(output: Output, answer: Answer<T>): void {
+export function printResponse<T extends AnyMessage>(output: Output, response: Response<T>): void {
   const { format, text } = output;
   switch (format) {
     case "simple":
-      answer.simple(text);
+      response.simple(text);
       break;
     case "fields":
-      if (answer.fields === undefined) throw unsupported(format);
-      answer.fields(text);
+      if (response.fields === undefined) throw unsupported(format);
+      response.fields(text);
       break;
     case "table":
-      if (answer.table === undefined) throw unsupported(format);
-      text.raw(answer.table());
+      if (response.table === undefined) throw unsupported(format);
+      text.raw(response.table());
       break;
     case "json":
-      text.line(answer.json?.() ?? messageJson(answer.codec, answer.message));
+      text.line(response.json?.() ?? messageJson(response.codec, response.message));
       break;
     case "protobuf":
-      text.raw(answer.protobuf?.() ?? answer.codec.encode(answer.message));
+      text.raw(response.protobuf?.() ?? response.codec.encode(response.message));
       break;
   }
   text.flush();

@@ -40,7 +40,7 @@ export async function getRole(invocation: CliInvocation): Promise<void> {
     method: services["etcdserverpb.Auth"].RoleGet,
     request: etcdserverpb.AuthRoleGetRequest.create({ role: role! }),
     codec: etcdserverpb.AuthRoleGetResponse,
-    simple: (text, answer) => permissionLines(text, role!, answer),
+    simple: (text, response) => permissionLines(text, role!, response),
     fields: permissionFields,
   });
 }

@@ -11,10 +11,10 @@ const store = Buffer.alloc(4096, 7);
 const sum = createHash("sha256").update(store).digest();
 const quiet = { onOpened: () => {} };
 
-async function place(t: TestContext): Promise<{ folder: string; path: string }> {
-  const folder = await mkdtemp(join(tmpdir(), "etcdctl-save-"));
-  t.after(() => rm(folder, { recursive: true }));
-  return { folder, path: join(folder, "x.db") };
+async function place(t: TestContext): Promise<{ directory: string; path: string }> {
+  const directory = await mkdtemp(join(tmpdir(), "etcdctl-save-"));
+  t.after(() => rm(directory, { recursive: true }));
+  return { directory, path: join(directory, "x.db") };
 }
 
 async function* piecesOf(bytes: Buffer, size: number): AsyncGenerator<Buffer> {
@@ -23,19 +23,19 @@ async function* piecesOf(bytes: Buffer, size: number): AsyncGenerator<Buffer> {
 
 test("a file gets its name when it is complete, and only its owner can read it", async (t) => {
   for (const size of [5, 31, 33, 4096, 10_000]) {
-    const { folder, path } = await place(t);
+    const { directory, path } = await place(t);
     const bytes = Buffer.concat([store, sum]);
     assert.equal(await saveWithSum(path, piecesOf(bytes, size), quiet), bytes.length);
     assert.deepEqual(await readFile(path), bytes);
     assert.equal((await stat(path)).mode & 0o777, 0o600);
-    assert.deepEqual(await readdir(folder), ["x.db"]);
+    assert.deepEqual(await readdir(directory), ["x.db"]);
   }
 });
 
 test("after a power cut at any moment the file is the old or the new one, and in the end the new one", async (t) => {
-  const { folder, path } = await place(t);
+  const { directory, path } = await place(t);
   await writeFile(path, "yesterday's");
-  const power = await PowerCut.watch(t, folder);
+  const power = await PowerCut.watch(t, directory);
   const bytes = Buffer.concat([store, sum]);
   const seen = new Set<string | undefined>();
   power.atEveryStep((left) => seen.add(left["x.db"]));
@@ -44,54 +44,54 @@ test("after a power cut at any moment the file is the old or the new one, and in
 });
 
 test("a snapshot can be saved where directories cannot be synced", async (t) => {
-  const { folder, path } = await place(t);
-  const power = await PowerCut.watch(t, folder);
+  const { directory, path } = await place(t);
+  const power = await PowerCut.watch(t, directory);
   power.refuseSync((synced) => {
-    if (synced === folder) throw Object.assign(new Error("invalid argument"), { code: "EINVAL" });
+    if (synced === directory) throw Object.assign(new Error("invalid argument"), { code: "EINVAL" });
   });
   const bytes = Buffer.concat([store, sum]);
   assert.equal(await saveWithSum(path, piecesOf(bytes, 1000), quiet), bytes.length);
 });
 
 test("an interrupted download leaves no file, and does not change an older one", async (t) => {
-  const { folder, path } = await place(t);
+  const { directory, path } = await place(t);
   async function* broken(): AsyncGenerator<Buffer> {
     yield store;
     throw new Error("the connection was cut");
   }
   await assert.rejects(saveWithSum(path, broken(), quiet), /the connection was cut/);
-  assert.deepEqual(await readdir(folder), []);
+  assert.deepEqual(await readdir(directory), []);
   await writeFile(path, "yesterday's");
   await assert.rejects(saveWithSum(path, broken(), quiet), /the connection was cut/);
-  assert.deepEqual(await readdir(folder), ["x.db"]);
+  assert.deepEqual(await readdir(directory), ["x.db"]);
   assert.equal(await readFile(path, "utf8"), "yesterday's");
 });
 
 test("a missing or wrong checksum leaves no file", async (t) => {
-  const { folder, path } = await place(t);
+  const { directory, path } = await place(t);
   const damaged = Buffer.concat([Buffer.alloc(4096, 8), sum]);
   await assert.rejects(saveWithSum(path, piecesOf(damaged, 100), quiet), /expected sha256/);
   const missing = /sha256 checksum not found \[bytes: 4096\]/;
   await assert.rejects(saveWithSum(path, piecesOf(store, 100), quiet), missing);
   const nothing = /sha256 checksum not found \[bytes: 0\]/;
   await assert.rejects(saveWithSum(path, piecesOf(Buffer.alloc(0), 1), quiet), nothing);
-  assert.deepEqual(await readdir(folder), []);
+  assert.deepEqual(await readdir(directory), []);
 });
 
 test("a full disk leaves no file", async (t) => {
-  const { folder, path } = await place(t);
-  const handle = await open(folder, "r");
+  const { directory, path } = await place(t);
+  const handle = await open(directory, "r");
   t.mock.method(Object.getPrototypeOf(handle), "write", () =>
     Promise.reject(new Error("ENOSPC: no space left on device, write")),
   );
   await handle.close();
   const bytes = Buffer.concat([store, sum]);
   await assert.rejects(saveWithSum(path, piecesOf(bytes, 100), quiet), /no space left on device/);
-  assert.deepEqual(await readdir(folder), []);
+  assert.deepEqual(await readdir(directory), []);
 });
 
 test("of two concurrent saves to one name the later one succeeds, with a complete file", async (t) => {
-  const { folder, path } = await place(t);
+  const { directory, path } = await place(t);
   const pages = Buffer.alloc(8192, 9);
   const other = Buffer.concat([pages, createHash("sha256").update(pages).digest()]);
   const { promise: isOver, resolve: end } = Promise.withResolvers<void>();
@@ -113,21 +113,21 @@ test("of two concurrent saves to one name the later one succeeds, with a complet
   end();
   await later;
   assert.deepEqual(await readFile(path), other);
-  assert.deepEqual(await readdir(folder), ["x.db"]);
+  assert.deepEqual(await readdir(directory), ["x.db"]);
 });
 
 test("the remains of a killed process are replaced", async (t) => {
-  const { folder, path } = await place(t);
+  const { directory, path } = await place(t);
   await writeFile(`${path}.part`, Buffer.alloc(100_000));
   const bytes = Buffer.concat([store, sum]);
   await saveWithSum(path, piecesOf(bytes, 100), quiet);
   assert.deepEqual(await readFile(path), bytes);
-  assert.deepEqual(await readdir(folder), ["x.db"]);
+  assert.deepEqual(await readdir(directory), ["x.db"]);
 });
 
 test("an error names a path that cannot be written to", async (t) => {
-  const { folder } = await place(t);
-  const path = join(folder, "no", "x.db");
+  const { directory } = await place(t);
+  const path = join(directory, "no", "x.db");
   await assert.rejects(
     saveWithSum(path, piecesOf(store, 100), quiet),
     new Error(`could not open ${path}.part (open ${path}.part: no such file or directory)`),

@@ -6,7 +6,7 @@ import {
   badArguments,
   CliError,
   type CliInvocation,
-  type CliWorld,
+  type CliIo,
   exitCodes,
   interruption,
   ProgressLine,
@@ -42,7 +42,7 @@ function asFailedSave(error: unknown): unknown {
 
 async function save(
   path: string,
-  { world, flags }: CliInvocation,
+  { io, flags }: CliInvocation,
   { client, options }: StreamingConnection,
 ): Promise<void> {
   const [endpoint, ...others] = client.endpoints;
@@ -50,43 +50,43 @@ async function save(
     const all = client.endpoints.join(" ");
     throw new Error(`snapshot must be requested to one selected node, not multiple [${all}]`);
   }
-  const begunMs = world.nowMs();
+  const begunMs = io.nowMs();
   // A snapshot may take long: only an explicit limit applies.
   const limit = flags.isGiven("command-timeout") ? options : {};
-  const answers = client.snapshot({ ...limit, signal: interruption(world) });
-  const bytes = await saveWithSum(path, watched(answers, world, endpoint), {
-    onOpened: (partPath) => logInfo(world, "created temporary db file", { path: partPath }),
+  const responses = client.snapshot({ ...limit, signal: interruption(io) });
+  const bytes = await saveWithSum(path, watched(responses, io, endpoint), {
+    onOpened: (partPath) => logInfo(io, "created temporary db file", { path: partPath }),
   });
-  logInfo(world, "fetched snapshot", { endpoint, size: humanBytes(bytes), took: agoText(world.nowMs() - begunMs) });
-  logInfo(world, "saved", { path });
-  world.stdout.write(`Snapshot saved at ${path}\n`);
+  logInfo(io, "fetched snapshot", { endpoint, size: humanBytes(bytes), took: agoText(io.nowMs() - begunMs) });
+  logInfo(io, "saved", { path });
+  io.stdout.write(`Snapshot saved at ${path}\n`);
 }
 
 /** The chunks, with a progress line on a terminal. */
 async function* watched(
-  answers: AsyncIterable<etcdserverpb.SnapshotResponse>,
-  world: CliWorld,
+  responses: AsyncIterable<etcdserverpb.SnapshotResponse>,
+  io: CliIo,
   endpoint: string,
 ): AsyncGenerator<Buffer> {
-  const progress = new ProgressLine(world);
-  const begunMs = world.nowMs();
+  const progress = new ProgressLine(io);
+  const begunMs = io.nowMs();
   let bytes = 0;
   try {
-    for await (const { blob, remainingBytes } of answers) {
+    for await (const { blob, remainingBytes } of responses) {
       if (bytes === 0) {
-        logInfo(world, "opened snapshot stream; downloading", { logger: "client" });
-        logInfo(world, "fetching snapshot", { endpoint });
+        logInfo(io, "opened snapshot stream; downloading", { logger: "client" });
+        logInfo(io, "fetching snapshot", { endpoint });
       }
       bytes += blob.length;
       const total = bytes + Number(remainingBytes);
-      const rate = bytes / ((world.nowMs() - begunMs) / 1_000 || 1);
+      const rate = bytes / ((io.nowMs() - begunMs) / 1_000 || 1);
       progress.show(() => `${humanBytes(bytes)} of ${humanBytes(total)}, ${humanBytes(Math.round(rate))}/s`);
       yield blob;
     }
   } finally {
     progress.clear();
   }
-  logInfo(world, "completed snapshot read; closing", { logger: "client" });
+  logInfo(io, "completed snapshot read; closing", { logger: "client" });
 }
 
 const secondMs = 1_000;
@@ -107,14 +107,14 @@ function agoText(elapsedMs: number): string {
 
 export async function restoreSnapshot(invocation: CliInvocation): Promise<void> {
   prepare(invocation);
-  invocation.world.stderr.write("Deprecated: Use `etcdutl snapshot restore` instead.\n\n");
+  invocation.io.stderr.write("Deprecated: Use `etcdutl snapshot restore` instead.\n\n");
   const tool = await snapshotRestore.load?.();
   await tool?.(invocation);
 }
 
 export async function showSnapshotStatus(invocation: CliInvocation): Promise<void> {
   prepare(invocation);
-  invocation.world.stderr.write("Deprecated: Use `etcdutl snapshot status` instead.\n\n");
+  invocation.io.stderr.write("Deprecated: Use `etcdutl snapshot status` instead.\n\n");
   const tool = await snapshotStatus.load?.();
   await tool?.(invocation);
 }

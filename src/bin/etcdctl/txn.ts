@@ -2,7 +2,7 @@ import {
   badArguments,
   badInput,
   type CliInvocation,
-  type CliWorld,
+  type CliIo,
   type Command,
   goQuote,
   parseCommandLine,
@@ -25,7 +25,7 @@ import {
   rangeLines,
   rangeRequestOf,
 } from "./kv.ts";
-import { headerFields, type Output, printAnswer } from "./print.ts";
+import { headerFields, type Output, printResponse } from "./print.ts";
 
 const { Txn } = services["etcdserverpb.KV"];
 const { Compare, CompareResult, CompareTarget } = etcdserverpb;
@@ -34,7 +34,7 @@ export async function txn(invocation: CliInvocation): Promise<void> {
   if (invocation.args.length !== 0) throw badArguments("txn command does not accept argument");
   await withConnection(invocation, async ({ caller, output, options }) => {
     const message = await caller.unary(Txn, await readRequest(invocation), options);
-    printAnswer(output, {
+    printResponse(output, {
       codec: etcdserverpb.TxnResponse,
       message,
       simple: (text) => txnLines(text, message, output),
@@ -44,19 +44,19 @@ export async function txn(invocation: CliInvocation): Promise<void> {
 }
 
 /** Parses three lists of lines, each ended by an empty one. @throws {CliError} */
-async function readRequest({ world, flags }: CliInvocation): Promise<etcdserverpb.TxnRequest> {
+async function readRequest({ io, flags }: CliInvocation): Promise<etcdserverpb.TxnRequest> {
   const isInteractive = flags.bool("interactive");
   const section = async <T>(title: string, parse: (line: string) => T | Promise<T>) => {
-    if (isInteractive) world.stdout.write(`${title}:\n`);
+    if (isInteractive) io.stdout.write(`${title}:\n`);
     const items: T[] = [];
     for (;;) {
-      const line = (await world.stdin.readLine())?.trim();
+      const line = (await io.stdin.readLine())?.trim();
       if (line === undefined) throw badInput("EOF");
       if (line === "") return items;
       items.push(await parse(line));
     }
   };
-  const requestOf = (line: string) => parseRequest(line, world);
+  const requestOf = (line: string) => parseRequest(line, io);
   return etcdserverpb.TxnRequest.create({
     compare: await section("compares", parseCompare),
     success: await section("success requests (get, put, del)", requestOf),
@@ -64,9 +64,9 @@ async function readRequest({ world, flags }: CliInvocation): Promise<etcdserverp
   });
 }
 
-function txnLines(text: TextOutput, answer: etcdserverpb.TxnResponse, style: Output): void {
-  text.line(answer.succeeded ? "SUCCESS" : "FAILURE");
-  for (const { responseDeleteRange, responsePut, responseRange } of answer.responses) {
+function txnLines(text: TextOutput, response: etcdserverpb.TxnResponse, style: Output): void {
+  text.line(response.succeeded ? "SUCCESS" : "FAILURE");
+  for (const { responseDeleteRange, responsePut, responseRange } of response.responses) {
     text.line();
     if (responseDeleteRange !== undefined) deleteLines(text, responseDeleteRange, style);
     else if (responsePut !== undefined) putLines(text, responsePut, style);
@@ -74,10 +74,10 @@ function txnLines(text: TextOutput, answer: etcdserverpb.TxnResponse, style: Out
   }
 }
 
-function txnFields(text: TextOutput, answer: etcdserverpb.TxnResponse): void {
-  headerFields(text, answer.header);
-  text.line(`"Succeeded" : ${answer.succeeded}`);
-  for (const { responseDeleteRange, responsePut, responseRange } of answer.responses) {
+function txnFields(text: TextOutput, response: etcdserverpb.TxnResponse): void {
+  headerFields(text, response.header);
+  text.line(`"Succeeded" : ${response.succeeded}`);
+  for (const { responseDeleteRange, responsePut, responseRange } of response.responses) {
     if (responseDeleteRange !== undefined) deleteFields(text, responseDeleteRange);
     else if (responsePut !== undefined) putFields(text, responsePut);
     else if (responseRange !== undefined) rangeFields(text, responseRange);
@@ -177,7 +177,7 @@ function skipBlanks(text: string, at: number): number {
 const commands: Command = { name: "", short: "", commands: [put, get, del] };
 
 /** @throws {CliError} with the line, or with the command's own message about its arguments */
-async function parseRequest(line: string, world: CliWorld): Promise<etcdserverpb.RequestOp> {
+async function parseRequest(line: string, io: CliIo): Promise<etcdserverpb.RequestOp> {
   const words = wordsOf(line);
   if (words.length < 2) throw badInput(`invalid txn compare request: ${line}`);
   const { command, args, flags } = commandOf(words, line);
@@ -188,7 +188,7 @@ async function parseRequest(line: string, world: CliWorld): Promise<etcdserverpb
   if (command === get) {
     return etcdserverpb.RequestOp.create({ requestRange: rangeRequestOf(args, flags) });
   }
-  const requestDeleteRange = deleteRequestOf(args, flags, world.stderr);
+  const requestDeleteRange = deleteRequestOf(args, flags, io.stderr);
   return etcdserverpb.RequestOp.create({ requestDeleteRange });
 }
 

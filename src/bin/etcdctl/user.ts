@@ -1,8 +1,8 @@
-import { badArguments, type CliInvocation, type CliWorld } from "../../platform/cli/index.ts";
+import { badArguments, type CliInvocation, type CliIo } from "../../platform/cli/index.ts";
 import { authpb, etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { callAuth, headerAlone, operandsOf } from "./auth.ts";
 import { withConnection } from "./connection.ts";
-import { headerFields, printAnswer } from "./print.ts";
+import { headerFields, printResponse } from "./print.ts";
 import { permissionFields, permissionLines } from "./role.ts";
 
 const { RoleGet, UserGet } = services["etcdserverpb.Auth"];
@@ -27,7 +27,7 @@ export async function addUser(invocation: CliInvocation): Promise<void> {
 
 /** `name` or `name:password`; the operand can only have a password if no flag concerns it. */
 async function newUser(
-  { world, flags }: CliInvocation,
+  { io, flags }: CliInvocation,
   operand: string,
 ): Promise<{ readonly name: string; readonly password: string }> {
   if (flags.bool("no-password")) return { name: operand, password: "" };
@@ -37,23 +37,23 @@ async function newUser(
   if (colon === 0) throw badArguments("empty user name is not allowed");
   if (colon > 0) return { name: operand.slice(0, colon), password: operand.slice(colon + 1) };
   const isInteractive = flags.bool("interactive");
-  return { name: operand, password: await newPassword(world, { user: operand, isInteractive }) };
+  return { name: operand, password: await newPassword(io, { user: operand, isInteractive }) };
 }
 
 /** Asks for a password twice or, without a terminal, reads the first word of standard input. @throws {CliError} */
 async function newPassword(
-  world: CliWorld,
+  io: CliIo,
   { user, isInteractive }: { user: string; isInteractive: boolean },
 ): Promise<string> {
-  if (!isInteractive) return firstWord(world);
-  const password = await world.stdin.readSecret(`Password of ${user}: `);
+  if (!isInteractive) return firstWord(io);
+  const password = await io.stdin.readSecret(`Password of ${user}: `);
   if (password === "") throw badArguments("empty password");
-  const again = await world.stdin.readSecret(`Type password of ${user} again for confirmation: `);
+  const again = await io.stdin.readSecret(`Type password of ${user} again for confirmation: `);
   if (again !== password) throw badArguments("given passwords are different");
   return password;
 }
 
-async function firstWord({ stdin }: CliWorld): Promise<string> {
+async function firstWord({ stdin }: CliIo): Promise<string> {
   // A terminal user sends a newline but no EOF. A program may send EOF without a newline.
   const text = stdin.isTerminal ? await stdin.readLine() : (await stdin.readAll()).toString();
   return /^[^\S\n]*(\S*)/.exec(text ?? "")![1]!;
@@ -78,7 +78,7 @@ export async function getUser(invocation: CliInvocation): Promise<void> {
     const request = etcdserverpb.AuthUserGetRequest.create({ name: name! });
     const message = await caller.unary(UserGet, request, options);
     if (!isDetailed) {
-      printAnswer(output, {
+      printResponse(output, {
         codec: etcdserverpb.AuthUserGetResponse,
         message,
         simple(text) {
@@ -91,14 +91,14 @@ export async function getUser(invocation: CliInvocation): Promise<void> {
     output.text.line(`User: ${name}`);
     for (const role of message.roles) {
       output.text.line();
-      const answer = await caller.unary(RoleGet, etcdserverpb.AuthRoleGetRequest.create({ role }), options);
-      printAnswer(output, {
+      const response = await caller.unary(RoleGet, etcdserverpb.AuthRoleGetRequest.create({ role }), options);
+      printResponse(output, {
         codec: etcdserverpb.AuthRoleGetResponse,
-        message: answer,
-        simple: (text) => permissionLines(text, role, answer),
+        message: response,
+        simple: (text) => permissionLines(text, role, response),
         fields(text) {
-          headerFields(text, answer.header);
-          permissionFields(text, answer);
+          headerFields(text, response.header);
+          permissionFields(text, response);
         },
       });
     }
@@ -120,11 +120,11 @@ export async function listUsers(invocation: CliInvocation): Promise<void> {
 }
 
 export async function changePassword(invocation: CliInvocation): Promise<void> {
-  const { world, flags } = invocation;
+  const { io, flags } = invocation;
   const sentence = "user passwd command requires user name as its argument";
   const [name] = operandsOf(invocation, 1, sentence);
   const isInteractive = flags.bool("interactive");
-  const password = await newPassword(world, { user: name!, isInteractive });
+  const password = await newPassword(io, { user: name!, isInteractive });
   await callAuth(invocation, {
     method: services["etcdserverpb.Auth"].UserChangePassword,
     request: etcdserverpb.AuthUserChangePasswordRequest.create({ name: name!, password }),

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Command, parseCommandLine } from "../../platform/cli/index.ts";
-import { fakeWorld } from "../../platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../platform/cli/testing/fake-world.ts";
 import { watchFlags } from "./commands/typed-within.ts";
 import { watchedByEnvironment, watchOrderOf } from "./watch.ts";
 
@@ -10,7 +10,7 @@ const commands: Command = { name: "", short: "", commands: [{ name: "watch", sho
 /** Describes the watched keys and the program. */
 function ordered(words: string, env: Readonly<Record<string, string>> = {}) {
   const parsed = parseCommandLine(commands, ["watch", ...words.split(" ").filter(Boolean)]);
-  const environment = watchedByEnvironment(fakeWorld({ env }));
+  const environment = watchedByEnvironment(fakeIo({ env }));
   const { options, program } = watchOrderOf(parsed, environment);
   return [options.key.toString(), options.rangeEnd?.toString(), ...program];
 }

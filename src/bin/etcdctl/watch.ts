@@ -1,12 +1,12 @@
 import { runChild } from "../../admin/run-child.ts";
 import { type Client, WatchCanceled, type WatchOptions } from "../../client/core/index.ts";
-import { ClientError, officialText, prefixRange } from "../../client/light/index.ts";
+import { ClientError, prefixRange, upstreamText } from "../../client/light/index.ts";
 import {
   badArguments,
   badInput,
   CliError,
   type CliInvocation,
-  type CliWorld,
+  type CliIo,
   type Command,
   exitCodes,
   type FlagValues,
@@ -19,21 +19,21 @@ import {
 import { etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
 import { watchFlags } from "./commands/typed-within.ts";
 import { withClient } from "./connection.ts";
-import { headerFields, keyValueFields, keyValueLines, messageJson, type Output, printAnswer } from "./print.ts";
+import { headerFields, keyValueFields, keyValueLines, messageJson, type Output, printResponse } from "./print.ts";
 import { wordsOf } from "./txn.ts";
 
 const { ResponseHeader, WatchResponse } = etcdserverpb;
 const { Event, EventType, KeyValue } = mvccpb;
 
 export async function watch(invocation: CliInvocation): Promise<void> {
-  const { world, flags } = invocation;
-  const environment = watchedByEnvironment(world);
+  const { io, flags } = invocation;
+  const environment = watchedByEnvironment(io);
   if (flags.bool("interactive")) {
-    await withClient(invocation, ({ client, output }) => watchByLines({ client, output, world }, environment));
+    await withClient(invocation, ({ client, output }) => watchByLines({ client, output, io }, environment));
     return;
   }
   const order = watchOrderOf(invocation, environment);
-  await withClient(invocation, ({ client, output }) => followWatch({ client, output, world }, order));
+  await withClient(invocation, ({ client, output }) => followWatch({ client, output, io }, order));
   throw new CliError(exitCodes.interrupted, "watch is canceled by the server");
 }
 
@@ -45,7 +45,7 @@ async function watchByLines(place: WatchPlace, environment: readonly string[]): 
   const over = new AbortController();
   try {
     for (;;) {
-      const line = await Promise.race([failed, place.world.stdin.readLine()]);
+      const line = await Promise.race([failed, place.io.stdin.readLine()]);
       if (line === undefined) {
         throw badInput("error reading watch request line: EOF");
       }
@@ -58,9 +58,9 @@ async function watchByLines(place: WatchPlace, environment: readonly string[]): 
 }
 
 /** Runs commands that need no watch, and returns a watch to start. @throws {CliError} */
-function obey({ client, world }: WatchPlace, line: string, environment: readonly string[]): WatchOrder | undefined {
+function obey({ client, io }: WatchPlace, line: string, environment: readonly string[]): WatchOrder | undefined {
   const words = wordsOf(line);
-  const complain = (text: string) => world.stderr.write(`${text}\n`);
+  const complain = (text: string) => io.stderr.write(`${text}\n`);
   switch (words[0]) {
     case undefined:
       complain(`Invalid command: ${line} (watch and progress supported)`);
@@ -92,7 +92,7 @@ function orderOf(words: readonly string[], environment: readonly string[]): Watc
 interface WatchPlace {
   readonly client: Client;
   readonly output: Output;
-  readonly world: CliWorld;
+  readonly io: CliIo;
   /** Ends the watch silently. */
   readonly signal?: AbortSignal;
 }
@@ -103,26 +103,26 @@ interface WatchPlace {
  * @throws {QuietExit} if the program fails
  */
 async function followWatch(place: WatchPlace, order: WatchOrder): Promise<void> {
-  const { client, output, world, signal } = place;
+  const { client, output, io, signal } = place;
   try {
-    for await (const answer of client.watch({ ...order.options, signal })) {
-      if (answer.events.length === 0) {
-        world.stdout.write(`progress notify: ${answer.header?.revision ?? 0}\n`);
+    for await (const response of client.watch({ ...order.options, signal })) {
+      if (response.events.length === 0) {
+        io.stdout.write(`progress notify: ${response.header?.revision ?? 0}\n`);
       }
-      printWatchAnswer(output, answer);
-      for (const event of answer.events) {
-        await runForEvent(world, order.program, { event, revision: answer.header?.revision ?? 0 });
+      printWatchResponse(output, response);
+      for (const event of response.events) {
+        await runForEvent(io, order.program, { event, revision: response.header?.revision ?? 0 });
       }
     }
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
-    world.stderr.write(`watch was canceled (${officialText(error)})\n`);
-    printWatchAnswer(output, lastAnswer(error));
+    io.stderr.write(`watch was canceled (${upstreamText(error)})\n`);
+    printWatchResponse(output, lastResponse(error));
   }
 }
 
 /** The error that upstream etcdctl's client reports for the end of a watch. */
-function lastAnswer(error: ClientError): etcdserverpb.WatchResponse {
+function lastResponse(error: ClientError): etcdserverpb.WatchResponse {
   if (error instanceof WatchCanceled) return error.answer;
   return etcdserverpb.WatchResponse.create({ canceled: true });
 }
@@ -134,7 +134,7 @@ interface RevisionEvent {
 }
 
 async function runForEvent(
-  world: CliWorld,
+  io: CliIo,
   [program, ...args]: readonly string[],
   { event, revision }: RevisionEvent,
 ): Promise<void> {
@@ -146,10 +146,10 @@ async function runForEvent(
     ETCD_WATCH_KEY: goQuote(key),
     ETCD_WATCH_VALUE: goQuote(value),
   };
-  const end = await runChild([program, ...args], { world, env });
+  const end = await runChild([program, ...args], { io, env });
   if (end.kind === "succeeded") return;
   const words = [program, ...args].map(goQuoteText).join(" ");
-  world.stderr.write(`command [${words}] error (${end.text})\n`);
+  io.stderr.write(`command [${words}] error (${end.text})\n`);
   throw new QuietExit(exitCodes.error);
 }
 
@@ -167,7 +167,7 @@ interface WatchWords {
 }
 
 /** Key and end of range from `ETCDCTL_WATCH_*`. @throws {CliError} for an end without a key */
-export function watchedByEnvironment({ env }: CliWorld): readonly string[] {
+export function watchedByEnvironment({ env }: CliIo): readonly string[] {
   const { ETCDCTL_WATCH_KEY: key = "", ETCDCTL_WATCH_RANGE_END: end = "" } = env;
   if (key !== "") return end === "" ? [key] : [key, end];
   if (end === "") return [];
@@ -222,11 +222,11 @@ function badNumber(more = ""): CliError {
   return badArguments(`bad number of arguments${more}`);
 }
 
-type Answer = etcdserverpb.WatchResponse;
+type Response = etcdserverpb.WatchResponse;
 
 /** Prints one response of a watch. @throws {CliError} for the format "table" */
-function printWatchAnswer(output: Output, message: Answer): void {
-  printAnswer(output, {
+function printWatchResponse(output: Output, message: Response): void {
+  printResponse(output, {
     codec: WatchResponse,
     message,
     simple: (text) => simpleLines(text, message, output),
@@ -240,7 +240,7 @@ function eventTypeName(type: mvccpb.EventType): "PUT" | "DELETE" {
   return type === EventType.DELETE ? "DELETE" : "PUT";
 }
 
-function simpleLines(text: TextOutput, { events }: Answer, style: Output): void {
+function simpleLines(text: TextOutput, { events }: Response, style: Output): void {
   for (const { type, kv, prevKv } of events) {
     text.line(eventTypeName(type));
     if (prevKv !== undefined) keyValueLines(text, prevKv, style);
@@ -248,7 +248,7 @@ function simpleLines(text: TextOutput, { events }: Answer, style: Output): void 
   }
 }
 
-function fieldLines(text: TextOutput, { header, events }: Answer): void {
+function fieldLines(text: TextOutput, { header, events }: Response): void {
   headerFields(text, header);
   for (const { type, kv, prevKv } of events) {
     text.line(`"Type" : ${eventTypeName(type)}`);
@@ -258,7 +258,7 @@ function fieldLines(text: TextOutput, { header, events }: Answer): void {
 }
 
 /** Upstream etcdctl prints a structure of its client library, with Go's field names, including empty fields. */
-function json({ header, events, compactRevision, canceled, created }: Answer): string {
+function json({ header, events, compactRevision, canceled, created }: Response): string {
   const members = [
     `"Header":${messageJson(ResponseHeader, header ?? ResponseHeader.create())}`,
     `"Events":[${events.map((event) => messageJson(Event, event)).join(",")}]`,
@@ -270,7 +270,7 @@ function json({ header, events, compactRevision, canceled, created }: Answer): s
 }
 
 /** The client library's structure has no watch ID. */
-function protobuf({ header, events, compactRevision, canceled, created }: Answer): Buffer {
+function protobuf({ header, events, compactRevision, canceled, created }: Response): Buffer {
   return WatchResponse.encode(
     WatchResponse.create({ header: header ?? ResponseHeader.create(), events, compactRevision, canceled, created }),
   );

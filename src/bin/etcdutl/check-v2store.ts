@@ -17,13 +17,13 @@ import { decodeV2State } from "../../store/membership/index.ts";
 import { hasV2Keys } from "../../store/v2store/index.ts";
 import { asCliError } from "./output.ts";
 
-export async function run({ flags, world }: CliInvocation): Promise<void> {
+export async function run({ flags, io }: CliInvocation): Promise<void> {
   const paths = memberPaths(flags.text("data-dir"), flags.text("wal-dir"));
   await rejectLinksIn(flags.text("data-dir"), flags.text("wal-dir")).catch(asCliError);
-  const content = await contentIn(paths, memberTools(world)).catch(asCliError);
+  const content = await contentIn(paths, memberTools(io)).catch(asCliError);
   const finding = findingOf(content);
   if (finding !== undefined) throw new CliError(exitCodes.error, finding);
-  world.stdout.write("No custom content found in both v2store and WAL records.\n");
+  io.stdout.write("No custom content found in both v2store and WAL records.\n");
 }
 
 /** Reads a copy: opening a log removes what a crash has left at its end. */
@@ -31,18 +31,18 @@ async function contentIn(
   { wal, snap, store }: Pick<MemberPaths, "wal" | "snap" | "store">,
   tools: ReturnType<typeof memberTools>,
 ): Promise<V2Content> {
-  const folder = await mkdtemp(join(tmpdir(), "etcdutl-check-"));
+  const directory = await mkdtemp(join(tmpdir(), "etcdutl-check-"));
   try {
-    const to = { wal: join(folder, "wal"), snap: join(folder, "snap") };
+    const to = { wal: join(directory, "wal"), snap: join(directory, "snap") };
     // Suppress warnings: they concern the v2 content that this command reports itself.
     const logger = { ...tools.logger, warn: () => undefined };
     const content = v2ContentOf(await copyLog({ wal, snap }, to, { ...tools, logger }));
     if (!(await exists(store))) return content;
-    const copy = join(folder, "store");
+    const copy = join(directory, "store");
     await copyDatabases(store, copy);
     return { ...content, isInTree: content.isInTree || (await holdsKeys(copy, tools)) };
   } finally {
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
   }
 }
 

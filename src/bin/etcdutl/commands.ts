@@ -2,7 +2,7 @@
 import { apiVersion, etcdVersion } from "../../platform/base/index.ts";
 import {
   CliError,
-  type CliWorld,
+  type CliIo,
   type Command,
   completionCommand,
   exitCodes,
@@ -263,7 +263,7 @@ const backup: Command = {
     { name: "backup-wal-dir", kind: "string", help: "Path to the backup WAL directory" },
     { name: "with-v3", kind: "bool", initial: "true", help: "Backup v3 backend data" },
   ],
-  load: async () => refuseBackup,
+  load: async () => rejectBackup,
 };
 
 const check: Command = {
@@ -307,14 +307,14 @@ export const etcdutl: Command = {
 };
 
 /** Runs `etcdutl <argv…>` and returns the exit code. */
-export async function runEtcdutl(argv: readonly string[], world: CliWorld): Promise<number> {
-  return runProgram({ root: etcdutl, version: etcdVersion, apiVersion }, argv, world);
+export async function runEtcdutl(argv: readonly string[], io: CliIo): Promise<number> {
+  return runProgram({ root: etcdutl, version: etcdVersion, apiVersion }, argv, io);
 }
 
 /**
  * Backup of a v2 store, which was removed in etcd 3.6 with this command; it remains to tell users what to do instead.
  */
-async function refuseBackup(): Promise<void> {
+async function rejectBackup(): Promise<void> {
   throw new CliError(
     exitCodes.error,
     'cannot backup: this etcd keeps no v2 data. Use etcdutl of etcd 3.5 on an upstream member\'s directory; "etcdutl import" takes over its v3 data, and "etcdutl check v2store" says if there is v2 data',

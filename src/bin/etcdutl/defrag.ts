@@ -3,16 +3,16 @@ import { actAs, memberPaths } from "../../platform/host/index.ts";
 import { openLevelBackend } from "../../store/backend/index.ts";
 import { exists, findDataOwner, type MemberTools, memberTools, waitForDataDir } from "../../store/datadir/index.ts";
 
-export async function run({ flags, world }: CliInvocation): Promise<void> {
+export async function run({ flags, io }: CliInvocation): Promise<void> {
   const dataDir = flags.text("data-dir");
   const note = (): void => {
-    world.stderr.write(
+    io.stderr.write(
       `waiting for etcd to close and release its lock on ${JSON.stringify(dataDir)}. To defrag a running etcd instance, use etcdctl defrag.\n`,
     );
   };
   try {
-    await actAs(await findDataOwner(dataDir), () => defragment(dataDir, memberTools(world), note));
-    world.stderr.write(`finished defragmenting directory ${JSON.stringify(dataDir)}\n`);
+    await actAs(await findDataOwner(dataDir), () => defragment(dataDir, memberTools(io), note));
+    io.stderr.write(`finished defragmenting directory ${JSON.stringify(dataDir)}\n`);
   } catch (error) {
     const text = `Failed to defragment etcd data[${dataDir}] (${(error as Error).message})`;
     throw new CliError(exitCodes.error, text, { cause: error });

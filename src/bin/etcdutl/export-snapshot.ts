@@ -33,15 +33,15 @@ interface SnapshotExport {
   readonly beforeIndex: number;
 }
 
-export async function run({ args, flags, world }: CliInvocation): Promise<void> {
+export async function run({ args, flags, io }: CliInvocation): Promise<void> {
   const [dataDir, file] = args;
   if (dataDir === undefined || file === undefined || args.length > 2) {
     throw badArguments("snapshot export requires exactly two arguments");
   }
   const beforeIndex = Number(flags.integer("before-index"));
   const request = { dataDir, file, beforeIndex, walDir: flags.text("wal-dir") };
-  const revision = await exportSnapshot(request, memberTools(world)).catch(asCliError);
-  world.stdout.write(`Snapshot saved at ${file}: revision ${revision}, log entries up to index ${beforeIndex - 1}\n`);
+  const revision = await exportSnapshot(request, memberTools(io)).catch(asCliError);
+  io.stdout.write(`Snapshot saved at ${file}: revision ${revision}, log entries up to index ${beforeIndex - 1}\n`);
 }
 
 /** Works on copies of the WAL and the store, beside the new file. @returns the snapshot's revision */

@@ -50,10 +50,10 @@ const pageCacheBytesMax = 1 << 20;
  * @throws {Error} in one line
  */
 export async function migrateV2Keys({ dataDir, leavesOutTtls }: V2Migration, tools: MemberTools): Promise<number> {
-  const { store, officialStore } = memberPaths(dataDir);
+  const { store, upstreamStore } = memberPaths(dataDir);
   if (!(await exists(store))) {
     throw new Error(
-      (await exists(officialStore))
+      (await exists(upstreamStore))
         ? `${dataDir} holds a member of upstream etcd: take it over first, with etcdutl import`
         : `${dataDir} holds no member of this etcd: there is no ${store}`,
     );
@@ -62,7 +62,7 @@ export async function migrateV2Keys({ dataDir, leavesOutTtls }: V2Migration, too
   try {
     const backend = await openLevelBackend({ path: store, disk: tools.disk });
     try {
-      await refuseKeys(backend, dataDir, tools);
+      await rejectKeys(backend, dataDir, tools);
       const v2 = await loadV2Store({ backend, nowNs: () => unixNs(tools.clock) });
       const keys = keysOf(v2).filter(({ expires }) => !(expires && leavesOutTtls));
       // The saved key index does not include the migrated keys.
@@ -78,7 +78,7 @@ export async function migrateV2Keys({ dataDir, leavesOutTtls }: V2Migration, too
   }
 }
 
-async function refuseKeys(backend: Backend, dataDir: string, { clock }: MemberTools): Promise<void> {
+async function rejectKeys(backend: Backend, dataDir: string, { clock }: MemberTools): Promise<void> {
   const store = await openStore({ backend, clock, pageCacheBytesMax });
   const { currentRevision } = store;
   await store.close();

@@ -1,5 +1,5 @@
 import { idText } from "../../platform/base/index.ts";
-import { badArguments, CliError, type CliInvocation, type CliWorld, exitCodes } from "../../platform/cli/index.ts";
+import { badArguments, CliError, type CliInvocation, type CliIo, exitCodes } from "../../platform/cli/index.ts";
 import { fillAsOwner, findOwner } from "../../platform/host/index.ts";
 import {
   exportMember,
@@ -37,7 +37,7 @@ type Move = (from: MemberImport, tools: MemberTools) => Promise<MovedMember>;
 
 /** Moves the member in the operand to `--data-dir`, and reports the result. @throws {CliError} */
 async function runMove(invocation: CliInvocation, word: string, move: Move): Promise<void> {
-  const { args, flags, world } = invocation;
+  const { args, flags, io } = invocation;
   const [from] = args;
   if (from === undefined || args.length > 1) {
     throw badArguments(`${word} requires exactly one argument`);
@@ -46,10 +46,10 @@ async function runMove(invocation: CliInvocation, word: string, move: Move): Pro
   if (!(await isVacant(to))) {
     throw new CliError(exitCodes.error, `data-dir ${JSON.stringify(to)} not empty or could not be read`);
   }
-  const tools = memberTools(world);
+  const tools = memberTools(io);
   const paths = { from, walDir: flags.text("wal-dir"), to };
   const moved = await asCommonOwner(paths, () => move(paths, tools)).catch(asCliError);
-  describe(world, `${word}ed ${from} to ${to}`, moved);
+  describe(io, `${word}ed ${from} to ${to}`, moved);
 }
 
 /** Root switches to the owner of the data if the target is that account's too. Otherwise only root can use both. */
@@ -60,11 +60,11 @@ async function asCommonOwner<T>({ from, walDir, to }: MemberImport, work: () => 
   return work();
 }
 
-function describe(world: CliWorld, what: string, moved: MovedMember): void {
+function describe(io: CliIo, what: string, moved: MovedMember): void {
   const lines = [
     `${what}: member ${idText(moved.memberId)} of cluster ${idText(moved.clusterId)} (${moved.memberNames.join(", ")})`,
     `store: revision ${moved.revision}, compacted at ${moved.compactRevision}, hash ${moved.hash}, the same on both sides; up to index ${moved.storeIndex}`,
     `log: up to index ${moved.lastIndex}`,
   ];
-  for (const line of lines) world.stdout.write(`${line}\n`);
+  for (const line of lines) io.stdout.write(`${line}\n`);
 }

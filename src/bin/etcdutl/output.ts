@@ -20,8 +20,8 @@ interface Row {
 }
 
 /** @throws {CliError} for protobuf, as there is no message for it */
-export function printRow({ world }: CliInvocation, format: Format, row: Row): void {
-  const text = new TextOutput(world.stdout);
+export function printRow({ io }: CliInvocation, format: Format, row: Row): void {
+  const text = new TextOutput(io.stdout);
   switch (format) {
     case "simple":
       text.line(row.cells.map(([, cell]) => cell).join(", "));

@@ -36,8 +36,8 @@ export async function restoreSnapshot(invocation: CliInvocation): Promise<void> 
 }
 
 async function restore(path: string, invocation: CliInvocation): Promise<void> {
-  const { flags, world } = invocation;
-  const say = (line: string): void => world.stderr.write(`${line}\n`);
+  const { flags, io } = invocation;
+  const say = (line: string): void => io.stderr.write(`${line}\n`);
   const name = flags.text("name");
   const first = firstMembers({
     name,
@@ -61,7 +61,7 @@ async function restore(path: string, invocation: CliInvocation): Promise<void> {
   }
   const file = await openSnapshot(path);
   try {
-    if (world.stderr.isTerminal) say("checking the file");
+    if (io.stderr.isTerminal) say("checking the file");
     await checkHash(file, flags.bool("skip-hash-check"));
     const { revision, totalKeys, totalBytes } = await statusOf(file.bolt);
     const bump = flags.integer("bump-revision");
@@ -71,7 +71,7 @@ async function restore(path: string, invocation: CliInvocation): Promise<void> {
     await sayWhatIsLost(revision, invocation, say);
     const bumpedRevision = bump === 0n ? undefined : checkedRevision(revision + bump);
     const restoring = { file: file.bolt, first, dataDir, walDir, bumpedRevision };
-    await restoreAsOwner(restoring, memberTools(world));
+    await restoreAsOwner(restoring, memberTools(io));
     for (const { id, name, peerUrls } of first.members) {
       say(`added member ${idText(id)} (${name}) at ${peerUrls.join(", ")}`);
     }
@@ -108,8 +108,8 @@ export async function planClusterRestore(invocation: CliInvocation): Promise<voi
 }
 
 async function planCommands(path: string, invocation: CliInvocation): Promise<void> {
-  const { flags, world } = invocation;
-  const say = (line: string): void => world.stderr.write(`${line}\n`);
+  const { flags, io } = invocation;
+  const say = (line: string): void => io.stderr.write(`${line}\n`);
   const isUnchecked = flags.bool("skip-hash-check");
   const status = await statusOfChecked(path, isUnchecked);
   const { revision, totalKeys, totalBytes } = status;
@@ -121,15 +121,15 @@ async function planCommands(path: string, invocation: CliInvocation): Promise<vo
   const plan = { path, token, initialCluster, isUnchecked, dataDir: flags.text("data-dir") };
   const scripts = members.map((member) => ({ member, lines: commandsOf(member, plan) }));
   for (const { member, lines } of scripts) {
-    world.stdout.write(`# on the machine of ${member.name} (${member.peerUrls.join(", ")})\n`);
-    world.stdout.write(`${lines.join("\n")}\n\n`);
+    io.stdout.write(`# on the machine of ${member.name} (${member.peerUrls.join(", ")})\n`);
+    io.stdout.write(`${lines.join("\n")}\n\n`);
   }
   const dir = flags.text("script-dir");
   if (dir === "") return;
   await makeDurableDirectory(dir);
   for (const { member, lines } of scripts) {
     const file = join(dir, `restore-${member.name}.sh`);
-    await refuseExisting(file);
+    await rejectExisting(file);
     await writeNewFile(file, `#!/bin/sh\nset -eu\n${lines.join("\n")}\n`, { mode: 0o755 });
     say(`wrote ${file}`);
   }
@@ -179,7 +179,7 @@ function shellLine(words: readonly string[]): string {
   return words.map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`)).join(" ");
 }
 
-async function refuseExisting(path: string): Promise<void> {
+async function rejectExisting(path: string): Promise<void> {
   const isThere = await access(path).then(
     () => true,
     () => false,
@@ -221,7 +221,7 @@ async function revisionOf(options: ClientOptions): Promise<bigint> {
   }
 }
 
-async function clientOptions({ world, flags }: CliInvocation): Promise<ClientOptions> {
+async function clientOptions({ io, flags }: CliInvocation): Promise<ClientOptions> {
   const tlsFlags = {
     caFile: flags.text("cacert"),
     certFile: flags.text("cert"),
@@ -230,7 +230,7 @@ async function clientOptions({ world, flags }: CliInvocation): Promise<ClientOpt
   };
   const endpoints = flags.list("running-endpoints");
   const tls = tlsOfFlags(tlsFlags, endpoints);
-  const credentials = await readCredentials(world, {
+  const credentials = await readCredentials(io, {
     user: flags.text("user"),
     password: flags.text("password"),
     prompt: "Password: ",

@@ -7,10 +7,10 @@ import type { TestContext } from "node:test";
 import type { Metadata } from "@grpc/grpc-js";
 import { freeAddress } from "../../../test/support/addresses.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { ClientError, type FailedAttempt, officialText, Status, statusText } from "../light/index.ts";
+import { ClientError, type FailedAttempt, Status, statusText, upstreamText } from "../light/index.ts";
 import { testEachCaller } from "./testing/each-caller.ts";
-import { answering, type FakeMethod, FakeServer, Refusal } from "./testing/fake-server.ts";
-import { ManualWorld } from "./testing/manual-world.ts";
+import { answering, type FakeMethod, FakeServer, Rejection } from "./testing/fake-server.ts";
+import { ManualDeps } from "./testing/manual-world.ts";
 import { RawServer } from "./testing/raw-server.ts";
 
 const { Put, Range } = services["etcdserverpb.KV"];
@@ -29,13 +29,13 @@ const answersGets = answering(Range, () => RangeResponse.create({ count: 7 }));
 /** Refuses the first `times` calls. */
 function refusing<Q, A>(
   method: Parameters<typeof answering<Q, A>>[0],
-  refusals: readonly Refusal[],
+  rejections: readonly Rejection[],
   answer: () => A,
 ): FakeMethod {
-  const left = [...refusals];
+  const left = [...rejections];
   return answering(method, () => {
-    const refusal = left.shift();
-    if (refusal !== undefined) throw refusal;
+    const rejection = left.shift();
+    if (rejection !== undefined) throw rejection;
     return answer();
   });
 }
@@ -59,9 +59,9 @@ testEachCaller("a call is answered", async (t, make) => {
 });
 
 testEachCaller("a unix socket can be an endpoint", async (t, make) => {
-  const folder = await mkdtemp(join(tmpdir(), "etcd client-"));
-  t.after(() => rm(folder, { recursive: true }));
-  const file = join(folder, "etcd.sock");
+  const directory = await mkdtemp(join(tmpdir(), "etcd client-"));
+  t.after(() => rm(directory, { recursive: true }));
+  const file = join(directory, "etcd.sock");
   const server = new FakeServer([answersPuts], file);
   await server.start();
   t.after(() => server.stop());
@@ -74,15 +74,15 @@ testEachCaller("a unix socket can be an endpoint", async (t, make) => {
 
 testEachCaller("an error has the server's code and message", async (t, make) => {
   const text = 'etcdserver: no 100% "é"\n';
-  const refusal = new Refusal(Status.resourceExhausted, text);
-  const server = await FakeServer.start(t, [refusing(Put, [refusal], () => PutResponse.create())]);
+  const rejection = new Rejection(Status.resourceExhausted, text);
+  const server = await FakeServer.start(t, [refusing(Put, [rejection], () => PutResponse.create())]);
   const failed: FailedAttempt[] = [];
   const caller = make({ endpoints: [server.endpoint], onFailedAttempt: (f) => failed.push(f) });
   await assert.rejects(caller.unary(Put, put, soon), isError(Status.resourceExhausted, text));
   assert.equal(failed.length, 1);
   assert.equal(failed[0]!.method, "/etcdserverpb.KV/Put");
   assert.equal(failed[0]!.endpoint, server.endpoint);
-  assert.equal(officialText(failed[0]!.error), text);
+  assert.equal(upstreamText(failed[0]!.error), text);
   assert.equal(statusText(failed[0]!.error), `rpc error: code = ResourceExhausted desc = ${text}`);
 });
 
@@ -140,18 +140,18 @@ testEachCaller("concurrent calls do not wait for each other", async (t, make) =>
     }),
   ]);
   const caller = make({ endpoints: [server.endpoint] });
-  const answers = await Promise.all(Array.from({ length: 50 }, () => caller.unary(Range, get, soon)));
-  assert.equal(answers.length, 50);
+  const responses = await Promise.all(Array.from({ length: 50 }, () => caller.unary(Range, get, soon)));
+  assert.equal(responses.length, 50);
 });
 
 testEachCaller("the deadline ends a call, with upstream etcd's message", async (t, make) => {
   const { server, asked } = await silentServer(t);
-  const world = new ManualWorld();
-  const caller = make({ endpoints: [server.endpoint], world });
+  const deps = new ManualDeps();
+  const caller = make({ endpoints: [server.endpoint], deps });
   const late = isError(Status.deadlineExceeded, "context deadline exceeded");
   const rejected = assert.rejects(caller.unary(Range, get, { timeoutMs: 60_000 }), late);
   await asked;
-  await world.advance(60_000);
+  await deps.advance(60_000);
   await rejected;
   assert.equal(server.calls.length, 1);
 });
@@ -215,15 +215,15 @@ testEachCaller("an unreachable server is skipped", async (t, make) => {
 
 testEachCaller("without any server a call waits for its deadline, and the error says why", async (t, make) => {
   const endpoint = await freeAddress();
-  const world = new ManualWorld();
-  const jitter = t.mock.method(world, "fraction");
+  const deps = new ManualDeps();
+  const jitter = t.mock.method(deps, "fraction");
   const failed: FailedAttempt[] = [];
-  const caller = make({ endpoints: [endpoint], world, onFailedAttempt: (f) => failed.push(f) });
+  const caller = make({ endpoints: [endpoint], deps, onFailedAttempt: (f) => failed.push(f) });
   const late = isError(Status.deadlineExceeded, "context deadline exceeded");
   const rejected = assert.rejects(caller.unary(Put, put, { timeoutMs: 300 }), late);
   // The second pause is the one after the refused connection.
-  while (jitter.mock.callCount() < 2) await world.yield();
-  await world.advance(300);
+  while (jitter.mock.callCount() < 2) await deps.yield();
+  await deps.advance(300);
   await rejected;
   assert.equal(failed.length, 1);
   assert.match(
@@ -250,7 +250,7 @@ testEachCaller("without any server a call fails at once if configured", async (_
   await assert.rejects(caller.unary(Put, put), isError(Status.unavailable, unreachable));
 });
 
-const lost = new Refusal(Status.unavailable, "etcdserver: leader changed");
+const lost = new Rejection(Status.unavailable, "etcdserver: leader changed");
 
 testEachCaller("reads are retried at the next server", async (t, make) => {
   const first = await FakeServer.start(t, [refusing(Range, Array(100).fill(lost), () => RangeResponse.create())]);
@@ -287,8 +287,8 @@ testEachCaller("a write that may have been executed is not retried", async (t, m
 
 testEachCaller("calls refused by a learner are retried at other servers, including writes", async (t, make) => {
   const message = "etcdserver: rpc not supported for learner";
-  const refusal = new Refusal(Status.unavailable, message);
-  const learner = await FakeServer.start(t, [refusing(Put, Array(9).fill(refusal), () => PutResponse.create())]);
+  const rejection = new Rejection(Status.unavailable, message);
+  const learner = await FakeServer.start(t, [refusing(Put, Array(9).fill(rejection), () => PutResponse.create())]);
   const voter = await FakeServer.start(t, [answersPuts]);
   const caller = make({ endpoints: [learner.endpoint, voter.endpoint] });
   assert.equal((await caller.unary(Put, put, soon)).header?.revision, 4);
@@ -308,7 +308,7 @@ function withTokens(): { readonly methods: readonly FakeMethod[]; readonly expir
     answering(Authenticate, ({ name, password }) => {
       if (name !== "root" || password !== "pw") {
         const message = "etcdserver: authentication failed, invalid user ID or password";
-        throw new Refusal(Status.invalidArgument, message);
+        throw new Rejection(Status.invalidArgument, message);
       }
       given += 1;
       taken = given;
@@ -316,7 +316,7 @@ function withTokens(): { readonly methods: readonly FakeMethod[]; readonly expir
     }),
     answering(Put, (_, metadata) => {
       if (tokenOf(metadata) === `t${taken}`) return PutResponse.create();
-      throw new Refusal(Status.unauthenticated, "etcdserver: invalid auth token");
+      throw new Rejection(Status.unauthenticated, "etcdserver: invalid auth token");
     }),
   ];
   return {
@@ -344,7 +344,7 @@ testEachCaller("a new token that is refused is not renewed again", async (t, mak
   const server = await FakeServer.start(t, [
     answering(Authenticate, () => AuthenticateResponse.create({ token: "t" })),
     answering(Put, () => {
-      throw new Refusal(Status.unauthenticated, "etcdserver: invalid auth token");
+      throw new Rejection(Status.unauthenticated, "etcdserver: invalid auth token");
     }),
   ]);
   const caller = make({ endpoints: [server.endpoint], credentials });
@@ -373,7 +373,7 @@ testEachCaller("servers without authentication need no token", async (t, make) =
   const server = await FakeServer.start(t, [
     answering(Authenticate, () => {
       const message = "etcdserver: authentication is not enabled";
-      throw new Refusal(Status.failedPrecondition, message);
+      throw new Rejection(Status.failedPrecondition, message);
     }),
     answersPuts,
   ]);

@@ -3,7 +3,7 @@ import type { ClientError } from "../light/index.ts";
 import { fromServiceError, isServiceError } from "./grpc-error.ts";
 
 /** A call with many responses. */
-export class AnswerStream<Response> {
+export class ResponseStream<Response> {
   readonly #call: ClientReadableStream<Response>;
   readonly #endpoint: string;
   readonly #onEnd: (error?: ClientError) => void;
@@ -47,7 +47,7 @@ export class AnswerStream<Response> {
 }
 
 /** A call with many requests and many responses. */
-export class ClientStream<Request, Response> extends AnswerStream<Response> {
+export class ClientStream<Request, Response> extends ResponseStream<Response> {
   readonly #call: ClientDuplexStream<Request, Response>;
 
   constructor(call: ClientDuplexStream<Request, Response>, endpoint: string, onEnd: (error?: ClientError) => void) {

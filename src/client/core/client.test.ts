@@ -7,7 +7,7 @@ import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { ClientError, Status } from "../light/index.ts";
 import { Client } from "./client.ts";
 import { FakeServer, streaming } from "./testing/fake-server.ts";
-import { ManualWorld } from "./testing/manual-world.ts";
+import { ManualDeps } from "./testing/manual-world.ts";
 
 const { Watch } = services["etcdserverpb.Watch"];
 const { Snapshot } = services["etcdserverpb.Maintenance"];
@@ -24,14 +24,14 @@ test("a stream returns one response after the other until it is cancelled", asyn
   t.after(() => client.close());
   const stream = await client.stream(Watch);
   stream.send(request);
-  let answers = 0;
+  let responses = 0;
   for await (const response of stream.responses()) {
     assert.ok(response.created);
-    answers += 1;
-    if (answers < 3) stream.send(request);
+    responses += 1;
+    if (responses < 3) stream.send(request);
     else stream.cancel();
   }
-  assert.equal(answers, 3);
+  assert.equal(responses, 3);
 });
 
 test("closing the client ends its streams", async (t) => {
@@ -47,9 +47,9 @@ test("closing the client ends its streams", async (t) => {
 test("closing the client in the middle of a response stream is an error, not its end", async (t) => {
   const server = await FakeServer.start(t, [snapshots((call) => call.write(blob("a")))]);
   const client = new Client({ endpoints: [server.endpoint] });
-  const answers = client.snapshot();
-  await answers.next();
-  const next = answers.next();
+  const responses = client.snapshot();
+  await responses.next();
+  const next = responses.next();
   client.close();
   await assert.rejects(next, /^ClientError: grpc: the client connection is closing$/);
 });
@@ -83,7 +83,7 @@ test("a response stream arrives in order, after attempts without a response", as
   const client = new Client({ endpoints: [server.endpoint] });
   t.after(() => client.close());
   const texts: string[] = [];
-  for await (const answer of client.snapshot()) texts.push(answer.blob.toString());
+  for await (const response of client.snapshot()) texts.push(response.blob.toString());
   assert.deepEqual(texts, ["a", "b", "c"]);
   assert.equal(server.calls.length, 2);
 });
@@ -97,9 +97,9 @@ test("a stream that breaks after a response is not retried", async (t) => {
   ]);
   const client = new Client({ endpoints: [server.endpoint] });
   t.after(() => client.close());
-  const answers = client.snapshot();
-  assert.equal((await answers.next()).value.blob.toString(), "a");
-  await assert.rejects(answers.next(), (error) => {
+  const responses = client.snapshot();
+  assert.equal((await responses.next()).value.blob.toString(), "a");
+  await assert.rejects(responses.next(), (error) => {
     assert.ok(error instanceof ClientError);
     assert.equal(error.message, "gone");
     return true;
@@ -108,11 +108,11 @@ test("a stream that breaks after a response is not retried", async (t) => {
 
 test("a deadline also ends a response stream", async (t) => {
   const server = await FakeServer.start(t, [snapshots((call) => call.write(blob("a")))]);
-  const world = new ManualWorld();
-  const client = new Client({ endpoints: [server.endpoint], world });
+  const deps = new ManualDeps();
+  const client = new Client({ endpoints: [server.endpoint], deps });
   t.after(() => client.close());
-  const answers = client.snapshot({ timeoutMs: 60_000 });
-  await answers.next();
-  await world.advance(60_000);
-  await assert.rejects(answers.next(), /^ClientError: context deadline exceeded$/);
+  const responses = client.snapshot({ timeoutMs: 60_000 });
+  await responses.next();
+  await deps.advance(60_000);
+  await assert.rejects(responses.next(), /^ClientError: context deadline exceeded$/);
 });

@@ -4,9 +4,9 @@ import { etcdserverpb, type MethodDescriptor, services } from "../../wire/protob
 import {
   Caller,
   type CallOptions,
+  type ClientDeps,
   ClientError,
   type ClientOptions,
-  type ClientWorld,
   closedError,
   settingsOf,
   type UnaryCaller,
@@ -31,7 +31,7 @@ interface KeepAliveOptions {
 
 export class Client implements UnaryCaller {
   readonly endpoints: readonly string[];
-  readonly #world: ClientWorld;
+  readonly #deps: ClientDeps;
   readonly #caller: Caller<GrpcConnection>;
   readonly #streams: StreamOpener;
   readonly #leases: LeaseKeeper;
@@ -44,18 +44,18 @@ export class Client implements UnaryCaller {
   /** Does not connect yet. @throws {TypeError} for an invalid endpoint @throws {TlsFileError} */
   constructor(options: ClientOptions) {
     const settings = settingsOf(options);
-    this.#world = settings.world;
+    this.#deps = settings.deps;
     this.#caller = new Caller(
       settings,
       settings.endpoints.map((endpoint) => new GrpcConnection(endpoint, settings)),
     );
     this.endpoints = this.#caller.endpoints;
-    this.#streams = new StreamOpener(this.#caller, this.#world);
+    this.#streams = new StreamOpener(this.#caller, this.#deps);
     this.#watcher = this.#makeWatcher({ requiresLeader: false, leavesLeaderless: false });
     this.#leaderWatcher = this.#makeWatcher({ requiresLeader: true, leavesLeaderless: false });
     this.#movingWatcher = this.#makeWatcher({ requiresLeader: true, leavesLeaderless: true });
     this.#leases = new LeaseKeeper({
-      world: this.#world,
+      deps: this.#deps,
       openStream: (signal) => this.stream(LeaseKeepAlive, { signal }),
       abandonStream: (stream, reason) => {
         this.#streams.abandon(stream, reason);
@@ -68,7 +68,7 @@ export class Client implements UnaryCaller {
 
   /** The client's clock, which never goes back. */
   monotonicMs(): MonotonicMs {
-    return this.#world.monotonicMs();
+    return this.#deps.monotonicMs();
   }
 
   /** @throws {ClientError} */
@@ -121,7 +121,7 @@ export class Client implements UnaryCaller {
   watch(options: WatchOptions): AsyncGenerator<etcdserverpb.WatchResponse> {
     const watcher = this.#watcherFor(options);
     const subscription = watcher.add(options);
-    return answersOf(subscription, () => watcher.remove(subscription), options.signal);
+    return responsesOf(subscription, () => watcher.remove(subscription), options.signal);
   }
 
   /**
@@ -134,8 +134,8 @@ export class Client implements UnaryCaller {
   /** @throws {ClientError} NOT_FOUND if the lease does not exist */
   async keepAliveOnce(leaseId: bigint, options: CallOptions = {}): Promise<etcdserverpb.LeaseKeepAliveResponse> {
     const request = LeaseKeepAliveRequest.create({ id: leaseId });
-    const answer = await this.#streams.once(LeaseKeepAlive, request, options);
-    if (answer.ttl > 0n) return answer;
+    const response = await this.#streams.once(LeaseKeepAlive, request, options);
+    if (response.ttl > 0n) return response;
     throw new ClientError(etcdErrors.LeaseNotFound);
   }
 
@@ -149,7 +149,7 @@ export class Client implements UnaryCaller {
     { endsMs, signal }: KeepAliveOptions = {},
   ): AsyncGenerator<etcdserverpb.LeaseKeepAliveResponse> {
     const reader = this.#leases.add(leaseId, endsMs);
-    return answersOf(reader, () => this.#leases.remove(leaseId, reader), signal);
+    return responsesOf(reader, () => this.#leases.remove(leaseId, reader), signal);
   }
 
   /** Closes all connections, which ends all calls. */
@@ -172,7 +172,7 @@ export class Client implements UnaryCaller {
 
   #makeWatcher({ leavesLeaderless, requiresLeader }: { leavesLeaderless: boolean; requiresLeader: boolean }): Watcher {
     return new Watcher({
-      world: this.#world,
+      deps: this.#deps,
       leavesLeaderless,
       openStream: (signal) => this.stream(Watch, { signal, requiresLeader }),
       renewToken: () => this.#caller.renewToken(),
@@ -181,19 +181,19 @@ export class Client implements UnaryCaller {
 }
 
 /** Yields items until the source ends. `leave` is called when the signal aborts, and when the reader stops. */
-function answersOf<Answer>(
-  source: { next(): Promise<Answer | undefined> },
+function responsesOf<Response>(
+  source: { next(): Promise<Response | undefined> },
   leave: () => void,
   signal: AbortSignal | undefined,
-): AsyncGenerator<Answer> {
+): AsyncGenerator<Response> {
   if (signal?.aborted === true) leave();
   signal?.addEventListener("abort", leave);
   return read();
 
-  async function* read(): AsyncGenerator<Answer> {
+  async function* read(): AsyncGenerator<Response> {
     try {
-      for (let answer = await source.next(); answer !== undefined; answer = await source.next()) {
-        yield answer;
+      for (let response = await source.next(); response !== undefined; response = await source.next()) {
+        yield response;
       }
     } finally {
       signal?.removeEventListener("abort", leave);

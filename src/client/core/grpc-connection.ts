@@ -101,10 +101,10 @@ export class GrpcConnection implements Connection {
         message,
         grpcMetadata(metadata),
         callOptions(limit),
-        (error: ServiceError | null, answer?: Buffer) => {
+        (error: ServiceError | null, response?: Buffer) => {
           leave();
           if (error !== null) reject(fromServiceError(error, this.endpoint));
-          else resolve(answer!);
+          else resolve(response!);
         },
       );
     });
@@ -147,8 +147,8 @@ export class GrpcConnection implements Connection {
   }
 
   async #failure(limit: CallLimit): Promise<ClientError> {
-    const { dialTimeoutMs: timeoutMs, world } = this.#settings;
-    const plan = { endpoint: this.#endpoint, tls: this.#tls, timeoutMs, world };
+    const { dialTimeoutMs: timeoutMs, deps } = this.#settings;
+    const plan = { endpoint: this.#endpoint, tls: this.#tls, timeoutMs, deps };
     const found = await dialFailure(plan, limit);
     return this.#undialled(found?.message ?? this.#dialling("the connection was lost"));
   }
@@ -168,9 +168,9 @@ export function grpcMetadata(metadata: Metadata): GrpcMetadata {
   return into;
 }
 
-export function callOptions({ deadlineMs, world }: CallLimit): { deadline?: number } {
+export function callOptions({ deadlineMs, deps }: CallLimit): { deadline?: number } {
   if (!Number.isFinite(deadlineMs)) return {};
-  return { deadline: Date.now() + Math.max(0, deadlineMs - world.monotonicMs()) };
+  return { deadline: Date.now() + Math.max(0, deadlineMs - deps.monotonicMs()) };
 }
 
 /** The gRPC library's settings for TLS, or for a plain connection. */

@@ -6,15 +6,15 @@ import { Flag, FrameType, type HeaderPair } from "../../wire/http2/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { ClientError, Status } from "../light/index.ts";
 import { testEachCaller } from "./testing/each-caller.ts";
-import { ManualWorld } from "./testing/manual-world.ts";
+import { ManualDeps } from "./testing/manual-world.ts";
 import {
-  answerBytes,
   dataFrame,
   frameBytes,
   headersFrame,
   okHeaders,
   type RawRequest,
   RawServer,
+  responseBytes,
   uint32Bytes,
 } from "./testing/raw-server.ts";
 
@@ -33,7 +33,7 @@ async function failureOf(call: Promise<unknown>): Promise<ClientError> {
   return error;
 }
 
-const badAnswers: Readonly<Record<string, (request: RawRequest) => void>> = {
+const badResponses: Readonly<Record<string, (request: RawRequest) => void>> = {
   "the connection is closed": ({ socket }) => socket.end(),
   "the connection is reset": ({ socket }) => socket.resetAndDestroy(),
   "half a frame and the end": ({ socket, streamId }) => socket.end(headersFrame(streamId, okHeaders).subarray(0, 12)),
@@ -44,7 +44,7 @@ const badAnswers: Readonly<Record<string, (request: RawRequest) => void>> = {
   },
   "a stream that is reset": ({ socket, streamId }) =>
     socket.write(frameBytes(FrameType.rstStream, 0, streamId, uint32Bytes(2))),
-  "an invalid message": ({ socket, streamId }) => socket.write(answerBytes(streamId, Buffer.from([0x0a, 0x7f, 1]))),
+  "an invalid message": ({ socket, streamId }) => socket.write(responseBytes(streamId, Buffer.from([0x0a, 0x7f, 1]))),
   "no message": ({ socket, streamId }) =>
     socket.write(
       Buffer.concat([
@@ -65,7 +65,7 @@ const badAnswers: Readonly<Record<string, (request: RawRequest) => void>> = {
   },
 };
 
-for (const [name, answer] of Object.entries(badAnswers)) {
+for (const [name, answer] of Object.entries(badResponses)) {
   testEachCaller(`a write is answered by ${name}`, async (t, make) => {
     const server = await RawServer.start(t, { onRequest: answer });
     await failureOf(make({ endpoints: [server.endpoint] }).unary(Put, put, soon));
@@ -73,7 +73,7 @@ for (const [name, answer] of Object.entries(badAnswers)) {
   });
 }
 
-for (const [name, answer] of Object.entries(badAnswers)) {
+for (const [name, answer] of Object.entries(badResponses)) {
   testEachCaller(`a request for a token is answered by ${name}`, async (t, make) => {
     const server = await RawServer.start(t, { onRequest: answer });
     const credentials = { user: "u", password: "p" };
@@ -94,7 +94,7 @@ for (const [name, say] of Object.entries(garbage)) {
   testEachCaller(`a server that begins with ${name} is skipped`, async (t, make) => {
     const bad = await RawServer.start(t, { onConnection: say });
     const good = await RawServer.start(t, {
-      onRequest: ({ socket, streamId }) => socket.write(answerBytes(streamId, Buffer.alloc(0))),
+      onRequest: ({ socket, streamId }) => socket.write(responseBytes(streamId, Buffer.alloc(0))),
     });
     const caller = make({ endpoints: [bad.endpoint, good.endpoint], dialTimeoutMs: 1_000 });
     await caller.unary(Put, put, soon);
@@ -113,7 +113,7 @@ testEachCaller("a response may arrive in the smallest pieces", async (t, make) =
       socket.write(settings);
     },
     onRequest({ socket, streamId }) {
-      const bytes = answerBytes(streamId, Buffer.alloc(0));
+      const bytes = responseBytes(streamId, Buffer.alloc(0));
       let at = 0;
       const next = () => {
         if (at === bytes.length) return;
@@ -129,7 +129,7 @@ testEachCaller("a response may arrive in the smallest pieces", async (t, make) =
 testEachCaller("a write that the server has not processed is sent again", async (t, make) => {
   const server = await RawServer.start(t, {
     onRequest({ socket, streamId, count }) {
-      if (count > 0) socket.write(answerBytes(streamId, Buffer.alloc(0)));
+      if (count > 0) socket.write(responseBytes(streamId, Buffer.alloc(0)));
       else socket.write(frameBytes(FrameType.rstStream, 0, streamId, uint32Bytes(7)));
     },
   });
@@ -144,7 +144,7 @@ testEachCaller("a write after GOAWAY uses a new connection", async (t, make) => 
         const farewell = Buffer.concat([uint32Bytes(streamId), uint32Bytes(0)]);
         socket.write(frameBytes(FrameType.goAway, 0, 0, farewell));
       }
-      socket.write(answerBytes(streamId, Buffer.alloc(0)));
+      socket.write(responseBytes(streamId, Buffer.alloc(0)));
     },
   });
   const caller = make({ endpoints: [server.endpoint] });
@@ -158,7 +158,7 @@ testEachCaller("a read is retried on a new connection when one breaks", async (t
   const server = await RawServer.start(t, {
     onRequest({ socket, streamId, count }) {
       if (count < 2) socket.destroy();
-      else socket.write(answerBytes(streamId, Buffer.alloc(0)));
+      else socket.write(responseBytes(streamId, Buffer.alloc(0)));
     },
   });
   await make({ endpoints: [server.endpoint] }).unary(Range, get, soon);
@@ -169,11 +169,11 @@ testEachCaller("a call to a server that stops responding ends at the deadline", 
   const server = await RawServer.start(t, {
     onRequest: ({ socket, streamId }) => socket.write(headersFrame(streamId, okHeaders)),
   });
-  const world = new ManualWorld();
-  const caller = make({ endpoints: [server.endpoint], world });
+  const deps = new ManualDeps();
+  const caller = make({ endpoints: [server.endpoint], deps });
   const failure = failureOf(caller.unary(Range, get, { timeoutMs: 60_000 }));
-  while (server.requests === 0) await world.yield();
-  await world.advance(60_000);
+  while (server.requests === 0) await deps.yield();
+  await deps.advance(60_000);
   assert.equal((await failure).message, "context deadline exceeded");
   assert.equal(server.requests, 1);
 });

@@ -7,7 +7,7 @@ export const streamLimits = {
   redialMsMax: 1_000,
   /** Events that a watch buffers for a slow reader. Beyond this the watch leaves the stream until they are read. */
   watchQueueBytes: 16 * mib,
-  watchQueueAnswers: 10_000,
+  watchQueueResponses: 10_000,
   /** Total size of the joined fragments of one response: as large as the largest unfragmented response. */
   joinedBytes: 2 ** 31 - 1,
   /** Pause before a broken stream is opened again: grows by the factor to the last (etcd: client/v3/watch.go). */
@@ -15,13 +15,13 @@ export const streamLimits = {
   reopenPauseFactor: 1.25,
   reopenPauseMsMax: 100,
   /** Unread responses about a lease; the oldest is dropped (etcd: LeaseResponseChSize). */
-  keepAliveAnswers: 16,
+  keepAliveResponses: 16,
   /** Time limit for removing the key after waiting for a lock or an election was cancelled. */
   leaveQueueMs: 5_000,
   /** Pause before the stream of lease renewals is opened again (etcd: retryConnWait). */
   keepAliveReopenMs: 500,
   /** Shortest time for the answer to a lease renewal, before another connection is tried. */
-  keepAliveAnswerMsMin: 500,
+  keepAliveResponseMsMin: 500,
   /** Assumed time to live of a lease until the first response (etcd: client/v3/lease.go). */
   firstKeepAliveMs: 5_000,
 } as const;

@@ -7,13 +7,13 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { officialEtcd, requireOfficial } from "../../../test/support/official.ts";
+import { requireUpstream, upstreamEtcd } from "../../../test/support/official.ts";
 import { type ServerKind, TestServer } from "../../../test/support/server.ts";
 import { reservePort } from "../../platform/base/testing/reserve-port.ts";
 import { authpb, etcdserverpb, type mvccpb, services } from "../../wire/protobuf/index.ts";
 import { ClientError, LightClient, Status, type TlsOptions } from "../light/index.ts";
 import { Client } from "./client.ts";
-import { TestAuthority } from "./testing/certificates.ts";
+import { TestCa } from "./testing/certificates.ts";
 import { type MakeCaller, testEachCaller } from "./testing/each-caller.ts";
 
 const { Compact, Put, Range } = services["etcdserverpb.KV"];
@@ -34,7 +34,7 @@ function get(key: string, revision = 0): etcdserverpb.RangeRequest {
 }
 
 async function startServer(t: TestContext, kind: ServerKind): Promise<string | undefined> {
-  if (kind === "official" && requireOfficial(t, "etcd") === undefined) return undefined;
+  if (kind === "upstream" && requireUpstream(t, "etcd") === undefined) return undefined;
   const server = await TestServer.start(kind);
   t.after(() => server.stop());
   return server.endpoint;
@@ -60,7 +60,7 @@ async function useServer(make: MakeCaller, endpoint: string): Promise<void> {
   });
 }
 
-for (const kind of ["official", "ours"] as const) {
+for (const kind of ["upstream", "ours"] as const) {
   testEachCaller(`requests, responses and errors of the server "${kind}"`, async (t, make) => {
     const endpoint = await startServer(t, kind);
     if (endpoint !== undefined) await useServer(make, endpoint);
@@ -100,8 +100,8 @@ for (const kind of ["official", "ours"] as const) {
     t.after(() => client.close());
     const { id } = await client.unary(LeaseGrant, LeaseGrantRequest.create({ ttl: 300n }), soon);
     assert.equal((await client.keepAliveOnce(id, soon)).ttl, 300n);
-    for await (const answer of client.keepAlive(id)) {
-      assert.equal(answer.id, id);
+    for await (const response of client.keepAlive(id)) {
+      assert.equal(response.id, id);
       break;
     }
     await assert.rejects(client.keepAliveOnce(12345n, soon), {
@@ -113,7 +113,7 @@ for (const kind of ["official", "ours"] as const) {
 }
 
 test("a snapshot arrives completely", async (t) => {
-  const endpoint = await startServer(t, "official");
+  const endpoint = await startServer(t, "upstream");
   if (endpoint === undefined) return;
   const client = new Client({ endpoints: [endpoint] });
   t.after(() => client.close());
@@ -124,7 +124,7 @@ test("a snapshot arrives completely", async (t) => {
 });
 
 testEachCaller("a password gives the permissions of its user", async (t, make) => {
-  const endpoint = await startServer(t, "official");
+  const endpoint = await startServer(t, "upstream");
   if (endpoint === undefined) return;
   const root = make({ endpoints: [endpoint], credentials: { user: "root", password: "r" } });
   await enableAuth(root);
@@ -171,23 +171,23 @@ async function enableAuth(root: LightClient | Client | ReturnType<MakeCaller>): 
 
 interface TlsServer {
   readonly endpoint: string;
-  readonly authority: TestAuthority;
-  readonly folder: string;
+  readonly ca: TestCa;
+  readonly directory: string;
 }
 
 /** Upstream etcd that only accepts clients with a certificate of the authority. */
 async function startTlsServer(t: TestContext): Promise<TlsServer | undefined> {
-  const program = requireOfficial(t, "etcd");
+  const program = requireUpstream(t, "etcd");
   if (program === undefined) return undefined;
-  const folder = await mkdtemp(join(tmpdir(), "etcd-client-tls-"));
-  const authority = new TestAuthority(folder);
-  await authority.writeCa();
-  const { cert, key } = await authority.issue("server", { dns: ["etcd.test", "localhost"], ip: ["127.0.0.1"] });
+  const directory = await mkdtemp(join(tmpdir(), "etcd-client-tls-"));
+  const ca = new TestCa(directory);
+  await ca.writeCa();
+  const { cert, key } = await ca.issue("server", { dns: ["etcd.test", "localhost"], ip: ["127.0.0.1"] });
   const endpoint = `https://127.0.0.1:${await reservePort()}`;
   const peerUrl = `http://127.0.0.1:${await reservePort()}`;
   const args = [
     "--data-dir",
-    join(folder, "data"),
+    join(directory, "data"),
     "--listen-client-urls",
     endpoint,
     "--advertise-client-urls",
@@ -203,25 +203,25 @@ async function startTlsServer(t: TestContext): Promise<TlsServer | undefined> {
     "--key-file",
     key,
     "--trusted-ca-file",
-    authority.caFile,
+    ca.caFile,
     "--client-cert-auth",
   ];
-  const child = spawn(officialEtcd, args, { stdio: "ignore" });
+  const child = spawn(upstreamEtcd, args, { stdio: "ignore" });
   const exited = once(child, "exit");
   t.after(async () => {
     child.kill("SIGKILL");
     await exited;
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
   });
-  return { endpoint, authority, folder };
+  return { endpoint, ca, directory };
 }
 
 testEachCaller("TLS with all settings", async (t, make) => {
   const server = await startTlsServer(t);
   if (server === undefined) return;
-  const { endpoint, authority, folder } = server;
-  const files = await authority.issue("client", {});
-  const tls: TlsOptions = { caFile: authority.caFile, certFile: files.cert, keyFile: files.key };
+  const { endpoint, ca, directory } = server;
+  const files = await ca.issue("client", {});
+  const tls: TlsOptions = { caFile: ca.caFile, certFile: files.cert, keyFile: files.key };
   const address = endpoint.replace("https://", "");
   const port = address.split(":")[1];
   const good: readonly [string, TlsOptions][] = [
@@ -236,14 +236,14 @@ testEachCaller("TLS with all settings", async (t, make) => {
   }
   await useServer((options) => make({ ...options, tls }), endpoint);
 
-  const strangers = new TestAuthority(folder, "strangers");
+  const strangers = new TestCa(directory, "strangers");
   await strangers.writeCa();
   const stranger = await strangers.issue("stranger", {});
   const unknownIssuer = /x509: certificate signed by unknown authority/;
   const bad: readonly (readonly [string, TlsOptions | undefined, why: RegExp])[] = [
     ["another authority", { ...tls, caFile: strangers.caFile }, unknownIssuer],
     ["another name", { ...tls, serverName: "other.test" }, /x509: certificate is valid for .*/],
-    ["no certificate", { caFile: authority.caFile }, /certificate required|bad certificate/],
+    ["no certificate", { caFile: ca.caFile }, /certificate required|bad certificate/],
     [
       "a stranger's certificate",
       { ...tls, certFile: stranger.cert, keyFile: stranger.key },
@@ -264,13 +264,13 @@ testEachCaller("TLS with all settings", async (t, make) => {
 });
 
 test("a key that does not match its certificate is refused before any server is dialled", async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), "etcd-client-tls-"));
-  t.after(() => rm(folder, { recursive: true, force: true }));
-  const authority = new TestAuthority(folder);
-  const one = await authority.issue("one", {});
-  const two = await authority.issue("two", {});
+  const directory = await mkdtemp(join(tmpdir(), "etcd-client-tls-"));
+  t.after(() => rm(directory, { recursive: true, force: true }));
+  const ca = new TestCa(directory);
+  const one = await ca.issue("one", {});
+  const two = await ca.issue("two", {});
   const options = { endpoints: ["https://localhost:1"], tls: { certFile: one.cert, keyFile: two.key } };
-  const refusal = /^TlsFileError: tls: private key does not match public key$/;
-  assert.throws(() => new LightClient(options), refusal);
-  assert.throws(() => new Client(options), refusal);
+  const rejection = /^TlsFileError: tls: private key does not match public key$/;
+  assert.throws(() => new LightClient(options), rejection);
+  assert.throws(() => new Client(options), rejection);
 });

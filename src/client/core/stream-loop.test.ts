@@ -12,7 +12,7 @@ function loopOver(script: readonly (ClientError | undefined)[]) {
   let opened = 0;
   const { promise: over, resolve: end } = Promise.withResolvers<void>();
   const loop = new StreamLoop({
-    world: {
+    deps: {
       monotonicMs: () => 0,
       after(delayMs, run) {
         log.push(`pause ${delayMs}`);

@@ -1,9 +1,9 @@
 import { etcdErrors } from "../../platform/base/index.ts";
-import { CallLimit, ClientError, type ClientWorld, Status } from "../light/index.ts";
+import { CallLimit, type ClientDeps, ClientError, Status } from "../light/index.ts";
 
 /** What to do with a series of streams. */
 interface StreamUse<Stream extends { cancel(): void }> {
-  readonly world: ClientWorld;
+  readonly deps: ClientDeps;
   /** Waits until a server is reached. @throws {ClientError} if `signal` aborts, or none may be used */
   openStream(signal: AbortSignal): Promise<Stream>;
   /** Resolves when the stream ends. @throws {ClientError} if it breaks */
@@ -46,7 +46,7 @@ export class StreamLoop<Stream extends { cancel(): void }> {
   }
 
   async #run(signal: AbortSignal): Promise<void> {
-    const limit = new CallLimit(this.#use.world, { signal });
+    const limit = new CallLimit(this.#use.deps, { signal });
     try {
       while (!signal.aborted) {
         const broken = await this.#serveNext(signal);

@@ -3,12 +3,12 @@ import {
   type Caller,
   CallLimit,
   type CallOptions,
+  type ClientDeps,
   ClientError,
-  type ClientWorld,
   type Metadata,
   Status,
 } from "../light/index.ts";
-import { AnswerStream, ClientStream } from "./client-stream.ts";
+import { ClientStream, ResponseStream } from "./client-stream.ts";
 import { callOptions, type GrpcConnection, grpcMetadata } from "./grpc-connection.ts";
 
 /** The part of a method's description that a stream needs. */
@@ -29,13 +29,13 @@ interface Cancellable {
 
 /** Opens streams at the server that the caller reaches, and ends them with the client. */
 export class StreamOpener {
-  readonly #world: ClientWorld;
+  readonly #deps: ClientDeps;
   readonly #caller: Caller<GrpcConnection>;
   readonly #streams = new Map<Cancellable, GrpcConnection>();
 
-  constructor(caller: Caller<GrpcConnection>, world: ClientWorld) {
+  constructor(caller: Caller<GrpcConnection>, deps: ClientDeps) {
     this.#caller = caller;
-    this.#world = world;
+    this.#deps = deps;
   }
 
   /** A bidirectional stream. `options` apply to connecting to a server. @throws {ClientError} */
@@ -62,7 +62,7 @@ export class StreamOpener {
       const leave = limit.onEnd(() => stream.cancel());
       try {
         stream.send(request);
-        for await (const answer of stream.responses()) return answer;
+        for await (const response of stream.responses()) return response;
         throw limit.error ?? new ClientError({ code: Status.unavailable, message: "EOF" });
       } finally {
         leave();
@@ -77,12 +77,12 @@ export class StreamOpener {
     request: Request,
     options: CallOptions,
   ): AsyncGenerator<Response> {
-    const limit = new CallLimit(this.#world, options);
-    let stream: AnswerStream<Response> | undefined;
+    const limit = new CallLimit(this.#deps, options);
+    let stream: ResponseStream<Response> | undefined;
     limit.onEnd(() => stream?.cancel());
     try {
       const begun = await this.#caller.call(method.path, options, async (connection, metadata) => {
-        stream = this.#openAnswers(method, { request, reached: { connection, metadata }, limit });
+        stream = this.#openResponses(method, { request, reached: { connection, metadata }, limit });
         const responses = stream.responses();
         return { first: await responses.next(), responses };
       });
@@ -127,12 +127,12 @@ export class StreamOpener {
     return stream;
   }
 
-  #openAnswers<Request, Response>(
+  #openResponses<Request, Response>(
     method: StreamMethod<Request, Response>,
     call: { readonly request: Request; readonly reached: Reached; readonly limit: CallLimit },
-  ): AnswerStream<Response> {
+  ): ResponseStream<Response> {
     const { connection, metadata } = call.reached;
-    const stream: AnswerStream<Response> = new AnswerStream(
+    const stream: ResponseStream<Response> = new ResponseStream(
       connection.channel.makeServerStreamRequest<Request, Response>(
         method.path,
         (message) => method.request.encode(message),

@@ -94,14 +94,14 @@ export class Client implements AsyncDisposable {
 
   /** Writes a pair. @throws {EtcdError} */
   async put(key: Bytes, value: Bytes, options: PutOptions = {}): Promise<PutResult> {
-    const answer = await this.#calls.unary(Put, putRequest(key, value, options), options);
-    return putResult(answer, answer.header?.revision ?? 0);
+    const response = await this.#calls.unary(Put, putRequest(key, value, options), options);
+    return putResult(response, response.header?.revision ?? 0);
   }
 
   /** Deletes a key, or all keys of a range. @throws {EtcdError} */
   async delete(target: Bytes | KeyRange, options: DeleteOptions = {}): Promise<DeleteResult> {
-    const answer = await this.#calls.unary(DeleteRange, deleteRequest(target, options), options);
-    return deleteResult(answer, answer.header?.revision ?? 0);
+    const response = await this.#calls.unary(DeleteRange, deleteRequest(target, options), options);
+    return deleteResult(response, response.header?.revision ?? 0);
   }
 
   /** Runs several reads and writes atomically, if the conditions are true. @throws {EtcdError} */

@@ -56,11 +56,11 @@ export class NamedElection implements Election {
 
   async leader(options: CallOptions = {}): Promise<KeyValue | undefined> {
     const { calls } = this.#parts;
-    const answer = await calls.run((limit) => this.#asFollower().leader(limit).catch(undefinedWithoutLeader), {
+    const response = await calls.run((limit) => this.#asFollower().leader(limit).catch(undefinedWithoutLeader), {
       ...options,
       isRepeatable: true,
     });
-    return pairOf(answer?.kvs[0]);
+    return pairOf(response?.kvs[0]);
   }
 
   async *observe({

@@ -13,9 +13,9 @@ export class EncodedCondition implements Condition {
 export class EncodedOperation<Result> implements Operation<Result> {
   readonly kind = "operation";
   readonly message: etcdserverpb.RequestOp;
-  readonly read: (answer: etcdserverpb.ResponseOp, revision: number) => Result;
+  readonly read: (response: etcdserverpb.ResponseOp, revision: number) => Result;
 
-  constructor(message: etcdserverpb.RequestOp, read: (answer: etcdserverpb.ResponseOp, revision: number) => Result) {
+  constructor(message: etcdserverpb.RequestOp, read: (response: etcdserverpb.ResponseOp, revision: number) => Result) {
     this.message = message;
     this.read = read;
   }

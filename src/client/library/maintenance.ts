@@ -123,18 +123,18 @@ export class ClusterMaintenance implements Maintenance {
   }
 }
 
-function statusOf(answer: etcdserverpb.StatusResponse): MemberStatus {
+function statusOf(response: etcdserverpb.StatusResponse): MemberStatus {
   return {
-    memberId: idText(answer.header?.memberId ?? 0n),
-    leaderId: answer.leader === 0n ? undefined : idText(answer.leader),
-    isLearner: answer.isLearner,
-    version: answer.version,
-    revision: answer.header?.revision ?? 0,
-    storeBytes: answer.dbSize,
-    usedBytes: answer.dbSizeInUse,
-    raftTerm: answer.raftTerm,
-    raftIndex: answer.raftIndex,
-    appliedIndex: answer.raftAppliedIndex,
-    errors: answer.errors,
+    memberId: idText(response.header?.memberId ?? 0n),
+    leaderId: response.leader === 0n ? undefined : idText(response.leader),
+    isLearner: response.isLearner,
+    version: response.version,
+    revision: response.header?.revision ?? 0,
+    storeBytes: response.dbSize,
+    usedBytes: response.dbSizeInUse,
+    raftTerm: response.raftTerm,
+    raftIndex: response.raftIndex,
+    appliedIndex: response.raftAppliedIndex,
+    errors: response.errors,
   };
 }

@@ -46,6 +46,6 @@ export async function transact<Do extends AnyOperations, Else extends AnyOperati
   transaction: Transaction<Do, Else>,
   options: CallOptions,
 ): Promise<TransactionResult<Do, Else>> {
-  const answer = await calls.unary(Txn, transactionRequest(transaction), options);
-  return transactionResult(transaction, answer, answer.header?.revision ?? 0);
+  const response = await calls.unary(Txn, transactionRequest(transaction), options);
+  return transactionResult(transaction, response, response.header?.revision ?? 0);
 }

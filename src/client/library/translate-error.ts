@@ -48,12 +48,12 @@ const codesByMessage: ReadonlyMap<string, EtcdErrorCode | undefined> = new Map(
 );
 
 /** Refused before anything was done. */
-const passingRefusals: ReadonlySet<EtcdErrorCode> = new Set(["NO_LEADER", "TOO_MANY_REQUESTS"]);
+const passingRejections: ReadonlySet<EtcdErrorCode> = new Set(["NO_LEADER", "TOO_MANY_REQUESTS"]);
 
 function retryOf(error: ClientError, code: EtcdErrorCode, isRepeatable: boolean): Retry {
   // A timeout before any server was reached has the dial error as its cause.
   const isUnsent = error.isUnsent || error.cause instanceof ClientError;
-  if (code !== "CLOSED" && (isUnsent || passingRefusals.has(code))) return "safe";
+  if (code !== "CLOSED" && (isUnsent || passingRejections.has(code))) return "safe";
   if (error.isPassing) return isRepeatable ? "safe" : "unsafe";
   return "useless";
 }

@@ -180,7 +180,7 @@ export class KeyWatch implements Watch {
 
   #changes(startRevision: number): Stretch {
     const { only, withPrevious = false } = this.#options;
-    const answers = this.#calls.cluster.watch({
+    const responses = this.#calls.cluster.watch({
       ...rangeOf(this.#target),
       startRevision,
       prevKv: withPrevious,
@@ -191,10 +191,10 @@ export class KeyWatch implements Watch {
       leavesLeaderless: true,
       signal: this.#stop.signal,
     });
-    const created = answers.next();
+    const created = responses.next();
     return stretch(created, async function* () {
-      for (let answer = await created; answer.done !== true; answer = await answers.next()) {
-        yield* eventsOf(answer.value);
+      for (let response = await created; response.done !== true; response = await responses.next()) {
+        yield* eventsOf(response.value);
       }
     });
   }

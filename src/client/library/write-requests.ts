@@ -19,8 +19,8 @@ export function putRequest(
   });
 }
 
-export function putResult(answer: etcdserverpb.PutResponse, revision: number): PutResult {
-  return { revision, previous: pairOf(answer.prevKv) };
+export function putResult(response: etcdserverpb.PutResponse, revision: number): PutResult {
+  return { revision, previous: pairOf(response.prevKv) };
 }
 
 /** @throws {TypeError} */

@@ -1,14 +1,14 @@
 import type { Timer } from "../../platform/base/index.ts";
 import { type ClientError, canceledError, deadlineError } from "./client-error.ts";
 import type { CallOptions } from "./client-options.ts";
-import type { ClientWorld } from "./world.ts";
+import type { ClientDeps } from "./world.ts";
 
 /**
  * The time limit of a call: its deadline, or the moment when the caller gives up. Release it when the call has ended. A
  * limit for a part of a call ends with the whole.
  */
 export class CallLimit {
-  readonly world: ClientWorld;
+  readonly deps: ClientDeps;
   /** On the world's clock; Infinity without a deadline. */
   readonly deadlineMs: number;
   readonly #waiting = new Set<(error: ClientError) => void>();
@@ -16,12 +16,12 @@ export class CallLimit {
   #timer: Timer | undefined;
   #leave: () => void = () => {};
 
-  constructor(world: ClientWorld, options: Pick<CallOptions, "timeoutMs" | "signal">) {
+  constructor(deps: ClientDeps, options: Pick<CallOptions, "timeoutMs" | "signal">) {
     const { timeoutMs = Number.POSITIVE_INFINITY, signal } = options;
-    this.world = world;
-    this.deadlineMs = world.monotonicMs() + timeoutMs;
+    this.deps = deps;
+    this.deadlineMs = deps.monotonicMs() + timeoutMs;
     if (Number.isFinite(timeoutMs)) {
-      this.#timer = world.after(Math.max(0, timeoutMs), () => this.end(deadlineError()));
+      this.#timer = deps.after(Math.max(0, timeoutMs), () => this.end(deadlineError()));
     }
     const abort = () => this.end(canceledError(signal?.reason));
     signal?.addEventListener("abort", abort);
@@ -31,7 +31,7 @@ export class CallLimit {
 
   /** A shorter limit for a part of the call. */
   within(timeoutMs: number): CallLimit {
-    const part = new CallLimit(this.world, { timeoutMs });
+    const part = new CallLimit(this.deps, { timeoutMs });
     part.#leave = this.onEnd((error) => part.end(error));
     return part;
   }
@@ -64,7 +64,7 @@ export class CallLimit {
     if (this.#error !== undefined) throw this.#error;
     if (delayMs <= 0) return;
     await new Promise<void>((resolve, reject) => {
-      const timer = this.world.after(delayMs, () => {
+      const timer = this.deps.after(delayMs, () => {
         leave();
         resolve();
       });

@@ -64,10 +64,10 @@ export class Caller<C extends Connection> implements UnaryCaller {
         message: `trying to send message larger than max (${message.length} vs. ${sendBytesMax})`,
       });
     }
-    const answer = await this.call(path, options, (connection, metadata, limit) =>
+    const response = await this.call(path, options, (connection, metadata, limit) =>
       connection.send({ path, message, metadata }, limit),
     );
-    return decoded(method, answer);
+    return decoded(method, response);
   }
 
   async authenticate(options: CallOptions = {}): Promise<void> {
@@ -111,11 +111,11 @@ export class Caller<C extends Connection> implements UnaryCaller {
     limit: CallLimit,
     how: { options: CallOptions; attempt: Attempt<C, T>; tokens: TokenKeeper | undefined },
   ): Promise<T> {
-    const { attemptsMax, world } = this.#settings;
+    const { attemptsMax, deps } = this.#settings;
     const endpoints = this.endpoints.length;
     let isTokenRenewed = false;
     for (let attempt = 0; ; attempt += 1) {
-      await limit.pause(attemptPauseMs(attempt, endpoints, world.fraction()));
+      await limit.pause(attemptPauseMs(attempt, endpoints, deps.fraction()));
       const connection = await this.#reach(limit, { path, attempt });
       const token = await how.tokens?.token(limit);
       try {
@@ -172,7 +172,7 @@ export class Caller<C extends Connection> implements UnaryCaller {
   }
 
   #open(options: CallOptions): CallLimit {
-    const limit = new CallLimit(this.#settings.world, options);
+    const limit = new CallLimit(this.#settings.deps, options);
     if (this.#isClosed) limit.end(closedError());
     else this.#limits.add(limit);
     return limit;

@@ -53,7 +53,7 @@ export function closedError(): ClientError {
 }
 
 /** In the form of upstream tools: errors of etcd and of the context alone, all others with gRPC's code. */
-export function officialText(error: ClientError): string {
+export function upstreamText(error: ClientError): string {
   const isPlain = error.message.startsWith("etcdserver: ") || contextTexts.has(error.message);
   return isPlain ? error.message : statusText(error);
 }

@@ -3,7 +3,7 @@ import type { ClientError } from "./client-error.ts";
 import { type Endpoint, parseEndpoint } from "./endpoint.ts";
 import { clientLimits } from "./limits.ts";
 import { readTlsFiles, TlsFiles, type TlsMaterial, type TlsOptions } from "./tls-files.ts";
-import { type ClientWorld, systemWorld } from "./world.ts";
+import { type ClientDeps, systemDeps } from "./world.ts";
 
 export interface Credentials {
   readonly user: string;
@@ -50,7 +50,7 @@ export interface ClientOptions {
    */
   readonly whenUnreachable?: "wait" | "fail";
   readonly onFailedAttempt?: (attempt: FailedAttempt) => void;
-  readonly world?: ClientWorld;
+  readonly deps?: ClientDeps;
 }
 
 export type Metadata = readonly (readonly [name: string, value: string])[];
@@ -96,7 +96,7 @@ export interface ClientSettings {
   readonly attemptsMax: number;
   readonly whenUnreachable: "wait" | "fail";
   readonly onFailedAttempt: (attempt: FailedAttempt) => void;
-  readonly world: ClientWorld;
+  readonly deps: ClientDeps;
 }
 
 /** @throws {TypeError} without an endpoint, or for an invalid one @throws {TlsFileError} */
@@ -120,7 +120,7 @@ export function settingsOf(options: ClientOptions): ClientSettings {
     attemptsMax: options.attemptsMax ?? clientLimits.attemptsMax,
     whenUnreachable: options.whenUnreachable ?? "wait",
     onFailedAttempt: options.onFailedAttempt ?? (() => {}),
-    world: options.world ?? systemWorld,
+    deps: options.deps ?? systemDeps,
   };
 }
 

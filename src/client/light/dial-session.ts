@@ -5,13 +5,13 @@ import type { Endpoint } from "./endpoint.ts";
 import { Http2Session, type Patience } from "./http2-session.ts";
 import { Status } from "./status.ts";
 import type { TlsMaterial } from "./tls-files.ts";
-import type { ClientWorld } from "./world.ts";
+import type { ClientDeps } from "./world.ts";
 
 export interface SessionPlan {
   readonly endpoint: Endpoint;
   readonly tls: TlsMaterial | undefined;
   readonly timeoutMs: number;
-  readonly world: ClientWorld;
+  readonly deps: ClientDeps;
   readonly patience?: Patience | undefined;
 }
 
@@ -23,7 +23,7 @@ interface Opening {
 }
 
 /** Dials, and waits for the server's SETTINGS. */
-export function dialSession({ endpoint, tls, timeoutMs, world, patience }: SessionPlan): Opening {
+export function dialSession({ endpoint, tls, timeoutMs, deps, patience }: SessionPlan): Opening {
   const dialling = dialSocket(endpoint, tls);
   const session = new Promise<Http2Session>((resolve, reject) => {
     const fail = (error: Error) => {
@@ -31,7 +31,7 @@ export function dialSession({ endpoint, tls, timeoutMs, world, patience }: Sessi
       reject(error);
       dialling.abandon();
     };
-    const timer = world.after(timeoutMs, () => fail(unavailable(dialText(endpoint, new Error("i/o timeout")))));
+    const timer = deps.after(timeoutMs, () => fail(unavailable(dialText(endpoint, new Error("i/o timeout")))));
     dialling.connected.then(
       (socket) => {
         const events = {

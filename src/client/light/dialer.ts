@@ -55,7 +55,7 @@ export class Dialer<C extends Connection> {
   async #pause(round: number, wait: { limit: CallLimit; error: ClientError }): Promise<void> {
     const { limit, error } = wait;
     try {
-      await limit.pause(dialPauseMs(round, limit.world.fraction()));
+      await limit.pause(dialPauseMs(round, limit.deps.fraction()));
     } catch (reached) {
       assert(reached instanceof ClientError, "only the limit ends a pause");
       throw withCause(reached, error);
@@ -75,7 +75,7 @@ export class Dialer<C extends Connection> {
         if (tried === count) return;
         const at = (start + tried) % count;
         tried += 1;
-        if (tried < count) stagger = limit.world.after(clientLimits.dialStaggerMs, dialNext);
+        if (tried < count) stagger = limit.deps.after(clientLimits.dialStaggerMs, dialNext);
         this.#connections[at]!.open(limit).then(
           () => {
             stagger?.cancel();

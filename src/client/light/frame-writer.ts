@@ -24,14 +24,14 @@ const nothing = Buffer.alloc(0);
 export class FrameWriter {
   readonly #socket: Duplex;
   /** Replies that the server required and has not read yet. */
-  #unreadAnswersBytes = 0;
+  #unreadResponsesBytes = 0;
 
   constructor(socket: Duplex) {
     this.#socket = socket;
   }
 
-  get unreadAnswersBytes(): number {
-    return this.#unreadAnswersBytes;
+  get unreadResponsesBytes(): number {
+    return this.#unreadResponsesBytes;
   }
 
   /**
@@ -97,9 +97,9 @@ export class FrameWriter {
 
   #answer(frame: OutgoingFrame): void {
     const bytes = frameHeaderBytes + (frame.payload ?? nothing).length;
-    this.#unreadAnswersBytes += bytes;
+    this.#unreadResponsesBytes += bytes;
     this.#write(frame, () => {
-      this.#unreadAnswersBytes -= bytes;
+      this.#unreadResponsesBytes -= bytes;
     });
   }
 

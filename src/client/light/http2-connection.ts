@@ -70,16 +70,16 @@ export class Http2Connection implements Connection {
   }
 
   #dial(): State & { kind: "dialling" } {
-    const { dialTimeoutMs, keepaliveTimeMs, keepaliveTimeoutMs, world } = this.#settings;
+    const { dialTimeoutMs, keepaliveTimeMs, keepaliveTimeoutMs, deps } = this.#settings;
     const { pingsSilentServers, pingsIdleServers: isAlways, tls } = this.#settings;
     if (tls !== undefined) this.#tls = tlsFor(this.#endpoint, tls);
     const opening = dialSession({
       endpoint: this.#endpoint,
       tls: this.#tls,
       timeoutMs: dialTimeoutMs,
-      world,
+      deps,
       patience: pingsSilentServers
-        ? { world, silenceMs: keepaliveTimeMs, pongMs: keepaliveTimeoutMs, isAlways }
+        ? { deps, silenceMs: keepaliveTimeMs, pongMs: keepaliveTimeoutMs, isAlways }
         : undefined,
     });
     const opened = opening.session.then(
@@ -98,7 +98,7 @@ export class Http2Connection implements Connection {
     return dialling;
   }
 
-  #headers({ path, metadata }: UnaryRequest, { deadlineMs, world }: CallLimit): HeaderPair[] {
+  #headers({ path, metadata }: UnaryRequest, { deadlineMs, deps }: CallLimit): HeaderPair[] {
     const headers: HeaderPair[] = [
       [":method", "POST"],
       [":scheme", this.#tls === undefined ? "http" : "https"],
@@ -108,7 +108,7 @@ export class Http2Connection implements Connection {
       ["te", "trailers"],
     ];
     if (Number.isFinite(deadlineMs)) {
-      headers.push(["grpc-timeout", timeoutText(deadlineMs - world.monotonicMs())]);
+      headers.push(["grpc-timeout", timeoutText(deadlineMs - deps.monotonicMs())]);
     }
     headers.push(...metadata);
     return headers;

@@ -28,13 +28,13 @@ import { clientLimits } from "./limits.ts";
 import { RequestBodies } from "./request-bodies.ts";
 import { Status } from "./status.ts";
 import { tlsText } from "./tls-text.ts";
-import type { ClientWorld } from "./world.ts";
+import type { ClientDeps } from "./world.ts";
 
 const { receiveWindowBytes } = clientLimits;
 
 /** Timeouts that detect a dead connection: a network failure does not close it. */
 export interface Patience {
-  readonly world: ClientWorld;
+  readonly deps: ClientDeps;
   /** A ping is sent if responses are due and nothing arrived for this long. */
   readonly silenceMs: number;
   /** The ping timeout. */
@@ -125,7 +125,7 @@ export class Http2Session implements FrameSink {
   }
 
   #receive(chunk: Buffer): void {
-    if (this.#patience !== undefined) this.#heardMs = this.#patience.world.monotonicMs();
+    if (this.#patience !== undefined) this.#heardMs = this.#patience.deps.monotonicMs();
     try {
       this.#reader.push(chunk);
     } catch (error) {
@@ -221,7 +221,7 @@ export class Http2Session implements FrameSink {
       this.#applySetting(payload.readUInt16BE(at), uint32(payload, at + 2));
     }
     this.#writer.settingsAcknowledgement();
-    this.#checkAnswers();
+    this.#checkResponses();
     if (!this.#isReady) {
       this.#isReady = true;
       this.#events.onReady();
@@ -240,11 +240,11 @@ export class Http2Session implements FrameSink {
     checkSize("PING", payload.length === 8);
     if ((flags & Flag.ack) !== 0) return;
     this.#writer.pong(payload);
-    this.#checkAnswers();
+    this.#checkResponses();
   }
 
-  #checkAnswers(): void {
-    if (this.#writer.unreadAnswersBytes <= clientLimits.unreadAnswersBytes) return;
+  #checkResponses(): void {
+    if (this.#writer.unreadResponsesBytes <= clientLimits.unreadResponsesBytes) return;
     this.#break("server asks for answers and does not read them");
   }
 
@@ -318,23 +318,23 @@ export class Http2Session implements FrameSink {
   /** Starts the silence timer, unless it is already running. */
   #listen(): void {
     if (this.#patience === undefined || this.#silenceTimer !== undefined) return;
-    const { world, silenceMs } = this.#patience;
-    this.#heardMs = world.monotonicMs();
+    const { deps, silenceMs } = this.#patience;
+    this.#heardMs = deps.monotonicMs();
     this.#pingedMs = undefined;
-    this.#silenceTimer = world.after(silenceMs, () => this.#onSilence());
+    this.#silenceTimer = deps.after(silenceMs, () => this.#onSilence());
   }
 
   #onSilence(): void {
-    const { world, silenceMs, pongMs } = this.#patience!;
+    const { deps, silenceMs, pongMs } = this.#patience!;
     if (this.#pingedMs !== undefined && this.#heardMs < this.#pingedMs) {
       this.#break("keepalive ping failed to receive ACK within timeout");
       return;
     }
-    const nowMs = world.monotonicMs();
+    const nowMs = deps.monotonicMs();
     const leftMs = this.#heardMs + silenceMs - nowMs;
     this.#pingedMs = leftMs > 0 ? undefined : nowMs;
     if (leftMs <= 0) this.#writer.ping();
-    this.#silenceTimer = world.after(leftMs > 0 ? leftMs : pongMs, () => this.#onSilence());
+    this.#silenceTimer = deps.after(leftMs > 0 ? leftMs : pongMs, () => this.#onSilence());
   }
 
   #remove(streamId: number): void {

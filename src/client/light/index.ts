@@ -5,8 +5,8 @@ export {
   ClientError,
   type ClientErrorFacts,
   closedError,
-  officialText,
   statusText,
+  upstreamText,
 } from "./client-error.ts";
 export {
   type CallOptions,
@@ -28,4 +28,4 @@ export { isRepeatable } from "./retry-rules.ts";
 export { Status } from "./status.ts";
 export { TlsFileError, type TlsMaterial, type TlsOptions } from "./tls-files.ts";
 export { tlsOfFlags } from "./tls-flags.ts";
-export type { ClientWorld } from "./world.ts";
+export type { ClientDeps } from "./world.ts";

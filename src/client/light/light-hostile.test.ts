@@ -6,13 +6,13 @@ import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { Flag, FrameType, SettingId } from "../../wire/http2/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import {
-  answerBytes,
   dataFrame,
   frameBytes,
   headersFrame,
   okHeaders,
   type RawRequest,
   RawServer,
+  responseBytes,
   uint32Bytes,
 } from "../core/testing/raw-server.ts";
 import { ClientError } from "./client-error.ts";
@@ -115,7 +115,7 @@ for (const [name, [answer, expected]] of Object.entries(messages)) {
     const server = await RawServer.start(t, {
       onRequest(request) {
         const { socket, streamId, count } = request;
-        socket.write(count === 0 ? answer(request) : answerBytes(streamId, Buffer.alloc(0)));
+        socket.write(count === 0 ? answer(request) : responseBytes(streamId, Buffer.alloc(0)));
       },
     });
     const client = new LightClient({ endpoints: [server.endpoint] });
@@ -154,8 +154,8 @@ test("a server that falls silent is pinged, and given up if it does not answer",
   let pings = 0;
   const server = await RawServer.start(t, {
     onRequest: () => onRequest(),
-    onPing(socket, isAnswer) {
-      if (isAnswer) onRead();
+    onPing(socket, isResponse) {
+      if (isResponse) onRead();
       // Only the first ping has an answer. The client's answer to the second frame shows that it has read the first.
       else if (++pings === 1) socket.write(Buffer.concat([pong, ping]));
     },
@@ -164,15 +164,15 @@ test("a server that falls silent is pinged, and given up if it does not answer",
     endpoints: [server.endpoint],
     pingsSilentServers: true,
     keepaliveTimeoutMs: 3_000,
-    world: Object.assign(clock, { fraction: () => 0.5 }),
+    deps: Object.assign(clock, { fraction: () => 0.5 }),
   });
   t.after(() => client.close());
   let isOver = false;
-  const answer = client.unary(Put, put).finally(() => {
+  const response = client.unary(Put, put).finally(() => {
     isOver = true;
   });
   await Promise.all([
-    assert.rejects(answer, /keepalive ping failed to receive ACK within timeout/),
+    assert.rejects(response, /keepalive ping failed to receive ACK within timeout/),
     (async () => {
       await requested;
       await clock.advance(10_000);
@@ -194,7 +194,7 @@ test("a request body waits for the server's window, and a request for a free str
     },
     onRequest({ socket, streamId }) {
       opened.push(streamId);
-      socket.write(answerBytes(streamId, Buffer.alloc(0)));
+      socket.write(responseBytes(streamId, Buffer.alloc(0)));
       socket.write(frameBytes(FrameType.settings, 0, 0, setting(SettingId.initialWindowSize, 500)));
     },
   });

@@ -35,5 +35,5 @@ export const clientLimits = {
   keepaliveTimeMsMin: 10_000,
   keepaliveTimeoutMs: 6_000,
   /** Replies to SETTINGS and PING that a server may leave unread. */
-  unreadAnswersBytes: mib,
+  unreadResponsesBytes: mib,
 } as const;

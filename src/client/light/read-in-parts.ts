@@ -42,15 +42,15 @@ export async function* readInParts(
       keysOnly: isKeysOnly,
       serializable,
     });
-    const answer = await caller.unary(Range, request, options);
-    if (revision === 0) revision = answer.header?.revision ?? 0;
-    const next = yield answer;
-    left -= answer.kvs.length;
-    const last = answer.kvs.at(-1);
-    if (!answer.more || last === undefined || left <= 0) return;
+    const response = await caller.unary(Range, request, options);
+    if (revision === 0) revision = response.header?.revision ?? 0;
+    const next = yield response;
+    left -= response.kvs.length;
+    const last = response.kvs.at(-1);
+    if (!response.more || last === undefined || left <= 0) return;
     key = next ?? Buffer.concat([last.key, zeroByte]);
     if (key.equals(zeroByte)) return;
-    if (!isKeysOnly) limit = nextLimit(limit, answer);
+    if (!isKeysOnly) limit = nextLimit(limit, response);
   }
 }
 

@@ -1,7 +1,7 @@
 import type { MonotonicMs, Timer } from "../../platform/base/index.ts";
 
 /** The client's sources of time and randomness. */
-export interface ClientWorld {
+export interface ClientDeps {
   monotonicMs(): MonotonicMs;
   /** Calls `run` once after `delayMs`. Keeps the process alive, as a waiting call is unfinished work. */
   after(delayMs: number, run: () => void): Timer;
@@ -12,7 +12,7 @@ export interface ClientWorld {
 /** Longest delay of Node's timers; a longer one would fire at once. */
 const delayMsMax = 2 ** 31 - 1;
 
-export const systemWorld: ClientWorld = {
+export const systemDeps: ClientDeps = {
   // Like performance.now, whose module takes two milliseconds to load.
   monotonicMs() {
     const [seconds, nanoseconds] = process.hrtime();

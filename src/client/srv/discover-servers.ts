@@ -25,13 +25,13 @@ export async function discoverServers(
   const endpoints = records.map(urlOf);
   logger.info("discovered cluster from SRV", { "srv-server": domain, endpoints });
   if (isInsecure) return records;
-  const authorities =
+  const caBundle =
     caFile === ""
       ? undefined
       : await readFile(caFile).catch((cause: Error) => {
           throw new Error(`Cannot read ${caFile} (${caSetting}): ${cause.message}`, { cause });
         });
-  const { usable, mistakes } = await secureRecords(records, { domain, authorities });
+  const { usable, mistakes } = await secureRecords(records, { domain, caBundle });
   if (mistakes.length > 0) {
     logger.warn("ignored discovered endpoints", { "srv-server": domain, errors: mistakes });
   }

@@ -9,7 +9,7 @@ interface Verification {
   /** The domain with the records. A server's certificate may be for it instead of for its own name. */
   readonly domain: string;
   /** Trusted authorities in PEM form. If absent, a server only has to accept connections. */
-  readonly authorities: Buffer | undefined;
+  readonly caBundle: Buffer | undefined;
 }
 
 interface Checked {
@@ -27,20 +27,20 @@ export async function secureRecords(records: readonly ClientRecord[], verificati
   };
 }
 
-async function mistakeOf(record: ClientRecord, { domain, authorities }: Verification): Promise<string | undefined> {
+async function mistakeOf(record: ClientRecord, { domain, caBundle }: Verification): Promise<string | undefined> {
   if (record.scheme === "http") return "is insecure";
   const host = record.host.replace(/\.$/, "");
-  if (authorities === undefined) return refusalBy(host, record.port);
-  const refusal = await refusalBy(host, record.port, { authorities, name: host });
-  if (refusal === undefined) return undefined;
-  return refusalBy(host, record.port, { authorities, name: domain });
+  if (caBundle === undefined) return rejectionBy(host, record.port);
+  const rejection = await rejectionBy(host, record.port, { caBundle, name: host });
+  if (rejection === undefined) return undefined;
+  return rejectionBy(host, record.port, { caBundle, name: domain });
 }
 
 /** Why no connection can be opened; undefined if one can. */
-function refusalBy(
+function rejectionBy(
   host: string,
   port: number,
-  tls?: { readonly authorities: Buffer; readonly name: string },
+  tls?: { readonly caBundle: Buffer; readonly name: string },
 ): Promise<string | undefined> {
   return new Promise((resolve) => {
     const socket =
@@ -50,7 +50,7 @@ function refusalBy(
             host,
             port,
             servername: tls.name,
-            secureContext: createSecureContext({ ca: tls.authorities }),
+            secureContext: createSecureContext({ ca: tls.caBundle }),
           });
     const end = (reason?: string): void => {
       clearTimeout(impatience);

@@ -2,10 +2,10 @@
 
 import { StatusCode, StatusError } from "../../wire/grpc/index.ts";
 import {
-  errorAnswer,
-  type HttpAnswer,
+  errorResponse,
   type HttpHandler,
   type HttpRequest,
+  type HttpResponse,
   methodNotAllowed,
 } from "../../wire/http/index.ts";
 import type {
@@ -55,27 +55,27 @@ export function consoleHandler({ files, answers }: ConsoleOptions): HttpHandler 
     const reason = foreignRequest(request);
     if (reason !== undefined) return refused(reason);
     try {
-      return withoutMarkup(await answerOf(answers, name.slice("api/".length), request));
+      return withoutMarkup(await responseOf(answers, name.slice("api/".length), request));
     } catch (error) {
-      return withoutMarkup(errorAnswer(statusOf(error)));
+      return withoutMarkup(errorResponse(statusOf(error)));
     }
   };
 }
 
 /** Relative, so that it also holds behind a reverse proxy that adds a prefix. */
-const toThePage: HttpAnswer = { status: 307, headers: { Location: "console/" }, body: "" };
+const toThePage: HttpResponse = { status: 307, headers: { Location: "console/" }, body: "" };
 
-export function refused(reason: string): HttpAnswer {
-  return withoutMarkup(errorAnswer({ code: StatusCode.permissionDenied, message: `refused: ${reason}` }));
+export function refused(reason: string): HttpResponse {
+  return withoutMarkup(errorResponse({ code: StatusCode.permissionDenied, message: `refused: ${reason}` }));
 }
 
 /** Whatever an answer contains, browsers show it as data. */
-export function withoutMarkup(answer: HttpAnswer): HttpAnswer {
+export function withoutMarkup(response: HttpResponse): HttpResponse {
   const always = { ...pageHeaders, "Cache-Control": "no-store" };
-  return { ...answer, headers: { ...answer.headers, ...always } };
+  return { ...response, headers: { ...response.headers, ...always } };
 }
 
-async function answerOf(answers: ConsoleAnswers, name: string, request: HttpRequest): Promise<HttpAnswer> {
+async function responseOf(answers: ConsoleAnswers, name: string, request: HttpRequest): Promise<HttpResponse> {
   const visitor = { token: request.headers.get("authorization"), request };
   const [, id, path] = /^member\/(\d{1,20})\/(.+)$/.exec(name) ?? [];
   if (id !== undefined) {

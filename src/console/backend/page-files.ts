@@ -4,7 +4,7 @@ import { readdir, readFile } from "node:fs/promises";
 import { extname, join } from "node:path";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
-import { type HttpAnswer, type HttpRequest, methodNotAllowed, notFound } from "../../wire/http/index.ts";
+import { type HttpRequest, type HttpResponse, methodNotAllowed, notFound } from "../../wire/http/index.ts";
 
 interface PageFile {
   readonly bytes: Buffer;
@@ -42,10 +42,10 @@ export class PageFiles {
   }
 
   /** Reads all files of a folder. @throws the system's error */
-  static async read(folder: string): Promise<PageFiles> {
-    const names = (await readdir(folder)).filter((name) => extname(name) in types);
+  static async read(directory: string): Promise<PageFiles> {
+    const names = (await readdir(directory)).filter((name) => extname(name) in types);
     const files = names.map(async (name) => {
-      const bytes = await readFile(join(folder, name));
+      const bytes = await readFile(join(directory, name));
       const tag = `"${createHash("sha256").update(bytes).digest("base64url").slice(0, 22)}"`;
       const isHashed = /-[0-9A-Z]{8}\.js$/.test(name);
       return [name, { bytes, tag, isHashed, type: types[extname(name)]! }] as const;
@@ -54,7 +54,7 @@ export class PageFiles {
   }
 
   /** @param name - below the page's address; empty for the page itself */
-  async answer(name: string, { method, headers }: HttpRequest): Promise<HttpAnswer> {
+  async answer(name: string, { method, headers }: HttpRequest): Promise<HttpResponse> {
     const file = this.#files.get(name === "" ? "index.html" : name);
     if (file === undefined) return notFound;
     if (method !== "GET" && method !== "HEAD") return methodNotAllowed("GET");

@@ -7,19 +7,19 @@ import { promisify } from "node:util";
  * The page's folder. A build has it next to the program; in the source tree it is built on demand.
  * @throws {Error} that says what to do
  */
-export async function pageFolder(): Promise<string> {
+export async function pageDirectory(): Promise<string> {
   const here = import.meta.dirname;
   const built = join(here, "console");
   if (existsSync(built)) return built;
   const root = join(here, "../../..");
-  const folder = join(root, "dist", "console");
+  const directory = join(root, "dist", "console");
   const script = join(root, "scripts", "build", "console-page.mjs");
   try {
-    await promisify(execFile)(process.execPath, [script, folder]);
+    await promisify(execFile)(process.execPath, [script, directory]);
   } catch (cause) {
     const { stderr = "", message } = cause as Error & { readonly stderr?: string };
     const reason = stderr.trim() || message;
     throw new Error(`cannot build the console's page; run "npm install" first: ${reason}`, { cause });
   }
-  return folder;
+  return directory;
 }

@@ -12,7 +12,7 @@ import { type Finding, worstFirst } from "../../platform/base/index.ts";
 import { StatusCode, StatusError } from "../../wire/grpc/index.ts";
 import type { ConsoleBackup, ConsoleBackups, ConsoleWriters, ConsoleWritersRequest } from "../contract.ts";
 
-const answerMs = 3_000;
+const responseMs = 3_000;
 
 interface Examined {
   readonly endpoints: readonly string[];
@@ -33,7 +33,7 @@ export async function findingsFor({
   const metadata = token === undefined ? [] : [["token", token] as const];
   const facts = await gatherFacts(
     { date: () => new Date() },
-    { clientOptions: { endpoints, tls, whenUnreachable: "fail" }, options: { timeoutMs: answerMs, metadata } },
+    { clientOptions: { endpoints, tls, whenUnreachable: "fail" }, options: { timeoutMs: responseMs, metadata } },
     endpoints,
   );
   return worstFirst([

@@ -72,9 +72,9 @@ function useSession() {
     setUser(name);
   };
   const logIn = async (name: string, password: string) => {
-    const answer = await gateway.authenticate(name, password);
-    changeUser(name, answer);
-    login?.finish(answer);
+    const response = await gateway.authenticate(name, password);
+    changeUser(name, response);
+    login?.finish(response);
   };
   return { gateway, login, logIn, changeUser, user, epoch, lostBecause };
 }

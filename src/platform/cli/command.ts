@@ -1,6 +1,6 @@
 import type { Flag } from "./flag.ts";
 import type { FlagValues } from "./flag-values.ts";
-import type { CliWorld } from "./world.ts";
+import type { CliIo } from "./world.ts";
 
 /** A command as data, for help, completion and lookup; its code is loaded when it runs. */
 export interface Command {
@@ -28,7 +28,7 @@ type CommandRun = (invocation: CliInvocation) => Promise<void>;
 
 /** The parsed command line. */
 export interface CliInvocation {
-  readonly world: CliWorld;
+  readonly io: CliIo;
   readonly program: Program;
   /** The path from the program to the command. */
   readonly path: readonly Command[];

@@ -1,4 +1,4 @@
-import type { CliWorld } from "./world.ts";
+import type { CliIo } from "./world.ts";
 
 interface CredentialFlags {
   readonly user: string;
@@ -16,15 +16,15 @@ interface Credentials {
  * Parses `name:password`, or `name` with the password given separately or asked for. Undefined without a name, or with
  * an empty password: upstream clients do not authenticate with one either (etcd: client/v3/client.go).
  */
-export async function readCredentials(world: CliWorld, flags: CredentialFlags): Promise<Credentials | undefined> {
+export async function readCredentials(io: CliIo, flags: CredentialFlags): Promise<Credentials | undefined> {
   if (flags.user === "") return undefined;
-  const read = await credentialsOf(world, flags);
+  const read = await credentialsOf(io, flags);
   return read.password === "" ? undefined : read;
 }
 
-async function credentialsOf(world: CliWorld, { user, password, prompt }: CredentialFlags): Promise<Credentials> {
+async function credentialsOf(io: CliIo, { user, password, prompt }: CredentialFlags): Promise<Credentials> {
   if (password !== "") return { user, password };
   const colon = user.indexOf(":");
   if (colon !== -1) return { user: user.slice(0, colon), password: user.slice(colon + 1) };
-  return { user, password: await world.stdin.readSecret(prompt) };
+  return { user, password: await io.stdin.readSecret(prompt) };
 }

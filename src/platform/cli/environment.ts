@@ -1,7 +1,7 @@
 import { exitCodes, QuietExit } from "./cli-error.ts";
 import type { Flag } from "./flag.ts";
 import type { FlagValues } from "./flag-values.ts";
-import type { CliWorld } from "./world.ts";
+import type { CliIo } from "./world.ts";
 
 interface EnvironmentOptions {
   /** `ETCDCTL`, without the underscore. */
@@ -18,20 +18,20 @@ interface EnvironmentOptions {
  * silently).
  */
 export function readEnvironment(
-  world: CliWorld,
+  io: CliIo,
   values: FlagValues,
   { prefix, flags, known = [] }: EnvironmentOptions,
 ): void {
   const expected = new Set(known);
   for (const { name } of flags) {
     const variable = `${prefix}_${name.toUpperCase().replaceAll("-", "_")}`;
-    const text = world.env[variable] ?? "";
+    const text = io.env[variable] ?? "";
     if (values.isGiven(name)) {
-      if (world.env[variable] === undefined) continue;
+      if (io.env[variable] === undefined) continue;
       const message =
         "conflicting environment variable is shadowed by corresponding command-line flag " +
         "(either unset environment variable or disable flag))";
-      logLine(world, "fatal", message, variable);
+      logLine(io, "fatal", message, variable);
       throw new QuietExit(exitCodes.error);
     }
     if (text === "") continue;
@@ -40,17 +40,17 @@ export function readEnvironment(
       values.set(name, text);
     } catch (error) {
       const reason = (error as Error).message;
-      logLine(world, "warn", `invalid value of environment variable is ignored: ${reason}`, variable);
+      logLine(io, "warn", `invalid value of environment variable is ignored: ${reason}`, variable);
     }
   }
-  for (const [variable, text] of Object.entries(world.env)) {
+  for (const [variable, text] of Object.entries(io.env)) {
     if (!variable.startsWith(`${prefix}_`) || expected.has(variable)) continue;
-    logLine(world, "warn", "unrecognized environment variable", `${variable}=${text}`);
+    logLine(io, "warn", "unrecognized environment variable", `${variable}=${text}`);
   }
 }
 
-function logLine(world: CliWorld, level: string, msg: string, variable: string): void {
-  const ts = world.date().toISOString();
+function logLine(io: CliIo, level: string, msg: string, variable: string): void {
+  const ts = io.date().toISOString();
   const line = { level, ts, caller: "flags/flag.go", msg, "environment-variable": variable };
-  world.stderr.write(`${JSON.stringify(line)}\n`);
+  io.stderr.write(`${JSON.stringify(line)}\n`);
 }

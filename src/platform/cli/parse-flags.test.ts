@@ -52,7 +52,7 @@ test("a number that would be rounded is refused", () => {
   }
 });
 
-const refusals: readonly [args: string[], message: string][] = [
+const rejections: readonly [args: string[], message: string][] = [
   [["--nothing"], "unknown flag: --nothing"],
   [["-x"], "unknown shorthand flag: 'x' in -x"],
   [["-ix"], "unknown shorthand flag: 'x' in -x"],
@@ -72,7 +72,7 @@ const refusals: readonly [args: string[], message: string][] = [
   ],
 ];
 
-for (const [args, message] of refusals) {
+for (const [args, message] of rejections) {
   test(`${args.join(" ")} is refused as pflag refuses it`, () => {
     assert.throws(() => parse(...args), { message });
   });

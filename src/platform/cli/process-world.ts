@@ -4,7 +4,7 @@ import { CliError, exitCodes, QuietExit } from "./cli-error.ts";
 import { LineReader } from "./line-reader.ts";
 import { readAll } from "./read-all.ts";
 import { TypedSecret } from "./typed-secret.ts";
-import type { CliInput, CliOutput, CliWorld } from "./world.ts";
+import type { CliInput, CliIo, CliOutput } from "./world.ts";
 
 /** Default number of columns. */
 const columnsDefault = 80;
@@ -14,7 +14,7 @@ const brokenPipeExitCode = 141;
 const interruptedExitCode = 130;
 
 /** The current process. Nothing is opened before it is used. */
-export function processWorld(): CliWorld {
+export function processIo(): CliIo {
   return {
     env: process.env,
     stdin: processInput(),

@@ -1,6 +1,6 @@
 import type { CliInvocation } from "./command.ts";
 import { printHelp } from "./run-program.ts";
 
-export async function run({ world, program, args }: CliInvocation): Promise<void> {
-  await printHelp(program, args, world);
+export async function run({ io, program, args }: CliInvocation): Promise<void> {
+  await printHelp(program, args, io);
 }

@@ -4,17 +4,17 @@ import { type FoundCommand, findCommand, UnknownCommandError } from "./find-comm
 import type { Flag } from "./flag.ts";
 import { FlagValues } from "./flag-values.ts";
 import { type Operands, parseFlags } from "./parse-flags.ts";
-import type { CliWorld } from "./world.ts";
+import type { CliIo } from "./world.ts";
 
 /** Runs a command line, without the program's name, and returns the exit code. */
-export async function runProgram(program: Program, argv: readonly string[], world: CliWorld): Promise<number> {
+export async function runProgram(program: Program, argv: readonly string[], io: CliIo): Promise<number> {
   try {
-    await runCommandLine(program, argv, world);
+    await runCommandLine(program, argv, io);
     return exitCodes.success;
   } catch (error) {
     if (error instanceof QuietExit) return error.exitCode;
     if (!(error instanceof CliError)) throw error;
-    world.stderr.write(`Error: ${error.message}\n`);
+    io.stderr.write(`Error: ${error.message}\n`);
     return error.exitCode;
   }
 }
@@ -27,31 +27,31 @@ export function parseCommandLine(root: Command, argv: readonly string[]) {
   return { path, ...parseFlags(args, flags), flags };
 }
 
-async function runCommandLine(program: Program, argv: readonly string[], world: CliWorld): Promise<void> {
-  const { path, args } = find(program, argv, world);
+async function runCommandLine(program: Program, argv: readonly string[], io: CliIo): Promise<void> {
+  const { path, args } = find(program, argv, io);
   const { own, inherited } = flagsOf(path);
   const flags = new FlagValues([...own, ...inherited]);
-  const place = { program, path, world };
+  const place = { program, path, io };
   const operands = await readFlags(args, flags, place);
   const command = path.at(-1)!;
   if (command.load === undefined || flags.bool("help")) {
-    await printUsage(program, path, world);
+    await printUsage(program, path, io);
     return;
   }
   const missing = own.filter(({ name, required }) => required && (!flags.isGiven(name) || flags.shown(name) === ""));
   if (missing.length > 0) throw await misused(missingText(missing), place);
   const run = await command.load();
-  await run({ world, program, path, ...operands, flags });
+  await run({ io, program, path, ...operands, flags });
 }
 
 /** Upstream tools print the error of an invalid command line twice, and so does the appliance. */
-function find(program: Program, argv: readonly string[], world: CliWorld): FoundCommand {
+function find(program: Program, argv: readonly string[], io: CliIo): FoundCommand {
   try {
     return findCommand(program.root, argv);
   } catch (error) {
     if (!(error instanceof UnknownCommandError)) throw error;
     const hint = `Run '${program.root.name} --help' for usage.`;
-    world.stderr.write(`Error: ${error.message}\n${hint}\n`);
+    io.stderr.write(`Error: ${error.message}\n${hint}\n`);
     throw new CliError(exitCodes.error, error.message, { cause: error });
   }
 }
@@ -59,7 +59,7 @@ function find(program: Program, argv: readonly string[], world: CliWorld): Found
 interface Place {
   readonly program: Program;
   readonly path: readonly Command[];
-  readonly world: CliWorld;
+  readonly io: CliIo;
 }
 
 async function readFlags(args: readonly string[], flags: FlagValues, place: Place): Promise<Operands> {
@@ -71,15 +71,15 @@ async function readFlags(args: readonly string[], flags: FlagValues, place: Plac
 }
 
 /** Printed once before the usage, and once after it. */
-async function misused(message: string, { program, path, world }: Place): Promise<Error> {
-  world.stderr.write(`Error: ${message}\n`);
+async function misused(message: string, { program, path, io }: Place): Promise<Error> {
+  io.stderr.write(`Error: ${message}\n`);
   if (program.help === "plain") {
     const { plainUsageText } = await import("./plain-usage.ts");
-    world.stderr.write(`${plainUsageText(path)}\n${message}\n`);
+    io.stderr.write(`${plainUsageText(path)}\n${message}\n`);
     return new QuietExit(exitCodes.error);
   }
-  await printUsage(program, path, world);
-  world.stderr.write("\n");
+  await printUsage(program, path, io);
+  io.stderr.write("\n");
   return new CliError(exitCodes.error, message);
 }
 
@@ -89,23 +89,23 @@ function missingText(flags: readonly Flag[]): string {
 }
 
 /** Prints help for a command, or for the parent of an unknown one. */
-export async function printHelp(program: Program, words: readonly string[], world: CliWorld) {
+export async function printHelp(program: Program, words: readonly string[], io: CliIo) {
   try {
     const { path } = findCommand(program.root, words);
-    await printUsage(program, path, world);
+    await printUsage(program, path, io);
   } catch (error) {
     if (!(error instanceof UnknownCommandError)) throw error;
-    world.stderr.write(`Unknown help topic [${words.map((word) => `\`${word}\``).join(" ")}]\n`);
-    await printUsage(program, [program.root], world);
+    io.stderr.write(`Unknown help topic [${words.map((word) => `\`${word}\``).join(" ")}]\n`);
+    await printUsage(program, [program.root], io);
   }
 }
 
-async function printUsage(program: Program, path: readonly Command[], world: CliWorld): Promise<void> {
+async function printUsage(program: Program, path: readonly Command[], io: CliIo): Promise<void> {
   if (program.help === "plain") {
     const { plainHelpText } = await import("./plain-usage.ts");
-    world.stdout.write(plainHelpText(path));
+    io.stdout.write(plainHelpText(path));
     return;
   }
   const { usageText } = await import("./usage.ts");
-  world.stdout.write(usageText(program, path));
+  io.stdout.write(usageText(program, path));
 }

@@ -60,7 +60,7 @@ export function versionCommand(program: string): Command {
   return { name: "version", short: `Prints the version of ${program}`, load: async () => printVersion };
 }
 
-async function printVersion({ world, program }: CliInvocation): Promise<void> {
+async function printVersion({ io, program }: CliInvocation): Promise<void> {
   const { root, version, apiVersion } = program;
-  world.stdout.write(`${root.name} version: ${version}\nAPI version: ${apiVersion}\n`);
+  io.stdout.write(`${root.name} version: ${version}\nAPI version: ${apiVersion}\n`);
 }

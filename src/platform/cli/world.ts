@@ -1,5 +1,5 @@
 /** The process as seen by a command. Tests pass one of their own. */
-export interface CliWorld {
+export interface CliIo {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly stdin: CliInput;
   readonly stdout: CliOutput;

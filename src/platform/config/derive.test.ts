@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { refusalIn, runIn, type World } from "./testing/resolve-in-test.ts";
+import { type Io, rejectionIn, runIn } from "./testing/resolve-in-test.ts";
 
-async function hrefsIn(world: World) {
-  const { settings } = await runIn(world);
+async function hrefsIn(io: Io) {
+  const { settings } = await runIn(io);
   return {
     peer: settings.initialAdvertisePeerUrls.map((url) => url.href).join(),
     client: settings.advertiseClientUrls.map((url) => url.href).join(),
@@ -82,7 +82,7 @@ test("the meaning of the retention depends on the mode", async () => {
   const argv = ["--auto-compaction-retention=5", "--auto-compaction-mode=revision"];
   const { settings } = await runIn({ argv });
   assert.deepEqual(settings.autoCompactionRetention, { kind: "revision", revisions: 5 });
-  const error = await refusalIn({ argv: ["--auto-compaction-retention=soon"] });
+  const error = await rejectionIn({ argv: ["--auto-compaction-retention=soon"] });
   assert.equal(error.setting, "auto-compaction-retention");
   assert.equal(error.exitCode, 1);
   assert.match(error.message, /error parsing CompactionRetention: time: invalid duration "soon"/);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { leftoverIn } from "./leftovers.ts";
-import { refusalIn, runIn } from "./testing/resolve-in-test.ts";
+import { rejectionIn, runIn } from "./testing/resolve-in-test.ts";
 
 const urls = "http://127.0.0.1:2380";
 
@@ -14,7 +14,7 @@ test("remains of another syntax in a refused value are named", async () => {
     [{ ETCD_LISTEN_PEER_URLS: "http://{{ ip }}:2380" }, /the placeholder was not filled in/],
     [{ ETCD_PRE_VOTE: "true\r" }, /a character that cannot be seen/],
   ];
-  for (const [env, message] of cases) assert.match((await refusalIn({ env })).message, message);
+  for (const [env, message] of cases) assert.match((await rejectionIn({ env })).message, message);
 });
 
 test("in free text, which may be intended, they only cause a warning", async () => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../base/testing/fast-check.ts";
 import { effectiveSettingsFields } from "./effective-log.ts";
-import { refusalIn, runIn } from "./testing/resolve-in-test.ts";
+import { rejectionIn, runIn } from "./testing/resolve-in-test.ts";
 
 const path = "/etc/etcd/etcd.conf";
 const level = fc.option(fc.constantFrom("m1", "m2", "m3"), { nil: undefined });
@@ -79,7 +79,7 @@ test("an old and a new name with different values stop the start", async () => {
     [older, newer],
     [newer, older],
   ]) {
-    const error = await refusalIn({ argv });
+    const error = await rejectionIn({ argv });
     assert.match(
       error.message,
       /cannot set --experimental-warning-apply-duration and --warning-apply-duration at the same time, please use --warning-apply-duration only/,
@@ -91,7 +91,7 @@ test("an old and a new name with different values stop the start", async () => {
 test("a feature gate sets the setting that it replaces, and a contradiction stops the start", async () => {
   const { settings } = await runIn({ argv: ["--feature-gates=TxnModeWriteWithSharedBuffer=false"] });
   assert.equal(settings.txnModeWriteWithSharedBuffer, false);
-  const error = await refusalIn({
+  const error = await rejectionIn({
     argv: ["--feature-gates=TxnModeWriteWithSharedBuffer=false"],
     env: { ETCD_EXPERIMENTAL_TXN_MODE_WRITE_WITH_SHARED_BUFFER: "true" },
   });
@@ -99,16 +99,16 @@ test("a feature gate sets the setting that it replaces, and a contradiction stop
 });
 
 test("an invalid value stops the start even if a stronger source would win", async () => {
-  const error = await refusalIn({ argv: ["--max-txn-ops=5"], env: { ETCD_MAX_TXN_OPS: "many" } });
+  const error = await rejectionIn({ argv: ["--max-txn-ops=5"], env: { ETCD_MAX_TXN_OPS: "many" } });
   assert.equal(error.exitCode, 1);
   assert.match(error.message, /value "many" from environment ETCD_MAX_TXN_OPS, allowed: a whole/);
 });
 
 test("an invalid flag ends with code 2 if etcd finds it while parsing, and with 1 otherwise", async () => {
-  assert.equal((await refusalIn({ argv: ["--max-txn-ops=many"] })).exitCode, 2);
-  assert.equal((await refusalIn({ argv: ["--discovery-fallback=most"] })).exitCode, 2);
-  assert.equal((await refusalIn({ argv: ["--tls-min-version=SSL3"] })).exitCode, 1);
-  assert.equal((await refusalIn({ argv: ["--initial-cluster=a"] })).exitCode, 1);
+  assert.equal((await rejectionIn({ argv: ["--max-txn-ops=many"] })).exitCode, 2);
+  assert.equal((await rejectionIn({ argv: ["--discovery-fallback=most"] })).exitCode, 2);
+  assert.equal((await rejectionIn({ argv: ["--tls-min-version=SSL3"] })).exitCode, 1);
+  assert.equal((await rejectionIn({ argv: ["--initial-cluster=a"] })).exitCode, 1);
 });
 
 test("a secret is never shown", async () => {
@@ -118,7 +118,7 @@ test("a secret is never shown", async () => {
 });
 
 test("a value with a NUL character is refused", async () => {
-  assert.match((await refusalIn({ argv: ["--data-dir=/x\0y"] })).message, /NUL character/);
+  assert.match((await rejectionIn({ argv: ["--data-dir=/x\0y"] })).message, /NUL character/);
 });
 
 test("a variable that is invalid, or contradicts the file, does not stop a start from a file", async () => {

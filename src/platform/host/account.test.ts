@@ -3,7 +3,7 @@ import { chmod, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { findAccount, may, refusalOf } from "./account.ts";
+import { findAccount, may, rejectionOf } from "./account.ts";
 
 const root = { name: "root", uid: 0, gids: [0] };
 
@@ -35,8 +35,8 @@ test("a file below a closed directory is out of reach", async (t) => {
   await chmod(join(path, "closed"), 0o700);
   const stranger = { name: "user etcd", uid: 64_123, gids: [64_123] };
   assert.equal(
-    await refusalOf(stranger, join(path, "closed", "key"), ["read"]),
+    await rejectionOf(stranger, join(path, "closed", "key"), ["read"]),
     `user etcd may not enter ${join(path, "closed")}`,
   );
-  assert.equal(await refusalOf(root, join(path, "closed", "key"), ["read"]), undefined);
+  assert.equal(await rejectionOf(root, join(path, "closed", "key"), ["read"]), undefined);
 });

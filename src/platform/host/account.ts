@@ -52,7 +52,11 @@ const bits = { read: 4, write: 2, enter: 1 } as const;
 export type Right = keyof typeof bits;
 
 /** Why the account lacks these rights to an existing file or directory; undefined if it has them. */
-export async function refusalOf(account: Account, path: string, rights: readonly Right[]): Promise<string | undefined> {
+export async function rejectionOf(
+  account: Account,
+  path: string,
+  rights: readonly Right[],
+): Promise<string | undefined> {
   const wanted: { path: string; rights: readonly Right[] }[] = [{ path: resolve(path), rights }];
   for (let at = resolve(path); at !== "/"; at = dirname(at)) {
     wanted.unshift({ path: dirname(at), rights: ["enter"] });

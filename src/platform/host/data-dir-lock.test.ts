@@ -9,10 +9,10 @@ import { ManualClock } from "../base/testing/manual-clock.ts";
 import { RealClock } from "./clock.ts";
 import { lockDataDir } from "./data-dir-lock.ts";
 
-function tempFolder(t: TestContext): string {
-  const folder = mkdtempSync(join(tmpdir(), "etcd-lock-"));
-  t.after(() => rmSync(folder, { recursive: true }));
-  return folder;
+function tempDirectory(t: TestContext): string {
+  const directory = mkdtempSync(join(tmpdir(), "etcd-lock-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  return directory;
 }
 
 function recorder(): { log: Logger; warnings: string[] } {
@@ -38,7 +38,7 @@ async function holder(dataDir: string): Promise<ChildProcess> {
 }
 
 test("a free lock is taken at once, and its file stays empty", async (t) => {
-  const dataDir = tempFolder(t);
+  const dataDir = tempDirectory(t);
   const { log, warnings } = recorder();
   const lock = await lockDataDir(dataDir, { clock: new ManualClock(), log });
   assert.deepEqual(warnings, []);
@@ -47,7 +47,7 @@ test("a free lock is taken at once, and its file stays empty", async (t) => {
 });
 
 test("a second process waits, with a warning every ten seconds, until the first has ended", async (t) => {
-  const dataDir = tempFolder(t);
+  const dataDir = tempDirectory(t);
   const clock = new ManualClock();
   const { log, warnings } = recorder();
   const first = await lockDataDir(dataDir, { clock, log });
@@ -66,7 +66,7 @@ test("a second process waits, with a warning every ten seconds, until the first 
 });
 
 test("the kernel releases the lock of a process that was killed", async (t) => {
-  const dataDir = tempFolder(t);
+  const dataDir = tempDirectory(t);
   const child = await holder(dataDir);
   t.after(() => child.kill("SIGKILL"));
   const { log, warnings } = recorder();
@@ -79,7 +79,7 @@ test("the kernel releases the lock of a process that was killed", async (t) => {
 });
 
 test("a stop ends the wait", async (t) => {
-  const dataDir = tempFolder(t);
+  const dataDir = tempDirectory(t);
   const clock = new ManualClock();
   const { log } = recorder();
   const first = await lockDataDir(dataDir, { clock, log });
@@ -94,7 +94,7 @@ test("a stop ends the wait", async (t) => {
 test("a read-only directory is refused, and the error names it", async (t) => {
   const { log } = recorder();
   await assert.rejects(
-    lockDataDir(join(tempFolder(t), "missing"), { clock: new ManualClock(), log }),
+    lockDataDir(join(tempDirectory(t), "missing"), { clock: new ManualClock(), log }),
     /Cannot lock data directory .* \(--data-dir\)/,
   );
 });

@@ -8,14 +8,14 @@ import { PowerCut } from "./testing/power-cut.ts";
 
 const options = { lockName: ".lock", ourStore: "member/store" };
 
-async function tempFolder(t: TestContext): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "etcd-data-"));
-  t.after(() => rm(folder, { recursive: true }));
-  return folder;
+async function tempDirectory(t: TestContext): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), "etcd-data-"));
+  t.after(() => rm(directory, { recursive: true }));
+  return directory;
 }
 
 test("a missing data directory is created with access only for its owner", async (t) => {
-  const dataDir = join(await tempFolder(t), "deep", "default.etcd");
+  const dataDir = join(await tempDirectory(t), "deep", "default.etcd");
   const report = await prepareDataDir(dataDir, options);
   assert.equal((await stat(dataDir)).mode & 0o777, 0o700);
   assert.deepEqual(report, {
@@ -28,21 +28,21 @@ test("a missing data directory is created with access only for its owner", async
 });
 
 test("a new data directory survives a power cut, with the parents created for it", async (t) => {
-  const folder = await tempFolder(t);
-  const power = await PowerCut.watch(t, folder);
-  await prepareDataDir(join(folder, "deep", "default.etcd"), options);
+  const directory = await tempDirectory(t);
+  const power = await PowerCut.watch(t, directory);
+  await prepareDataDir(join(directory, "deep", "default.etcd"), options);
   assert.deepEqual(power.left(), { "deep/default.etcd/": "" });
 });
 
 test("loose permissions are reported and not changed", async (t) => {
-  const dataDir = await tempFolder(t);
+  const dataDir = await tempDirectory(t);
   await chmod(dataDir, 0o755);
   assert.equal((await prepareDataDir(dataDir, options)).looseMode, "755");
   assert.equal((await stat(dataDir)).mode & 0o777, 0o755);
 });
 
 test("foreign entries are listed; those of etcd and the lock are not", async (t) => {
-  const dataDir = await tempFolder(t);
+  const dataDir = await tempDirectory(t);
   await mkdir(join(dataDir, "member", "store"), { recursive: true });
   for (const name of ["notes.txt", ".lock", "backup.db"]) await writeFile(join(dataDir, name), "");
   const report = await prepareDataDir(dataDir, options);
@@ -52,22 +52,22 @@ test("foreign entries are listed; those of etcd and the lock are not", async (t)
 });
 
 test("a directory of upstream etcd is described in one line", async (t) => {
-  const dataDir = await tempFolder(t);
+  const dataDir = await tempDirectory(t);
   await mkdir(join(dataDir, "member", "snap"), { recursive: true });
   await writeFile(join(dataDir, "member", "snap", "db"), "");
   const report = await prepareDataDir(dataDir, options);
-  assert.equal(report.holds, "official");
+  assert.equal(report.holds, "upstream");
   assert.match(report.notice!, /holds a member of upstream etcd: .*member\/snap\/db$/);
 });
 
 test("a member that cannot be read is not taken for a missing one", async (t) => {
-  const dataDir = await tempFolder(t);
+  const dataDir = await tempDirectory(t);
   await symlink("member", join(dataDir, "member"));
   await assert.rejects(prepareDataDir(dataDir, options), /Cannot use data directory .*ELOOP/);
 });
 
 test("a path that is not a directory is refused, and the error names its setting", async (t) => {
-  const path = join(await tempFolder(t), "file");
+  const path = join(await tempDirectory(t), "file");
   await writeFile(path, "");
   await assert.rejects(prepareDataDir(path, options), /Cannot use data directory .* \(--data-dir\)/);
 });

@@ -22,10 +22,10 @@ export interface DataDirReport {
   /** Top-level entries not created by etcd, sorted, at most 32. */
   readonly foreignNames: readonly string[];
   /**
-   * "empty": no member. "member": one of the appliance. "official": one of upstream etcd (its key space is the bbolt
+   * "empty": no member. "member": one of the appliance. "upstream": one of upstream etcd (its key space is the bbolt
    * file member/snap/db). "proxy": a directory of `--proxy` mode.
    */
-  readonly holds: "empty" | "member" | "official" | "proxy";
+  readonly holds: "empty" | "member" | "upstream" | "proxy";
   /** One line for the operator if the appliance cannot use the content as it is; otherwise undefined. */
   readonly notice: string | undefined;
 }
@@ -33,7 +33,7 @@ export interface DataDirReport {
 async function contentOf(dataDir: string, ourStore: string): Promise<DataDirReport["holds"]> {
   if (await isThere(join(dataDir, "member"))) {
     if (await isThere(join(dataDir, ourStore))) return "member";
-    return (await isThere(join(dataDir, "member", "snap", "db"))) ? "official" : "member";
+    return (await isThere(join(dataDir, "member", "snap", "db"))) ? "upstream" : "member";
   }
   return (await isThere(join(dataDir, "proxy"))) ? "proxy" : "empty";
 }
@@ -102,7 +102,7 @@ function noticeOf(
   dataDir: string,
   { holds, names }: Pick<DataDirReport, "holds"> & { readonly names: readonly string[] },
 ): string | undefined {
-  if (holds === "official") {
+  if (holds === "upstream") {
     return `${dataDir} holds a member of upstream etcd: its key space is ${join(dataDir, "member/snap/db")}`;
   }
   const aside = names.filter((name) => name.startsWith("member.before-")).sort();

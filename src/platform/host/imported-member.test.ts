@@ -47,7 +47,7 @@ const segment = "0000000000000000-0000000000000000.wal";
 async function withLogElsewhere(t: TestContext) {
   const dir = await dirWith(t, "member", "imported/member");
   const wal = await dirWith(t, "imported");
-  await writeFile(join(wal, segment), "official");
+  await writeFile(join(wal, segment), "upstream");
   await writeFile(join(wal, "0.tmp"), "spare");
   await writeFile(join(wal, "imported", segment), "new");
   await rm(join(wal, "imported", "which"));
@@ -60,7 +60,7 @@ async function assertInPlace({ dir, wal }: { readonly dir: string; readonly wal:
   assert.deepEqual((await readdir(dir)).sort(), ["member", `member.${aside}`]);
   assert.deepEqual((await readdir(wal)).sort(), [segment, aside]);
   assert.equal(await readFile(join(wal, segment), "utf8"), "new");
-  assert.equal(await readFile(join(wal, aside, segment), "utf8"), "official");
+  assert.equal(await readFile(join(wal, aside, segment), "utf8"), "upstream");
   assert.equal(await readFile(join(wal, aside, "0.tmp"), "utf8"), "spare");
 }
 
@@ -111,16 +111,16 @@ for (const [when, stop] of Object.entries(stops)) {
 for (const elsewhere of [false, true]) {
   const where = elsewhere ? "a log elsewhere" : "its log";
   test(`whenever power fails, the upstream member and ${where} are kept, and the new one is there or will be`, async (t) => {
-    const folder = await dirWith(t);
-    const [dir, wal] = [join(folder, "data"), join(folder, "wal")];
+    const directory = await dirWith(t);
+    const [dir, wal] = [join(directory, "data"), join(directory, "wal")];
     const files = {
-      "data/member/which": "official",
+      "data/member/which": "upstream",
       "data/imported/member/which": "new",
       [`wal/${segment}`]: "upstream log",
       ...(elsewhere ? { [`wal/imported/${segment}`]: "new log" } : {}),
     };
-    writeLeft(files, folder);
-    const power = await PowerCut.watch(t, folder);
+    writeLeft(files, directory);
+    const power = await PowerCut.watch(t, directory);
     const moments: Left[] = [];
     power.atEveryStep((left) => moments.push(left));
     await putImportedInPlace(dir, elsewhere ? wal : "", now);
@@ -129,15 +129,15 @@ for (const elsewhere of [false, true]) {
     const aside = "official-2026-11-21T164005Z";
     const done: Left = {
       "data/member/which": "new",
-      [`data/member.${aside}/which`]: "official",
+      [`data/member.${aside}/which`]: "upstream",
       [`wal/${segment}`]: elsewhere ? "new log" : "upstream log",
       ...(elsewhere ? { [`wal/${aside}/${segment}`]: "upstream log" } : {}),
     };
     assert.deepEqual(moments.at(-1), done);
     for (const [n, moment] of moments.entries()) {
-      const after = join(folder, `${n}`);
+      const after = join(directory, `${n}`);
       writeLeft(moment, after);
-      if (moment["data/member/which"] === "official") {
+      if (moment["data/member/which"] === "upstream") {
         assert.equal(moment[`wal/${segment}`], "upstream log", "nothing has begun");
         continue;
       }
@@ -152,9 +152,9 @@ for (const elsewhere of [false, true]) {
 }
 
 /** Of all files. */
-async function textsIn(folder: string): Promise<Left> {
-  const entries = await readdir(folder, { recursive: true, withFileTypes: true });
+async function textsIn(directory: string): Promise<Left> {
+  const entries = await readdir(directory, { recursive: true, withFileTypes: true });
   const paths = entries.filter((entry) => entry.isFile()).map((e) => join(e.parentPath, e.name));
-  const texts = paths.map(async (path) => [relative(folder, path), await readFile(path, "utf8")]);
+  const texts = paths.map(async (path) => [relative(directory, path), await readFile(path, "utf8")]);
   return Object.fromEntries(await Promise.all(texts));
 }

@@ -77,9 +77,9 @@ test("a foreign address is refused with its reason", async () => {
 });
 
 test("a unix socket left by a crash is replaced, one in use is not", async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), "etcd-listen-"));
-  t.after(() => rm(folder, { recursive: true }));
-  const path = join(folder, "etcd.sock");
+  const directory = await mkdtemp(join(tmpdir(), "etcd-listen-"));
+  t.after(() => rm(directory, { recursive: true }));
+  const path = join(directory, "etcd.sock");
   const owner = createServer();
   await new Promise<void>((resolve) => owner.listen(path, resolve));
   await assert.rejects(openListener(`unix://${path}`, { setting, onConnection: drop }), { code: "EADDRINUSE" });

@@ -11,14 +11,14 @@ import { isJournal, JournalSink } from "./log-journal.ts";
 import { DescriptorSink } from "./log-sink.ts";
 import { DatagramReceiver } from "./testing/datagram-receiver.ts";
 
-function folder(t: TestContext): string {
+function directory(t: TestContext): string {
   const path = mkdtempSync(join(tmpdir(), "etcd-journal-"));
   t.after(() => rmSync(path, { recursive: true }));
   return path;
 }
 
 function setUp(t: TestContext, options: Partial<LogOptions> = {}) {
-  const journal = new DatagramReceiver(join(folder(t), "socket"));
+  const journal = new DatagramReceiver(join(directory(t), "socket"));
   t.after(() => journal.close());
   const log = new Log({
     clock: new ManualClock(),
@@ -113,7 +113,7 @@ test("a dying process sends the waiting entries", (t) => {
 });
 
 test("standard error gets entries with fields if it is the journal, otherwise plain lines", (t) => {
-  const path = join(folder(t), "stderr");
+  const path = join(directory(t), "stderr");
   const fd = openSync(path, "w");
   t.after(() => closeSync(fd));
   const { dev, ino } = fstatSync(fd);
@@ -131,7 +131,7 @@ test("standard error gets entries with fields if it is the journal, otherwise pl
 });
 
 test("if datagrams cannot be sent, lines have the priority prefix that the journal reads", async (t) => {
-  const path = join(folder(t), "stderr");
+  const path = join(directory(t), "stderr");
   const fd = openSync(path, "w+");
   t.after(() => closeSync(fd));
   const sink = new DescriptorSink("stderr", fd, { droppedLine: () => "", hasPriorities: true });

@@ -11,10 +11,10 @@ import { Log } from "./log.ts";
 import { parseLogRotation } from "./log-file.ts";
 import { PowerCut } from "./testing/power-cut.ts";
 
-function tempFolder(t: TestContext): string {
-  const folder = mkdtempSync(join(tmpdir(), "etcd-log-"));
-  t.after(() => rmSync(folder, { recursive: true }));
-  return folder;
+function tempDirectory(t: TestContext): string {
+  const directory = mkdtempSync(join(tmpdir(), "etcd-log-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  return directory;
 }
 
 function linesOf(path: string): Record<string, unknown>[] {
@@ -26,7 +26,7 @@ function linesOf(path: string): Record<string, unknown>[] {
 }
 
 test("lines below the log level are not written, and the level can be changed", async (t) => {
-  const path = join(tempFolder(t), "etcd.log");
+  const path = join(tempDirectory(t), "etcd.log");
   const log = new Log({ clock: new ManualClock(), outputs: [path], level: "warn" });
   const logger = log.logger("server/member.ts");
   logger.info("quiet");
@@ -45,7 +45,7 @@ test("lines below the log level are not written, and the level can be changed", 
 });
 
 test("a burst of more lines than the buffer holds is counted, not kept", async (t) => {
-  const path = join(tempFolder(t), "etcd.log");
+  const path = join(tempDirectory(t), "etcd.log");
   const log = new Log({ clock: new ManualClock(), outputs: [path] });
   const logger = log.logger("a.ts");
   for (let i = 0; i < 500; i++) logger.info(`line ${i}`, { filler: "x".repeat(4_000) });
@@ -57,8 +57,8 @@ test("a burst of more lines than the buffer holds is counted, not kept", async (
 });
 
 test("an output for other lines writes all of them, and is shared if the log has the same", async (t) => {
-  const folder = tempFolder(t);
-  const [path, other] = [join(folder, "etcd.log"), join(folder, "other.log")];
+  const directory = tempDirectory(t);
+  const [path, other] = [join(directory, "etcd.log"), join(directory, "other.log")];
   const log = new Log({ clock: new ManualClock(), outputs: [path], level: "error" });
   assert.equal(log.openOutput(path, "--other"), log.openOutput(path, "--other"));
   const sink = log.openOutput(other, "--other");
@@ -71,12 +71,12 @@ test("an output for other lines writes all of them, and is shared if the log has
   log.logger("a.ts").info("below the level");
   await log.close();
   assert.equal(readFileSync(path, "utf8"), "");
-  const nowhere = join(folder, "missing", "file");
+  const nowhere = join(directory, "missing", "file");
   assert.throws(() => log.openOutput(nowhere, "--other"), /Cannot open log file .*\(--other\)/);
 });
 
 test("flushNow writes what is pending before it returns", (t) => {
-  const path = join(tempFolder(t), "etcd.log");
+  const path = join(tempDirectory(t), "etcd.log");
   const log = new Log({ clock: new ManualClock(), outputs: [path] });
   log.logger("bin/etcd.ts").fatal("last words");
   log.flushNow();
@@ -84,8 +84,8 @@ test("flushNow writes what is pending before it returns", (t) => {
 });
 
 test("a full file is rotated, and old files beyond the limit are removed", async (t) => {
-  const folder = tempFolder(t);
-  const path = join(folder, "etcd.log");
+  const directory = tempDirectory(t);
+  const path = join(directory, "etcd.log");
   const rotation = parseLogRotation('{"maxsize":1,"maxbackups":1,"compress":true}');
   const log = new Log({ clock: new ManualClock(), outputs: [path], rotation });
   const logger = log.logger("a.ts");
@@ -94,17 +94,17 @@ test("a full file is rotated, and old files beyond the limit are removed", async
     await log.flush();
   }
   await log.close();
-  const names = readdirSync(folder).sort();
+  const names = readdirSync(directory).sort();
   assert.equal(names.length, 2, names.join(" "));
   assert.match(names[0]!, /^etcd-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}\.log\.gz$/);
   assert.ok(statSync(path).size <= 1_048_576);
 });
 
 test("a rotated log is removed only once its compressed copy is durable", async (t) => {
-  const folder = tempFolder(t);
-  const power = await PowerCut.watch(t, folder);
+  const directory = tempDirectory(t);
+  const power = await PowerCut.watch(t, directory);
   const rotation = parseLogRotation('{"maxsize":1,"compress":true}');
-  const log = new Log({ clock: new ManualClock(), outputs: [join(folder, "etcd.log")], rotation });
+  const log = new Log({ clock: new ManualClock(), outputs: [join(directory, "etcd.log")], rotation });
   for (const round of ["first", "second"]) {
     for (let i = 0; i < 200; i++) log.logger("a.ts").info(`${round} ${i}`, { filler: "x".repeat(4_000) });
     await log.flush();
@@ -131,7 +131,7 @@ test("a rotation config is checked", () => {
 test("outputs that exclude each other or cannot be opened are refused with the setting's name", (t) => {
   const clock = new ManualClock();
   assert.throws(() => new Log({ clock, outputs: ["default", "stdout"] }), /multi logoutput/);
-  const path = join(tempFolder(t), "missing", "etcd.log");
+  const path = join(tempDirectory(t), "missing", "etcd.log");
   assert.throws(() => new Log({ clock, outputs: [path] }), /Cannot open log file .*--log-outputs/);
   const nowhere = join(tmpdir(), "no-such-journal");
   const paths = { journalStreamPath: nowhere, journalDatagramPath: nowhere };
@@ -142,7 +142,7 @@ test("outputs that exclude each other or cannot be opened are refused with the s
 });
 
 test("a journal without datagrams gets a header, then entries with their priority", async (t) => {
-  const journalStreamPath = join(tempFolder(t), "journal.sock");
+  const journalStreamPath = join(tempDirectory(t), "journal.sock");
   const received = Promise.withResolvers<string>();
   const journal = createServer((socket) => {
     let text = "";

@@ -7,7 +7,7 @@ export interface MemberPaths {
   /** The appliance's key space: it distinguishes its data directories from those of upstream etcd. */
   readonly store: string;
   /** Upstream etcd's key space, a bbolt file. */
-  readonly officialStore: string;
+  readonly upstreamStore: string;
 }
 
 /** Exists in restored data: what they were restored from, as JSON. */
@@ -22,6 +22,6 @@ export function memberPaths(dataDir: string, walDir = ""): MemberPaths {
     wal: walDir === "" ? join(member, "wal") : walDir,
     snap: join(member, "snap"),
     store: join(member, "store"),
-    officialStore: join(member, "snap", "db"),
+    upstreamStore: join(member, "snap", "db"),
   };
 }

@@ -54,12 +54,12 @@ test("a failing disk is an error", async () => {
 });
 
 test("a directory is made durable with its parents, even if another process created them", async (t) => {
-  const folder = await temporaryDirectory(t);
-  const power = await PowerCut.watch(t, folder);
-  await makeDurableDirectory(join(folder, "a", "b", "c/"));
+  const directory = await temporaryDirectory(t);
+  const power = await PowerCut.watch(t, directory);
+  await makeDurableDirectory(join(directory, "a", "b", "c/"));
   assert.deepEqual(power.left(), { "a/b/c/": "" });
-  await mkdir(join(folder, "a", "other", "d"), { recursive: true });
+  await mkdir(join(directory, "a", "other", "d"), { recursive: true });
   assert.deepEqual(power.left(), { "a/b/c/": "" });
-  await makeDurableDirectory(join(folder, "a", "other", "d"));
+  await makeDurableDirectory(join(directory, "a", "other", "d"));
   assert.deepEqual(power.left(), { "a/b/c/": "", "a/other/d/": "" });
 });

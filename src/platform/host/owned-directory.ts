@@ -1,7 +1,7 @@
 // Directories that root prepares, fills and removes for another account.
 import { type FileHandle, lstat, mkdir, readdir, readFile, rm, rmdir } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { type Account, refusalOf } from "./account.ts";
+import { type Account, rejectionOf } from "./account.ts";
 import { isThere, makeDurableDirectory } from "./names.ts";
 import { actAs, asOwnerOf, asOwnerOfName, findOwner, findOwnerOfName } from "./privileges.ts";
 import { descriptorPath, isRoot, openEntry, openTrusted } from "./trusted-path.ts";
@@ -100,7 +100,7 @@ async function mayCreate(account: Account, path: string): Promise<boolean> {
   if ((await findOwnerOfName(path)) !== undefined) return true;
   let parent = dirname(resolve(path));
   while (!(await isThere(parent))) parent = dirname(parent);
-  return (await refusalOf(account, parent, ["write", "enter"])) === undefined;
+  return (await rejectionOf(account, parent, ["write", "enter"])) === undefined;
 }
 
 /**

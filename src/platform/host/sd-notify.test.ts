@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { test } from "node:test";
-import { requireOfficial } from "../../../test/support/official.ts";
+import { requireUpstream } from "../../../test/support/official.ts";
 import type { Logger } from "../base/index.ts";
 import { ManualClock } from "../base/testing/manual-clock.ts";
 import { SystemdNotify } from "./sd-notify.ts";
@@ -19,63 +19,63 @@ function recorder() {
 }
 
 test("without a service manager nothing is loaded or sent", () => {
-  const world = recorder();
+  const deps = recorder();
   const load = () => assert.fail("must not load");
-  const notify = new SystemdNotify({ ...world, load, env: {} });
+  const notify = new SystemdNotify({ ...deps, load, env: {} });
   notify.ready("serving");
   notify.startWatchdog(() => true);
-  assert.equal(world.clock.pendingTimers, 0);
-  assert.deepEqual(world.warnings, []);
+  assert.equal(deps.clock.pendingTimers, 0);
+  assert.deepEqual(deps.warnings, []);
 });
 
 test("a missing native module is one warning, no error", () => {
-  const world = recorder();
+  const deps = recorder();
   const load = () => {
     throw new Error("Cannot find module 'sd-notify'\nRequire stack: ...");
   };
-  const notify = new SystemdNotify({ ...world, load, env: { NOTIFY_SOCKET: "/run/notify" } });
+  const notify = new SystemdNotify({ ...deps, load, env: { NOTIFY_SOCKET: "/run/notify" } });
   notify.ready("serving");
   notify.stopping("stopping");
-  assert.equal(world.warnings.length, 1);
+  assert.equal(deps.warnings.length, 1);
 });
 
 test("a status cannot contain a second message", () => {
-  const world = recorder();
-  const notify = new SystemdNotify({ ...world, env: { NOTIFY_SOCKET: "/run/notify" } });
+  const deps = recorder();
+  const notify = new SystemdNotify({ ...deps, env: { NOTIFY_SOCKET: "/run/notify" } });
   notify.status("leader\nMAINPID=1\r\0FDSTORE=1");
-  assert.deepEqual(world.sent, ["STATUS=leader MAINPID=1 FDSTORE=1"]);
+  assert.deepEqual(deps.sent, ["STATUS=leader MAINPID=1 FDSTORE=1"]);
 });
 
 test("a status reported during the stop does not hide the stop", () => {
-  const world = recorder();
-  const notify = new SystemdNotify({ ...world, env: { NOTIFY_SOCKET: "/run/notify" } });
+  const deps = recorder();
+  const notify = new SystemdNotify({ ...deps, env: { NOTIFY_SOCKET: "/run/notify" } });
   notify.stopping("stopping");
   notify.status("leader");
-  assert.deepEqual(world.sent, ["STOPPING=1\nSTATUS=stopping"]);
+  assert.deepEqual(deps.sent, ["STOPPING=1\nSTATUS=stopping"]);
 });
 
 test("the watchdog is pinged at half its interval while the process is alive", async () => {
-  const world = recorder();
+  const deps = recorder();
   const env = { NOTIFY_SOCKET: "/run/notify", WATCHDOG_USEC: "2000000", WATCHDOG_PID: "42" };
-  const notify = new SystemdNotify({ ...world, env });
+  const notify = new SystemdNotify({ ...deps, env });
   let alive = true;
   notify.startWatchdog(() => alive);
-  await world.clock.advance(2_000);
-  assert.equal(world.sent.length, 3);
+  await deps.clock.advance(2_000);
+  assert.equal(deps.sent.length, 3);
   alive = false;
-  await world.clock.advance(5_000);
-  assert.equal(world.sent.length, 3, "a stuck process stops pinging");
+  await deps.clock.advance(5_000);
+  assert.equal(deps.sent.length, 3, "a stuck process stops pinging");
   alive = true;
-  await world.clock.advance(1_000);
-  assert.equal(world.sent.length, 4);
+  await deps.clock.advance(1_000);
+  assert.equal(deps.sent.length, 4);
   notify.close();
-  assert.equal(world.clock.pendingTimers, 0);
+  assert.equal(deps.clock.pendingTimers, 0);
 });
 
 test("a watchdog meant for another process is not pinged", () => {
-  const world = recorder();
+  const deps = recorder();
   const env = { NOTIFY_SOCKET: "/run/notify", WATCHDOG_USEC: "2000000", WATCHDOG_PID: "1" };
-  const notify = new SystemdNotify({ ...world, env });
+  const notify = new SystemdNotify({ ...deps, env });
   assert.equal(notify.watchdogMs, undefined);
 });
 
@@ -90,11 +90,11 @@ for _ in range(3):
 `;
 
 test("systemd's socket receives ready, watchdog and stopping", async (t) => {
-  const python = requireOfficial(t, "python3");
+  const python = requireUpstream(t, "python3");
   if (python === undefined) return;
-  const folder = mkdtempSync(join(tmpdir(), "etcd-notify-"));
-  t.after(() => rmSync(folder, { recursive: true }));
-  const path = join(folder, "notify.sock");
+  const directory = mkdtempSync(join(tmpdir(), "etcd-notify-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const path = join(directory, "notify.sock");
   const listener = spawn(python, ["-c", listenerScript, path], { stdio: ["ignore", "pipe", "inherit"] });
   const lines = createInterface(listener.stdout)[Symbol.asyncIterator]();
   assert.equal((await lines.next()).value, "bound");

@@ -8,16 +8,16 @@ import { PowerCut } from "./testing/power-cut.ts";
 
 const options = { mode: 0o644 };
 
-async function place(t: TestContext): Promise<{ folder: string; path: string }> {
-  const folder = await mkdtemp(join(tmpdir(), "staged-"));
-  t.after(() => rm(folder, { recursive: true }));
-  return { folder, path: join(folder, "file") };
+async function place(t: TestContext): Promise<{ directory: string; path: string }> {
+  const directory = await mkdtemp(join(tmpdir(), "staged-"));
+  t.after(() => rm(directory, { recursive: true }));
+  return { directory, path: join(directory, "file") };
 }
 
 test("after a power cut at any moment, a replaced file is the old one or the new one", async (t) => {
-  const { folder, path } = await place(t);
+  const { directory, path } = await place(t);
   await writeFile(path, "old");
-  const power = await PowerCut.watch(t, folder);
+  const power = await PowerCut.watch(t, directory);
   const seen = new Set<string | undefined>();
   power.atEveryStep(({ file }) => seen.add(file));
   await replaceFile(path, "new", options);
@@ -27,8 +27,8 @@ test("after a power cut at any moment, a replaced file is the old one or the new
 });
 
 test("a new file is durable, and an existing one is not touched", async (t) => {
-  const { folder, path } = await place(t);
-  const power = await PowerCut.watch(t, folder);
+  const { directory, path } = await place(t);
+  const power = await PowerCut.watch(t, directory);
   const umask = process.umask(0o077);
   t.after(() => process.umask(umask));
   await writeNewFile(path, "mine", options);
@@ -39,12 +39,12 @@ test("a new file is durable, and an existing one is not touched", async (t) => {
 });
 
 test("a full disk leaves nothing new", async (t) => {
-  const { folder, path } = await place(t);
-  const handle = await open(folder, "r");
+  const { directory, path } = await place(t);
+  const handle = await open(directory, "r");
   t.mock.method(Object.getPrototypeOf(handle), "writeFile", () =>
     Promise.reject(Object.assign(new Error("no space left on device"), { code: "ENOSPC" })),
   );
   await handle.close();
   await assert.rejects(writeNewFile(path, "new", options), { code: "ENOSPC" });
-  assert.deepEqual(await readdir(folder), []);
+  assert.deepEqual(await readdir(directory), []);
 });

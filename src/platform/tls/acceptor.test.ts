@@ -10,14 +10,14 @@ import { ManualClock } from "../base/testing/manual-clock.ts";
 import type { AcceptorOptions } from "./acceptor.ts";
 import { issueCertificate } from "./issue-certificate.ts";
 import { handshakesPerTurn } from "./limits.ts";
-import { aroundNow, type IssuedFiles, TestAuthority } from "./testing/test-authority.ts";
+import { aroundNow, type IssuedFiles, TestCa } from "./testing/test-authority.ts";
 import { heard, openKeeper, openTlsPort } from "./testing/tls-port.ts";
 
 /** A port that requires certificates of its authority. */
 async function guarded(t: TestContext, options: Partial<AcceptorOptions> = {}) {
-  const authority = await TestAuthority.create(t);
+  const authority = await TestCa.create(t);
   const { cert, key } = await authority.issue("server");
-  const files = { cert, key, authorities: authority.caFile };
+  const files = { cert, key, caBundle: authority.caFile };
   const keeper = await openKeeper(t, files, { asksForCertificate: true });
   const port = await openTlsPort(t, keeper, { asksForCertificate: true, ...options });
   const ca = await readFile(authority.caFile);
@@ -34,7 +34,7 @@ test("clients with a certificate of the authority are accepted, others are logge
   assert.equal(await heard(port, { ca }), "ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED");
   await log.matching(/it showed no certificate, and one is asked for/);
 
-  const stranger = await (await TestAuthority.createIn(authority.folder, "other")).issue("bob");
+  const stranger = await (await TestCa.createIn(authority.directory, "other")).issue("bob");
   assert.notEqual(await as(stranger), "hello");
   await log.matching(
     /rejected connection on client endpoint .*its certificate \(CN=bob\) was signed by CN=other, which is not among the authorities in ca\.pem/,
@@ -160,18 +160,18 @@ test("stalled handshakes delay nobody and are aborted (GHSA-6vch-q96h-7gc3)", as
 });
 
 test("clients get the issuers that they may lack, and not the root", async (t) => {
-  const authority = await TestAuthority.create(t);
+  const authority = await TestCa.create(t);
   const root = await readFile(authority.caFile);
-  const between = await authority.issue("between", { isAuthority: true, hosts: [], usages: [] });
+  const between = await authority.issue("between", { isCa: true, hosts: [], usages: [] });
   const issuer = { subject: [["CN", "between"]], privateKey: between.privateKey } as const;
   const { cert, key, privateKey } = await authority.issue("server");
   const request = { ...aroundNow(), hosts: ["localhost"], publicKey: createPublicKey(privateKey) };
   const below = await issueCertificate({ ...request, subject: [["CN", "server"]] }, issuer);
-  const both = join(authority.folder, "both.pem");
+  const both = join(authority.directory, "both.pem");
   await writeFile(both, [authority.certificate, between.certificate].join(""));
   /** What a client finds that trusts nobody. */
-  const shownBy = async (authorities: string) => {
-    const keeper = await openKeeper(t, { cert, key, authorities }, { asksForCertificate: true });
+  const shownBy = async (caBundle: string) => {
+    const keeper = await openKeeper(t, { cert, key, caBundle }, { asksForCertificate: true });
     const { port } = await openTlsPort(t, keeper);
     assert.equal(await heard(port, { ca: root }), "hello");
     return heard(port, { ca: [] });

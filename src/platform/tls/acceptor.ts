@@ -5,9 +5,9 @@ import type { Clock, Logger, MonotonicMs, Timer } from "../base/index.ts";
 import { RepeatGuard } from "../host/index.ts";
 import {
   type AllowedNames,
-  addressRefusal,
+  addressRejection,
   type NameService,
-  nameRefusal,
+  nameRejection,
   revokedAmong,
   serialsOf,
 } from "./admission.ts";
@@ -35,7 +35,7 @@ export interface AcceptorOptions {
   readonly asksForCertificate: boolean;
   readonly allowed: AllowedNames;
   /** For the log: the setting and the file with the authorities. */
-  readonly authorities: string;
+  readonly caBundle: string;
   /** Checks the address of a peer against the names in its certificate. If absent, every address is accepted. */
   readonly names?: NameService;
   readonly protocols: readonly string[];
@@ -171,11 +171,11 @@ export class TlsAcceptor {
     socket.on("close", over);
     socket.once("secure", () => {
       this.#turns.heard();
-      void this.#refusalOf(visitor).then((refusal) => {
+      void this.#rejectionOf(visitor).then((rejection) => {
         over();
         if (socket.destroyed) return;
-        if (refusal !== undefined) {
-          this.#complain(visitor, refusal);
+        if (rejection !== undefined) {
+          this.#complain(visitor, rejection);
           socket.destroy();
           return;
         }
@@ -190,7 +190,7 @@ export class TlsAcceptor {
     });
   }
 
-  async #refusalOf(handshake: Handshake): Promise<string | undefined> {
+  async #rejectionOf(handshake: Handshake): Promise<string | undefined> {
     try {
       return this.#options.asksForCertificate ? await this.#judged(handshake) : undefined;
     } catch (error) {
@@ -199,20 +199,20 @@ export class TlsAcceptor {
   }
 
   async #judged({ socket, address }: Handshake): Promise<string | undefined> {
-    const { allowed, authorities, keeper, names, clock } = this.#options;
+    const { allowed, caBundle, keeper, names, clock } = this.#options;
     const certificate = socket.getPeerX509Certificate();
     const failure = socket.ssl?.verifyError();
     if (failure || certificate === undefined) {
-      const other = { certificate, authorities, side: "client", nowMs: clock.wallMs() } as const;
+      const other = { certificate, caBundle, side: "client", nowMs: clock.wallMs() } as const;
       return verificationText(failure?.code ?? "", other);
     }
     const { revoked } = keeper.current;
-    const refusal = (revoked && revokedAmong(serialsOf(certificate), revoked)) ?? nameRefusal(certificate, allowed);
-    if (refusal !== undefined || names === undefined) return refusal;
-    return this.#addressRefusal(certificate, address, names);
+    const rejection = (revoked && revokedAmong(serialsOf(certificate), revoked)) ?? nameRejection(certificate, allowed);
+    if (rejection !== undefined || names === undefined) return rejection;
+    return this.#addressRejection(certificate, address, names);
   }
 
-  async #addressRefusal(
+  async #addressRejection(
     certificate: X509Certificate,
     address: string | undefined,
     names: NameService,
@@ -223,9 +223,9 @@ export class TlsAcceptor {
       const text = `no name server confirmed within ${nameCheckMaxMs} ms that ${address} belongs to its certificate`;
       timer = clock.after(nameCheckMaxMs, () => resolve(text));
     });
-    const refusal = await Promise.race([addressRefusal(certificate, address, names), late]);
+    const rejection = await Promise.race([addressRejection(certificate, address, names), late]);
     timer?.cancel();
-    return refusal;
+    return rejection;
   }
 
   /** Aborts slow handshakes; sooner while others wait, until there is room for some. */

@@ -11,7 +11,7 @@ export interface AllowedNames {
 }
 
 /** Why the certificate is refused; undefined if it is accepted. */
-export function nameRefusal(
+export function nameRejection(
   certificate: X509Certificate,
   { commonNames, hostnames }: AllowedNames,
 ): string | undefined {
@@ -54,7 +54,7 @@ export interface NameService {
  * Why a certificate may not be used from `address`: a member's certificate must be for its address, or for a name that
  * resolves to it or that it resolves to. Certificates without names and connections by a unix socket are not checked.
  */
-export async function addressRefusal(
+export async function addressRejection(
   certificate: X509Certificate,
   address: string | undefined,
   names: NameService,

@@ -3,15 +3,15 @@ import { execFileSync } from "node:child_process";
 import { generateKeyPairSync } from "node:crypto";
 import { test } from "node:test";
 import { identityOf, readCertificates, readKey } from "./certificates.ts";
-import { TestAuthority } from "./testing/test-authority.ts";
+import { TestCa } from "./testing/test-authority.ts";
 
 const file = { setting: "--cert-file", path: "a.crt" };
 
 test("certificates are found in files of every usual form", async (t) => {
-  const authority = await TestAuthority.create(t);
-  const { certificate } = await authority.issue("server");
-  const [leaf, root] = [certificate.toString(), authority.certificate.toString()];
-  const wanted = [certificate.fingerprint256, authority.certificate.fingerprint256];
+  const ca = await TestCa.create(t);
+  const { certificate } = await ca.issue("server");
+  const [leaf, root] = [certificate.toString(), ca.certificate.toString()];
+  const wanted = [certificate.fingerprint256, ca.certificate.fingerprint256];
   const kept: Record<string, Buffer> = {
     plain: Buffer.from(leaf + root),
     "with CRLF": Buffer.from((leaf + root).replaceAll("\n", "\r\n")),
@@ -51,9 +51,9 @@ test("keys of every kind are read", () => {
 });
 
 test("an unusable file is reported with its name and the reason", async (t) => {
-  const authority = await TestAuthority.create(t);
-  const { certificate, privateKey } = await authority.issue("server");
-  const other = await authority.issue("other");
+  const ca = await TestCa.create(t);
+  const { certificate, privateKey } = await ca.issue("server");
+  const other = await ca.issue("other");
   const cert = certificate.toString();
   const key = privateKey.export({ type: "pkcs8", format: "pem" }).toString();
   const secret = { cipher: "aes-256-cbc", passphrase: "x" };
@@ -79,7 +79,7 @@ test("an unusable file is reported with its name and the reason", async (t) => {
     () => identityOf({ file, bytes: Buffer.from(cert) }, { file: keyFile, bytes: Buffer.from(otherKey) }),
     /^TlsFileError: Cannot use a\.key \(--key-file\): it is not the key of the certificate in a\.crt \(--cert-file\)$/,
   );
-  const behind = Buffer.from(authority.certificate + cert);
+  const behind = Buffer.from(ca.certificate + cert);
   const found = identityOf({ file, bytes: behind }, { file: keyFile, bytes: Buffer.from(key) });
   assert.deepEqual(
     found.chain.map(({ subject }) => subject),

@@ -7,14 +7,14 @@ import { test } from "node:test";
 import { connect } from "node:tls";
 import { ManualClock } from "../base/testing/manual-clock.ts";
 import { fileLookMs } from "./limits.ts";
-import { TestAuthority } from "./testing/test-authority.ts";
+import { TestCa } from "./testing/test-authority.ts";
 import { revocationList } from "./testing/test-revocations.ts";
 import { heard, LogLines, openKeeper, openTlsPort } from "./testing/tls-port.ts";
 
 const again = /read the TLS files again/;
 
 test("files that are replaced one after another are used once they match", async (t) => {
-  const authority = await TestAuthority.create(t);
+  const authority = await TestCa.create(t);
   const [first, second] = [await authority.issue("first"), await authority.issue("second")];
   const logger = new LogLines();
   const keeper = await openKeeper(t, { cert: first.cert, key: first.key }, { logger });
@@ -35,29 +35,29 @@ test("files that are replaced one after another are used once they match", async
 });
 
 test("a link that changes to another folder is noticed, as Kubernetes replaces files", async (t) => {
-  const authority = await TestAuthority.create(t);
-  const { folder } = authority;
+  const ca = await TestCa.create(t);
+  const { directory } = ca;
   for (const name of ["first", "second"]) {
-    const { cert, key } = await authority.issue(name);
-    await mkdir(join(folder, name));
-    await rename(cert, join(folder, name, "tls.crt"));
-    await rename(key, join(folder, name, "tls.key"));
+    const { cert, key } = await ca.issue(name);
+    await mkdir(join(directory, name));
+    await rename(cert, join(directory, name, "tls.crt"));
+    await rename(key, join(directory, name, "tls.key"));
   }
-  await symlink("first", join(folder, "..data"));
-  await symlink("..data/tls.crt", join(folder, "tls.crt"));
-  await symlink("..data/tls.key", join(folder, "tls.key"));
+  await symlink("first", join(directory, "..data"));
+  await symlink("..data/tls.crt", join(directory, "tls.crt"));
+  await symlink("..data/tls.key", join(directory, "tls.key"));
   const logger = new LogLines();
-  const files = { cert: join(folder, "tls.crt"), key: join(folder, "tls.key") };
+  const files = { cert: join(directory, "tls.crt"), key: join(directory, "tls.key") };
   const keeper = await openKeeper(t, files, { logger });
-  await symlink("second", join(folder, "..data_tmp"));
-  await rename(join(folder, "..data_tmp"), join(folder, "..data"));
+  await symlink("second", join(directory, "..data_tmp"));
+  await rename(join(directory, "..data_tmp"), join(directory, "..data"));
   await logger.matching(again);
   assert.equal(keeper.current.identity?.leaf.subject, "CN=second");
 });
 
 test("an incomplete or missing file changes nothing", async (t) => {
-  const authority = await TestAuthority.create(t);
-  const { cert, key } = await authority.issue("server");
+  const ca = await TestCa.create(t);
+  const { cert, key } = await ca.issue("server");
   const logger = new LogLines();
   const keeper = await openKeeper(t, { cert, key }, { logger });
   const before = keeper.server;
@@ -75,12 +75,12 @@ test("an incomplete or missing file changes nothing", async (t) => {
 });
 
 test("a revoked client is disconnected within a second and refused from then on; others stay", async (t) => {
-  const authority = await TestAuthority.create(t);
+  const authority = await TestCa.create(t);
   const { cert, key } = await authority.issue("server");
   const [good, bad] = [await authority.issue("good"), await authority.issue("bad")];
-  const revoked = join(authority.folder, "revoked.crl");
+  const revoked = join(authority.directory, "revoked.crl");
   await writeFile(revoked, revocationList(authority, []));
-  const files = { cert, key, authorities: authority.caFile, revoked };
+  const files = { cert, key, caBundle: authority.caFile, revoked };
   const clock = new ManualClock(Date.now());
   const keeper = await openKeeper(t, files, { asksForCertificate: true, clock });
   const { port, log, accepted } = await openTlsPort(t, keeper, { asksForCertificate: true });
@@ -110,23 +110,23 @@ test("a revoked client is disconnected within a second and refused from then on;
 });
 
 test("revocation lists made by openssl are read, as DER and as PEM", async (t) => {
-  const authority = await TestAuthority.create(t);
-  const { folder } = authority;
+  const authority = await TestCa.create(t);
+  const { directory } = authority;
   const { cert, key, certificate } = await authority.issue("server");
-  const config = join(folder, "ca.cnf");
-  await writeFile(join(folder, "index.txt"), "");
+  const config = join(directory, "ca.cnf");
+  await writeFile(join(directory, "index.txt"), "");
   await writeFile(
     config,
-    `[ca]\ndefault_ca=a\n[a]\ndatabase=${folder}/index.txt\ndefault_md=sha256\ndefault_crl_days=1\n`,
+    `[ca]\ndefault_ca=a\n[a]\ndatabase=${directory}/index.txt\ndefault_md=sha256\ndefault_crl_days=1\n`,
   );
-  const caKey = join(folder, "ca.key");
+  const caKey = join(directory, "ca.key");
   await writeFile(caKey, authority.issuer.privateKey.export({ type: "pkcs8", format: "pem" }));
   const openssl = (...args: string[]) => execFileSync("openssl", args, { stdio: "pipe" });
   const ca = ["-config", config, "-keyfile", caKey, "-cert", authority.caFile];
   openssl("ca", ...ca, "-revoke", cert);
-  const pem = join(folder, "crl.pem");
+  const pem = join(directory, "crl.pem");
   openssl("ca", ...ca, "-gencrl", "-out", pem);
-  const der = join(folder, "crl.der");
+  const der = join(directory, "crl.der");
   openssl("crl", "-in", pem, "-outform", "der", "-out", der);
   for (const revoked of [pem, der]) {
     const keeper = await openKeeper(t, { cert, key, revoked });

@@ -14,7 +14,7 @@ export interface TlsFiles {
   readonly clientCert?: TlsFile;
   readonly clientKey?: TlsFile;
   /** Trusted authorities; by default those of the system. */
-  readonly authorities?: TlsFile;
+  readonly caBundle?: TlsFile;
   readonly revoked?: TlsFile;
 }
 
@@ -22,7 +22,7 @@ export interface TlsFiles {
 export interface Credentials {
   readonly identity: Identity | undefined;
   readonly clientIdentity: Identity | undefined;
-  readonly authorities: readonly X509Certificate[] | undefined;
+  readonly caBundle: readonly X509Certificate[] | undefined;
   readonly revoked: RevocationList | undefined;
 }
 
@@ -35,13 +35,13 @@ export interface FileReading {
 
 /** @throws {TlsFileError} If a file cannot be read or used, or two files do not match. */
 export async function readCredentials(files: TlsFiles, reading: FileReading): Promise<Credentials> {
-  const { cert, key, clientCert, clientKey, authorities, revoked } = files;
+  const { cert, key, clientCert, clientKey, caBundle, revoked } = files;
   const identity = await readIdentity(cert, key, reading);
   const clientIdentity = (await readIdentity(clientCert, clientKey, reading)) ?? identity;
   return {
     identity,
     clientIdentity,
-    authorities: authorities && readCertificates(authorities, await read(authorities, reading)),
+    caBundle: caBundle && readCertificates(caBundle, await read(caBundle, reading)),
     revoked: revoked && (await readRevocationList(revoked, await read(revoked, reading), reading.nextTurn)),
   };
 }
@@ -90,18 +90,18 @@ export interface ServerContexts {
  * @param asksForCertificate - Clients must present a certificate, signed by the authorities.
  */
 export function serverContexts(
-  { identity, authorities }: Credentials,
+  { identity, caBundle }: Credentials,
   protocol: ProtocolOptions,
   asksForCertificate: boolean,
 ): ServerContexts | undefined {
   if (identity === undefined) return undefined;
-  const shown = pemOf({ ...identity, chain: withIssuers(identity.chain, authorities) });
+  const shown = pemOf({ ...identity, chain: withIssuers(identity.chain, caBundle) });
   // A resumed session is not verified again, though its certificate may have expired; and tickets cost a tenth of a
   // handshake.
   const options = { ...protocol, ...shown, secureOptions: constants.SSL_OP_NO_TICKET };
   return {
     own: createSecureContext({ ...options, ca: [] }),
-    trusting: asksForCertificate ? createSecureContext({ ...options, ...trust(authorities) }) : undefined,
+    trusting: asksForCertificate ? createSecureContext({ ...options, ...trust(caBundle) }) : undefined,
   };
 }
 
@@ -111,28 +111,28 @@ export function serverContexts(
  */
 function withIssuers(
   chain: readonly X509Certificate[],
-  authorities: readonly X509Certificate[] = [],
+  caBundle: readonly X509Certificate[] = [],
 ): readonly X509Certificate[] {
   if (chain.length > 1) return chain;
   const found = [...chain];
   const isNext = (issuer: X509Certificate) =>
     !found.includes(issuer) && !issuer.checkIssued(issuer) && found.at(-1)!.checkIssued(issuer);
   for (;;) {
-    const issuer = authorities.find(isNext);
+    const issuer = caBundle.find(isNext);
     if (issuer === undefined) return found;
     found.push(issuer);
   }
 }
 
 /** For outgoing connections. @throws {Error} from OpenSSL */
-export function clientContext({ clientIdentity, authorities }: Credentials, protocol: ProtocolOptions): SecureContext {
+export function clientContext({ clientIdentity, caBundle }: Credentials, protocol: ProtocolOptions): SecureContext {
   const own = clientIdentity === undefined ? {} : pemOf(clientIdentity);
-  return createSecureContext({ ...protocol, ...trust(authorities), ...own });
+  return createSecureContext({ ...protocol, ...trust(caBundle), ...own });
 }
 
 /** Accepts an intermediate authority without its root, as Go does. */
-function trust(authorities: readonly X509Certificate[] | undefined) {
-  const ca = authorities?.map(String) ?? getCACertificates("system");
+function trust(caBundle: readonly X509Certificate[] | undefined) {
+  const ca = caBundle?.map(String) ?? getCACertificates("system");
   return { ca, allowPartialTrustChain: true };
 }
 

@@ -7,9 +7,9 @@ import { guardKeys } from "./guard-keys.ts";
 import { LogLines } from "./testing/tls-port.ts";
 
 test("rights of others to a private key are taken away with a warning", async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), "guard-keys-"));
-  t.after(() => rm(folder, { recursive: true, force: true }));
-  const path = join(folder, "member.key");
+  const directory = await mkdtemp(join(tmpdir(), "guard-keys-"));
+  t.after(() => rm(directory, { recursive: true, force: true }));
+  const path = join(directory, "member.key");
   await writeFile(path, "");
   const logger = new LogLines();
   const files = { key: { setting: "--key-file", path } };
@@ -19,7 +19,7 @@ test("rights of others to a private key are taken away with a warning", async (t
     assert.equal((await stat(path)).mode & 0o777, 0o600);
     assert.match(logger.lines.pop()!, new RegExp(`removed the access .*"${mode.toString(8)}"`));
   }
-  await guardKeys({ key: { setting: "--key-file", path: join(folder, "none") } }, logger);
+  await guardKeys({ key: { setting: "--key-file", path: join(directory, "none") } }, logger);
   await guardKeys(files, logger);
   assert.deepEqual(logger.lines, []);
 });

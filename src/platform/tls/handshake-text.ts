@@ -8,14 +8,14 @@ interface OtherSide {
   /** undefined if it presented none */
   readonly certificate: X509Certificate | undefined;
   /** The setting and the file of the authorities that it was verified with. */
-  readonly authorities: string;
+  readonly caBundle: string;
   /** Its role in the connection. */
   readonly side: "client" | "server";
   readonly nowMs: number;
 }
 
 /** Describes what is wrong with a certificate, by OpenSSL's code. */
-export function verificationText(code: string, { certificate, authorities, side, nowMs }: OtherSide): string {
+export function verificationText(code: string, { certificate, caBundle, side, nowMs }: OtherSide): string {
   if (certificate === undefined) return "it showed no certificate, and one is asked for";
   const subject = `its certificate (${subjectText(certificate.subject)})`;
   switch (code) {
@@ -29,9 +29,9 @@ export function verificationText(code: string, { certificate, authorities, side,
     case "UNABLE_TO_VERIFY_LEAF_SIGNATURE":
     case "SELF_SIGNED_CERT_IN_CHAIN":
     case "DEPTH_ZERO_SELF_SIGNED_CERT":
-      return `${subject} was signed by ${subjectText(topIssuer(certificate))}, which is not among the authorities in ${authorities}`;
+      return `${subject} was signed by ${subjectText(topIssuer(certificate))}, which is not among the authorities in ${caBundle}`;
     case "CERT_SIGNATURE_FAILURE":
-      return `${subject} was signed by another ${subjectText(certificate.issuer)} than the one in ${authorities}`;
+      return `${subject} was signed by another ${subjectText(certificate.issuer)} than the one in ${caBundle}`;
     case "INVALID_PURPOSE":
       return `${subject} lacks ${side === "client" ? "clientAuth" : "serverAuth"} in its extended key usage`;
     default:

@@ -5,7 +5,7 @@ import { connect } from "node:net";
 import { type TestContext, test } from "node:test";
 import { handshakesMsPerTurn } from "./limits.ts";
 import { HeldClock } from "./testing/held-clock.ts";
-import { TestAuthority } from "./testing/test-authority.ts";
+import { TestCa } from "./testing/test-authority.ts";
 import { heard, openKeeper, openTlsPort } from "./testing/tls-port.ts";
 
 /** Every tick uses up its time for handshakes. */
@@ -24,8 +24,8 @@ class BusyClock extends HeldClock {
 
 /** A port with a client that has connected and sends nothing. Its handshake begins in the next tick. */
 async function withStalledClient(t: TestContext) {
-  const authority = await TestAuthority.create(t);
-  const { cert, key } = await authority.issue("server");
+  const ca = await TestCa.create(t);
+  const { cert, key } = await ca.issue("server");
   const clock = new BusyClock();
   const { port, log } = await openTlsPort(t, await openKeeper(t, { cert, key }), { clock });
   const stalled = connect(port, "127.0.0.1");
@@ -39,7 +39,7 @@ async function withStalledClient(t: TestContext) {
     assert.match(log.lines.join(), /its handshake took over 10000 ms/);
     await closed;
   };
-  return { clock, port, ca: await readFile(authority.caFile), isAbortedAfterTenSeconds };
+  return { clock, port, ca: await readFile(ca.caFile), isAbortedAfterTenSeconds };
 }
 
 test("a handshake is aborted ten seconds after the server began it, however long it was queued", async (t) => {

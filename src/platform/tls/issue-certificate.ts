@@ -19,7 +19,7 @@ export interface CertificateRequest {
   readonly from: Date;
   readonly to: Date;
   /** An authority may sign other certificates. */
-  readonly isAuthority?: boolean;
+  readonly isCa?: boolean;
   readonly usages?: readonly ("serverAuth" | "clientAuth")[];
   /** The key that the certificate is for. */
   readonly publicKey: KeyObject;
@@ -76,7 +76,7 @@ function described(
   request: CertificateRequest,
   issuer: CertificateIssuer,
 ): pki.Certificate {
-  const { isAuthority = false, hosts = [], usages = [] } = request;
+  const { isCa = false, hosts = [], usages = [] } = request;
   certificate.serialNumber = serialNumber();
   certificate.validity.notBefore = request.from;
   certificate.validity.notAfter = request.to;
@@ -84,14 +84,14 @@ function described(
   certificate.setIssuer(attributesOf(issuer.subject));
   const altNames = hosts.map((host) => (isIP(host) === 0 ? { type: 2, value: host } : { type: 7, ip: host }));
   certificate.setExtensions([
-    { name: "basicConstraints", critical: true, cA: isAuthority },
+    { name: "basicConstraints", critical: true, cA: isCa },
     {
       name: "keyUsage",
       critical: true,
       digitalSignature: true,
       keyEncipherment: usages.length > 0,
-      keyCertSign: isAuthority,
-      cRLSign: isAuthority,
+      keyCertSign: isCa,
+      cRLSign: isCa,
     },
     ...(usages.length === 0
       ? []

@@ -5,7 +5,7 @@ import { derOf, derTag, derValueAt, derValuesIn } from "./der.ts";
 import { keyIdentifier } from "./issue-certificate.ts";
 import { pemBlocks } from "./pem.ts";
 
-interface Authority {
+interface Ca {
   readonly certificate: X509Certificate;
   /** An elliptic curve key. */
   readonly privateKey: KeyObject;
@@ -29,7 +29,7 @@ const explicit = 0xa0;
 const identifiers = { ecdsaWithSha256: "2a8648ce3d040302", authorityKeyIdentifier: "551d23", listNumber: "551d14" };
 
 export function issueRevocationList(
-  { certificate, privateKey }: Authority,
+  { certificate, privateKey }: Ca,
   { revoked, number, from, nextUpdate }: RevocationListRequest,
 ): Buffer {
   const algorithm = derOf(sequence, identifier(identifiers.ecdsaWithSha256));
@@ -55,12 +55,12 @@ export function issueRevocationList(
 }
 
 /** Whether one of these authorities has signed the list, which may be PEM. */
-export function isRevocationListOf(authorities: readonly X509Certificate[], bytes: Buffer): boolean {
+export function isRevocationListOf(caBundle: readonly X509Certificate[], bytes: Buffer): boolean {
   try {
     const [list, , signature] = [...derValuesIn(derValueAt(pemBlocks(bytes)[0]!.der, 0).content)];
     const signed = derOf(list!.tag, list!.content);
     const proof = signature!.content.subarray(1);
-    return authorities.some(({ publicKey }) => verify("sha256", signed, publicKey, proof));
+    return caBundle.some(({ publicKey }) => verify("sha256", signed, publicKey, proof));
   } catch {
     return false;
   }

@@ -8,7 +8,7 @@ import { type TestContext, test } from "node:test";
 import { createServer, type TlsOptions } from "node:tls";
 import { RealClock } from "../host/index.ts";
 import { SecureAgent } from "./secure-agent.ts";
-import { aroundNow, type IssuedFiles, TestAuthority } from "./testing/test-authority.ts";
+import { aroundNow, type IssuedFiles, TestCa } from "./testing/test-authority.ts";
 import { revocationList } from "./testing/test-revocations.ts";
 import { openKeeper } from "./testing/tls-port.ts";
 
@@ -31,9 +31,9 @@ function asked(agent: SecureAgent, port: number, host = "localhost"): Promise<st
   return new Promise((resolve) => {
     const lookup = (_: string, __: object, found: (...result: unknown[]) => void) =>
       found(null, [{ address: "127.0.0.1", family: 4 }]);
-    const call = request({ agent, host, port, lookup: lookup as never }, (answer) => {
-      answer.resume();
-      resolve(String(answer.statusCode));
+    const call = request({ agent, host, port, lookup: lookup as never }, (response) => {
+      response.resume();
+      resolve(String(response.statusCode));
     });
     call.on("error", (error) => resolve(error.message));
     call.end();
@@ -41,27 +41,27 @@ function asked(agent: SecureAgent, port: number, host = "localhost"): Promise<st
 }
 
 test("members with a good certificate are connected to, others fail with a reason", async (t) => {
-  const authority = await TestAuthority.create(t);
-  const other = await TestAuthority.createIn(authority.folder, "other");
-  const revoked = await authority.issue("revoked");
-  const list = join(authority.folder, "revoked.crl");
-  await writeFile(list, revocationList(authority, [revoked.certificate.serialNumber]));
-  const { cert, key } = await authority.issue("own");
-  const keeper = await openKeeper(t, { cert, key, authorities: authority.caFile, revoked: list });
+  const ca = await TestCa.create(t);
+  const other = await TestCa.createIn(ca.directory, "other");
+  const revoked = await ca.issue("revoked");
+  const list = join(ca.directory, "revoked.crl");
+  await writeFile(list, revocationList(ca, [revoked.certificate.serialNumber]));
+  const { cert, key } = await ca.issue("own");
+  const keeper = await openKeeper(t, { cert, key, caBundle: ca.caFile, revoked: list });
   const options = {
     keeper,
     isUnverified: false,
     allowed: { commonNames: [], hostnames: [] },
-    authorities: "ca.pem (--peer-trusted-ca-file)",
+    caBundle: "ca.pem (--peer-trusted-ca-file)",
     clock: new RealClock(),
   };
   const agent = new SecureAgent({}, options);
   t.after(() => agent.destroy());
   const outcome = async (own: IssuedFiles, host?: string) => asked(agent, await memberWith(t, own), host);
 
-  assert.equal(await outcome(await authority.issue("good")), "200");
+  assert.equal(await outcome(await ca.issue("good")), "200");
   assert.match(
-    await outcome(await authority.issue("good"), "m2.test"),
+    await outcome(await ca.issue("good"), "m2.test"),
     /^tls: the certificate is for localhost, 127\.0\.0\.1, not for m2\.test$/,
   );
   assert.match(
@@ -69,12 +69,12 @@ test("members with a good certificate are connected to, others fail with a reaso
     /^tls: its certificate \(CN=stranger\) was signed by CN=other, which is not among the authorities in ca\.pem/,
   );
   assert.match(
-    await outcome(await authority.issue("client-only", { usages: ["clientAuth"] })),
+    await outcome(await ca.issue("client-only", { usages: ["clientAuth"] })),
     /^tls: its certificate \(CN=client-only\) lacks serverAuth in its extended key usage$/,
   );
   const { from } = aroundNow();
   const old = { from: new Date(from.getTime() - 3_600_000), to: from };
-  assert.match(await outcome(await authority.issue("old", old)), /^tls: .*\(CN=old\) expired on /);
+  assert.match(await outcome(await ca.issue("old", old)), /^tls: .*\(CN=old\) expired on /);
   assert.match(await outcome(revoked), /^tls: the certificate with serial number \w+ is revoked$/);
 
   const trusting = new SecureAgent({}, { ...options, isUnverified: true });

@@ -3,7 +3,7 @@ import { Agent, type AgentOptions, type ClientRequestArgs } from "node:http";
 import type { Duplex } from "node:stream";
 import { type ConnectionOptions, connect, type PeerCertificate, type TLSSocket } from "node:tls";
 import type { Clock } from "../base/index.ts";
-import { type AllowedNames, nameRefusal, revokedAmong, serialsOf, shownNames } from "./admission.ts";
+import { type AllowedNames, nameRejection, revokedAmong, serialsOf, shownNames } from "./admission.ts";
 import { isFor } from "./certificate-names.ts";
 import type { CredentialsKeeper } from "./credentials-keeper.ts";
 import { handshakeText, verificationText } from "./handshake-text.ts";
@@ -17,7 +17,7 @@ interface DialingOptions {
   readonly serverName?: string;
   readonly allowed: AllowedNames;
   /** For errors: the setting and the file with the authorities. */
-  readonly authorities: string;
+  readonly caBundle: string;
   readonly clock: Clock;
   /** What to speak over TLS. @default http/1.1 */
   readonly protocols?: readonly string[];
@@ -62,7 +62,7 @@ export class SecureAgent extends Agent {
       ALPNProtocols: [...protocols],
       rejectUnauthorized: !isUnverified,
       checkServerIdentity: (host: string, shown: PeerCertificate) =>
-        this.#refusalOf(serverName ?? host, new X509Certificate(shown.raw)),
+        this.#rejectionOf(serverName ?? host, new X509Certificate(shown.raw)),
     };
     const socket = connect({ ...(request as ConnectionOptions), ...own });
     this.#explainFailures(socket);
@@ -70,18 +70,18 @@ export class SecureAgent extends Agent {
     return socket;
   }
 
-  #refusalOf(host: string, certificate: X509Certificate): Error | undefined {
+  #rejectionOf(host: string, certificate: X509Certificate): Error | undefined {
     const { allowed, keeper } = this.#options;
     const { revoked } = keeper.current;
-    const refusal = isFor(certificate, host)
-      ? ((revoked && revokedAmong(serialsOf(certificate), revoked)) ?? nameRefusal(certificate, allowed))
+    const rejection = isFor(certificate, host)
+      ? ((revoked && revokedAmong(serialsOf(certificate), revoked)) ?? nameRejection(certificate, allowed))
       : `the certificate is for ${shownNames(certificate)}, not for ${host}`;
-    return refusal === undefined ? undefined : new Error(`tls: ${refusal}`);
+    return rejection === undefined ? undefined : new Error(`tls: ${rejection}`);
   }
 
   /** OpenSSL's codes mention neither names nor files. */
   #explainFailures(socket: TLSSocket): void {
-    const { authorities, clock, keeper } = this.#options;
+    const { caBundle, clock, keeper } = this.#options;
     let certificate: X509Certificate | undefined;
     let isDone = false;
     // Runs before Node checks the certificate and closes the socket.
@@ -96,7 +96,7 @@ export class SecureAgent extends Agent {
       const code = String(error.code);
       const text =
         certificate !== undefined
-          ? verificationText(code, { certificate, authorities, side: "server", nowMs: clock.wallMs() })
+          ? verificationText(code, { certificate, caBundle, side: "server", nowMs: clock.wallMs() })
           : code.startsWith("ERR_SSL_")
             ? handshakeText(error, { own: keeper.current.clientIdentity?.leaf, wanted: undefined })
             : undefined;

@@ -15,9 +15,9 @@ test("a member keeps its self-signed certificate and renews it after two thirds 
   t.after(() => rm(root, { recursive: true, force: true }));
   const clock = new ManualClock(Date.now());
   const logger = new LogLines();
-  const folder = join(root, "fixtures", "client");
+  const directory = join(root, "fixtures", "client");
   const hosts = ["127.0.0.1", "localhost"];
-  const options = { folder, hosts, validityYears: 1, clock, logger };
+  const options = { directory, hosts, validityYears: 1, clock, logger };
   const { cert, key } = await provideSelfSigned(options);
   const first = await readFile(cert);
   const certificate = new X509Certificate(first);

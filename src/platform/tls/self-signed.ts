@@ -15,7 +15,7 @@ const subject: SubjectParts = [["O", "etcd"]];
 const backdatedMs = 3_600_000;
 
 interface SelfSignedOptions {
-  readonly folder: string;
+  readonly directory: string;
   /** Names and addresses in the certificate. */
   readonly hosts: readonly string[];
   readonly validityYears: number;
@@ -30,7 +30,7 @@ interface SelfSignedFiles {
 
 /** Creates the files unless they exist and have a third of their life left. */
 export async function provideSelfSigned(options: SelfSignedOptions): Promise<SelfSignedFiles> {
-  const files = filesIn(options.folder);
+  const files = filesIn(options.directory);
   const left = await certificateIn(files);
   if (left === undefined || isDue(left, options.clock.wallMs())) await makeSelfSigned(options);
   return files;
@@ -43,7 +43,7 @@ export function renewSelfSigned(options: SelfSignedOptions): Timer {
     timer = options.clock.after(dayMs, () => {
       provideSelfSigned(options).catch((error: unknown) => {
         options.logger.error("cannot renew the self-signed certificate", {
-          path: options.folder,
+          path: options.directory,
           error: String(error),
         });
       });
@@ -54,8 +54,8 @@ export function renewSelfSigned(options: SelfSignedOptions): Timer {
   return { cancel: () => timer.cancel() };
 }
 
-function filesIn(folder: string): SelfSignedFiles {
-  return { cert: join(folder, "cert.pem"), key: join(folder, "key.pem") };
+function filesIn(directory: string): SelfSignedFiles {
+  return { cert: join(directory, "cert.pem"), key: join(directory, "key.pem") };
 }
 
 /** undefined if there is no usable one; after a crash the key may belong to another certificate. */
@@ -76,7 +76,7 @@ function isDue({ validFromDate, validToDate }: X509Certificate, nowMs: number): 
 }
 
 async function makeSelfSigned(options: SelfSignedOptions): Promise<void> {
-  const { folder, hosts, validityYears, clock, logger } = options;
+  const { directory, hosts, validityYears, clock, logger } = options;
   const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const nowMs = clock.wallMs();
   const to = new Date(nowMs + validityYears * 365 * dayMs);
@@ -91,13 +91,13 @@ async function makeSelfSigned(options: SelfSignedOptions): Promise<void> {
     },
     { subject, privateKey },
   );
-  const { cert, key } = filesIn(folder);
-  await makeDurableDirectory(folder, { mode: 0o700 });
+  const { cert, key } = filesIn(directory);
+  await makeDurableDirectory(directory, { mode: 0o700 });
   const pem = privateKey.export({ type: "sec1", format: "pem" }).toString();
   await (await StagedFile.write(key, pem, { mode: 0o600 })).putInPlace();
   await (await StagedFile.write(cert, certificate.toString(), { mode: 0o644 })).putInPlace();
   logger.warn("automatically generate certificates", {
-    path: folder,
+    path: directory,
     "certificate-validity-bound-not-after": to.toISOString(),
   });
 }

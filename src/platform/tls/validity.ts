@@ -55,7 +55,7 @@ export function watchValidity(
   return { cancel: () => timer.cancel() };
 }
 
-function passingOf({ cert, clientCert, authorities, revoked }: TlsFiles, { current }: CredentialsKeeper): Passing[] {
+function passingOf({ cert, clientCert, caBundle, revoked }: TlsFiles, { current }: CredentialsKeeper): Passing[] {
   const all: Passing[] = [];
   const add = (file: TlsFile | undefined, certificate: X509Certificate | undefined): void => {
     if (file === undefined || certificate === undefined) return;
@@ -65,7 +65,7 @@ function passingOf({ cert, clientCert, authorities, revoked }: TlsFiles, { curre
   add(cert, soonest(current.identity?.chain));
   if (clientCert !== undefined) add(clientCert, soonest(current.clientIdentity?.chain));
   // Old roots are kept beside new ones, so the last one to expire counts.
-  add(authorities, byEnd(current.authorities).at(-1));
+  add(caBundle, byEnd(current.caBundle).at(-1));
   const next = current.revoked?.nextUpdate;
   if (revoked !== undefined && next !== undefined) {
     all.push({ file: revoked, what: "the list of revoked certificates", end: next });

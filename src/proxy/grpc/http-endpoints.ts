@@ -5,12 +5,12 @@ import { parseEndpoint, type TlsMaterial, tlsFor } from "../../client/light/inde
 import { etcdErrors } from "../../platform/base/index.ts";
 import type { Metrics } from "../../platform/host/index.ts";
 import {
-  type HttpAnswer,
   type HttpEndpoints,
   type HttpHandler,
+  type HttpResponse,
   methodNotAllowed,
   notFound,
-  textAnswer,
+  textResponse,
 } from "../../wire/http/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import type { Cluster } from "./cluster/cluster.ts";
@@ -19,7 +19,7 @@ import { proxyLimits } from "./limits.ts";
 const { Range } = services["etcdserverpb.KV"];
 const metricsType = "text/plain; version=0.0.4; charset=utf-8";
 
-interface EndpointModules {
+interface EndpointDeps {
   readonly cluster: Cluster;
   readonly metrics: Metrics;
   /** Below /debug/pprof/; undefined if profiles are disabled. */
@@ -29,9 +29,9 @@ interface EndpointModules {
 /**
  * `/health` and `/metrics` are about the cluster, `/proxy/health` and `/proxy/metrics` about the proxy.
  */
-export function httpEndpoints(modules: EndpointModules): HttpEndpoints {
-  const { cluster, metrics, profiles } = modules;
-  const routes: Readonly<Record<string, () => Promise<HttpAnswer>>> = {
+export function httpEndpoints(deps: EndpointDeps): HttpEndpoints {
+  const { cluster, metrics, profiles } = deps;
+  const routes: Readonly<Record<string, () => Promise<HttpResponse>>> = {
     "/health": () => healthOf([() => checkRead(cluster)]),
     "/proxy/health": () => healthOf([() => checkRead(cluster), () => checkWatch(cluster)]),
     "/metrics": () => clusterMetrics(cluster),
@@ -50,22 +50,22 @@ export function httpEndpoints(modules: EndpointModules): HttpEndpoints {
   };
 }
 
-function page(body: string): HttpAnswer {
+function page(body: string): HttpResponse {
   return { status: 200, headers: { "Content-Type": metricsType }, body };
 }
 
 /** Each check resolves with the problem in upstream etcd's wording, or with an empty string if healthy. */
-async function healthOf(checks: readonly (() => Promise<string>)[]): Promise<HttpAnswer> {
+async function healthOf(checks: readonly (() => Promise<string>)[]): Promise<HttpResponse> {
   for (const check of checks) {
     const reason = await check();
-    if (reason !== "") return textAnswer(503, `${JSON.stringify({ health: "false", reason })}\n`);
+    if (reason !== "") return textResponse(503, `${JSON.stringify({ health: "false", reason })}\n`);
   }
-  const answer = textAnswer(200, JSON.stringify({ health: "true", reason: "" }));
-  return { ...answer, headers: { "Content-Type": "text/plain; charset=utf-8" } };
+  const response = textResponse(200, JSON.stringify({ health: "true", reason: "" }));
+  return { ...response, headers: { "Content-Type": "text/plain; charset=utf-8" } };
 }
 
 /** A cluster that refuses the read for lack of permission is healthy. */
-const refusals: ReadonlySet<string> = new Set([etcdErrors.PermissionDenied.message, etcdErrors.UserEmpty.message]);
+const rejections: ReadonlySet<string> = new Set([etcdErrors.PermissionDenied.message, etcdErrors.UserEmpty.message]);
 
 async function checkRead(cluster: Cluster): Promise<string> {
   const request = etcdserverpb.RangeRequest.create({ key: Buffer.from("a") });
@@ -74,28 +74,28 @@ async function checkRead(cluster: Cluster): Promise<string> {
     return "";
   } catch (error) {
     const { message } = error as Error;
-    return refusals.has(message) ? "" : `GET ERROR:${message}`;
+    return rejections.has(message) ? "" : `GET ERROR:${message}`;
   }
 }
 
 async function checkWatch(cluster: Cluster): Promise<string> {
   const hold = cluster.hold();
   const signal = AbortSignal.timeout(proxyLimits.healthWatchMs);
-  const answers = hold.client.watch({ key: Buffer.from("a"), createdNotify: true, signal });
+  const responses = hold.client.watch({ key: Buffer.from("a"), createdNotify: true, signal });
   try {
-    const { done } = await answers.next();
+    const { done } = await responses.next();
     return done === true ? "WATCH TIMEOUT" : "";
   } catch {
     // The cluster has answered.
     return "";
   } finally {
-    await answers.return(undefined);
+    await responses.return(undefined);
     hold.release();
   }
 }
 
 /** The metrics of the first member that responds. */
-async function clusterMetrics(cluster: Cluster): Promise<HttpAnswer> {
+async function clusterMetrics(cluster: Cluster): Promise<HttpResponse> {
   const errors: string[] = [];
   for (const endpoint of cluster.endpoints) {
     try {
@@ -104,7 +104,7 @@ async function clusterMetrics(cluster: Cluster): Promise<HttpAnswer> {
       errors.push(`${endpoint}: ${(error as Error).message}`);
     }
   }
-  return textAnswer(500, `Cannot get the metrics of a member: ${errors.join("; ")}\n`);
+  return textResponse(500, `Cannot get the metrics of a member: ${errors.join("; ")}\n`);
 }
 
 /** @throws {Error} */

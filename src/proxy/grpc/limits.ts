@@ -36,7 +36,7 @@ export const proxyLimits = {
   cachedBytesMax: 64 * mib,
   cachedAgeMaxMs: 5_000,
   /** Answers above this size are not cached. */
-  cachedAnswerBytesMax: mib,
+  cachedResponseBytesMax: mib,
   /** Cached ranges that span more than one key. Every write scans all of them. */
   cachedIntervalsMax: 256,
   /** Interval at which a key's owner is checked, after it was asked to give up the key. */

@@ -15,7 +15,7 @@ import {
 } from "../../platform/tls/index.ts";
 import type { ListenerTlsSettings } from "./settings.ts";
 
-interface TlsModules {
+interface TlsDeps {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: Metrics;
@@ -30,12 +30,12 @@ export interface ListenerTls {
 /** TLS for clients of the proxy; undefined without any of its settings. @throws {TlsFileError} */
 export async function openListenerTls(
   settings: ListenerTlsSettings,
-  { host, clock, logger, metrics }: TlsModules & { readonly host: string },
+  { host, clock, logger, metrics }: TlsDeps & { readonly host: string },
 ): Promise<ListenerTls | undefined> {
   const files = await filesOf(settings, { host, clock, logger });
   if (files === undefined) return undefined;
   await guardKeys(files, logger);
-  const asksForCertificate = files.authorities !== undefined;
+  const asksForCertificate = files.caBundle !== undefined;
   const keeper = await CredentialsKeeper.open({
     side: "client",
     protocol: protocolOptions(settings),
@@ -60,7 +60,7 @@ export async function openListenerTls(
     clock,
     logger,
     allowed: { commonNames: [], hostnames: [] },
-    authorities: `${settings.authoritiesFile} (--trusted-ca-file)`,
+    caBundle: `${settings.caBundleFile} (--trusted-ca-file)`,
     protocols: ["h2", "http/1.1"],
   });
   return { acceptor, reload: () => keeper.reload() };
@@ -70,9 +70,9 @@ async function filesOf(
   settings: ListenerTlsSettings,
   making: { readonly host: string; readonly clock: Clock; readonly logger: Logger },
 ): Promise<TlsFiles | undefined> {
-  const { certFile, keyFile, authoritiesFile, revokedFile, isAuto } = settings;
+  const { certFile, keyFile, caBundleFile, revokedFile, isAuto } = settings;
   const others = {
-    ...(authoritiesFile !== "" && { authorities: { setting: "--trusted-ca-file", path: authoritiesFile } }),
+    ...(caBundleFile !== "" && { caBundle: { setting: "--trusted-ca-file", path: caBundleFile } }),
     ...(revokedFile !== "" && { revoked: { setting: "--client-crl-file", path: revokedFile } }),
   };
   if (certFile !== "") {
@@ -84,7 +84,7 @@ async function filesOf(
     throw new Error("TLS for clients needs a certificate: want --cert-file and --key-file");
   }
   const options = {
-    folder: join(settings.dataDir, "fixtures", "proxy"),
+    directory: join(settings.dataDir, "fixtures", "proxy"),
     hosts: [making.host],
     validityYears: settings.validityYears,
     clock: making.clock,

@@ -11,7 +11,7 @@ import type { ProxyGroup } from "./services/members.ts";
 export interface ListenerTlsSettings {
   readonly certFile: string;
   readonly keyFile: string;
-  readonly authoritiesFile: string;
+  readonly caBundleFile: string;
   readonly revokedFile: string;
   readonly isAuto: boolean;
   readonly validityYears: number;
@@ -69,7 +69,7 @@ export function listenerTls(flags: FlagValues): ListenerTlsSettings {
     cipherSuites,
     maxVersion,
     minVersion: minVersion === "" ? "TLS1.2" : minVersion,
-    authoritiesFile: flags.text("trusted-ca-file"),
+    caBundleFile: flags.text("trusted-ca-file"),
     revokedFile: flags.text("client-crl-file"),
     dataDir: flags.text("data-dir"),
   };

@@ -19,9 +19,9 @@ import {
 } from "../../platform/host/index.ts";
 import { createGrpcServer, type GrpcServer } from "../../wire/grpc/index.ts";
 import { http1Server, http2Handler, profileEndpoints } from "../../wire/http/index.ts";
-import { worldOf } from "./cluster/client-world.ts";
+import { depsOf } from "./cluster/client-world.ts";
 import { Cluster } from "./cluster/cluster.ts";
-import { followFiles, followMembers, refuseNamedCertificate, reloadFiles } from "./cluster/follow.ts";
+import { followFiles, followMembers, rejectNamedCertificate, reloadFiles } from "./cluster/follow.ts";
 import { credentialsIn, OwnCalls } from "./cluster/own-calls.ts";
 import { httpEndpoints } from "./http-endpoints.ts";
 import { proxyLimits } from "./limits.ts";
@@ -36,7 +36,7 @@ import { clusterTls, discoveryOf, listenerTls, messageLimits, proxyGroup } from 
 
 const listenSetting = "--listen-addr";
 
-interface Modules {
+interface Deps {
   readonly clock: RealClock;
   readonly log: Log;
   readonly logger: Logger;
@@ -44,13 +44,13 @@ interface Modules {
 }
 
 /** Serves clients until a signal stops it. @throws {CliError} if it cannot start */
-export async function start({ flags, world }: CliInvocation): Promise<void> {
+export async function start({ flags, io }: CliInvocation): Promise<void> {
   const clock = new RealClock();
   const level = flags.bool("debug") ? "debug" : "info";
-  const log = new Log({ clock, level, journalStream: world.env.JOURNAL_STREAM });
-  const modules = { clock, log, logger: log.logger("grpc-proxy"), metrics: new Metrics() };
+  const log = new Log({ clock, level, journalStream: io.env.JOURNAL_STREAM });
+  const deps = { clock, log, logger: log.logger("grpc-proxy"), metrics: new Metrics() };
   try {
-    await serve(flags, modules);
+    await serve(flags, deps);
   } catch (error) {
     log.flushNow();
     if (error instanceof CliError) throw error;
@@ -58,24 +58,24 @@ export async function start({ flags, world }: CliInvocation): Promise<void> {
   }
 }
 
-async function serve(flags: FlagValues, modules: Modules): Promise<void> {
-  const { clock, log, logger, metrics } = modules;
+async function serve(flags: FlagValues, deps: Deps): Promise<void> {
+  const { clock, log, logger, metrics } = deps;
   const group = proxyGroup(flags);
   const tlsSettings = listenerTls(flags);
   const limits = messageLimits(flags);
   const url = await listenUrlOf(flags.text("listen-addr"), { setting: listenSetting, scheme: "http" });
   const target = parseListenUrl(url);
   const host = target.kind === "tcp" ? target.host : "localhost";
-  const tls = await openListenerTls(tlsSettings, { ...modules, host });
+  const tls = await openListenerTls(tlsSettings, { ...deps, host });
   const credentials = await credentialsIn(flags.text("user"), flags.text("password-file"));
-  const cluster = await openCluster(flags, limits, modules);
+  const cluster = await openCluster(flags, limits, deps);
   const namespace = new Namespace(flags.text("namespace"));
   const own = new OwnCalls(cluster, credentials);
-  followMembers(cluster, flags.durationMs("endpoints-auto-sync-interval"), { ...modules, own });
-  const memberModules = { own, namespace, clock, logger };
+  followMembers(cluster, flags.durationMs("endpoints-auto-sync-interval"), { ...deps, own });
+  const memberDeps = { own, namespace, clock, logger };
   const leasingPrefix = flags.text("experimental-leasing-prefix");
   const owned = new OwnedKeys({
-    ...memberModules,
+    ...memberDeps,
     cluster,
     prefix: leasingPrefix,
     onHit: () => metrics.etcd.etcd_grpc_proxy_cache_hits_total.inc(),
@@ -85,12 +85,12 @@ async function serve(flags: FlagValues, modules: Modules): Promise<void> {
     cluster,
     namespace,
     clock,
-    world: worldOf(clock),
+    deps: depsOf(clock),
     metrics,
     isOrdered: flags.bool("experimental-serializable-ordering"),
     leasing,
     messages: flags.bool("experimental-enable-grpc-logging") ? new MessageLog(logger) : undefined,
-    memberList: (forward) => memberListMethod(group, { ...memberModules, forward }),
+    memberList: (forward) => memberListMethod(group, { ...memberDeps, forward }),
   });
   const profiles = flags.bool("enable-pprof") ? await startProfiles(clock) : undefined;
   const endpoints = httpEndpoints({ cluster, metrics, profiles });
@@ -137,7 +137,7 @@ async function serve(flags: FlagValues, modules: Modules): Promise<void> {
   logger.info("started gRPC proxy", { address, endpoints: cluster.endpoints });
   compileSooner();
   notify.ready(`serving ${address} for ${cluster.endpoints.join(", ")}`);
-  const registration = group.prefix === "" ? undefined : new Registration(group, memberModules);
+  const registration = group.prefix === "" ? undefined : new Registration(group, memberDeps);
   surviveUncaughtErrors(onInternalError);
   await Promise.all([registration?.start(), leasing?.owned.start()]);
   await runUntilStopped({ log, logger, notify }, async () => {
@@ -150,13 +150,13 @@ async function serve(flags: FlagValues, modules: Modules): Promise<void> {
 async function openCluster(
   flags: FlagValues,
   limits: { readonly sendBytesMax: number; readonly receiveBytesMax: number },
-  { clock, logger }: Modules,
+  { clock, logger }: Deps,
 ): Promise<Cluster> {
   const endpoints = await endpointsOf(flags, logger);
   const tls = clusterTls(flags, endpoints);
   const pingMs = flags.durationMs("dial-keepalive-time");
   const isPongGiven = pingMs > 0 || flags.isGiven("dial-keepalive-timeout");
-  await refuseNamedCertificate(flags.text("cert"));
+  await rejectNamedCertificate(flags.text("cert"));
   if (flags.bool("insecure-skip-tls-verify")) {
     logger.warn("certificates of members are not checked (--insecure-skip-tls-verify)");
   }

@@ -16,9 +16,9 @@ export const upstreamLimits = {
   /** Interval between progress requests on each movable stream, in units of `probeMs`. */
   progressProbes: 30,
   /** Timeout for the proxy's own requests to a member. */
-  answerMs: 5_000,
+  responseMs: 5_000,
   /** Largest response to such a request. */
-  answerBytesMax: 1 * mib,
+  responseBytesMax: 1 * mib,
   /**
    * How many log entries a member may lag behind the cluster's recent index (etcd: 5,000 between committed and
    * applied).

@@ -44,7 +44,7 @@ export interface ProxyOptions {
 }
 
 /** The proxy's machine and network. */
-export interface ProxyWorld {
+export interface ProxyDeps {
   /** Connects to a client URL for HTTP/2. */
   dial(url: string): Promise<Duplex>;
   /** Connects to a client URL for HTTP/1.1. */
@@ -71,11 +71,11 @@ export class ClusterProxy {
   readonly #clock: Clock;
   readonly #listeners: (() => void)[] = [];
 
-  constructor(options: ProxyOptions, world: ProxyWorld) {
+  constructor(options: ProxyOptions, deps: ProxyDeps) {
     const { clock, logger, isReadonly, access } = options;
     this.#clock = clock;
     const headers = new HeaderForwarder(options.id);
-    const shared = { ...options, ...world, via: headers.via(undefined) };
+    const shared = { ...options, ...deps, via: headers.via(undefined) };
     const pool = new MemberPool({
       ...shared,
       isOfCluster: (clusterId) => this.#follower.accepts(clusterId),
@@ -91,13 +91,13 @@ export class ClusterProxy {
       headers,
       isReadonly,
       access,
-      metrics: () => world.metrics(),
+      metrics: () => deps.metrics(),
       forwarder: new HttpForwarder({ ...shared, pool }),
-      answered: (method, status) => world.answered(method, status),
+      answered: (method, status) => deps.answered(method, status),
     });
-    this.#http1 = new Http1Proxy(plain, world.onInternalError);
-    const own = ownEndpoints({ pool, metrics: () => world.metrics() });
-    this.#metrics = http1Server(own, logger, { onInternalError: world.onInternalError });
+    this.#http1 = new Http1Proxy(plain, deps.onInternalError);
+    const own = ownEndpoints({ pool, metrics: () => deps.metrics() });
+    this.#metrics = http1Server(own, logger, { onInternalError: deps.onInternalError });
     this.#server = new Http2Server({
       clock,
       handler: new CallRouter({
@@ -106,10 +106,10 @@ export class ClusterProxy {
         headers,
         isReadonly,
         held: new HeldBytes(),
-        onPlainRequest: http2Proxy(plain, world.onInternalError),
-        ended: (status) => world.answered("POST", 200, status),
+        onPlainRequest: http2Proxy(plain, deps.onInternalError),
+        ended: (status) => deps.answered("POST", 200, status),
       }),
-      onInternalError: world.onInternalError,
+      onInternalError: deps.onInternalError,
       http1: this.#http1,
       keepalive: options.keepalive,
       maxConcurrentStreams: options.concurrentStreamsMax,

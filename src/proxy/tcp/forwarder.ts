@@ -4,7 +4,7 @@ import { RepeatGuard } from "../../platform/host/index.ts";
 import { addressOf, type Endpoint, type Endpoints } from "./endpoints.ts";
 import { gatewayLimits } from "./limits.ts";
 
-interface ForwarderModules {
+interface ForwarderDeps {
   readonly endpoints: Endpoints;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -12,13 +12,13 @@ interface ForwarderModules {
 
 /** Connects each client to an endpoint, and passes bytes in both directions. */
 export class Forwarder {
-  readonly #modules: ForwarderModules;
+  readonly #deps: ForwarderDeps;
   readonly #guard: RepeatGuard;
   readonly #clients = new Set<Socket>();
 
-  constructor(modules: ForwarderModules) {
-    this.#modules = modules;
-    this.#guard = new RepeatGuard(modules.clock);
+  constructor(deps: ForwarderDeps) {
+    this.#deps = deps;
+    this.#guard = new RepeatGuard(deps.clock);
   }
 
   /** Takes over a client's socket, which must allow half-closed connections. */
@@ -38,7 +38,7 @@ export class Forwarder {
   /** Resolves when all connections have ended; they are cut after `graceMs`. */
   async stop(graceMs: number): Promise<void> {
     const open = [...this.#clients];
-    const cut = this.#modules.clock.after(graceMs, () => {
+    const cut = this.#deps.clock.after(graceMs, () => {
       for (const client of open) client.destroy();
     });
     await Promise.all(open.map((client) => client.destroyed || new Promise((end) => client.once("close", end))));
@@ -49,12 +49,12 @@ export class Forwarder {
     const server = await this.#reach(client);
     if (server === undefined) client.destroy();
     else if (client.destroyed) server.destroy();
-    else join(client, server, this.#modules.clock);
+    else join(client, server, this.#deps.clock);
   }
 
   /** undefined: no endpoint accepts a connection, or the client has gone. */
   async #reach(client: Socket): Promise<Socket | undefined> {
-    const { endpoints } = this.#modules;
+    const { endpoints } = this.#deps;
     const tried = new Set<Endpoint>();
     const errors: string[] = [];
     while (!client.destroyed) {
@@ -79,7 +79,7 @@ export class Forwarder {
 
   #warn(message: string, fields: Record<string, number | string[]>): void {
     const held = this.#guard.admit(message);
-    if (held !== undefined) this.#modules.logger.warn(message, { ...fields, "held-back": held });
+    if (held !== undefined) this.#deps.logger.warn(message, { ...fields, "held-back": held });
   }
 }
 

@@ -22,9 +22,9 @@ import { gatewayLimits } from "./limits.ts";
 const listenSetting = "--listen-addr";
 
 /** Forwards connections until a signal stops it. @throws {CliError} if it cannot start */
-export async function start({ flags, world }: CliInvocation): Promise<void> {
+export async function start({ flags, io }: CliInvocation): Promise<void> {
   const clock = new RealClock();
-  const log = new Log({ clock, journalStream: world.env.JOURNAL_STREAM });
+  const log = new Log({ clock, journalStream: io.env.JOURNAL_STREAM });
   const logger = log.logger("gateway");
   try {
     await serve(flags, { clock, log, logger });
@@ -35,16 +35,16 @@ export async function start({ flags, world }: CliInvocation): Promise<void> {
   }
 }
 
-interface Modules {
+interface Deps {
   readonly clock: RealClock;
   readonly log: Log;
   readonly logger: Logger;
 }
 
-async function serve(flags: FlagValues, { clock, log, logger }: Modules): Promise<void> {
+async function serve(flags: FlagValues, { clock, log, logger }: Deps): Promise<void> {
   const found = await endpointsOf(flags, logger);
   const url = await listenUrlOf(flags.text("listen-addr"), { setting: listenSetting, scheme: "http" });
-  await refuseLoops(found, url, logger);
+  await rejectLoops(found, url, logger);
   const random = new RealRandom();
   const endpoints = new Endpoints(found, {
     retryDelayMs: flags.durationMs("retry-delay") || retryDelayDefaultMs,
@@ -106,7 +106,7 @@ function readEndpoint(text: string): Endpoint {
 }
 
 /** A gateway that forwards to itself would use up its connections. A name that does not resolve yet is allowed. */
-async function refuseLoops(endpoints: readonly Endpoint[], url: string, logger: Logger): Promise<void> {
+async function rejectLoops(endpoints: readonly Endpoint[], url: string, logger: Logger): Promise<void> {
   const target = parseListenUrl(url);
   if (target.kind === "unix") return;
   for (const endpoint of endpoints) {

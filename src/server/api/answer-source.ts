@@ -7,32 +7,32 @@ import type { MessageEncoder } from "../../wire/grpc/index.ts";
 import type { PullSource } from "../../wire/http2/index.ts";
 import type { DeleteRangeResult, OperationResult, Payload, RangeResult, TxnResult } from "../core/index.ts";
 import {
-  type Answer,
   deleteRangeResponse,
   innerHeader,
   operationHead,
+  type Response,
   rangeResponse,
   sizeOperation,
   txnResponse,
 } from "./kv-encoding.ts";
 
 /** Larger responses are sent in slices. */
-export const largeAnswerBytes = 256 * 1024;
+export const largeResponseBytes = 256 * 1024;
 /** Bytes of pairs encoded at a time. */
 export const sliceBytes = 64 * 1024;
 
 type Slices = Generator<Buffer, void>;
 export type LargeResult = RangeResult | DeleteRangeResult | TxnResult;
 
-export class AnswerSource implements PullSource {
+export class ResponseSource implements PullSource {
   readonly length: number;
-  readonly answer: Answer<LargeResult>;
+  readonly answer: Response<LargeResult>;
   readonly #slices: Slices;
   readonly #onClose: () => void;
   #rest: Buffer = Buffer.alloc(0);
 
   constructor(
-    answer: Answer<LargeResult>,
+    response: Response<LargeResult>,
     /**
      * `length`: encoded size of the response. `onClose`: called once, when the response was read or is no longer
      * wanted.
@@ -40,8 +40,8 @@ export class AnswerSource implements PullSource {
     { length, onClose }: { readonly length: number; readonly onClose: () => void },
   ) {
     this.length = length;
-    this.answer = answer;
-    this.#slices = slicesOf(answer);
+    this.answer = response;
+    this.#slices = slicesOf(response);
     this.#onClose = onClose;
   }
 
@@ -57,7 +57,7 @@ export class AnswerSource implements PullSource {
   }
 }
 
-function slicesOf({ header, result }: Answer<LargeResult>): Slices {
+function slicesOf({ header, result }: Response<LargeResult>): Slices {
   switch (result.kind) {
     case "range":
       return rangeSlices({ header, result });
@@ -68,7 +68,7 @@ function slicesOf({ header, result }: Answer<LargeResult>): Slices {
   }
 }
 
-function* rangeSlices({ header, result }: Answer<RangeResult>): Slices {
+function* rangeSlices({ header, result }: Response<RangeResult>): Slices {
   yield encode(rangeResponse, { header, result: { ...result, payloads: [] } });
   const rest = { ...result, more: false, count: 0 };
   for (const payloads of pairSlices(result.payloads)) {
@@ -76,7 +76,7 @@ function* rangeSlices({ header, result }: Answer<RangeResult>): Slices {
   }
 }
 
-function* deleteRangeSlices({ header, result }: Answer<DeleteRangeResult>): Slices {
+function* deleteRangeSlices({ header, result }: Response<DeleteRangeResult>): Slices {
   yield encode(deleteRangeResponse, { header, result: { ...result, previous: [] } });
   const rest = { ...result, deleted: 0 };
   for (const previous of pairSlices(result.previous)) {
@@ -84,7 +84,7 @@ function* deleteRangeSlices({ header, result }: Answer<DeleteRangeResult>): Slic
   }
 }
 
-function* txnSlices({ header, result }: Answer<TxnResult>): Slices {
+function* txnSlices({ header, result }: Response<TxnResult>): Slices {
   yield encode(txnResponse, { header, result: { ...result, responses: [] } });
   let gathered: OperationResult[] = [];
   let gatheredBytes = 0;
@@ -119,8 +119,8 @@ function* pairSlices(payloads: readonly Payload[]): Generator<readonly Payload[]
   }
 }
 
-function encode<Result>(encoder: MessageEncoder<Answer<Result>>, answer: Answer<Result>): Buffer {
-  const into = Buffer.allocUnsafe(encoder.size(answer));
-  encoder.writeBefore(answer, into, into.length);
+function encode<Result>(encoder: MessageEncoder<Response<Result>>, response: Response<Result>): Buffer {
+  const into = Buffer.allocUnsafe(encoder.size(response));
+  encoder.writeBefore(response, into, into.length);
   return into;
 }

@@ -78,12 +78,12 @@ test("a line contains user, method, keys, outcome and revision, and marks writes
   });
   const call = serverCall();
   const header = { revision: 7 };
-  const ask = async (method: MethodDescriptor, request: unknown, answer: unknown) => {
+  const ask = async (method: MethodDescriptor, request: unknown, response: unknown) => {
     await audit.noting(method.path, async () => {
       const caller = openCall();
       audit.followWrites(call, caller);
-      recorded(caller, (answer as { result: OperationResult }).result);
-      return answer;
+      recorded(caller, (response as { result: OperationResult }).result);
+      return response;
     })(request, call);
     audit.onCallEnd(
       {

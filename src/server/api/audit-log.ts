@@ -8,7 +8,7 @@ import {
   type ServerCall,
 } from "../../wire/grpc/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { AnswerSource } from "./answer-source.ts";
+import { ResponseSource } from "./answer-source.ts";
 import { type AuditLine, type Subject, shownName, subjectOf } from "./audit-line.ts";
 import type { Gate } from "./gate.ts";
 import { ListSource } from "./long-lists.ts";
@@ -29,7 +29,7 @@ const recipePaths: ReadonlySet<string> = new Set(
 /** The output. It never blocks; lines beyond its buffer are dropped and counted. */
 export type AuditOutput = Pick<LogSink, "write">;
 
-interface AuditModules {
+interface AuditDeps {
   readonly output: AuditOutput;
   readonly clock: Clock;
   readonly gate: Pick<Gate, "identify">;
@@ -53,26 +53,26 @@ interface Note {
   report?: CallReport;
 }
 
-type Serve<Answer> = (request: unknown, call: ServerCall) => Answer | Promise<Answer>;
+type Serve<Response> = (request: unknown, call: ServerCall) => Response | Promise<Response>;
 type Client = Pick<ServerCall, "metadata" | "peer">;
 
 /** `--audit-log`: writes a line when a call ends, and when a watch begins. */
 export class AuditLog {
-  readonly #modules: AuditModules;
+  readonly #deps: AuditDeps;
   readonly #notes = new WeakMap<ServerCall, Note>();
 
-  constructor(modules: AuditModules) {
-    this.#modules = modules;
+  constructor(deps: AuditDeps) {
+    this.#deps = deps;
   }
 
   /**
    * Wraps the handler of a unary method, and remembers user, request and revision. A write is applied even if its
    * client stops waiting, so the line waits for the handler.
    */
-  noting<Answer>(path: string, serve: Serve<Answer>): Serve<Answer> {
+  noting<Response>(path: string, serve: Serve<Response>): Serve<Response> {
     return (request, call) => {
       const note = this.#note(path, request, call);
-      const noteResponse = (response: Answer): Answer => {
+      const noteResponse = (response: Response): Response => {
         note.revision = revisionIn(response);
         return response;
       };
@@ -87,7 +87,7 @@ export class AuditLog {
   }
 
   /** Wraps the handler of a method with one request and a stream of responses. None of them writes. */
-  notingStream<Answer>(path: string, serve: Serve<Answer>): Serve<Answer> {
+  notingStream<Response>(path: string, serve: Serve<Response>): Serve<Response> {
     return (request, call) => {
       this.#note(path, request, call);
       return serve(request, call);
@@ -158,7 +158,7 @@ export class AuditLog {
     const note: Note = {
       user: this.#userOf(call),
       subject: subjectOf(path, request),
-      startRevision: path === revokePath ? this.#modules.revision() : undefined,
+      startRevision: path === revokePath ? this.#deps.revision() : undefined,
       created: [],
       isRunning: false,
     };
@@ -169,15 +169,15 @@ export class AuditLog {
   /** undefined without a user, or if the token is unknown. */
   #userOf(call: Client): string | undefined {
     try {
-      return shownName(this.#modules.gate.identify(call).user);
+      return shownName(this.#deps.gate.identify(call).user);
     } catch (error) {
       if (error instanceof EtcdError) return undefined;
       throw error;
     }
   }
 
-  #tellOfWatch(call: ServerCall, request: unknown, answer: Buffer): void {
-    const { created, canceled, cancelReason, watchId, header } = WatchResponse.decode(answer);
+  #tellOfWatch(call: ServerCall, request: unknown, response: Buffer): void {
+    const { created, canceled, cancelReason, watchId, header } = WatchResponse.decode(response);
     if (!created) return;
     const [, code = "FailedPrecondition"] = / code = (\w+) /.exec(cancelReason) ?? [];
     this.#write(call, {
@@ -191,7 +191,7 @@ export class AuditLog {
   }
 
   #write({ peer }: Client, { user, ...rest }: Omit<AuditLine, "time" | "remote" | "certificate">): void {
-    const { output, clock } = this.#modules;
+    const { output, clock } = this.#deps;
     const { remoteAddress: remote } = peer;
     const line: AuditLine = {
       time: new Date(clock.wallMs()).toISOString(),
@@ -217,7 +217,7 @@ function formatLine(line: AuditLine): string {
 function revisionIn(response: unknown): number | undefined {
   if (response instanceof LargeMessage) {
     const { source } = response;
-    const hasHeader = source instanceof AnswerSource || source instanceof ListSource;
+    const hasHeader = source instanceof ResponseSource || source instanceof ListSource;
     return hasHeader ? revisionIn(source.answer) : undefined;
   }
   const { header } = (response ?? {}) as { readonly header?: { readonly revision?: number } };

@@ -13,7 +13,7 @@ const deletion = (key: string, end = "") =>
 const nested = (success: etcdserverpb.RequestOp[], failure: etcdserverpb.RequestOp[] = []): etcdserverpb.RequestOp =>
   RequestOp.create({ requestTxn: TxnRequest.create({ success, failure }) });
 
-function refusal(operations: etcdserverpb.RequestOp[], operationsMax = 128): string {
+function rejection(operations: etcdserverpb.RequestOp[], operationsMax = 128): string {
   try {
     checkTxn(TxnRequest.create({ success: operations }), operationsMax);
     return "";
@@ -49,50 +49,50 @@ test("a put that keeps the value or lease must not give one", () => {
 });
 
 test("an empty operation is refused", () => {
-  assert.equal(refusal([RequestOp.create()]), "etcdserver: key not found");
+  assert.equal(rejection([RequestOp.create()]), "etcdserver: key not found");
 });
 
 test("the limit of operations holds on each level, and nested transactions get what the outer one left", () => {
-  assert.equal(refusal([put("a"), put("b")], 2), "");
-  assert.equal(refusal([put("a"), put("b"), put("c")], 2), tooMany);
-  assert.equal(refusal([nested([put("a")])], 2), "");
-  assert.equal(refusal([nested([put("a"), put("b")])], 2), tooMany);
+  assert.equal(rejection([put("a"), put("b")], 2), "");
+  assert.equal(rejection([put("a"), put("b"), put("c")], 2), tooMany);
+  assert.equal(rejection([nested([put("a")])], 2), "");
+  assert.equal(rejection([nested([put("a"), put("b")])], 2), tooMany);
 });
 
 test("a key put twice is refused, deleted twice is not", () => {
-  assert.equal(refusal([put("a"), put("a")]), duplicate);
-  assert.equal(refusal([deletion("a"), deletion("a")]), "");
+  assert.equal(rejection([put("a"), put("a")]), duplicate);
+  assert.equal(rejection([deletion("a"), deletion("a")]), "");
 });
 
 test("a put that a delete of the same branch covers is refused, in any order", () => {
-  assert.equal(refusal([put("b"), deletion("a", "c")]), duplicate);
-  assert.equal(refusal([deletion("a", "c"), put("b")]), duplicate);
-  assert.equal(refusal([deletion("a", "c"), put("c")]), "");
-  assert.equal(refusal([deletion("a"), put("a")]), duplicate);
-  assert.equal(refusal([deletion("a"), put("a\0")]), "");
+  assert.equal(rejection([put("b"), deletion("a", "c")]), duplicate);
+  assert.equal(rejection([deletion("a", "c"), put("b")]), duplicate);
+  assert.equal(rejection([deletion("a", "c"), put("c")]), "");
+  assert.equal(rejection([deletion("a"), put("a")]), duplicate);
+  assert.equal(rejection([deletion("a"), put("a\0")]), "");
 });
 
 test("open-ended deletes are ignored, as in etcd", () => {
-  assert.equal(refusal([deletion("a", "\0"), put("b")]), "");
+  assert.equal(rejection([deletion("a", "\0"), put("b")]), "");
 });
 
 test("the branches of a nested transaction exclude each other", () => {
-  assert.equal(refusal([nested([put("a")], [put("a")])]), "");
-  assert.equal(refusal([nested([put("a")]), put("a")]), duplicate);
-  assert.equal(refusal([nested([put("a")]), nested([put("a")])]), duplicate);
-  assert.equal(refusal([nested([], [put("a")]), nested([put("a")])]), duplicate);
+  assert.equal(rejection([nested([put("a")], [put("a")])]), "");
+  assert.equal(rejection([nested([put("a")]), put("a")]), duplicate);
+  assert.equal(rejection([nested([put("a")]), nested([put("a")])]), duplicate);
+  assert.equal(rejection([nested([], [put("a")]), nested([put("a")])]), duplicate);
 });
 
 test("nested deletes are compared with later puts, not with earlier nested ones, as in etcd", () => {
-  assert.equal(refusal([nested([deletion("a")]), nested([put("a")])]), duplicate);
-  assert.equal(refusal([nested([put("a")]), nested([deletion("a")])]), "");
-  assert.equal(refusal([put("a"), nested([deletion("a")])]), duplicate);
+  assert.equal(rejection([nested([deletion("a")]), nested([put("a")])]), duplicate);
+  assert.equal(rejection([nested([put("a")]), nested([deletion("a")])]), "");
+  assert.equal(rejection([put("a"), nested([deletion("a")])]), duplicate);
 });
 
 test("adjacent and overlapping deletes are merged", () => {
   const operations = [deletion("a", "c"), deletion("e", "g"), deletion("b", "f")];
-  for (const key of ["a", "c", "e", "f"]) assert.equal(refusal([...operations, put(key)]), duplicate);
-  assert.equal(refusal([...operations, put("g")]), "");
+  for (const key of ["a", "c", "e", "f"]) assert.equal(rejection([...operations, put(key)]), duplicate);
+  assert.equal(rejection([...operations, put("g")]), "");
 });
 
 test("a put that keeps a value cannot follow an open-ended delete of its key, on any path", () => {

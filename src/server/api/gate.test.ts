@@ -63,9 +63,9 @@ test("a learner refuses a streaming client after its first message, so that it l
     await client.settled();
     assert.ok(client.received.every((seen) => seen.streamId !== streamId));
     client.write(frame(FrameType.data, 0, streamId, Buffer.alloc(5)));
-    const refusal = await client.frameOf(FrameType.headers, streamId);
-    assert.equal(refusal.flags, Flag.endHeaders | Flag.endStream);
-    const fields = client.fieldsOf(refusal);
+    const rejection = await client.frameOf(FrameType.headers, streamId);
+    assert.equal(rejection.flags, Flag.endHeaders | Flag.endStream);
+    const fields = client.fieldsOf(rejection);
     assert.ok(fields.includes("grpc-message: etcdserver: rpc not supported for learner"));
   }
   client.hangUp();
@@ -77,9 +77,9 @@ const watch = services["etcdserverpb.Watch"].Watch;
 test("a client that requires a leader is refused while there is none, and others are served", () => {
   const gate = gateOf({ ...voter, raft: { leader: 0n } } as Member);
   for (const shape of [put, watch]) {
-    const refusal = (hasleader: string) => gate.refusal(shape, openCall({ hasleader }).metadata);
-    assert.equal(refusal("true")?.message, "etcdserver: no leader");
-    assert.equal(refusal("false"), undefined);
+    const rejection = (hasleader: string) => gate.refusal(shape, openCall({ hasleader }).metadata);
+    assert.equal(rejection("true")?.message, "etcdserver: no leader");
+    assert.equal(rejection("false"), undefined);
     assert.equal(gate.refusal(shape, openCall().metadata), undefined);
   }
 });

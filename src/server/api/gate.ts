@@ -24,7 +24,7 @@ const servedByLearners: ReadonlySet<string> = new Set([Range.path, Status.path, 
 /** Versions that are counted separately, as clients choose the text. Further ones count as unknown. */
 const clientVersionsMax = 100;
 
-interface GateModules {
+interface GateDeps {
   readonly member: Pick<Member, "isLearner" | "raft" | "onLeaderLoss"> & {
     readonly users: Pick<Member["users"], "areAsked" | "identify" | "whenKnown" | "check">;
   };
@@ -32,16 +32,16 @@ interface GateModules {
 }
 
 export class Gate {
-  readonly #modules: GateModules;
+  readonly #deps: GateDeps;
   readonly #counters = { unary: new Map<string, Counter>(), stream: new Map<string, Counter>() };
 
-  constructor(modules: GateModules) {
-    this.#modules = modules;
+  constructor(deps: GateDeps) {
+    this.#deps = deps;
   }
 
   /** @returns why the call is refused; undefined if it may proceed */
   refusal(method: Method["shape"], metadata: Caller["metadata"]): EtcdError | undefined {
-    const { member } = this.#modules;
+    const { member } = this.#deps;
     if (member.isLearner && !servedByLearners.has(method.path)) {
       return etcdError("NotSupportedForLearner");
     }
@@ -56,24 +56,24 @@ export class Gate {
    */
   holdToLeader(caller: Pick<Caller, "metadata" | "abort" | "onOver">): void {
     if (!requiresLeader(caller.metadata)) return;
-    caller.onOver(this.#modules.member.onLeaderLoss(() => caller.abort(etcdError("NoLeader"))));
+    caller.onOver(this.#deps.member.onLeaderLoss(() => caller.abort(etcdError("NoLeader"))));
   }
 
   /** See `MemberUsers.whenKnown`. */
   whenKnown({ metadata }: Pick<Caller, "metadata">): Promise<unknown> | undefined {
-    const { users } = this.#modules.member;
+    const { users } = this.#deps.member;
     return users.areAsked ? users.whenKnown(tokenIn(metadata)) : undefined;
   }
 
   /** The user whose permissions count for a call. @throws {EtcdError} InvalidAuthToken */
   identify(call: Pick<Caller, "metadata" | "peer">): Identity {
-    const { users } = this.#modules.member;
+    const { users } = this.#deps.member;
     return users.areAsked ? users.identify(shownBy(call)) : nobody;
   }
 
   /** @throws {EtcdError} if the caller may not use the method, whatever the request */
   admit(method: Method["shape"], caller: Pick<Caller, "who">): void {
-    const { users } = this.#modules.member;
+    const { users } = this.#deps.member;
     const need = users.areAsked ? needOf(method) : undefined;
     if (need !== undefined) users.check(caller.who, need);
   }
@@ -83,7 +83,7 @@ export class Gate {
     let counter = counters.get(version);
     if (counter === undefined) {
       const shown = counters.size < clientVersionsMax ? version : "unknown";
-      counter = this.#modules.metrics.etcd_server_client_requests_total.labels(kind, shown);
+      counter = this.#deps.metrics.etcd_server_client_requests_total.labels(kind, shown);
       if (shown === version) counters.set(version, counter);
     }
     counter.inc();

@@ -13,8 +13,8 @@ export function grpcMethods(methods: readonly Method[], gate: Gate, audit?: Audi
     return {
       path: served.path,
       begin(stream, head, context) {
-        const refusal = gate.refusal(method.shape, head.metadata);
-        const taken = refusal === undefined ? served : refuseAfterWord(method, refusal);
+        const rejection = gate.refusal(method.shape, head.metadata);
+        const taken = rejection === undefined ? served : rejectAfterWord(method, rejection);
         return taken.begin(stream, head, context);
       },
     };
@@ -67,7 +67,7 @@ function grpcMethod(method: Method, gate: Gate, audit: AuditLog | undefined): Se
  * Refuses a call after the client's first message. A streaming client that is refused earlier learns only that the
  * stream has ended ("EOF" in grpc-go), not why.
  */
-function refuseAfterWord({ shape }: Method, error: EtcdError): ServerMethod {
+function rejectAfterWord({ shape }: Method, error: EtcdError): ServerMethod {
   return streaming(shape, (call) => {
     const refuse = () => call.fail(error);
     call.onMessage(refuse);

@@ -4,7 +4,7 @@ import { fc } from "../../platform/base/testing/fast-check.ts";
 import type { MessageEncoder } from "../../wire/grpc/index.ts";
 import { etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
 import type { DeleteRangeResult, OperationResult, Payload, PutResult, RangeResult, TxnResult } from "../core/index.ts";
-import { AnswerSource } from "./answer-source.ts";
+import { ResponseSource } from "./answer-source.ts";
 import { deleteRangeResponse, type HeaderStamp, putResponse, rangeResponse, txnResponse } from "./kv-encoding.ts";
 
 const { DeleteRangeResponse, PutResponse, RangeResponse, TxnResponse } = etcdserverpb;
@@ -119,14 +119,14 @@ const head = fc
     message: (revision: number) => ResponseHeader.create({ clusterId, memberId, revision, raftTerm }),
   }));
 
-function encodeAnswer<Result>(
+function encodeResponse<Result>(
   encoder: MessageEncoder<{ header: HeaderStamp | undefined; result: Result }>,
-  answer: { header: HeaderStamp | undefined; result: Result },
+  response: { header: HeaderStamp | undefined; result: Result },
 ): Buffer {
-  const size = encoder.size(answer);
+  const size = encoder.size(response);
   // With room before and after: a codec must not exceed the size that it announced.
   const into = Buffer.alloc(size + 8, 0xee);
-  const start = encoder.writeBefore(answer, into, size + 4);
+  const start = encoder.writeBefore(response, into, size + 4);
   assert.equal(start, 4);
   assert.ok([...into.subarray(0, 4), ...into.subarray(size + 4)].every((byte) => byte === 0xee));
   return into.subarray(4, size + 4);
@@ -136,7 +136,7 @@ test("a range response is byte for byte that of the generated codec", () => {
   fc.assert(
     fc.property(range, head, ({ result, message }, { stamp, message: header }) => {
       const wanted = RangeResponse.encode({ ...message, header: header(result.revision) });
-      assert.deepEqual(encodeAnswer(rangeResponse, { header: stamp(result.revision), result }), wanted);
+      assert.deepEqual(encodeResponse(rangeResponse, { header: stamp(result.revision), result }), wanted);
     }),
   );
 });
@@ -145,7 +145,7 @@ test("a put response is byte for byte that of the generated codec", () => {
   fc.assert(
     fc.property(put, head, ({ result, message }, { stamp, message: header }) => {
       const wanted = PutResponse.encode({ ...message, header: header(result.revision) });
-      assert.deepEqual(encodeAnswer(putResponse, { header: stamp(result.revision), result }), wanted);
+      assert.deepEqual(encodeResponse(putResponse, { header: stamp(result.revision), result }), wanted);
     }),
   );
 });
@@ -154,7 +154,7 @@ test("a delete response is byte for byte that of the generated codec", () => {
   fc.assert(
     fc.property(deleteRange, head, ({ result, message }, { stamp, message: header }) => {
       const wanted = DeleteRangeResponse.encode({ ...message, header: header(result.revision) });
-      assert.deepEqual(encodeAnswer(deleteRangeResponse, { header: stamp(result.revision), result }), wanted);
+      assert.deepEqual(encodeResponse(deleteRangeResponse, { header: stamp(result.revision), result }), wanted);
     }),
   );
 });
@@ -163,7 +163,7 @@ test("the response of a transaction, however nested, is byte for byte that of th
   fc.assert(
     fc.property(txn, head, ({ result, message }, { stamp, message: header }) => {
       const wanted = TxnResponse.encode({ ...message, header: header(result.revision) });
-      assert.deepEqual(encodeAnswer(txnResponse, { header: stamp(result.revision), result }), wanted);
+      assert.deepEqual(encodeResponse(txnResponse, { header: stamp(result.revision), result }), wanted);
     }),
   );
 });
@@ -212,9 +212,9 @@ test("a response read in pieces of any size is the same", () => {
   fc.assert(
     fc.property(results, head, pieces, (result, { stamp }, sizes) => {
       const { encoder, codec } = kinds[result.kind] as (typeof kinds)["txn"];
-      const answer = { header: stamp(result.revision), result: result as TxnResult };
-      const whole = encodeAnswer(encoder, answer);
-      const source = new AnswerSource(answer, { length: whole.length, onClose() {} });
+      const response = { header: stamp(result.revision), result: result as TxnResult };
+      const whole = encodeResponse(encoder, response);
+      const source = new ResponseSource(response, { length: whole.length, onClose() {} });
       const parts: Buffer[] = [];
       for (let n = 0, left = source.length; left > 0; n++) {
         const part = source.pull(Math.min(left, sizes[n % sizes.length]!));

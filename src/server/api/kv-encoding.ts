@@ -21,7 +21,7 @@ export interface HeaderStamp {
 }
 
 /** A result and the header to send with it. */
-export interface Answer<Result> {
+export interface Response<Result> {
   /** undefined for a part of a response whose header was sent with another part */
   readonly header: HeaderStamp | undefined;
   readonly result: Result;
@@ -106,7 +106,7 @@ function writePayloadsBefore(field: number, payloads: readonly Payload[], { into
   return end;
 }
 
-export const rangeResponse: MessageEncoder<Answer<RangeResult>> = {
+export const rangeResponse: MessageEncoder<Response<RangeResult>> = {
   size({ header, result }) {
     return sizeHeader(header) + sizePayloads(result.payloads) + (result.more ? 2 : 0) + sizeCount(result.count);
   },
@@ -119,15 +119,15 @@ export const rangeResponse: MessageEncoder<Answer<RangeResult>> = {
 };
 
 /** A part of a range, as the only field of a RangeStreamResponse. */
-export const rangeStreamResponse: MessageEncoder<Answer<RangeResult>> = {
-  size: (answer) => 1 + sizeDelimited(rangeResponse.size(answer)),
-  writeBefore(answer, into, end) {
-    const start = rangeResponse.writeBefore(answer, into, end);
+export const rangeStreamResponse: MessageEncoder<Response<RangeResult>> = {
+  size: (response) => 1 + sizeDelimited(rangeResponse.size(response)),
+  writeBefore(response, into, end) {
+    const start = rangeResponse.writeBefore(response, into, end);
     return writeDelimiterBefore(1, into, { start, end });
   },
 };
 
-export const putResponse: MessageEncoder<Answer<PutResult>> = {
+export const putResponse: MessageEncoder<Response<PutResult>> = {
   size({ header, result }) {
     return sizeHeader(header) + (result.previous === undefined ? 0 : sizePayloads([result.previous]));
   },
@@ -139,7 +139,7 @@ export const putResponse: MessageEncoder<Answer<PutResult>> = {
   },
 };
 
-export const deleteRangeResponse: MessageEncoder<Answer<DeleteRangeResult>> = {
+export const deleteRangeResponse: MessageEncoder<Response<DeleteRangeResult>> = {
   size({ header, result }) {
     return sizeHeader(header) + sizeCount(result.deleted) + sizePayloads(result.previous);
   },
@@ -150,7 +150,7 @@ export const deleteRangeResponse: MessageEncoder<Answer<DeleteRangeResult>> = {
   },
 };
 
-export const txnResponse: MessageEncoder<Answer<TxnResult>> = {
+export const txnResponse: MessageEncoder<Response<TxnResult>> = {
   size({ header, result }) {
     let size = sizeHeader(header) + (result.succeeded ? 2 : 0);
     let last: OperationResult | undefined;

@@ -2,20 +2,20 @@ import { type Clock, etcdError } from "../../platform/base/index.ts";
 import { LargeMessage, type MessageEncoder } from "../../wire/grpc/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import type { Member, OperationResult, Payload } from "../core/index.ts";
-import { AnswerSource, type LargeResult, largeAnswerBytes, sliceBytes } from "./answer-source.ts";
+import { type LargeResult, largeResponseBytes, ResponseSource, sliceBytes } from "./answer-source.ts";
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from "./check-kv.ts";
 import { checkRangeOnLearner } from "./gate.ts";
 import {
-  type Answer,
   deleteRangeResponse,
   type HeaderStamp,
   putResponse,
+  type Response,
   rangeResponse,
   txnResponse,
 } from "./kv-encoding.ts";
 import { pendingSliceBytesMax } from "./limits.ts";
 import { type Caller, type Method, unary } from "./method.ts";
-import { PendingAnswers } from "./pending-answers.ts";
+import { PendingResponses } from "./pending-answers.ts";
 import { rangeStreamMethod } from "./range-stream.ts";
 import { recorded, recordFailed } from "./recorded-write.ts";
 import type { SlowCallLog } from "./slow-calls.ts";
@@ -36,19 +36,19 @@ export function kvService(
   const { clusterId, id: memberId } = member;
   const identity = ResponseHeader.encode(ResponseHeader.create({ clusterId, memberId }));
   const stamp = (revision: number): HeaderStamp => ({ identity, revision, raftTerm: member.raft.term });
-  const pending = new PendingAnswers();
-  const pendingSlices = new PendingAnswers(pendingSliceBytesMax);
+  const pending = new PendingResponses();
+  const pendingSlices = new PendingResponses(pendingSliceBytesMax);
   /** @throws {EtcdError} If too many large responses are still being read. */
   const answer = <Result extends LargeResult>(
-    { path, response }: { readonly path: string; readonly response: MessageEncoder<Answer<Result>> },
+    { path, response }: { readonly path: string; readonly response: MessageEncoder<Response<Result>> },
     result: Result,
     { peer: { remoteAddress } }: Caller,
-  ): Answer<Result> | LargeMessage => {
+  ): Response<Result> | LargeMessage => {
     const whole = { header: stamp(result.revision), result };
     const pairs = pairsIn(result);
     if (pairs <= 1) return whole;
     const length = response.size(whole);
-    if (length <= largeAnswerBytes) return whole;
+    if (length <= largeResponseBytes) return whole;
     const keptBytes = sliceBytes + largestPayloadBytes(result);
     if (!pendingSlices.add(keptBytes)) throw etcdError("RequestTooManyRequests");
     if (!pending.add(pairs)) {
@@ -61,7 +61,7 @@ export function kvService(
       pendingSlices.remove(keptBytes);
       taken();
     };
-    return new LargeMessage(new AnswerSource(whole, { length, onClose }));
+    return new LargeMessage(new ResponseSource(whole, { length, onClose }));
   };
   return [
     unary(range, (request, caller) => {

@@ -3,7 +3,7 @@ import { LargeMessage } from "../../wire/grpc/index.ts";
 import type { PullSource } from "../../wire/http2/index.ts";
 import { type Codec, encodeInParts } from "../../wire/protobuf/index.ts";
 import { longListItems, pendingListBytesMax } from "./limits.ts";
-import { PendingAnswers } from "./pending-answers.ts";
+import { PendingResponses } from "./pending-answers.ts";
 
 interface List<Item, Response> {
   readonly items: readonly Item[];
@@ -16,7 +16,7 @@ interface List<Item, Response> {
 /** Responses with a list that may have a million items, such as the keys of a lease: a long one is encoded in parts. */
 export class LongLists {
   readonly #clock: Pick<Clock, "yield">;
-  readonly #pending = new PendingAnswers(pendingListBytesMax);
+  readonly #pending = new PendingResponses(pendingListBytesMax);
 
   constructor(clock: Pick<Clock, "yield">) {
     this.#clock = clock;
@@ -47,8 +47,8 @@ export class ListSource implements PullSource {
   readonly #onClose: () => void;
   #next = 0;
 
-  constructor(answer: unknown, parts: Buffer[], onClose: () => void) {
-    this.answer = answer;
+  constructor(response: unknown, parts: Buffer[], onClose: () => void) {
+    this.answer = response;
     this.length = parts.reduce((sum, part) => sum + part.length, 0);
     this.#parts = parts;
     this.#onClose = onClose;

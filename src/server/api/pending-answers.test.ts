@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { PendingAnswers } from "./pending-answers.ts";
+import { PendingResponses } from "./pending-answers.ts";
 
 test("responses are accepted up to the limit, and again after others were read", () => {
-  const pending = new PendingAnswers(100);
+  const pending = new PendingResponses(100);
   assert.ok(pending.add(60));
   assert.ok(pending.add(40));
   assert.ok(!pending.add(1));
@@ -12,7 +12,7 @@ test("responses are accepted up to the limit, and again after others were read",
 });
 
 test("a single response may have any size", () => {
-  const pending = new PendingAnswers(100);
+  const pending = new PendingResponses(100);
   assert.ok(pending.add(1_000));
   assert.ok(!pending.add(1));
   pending.remove(1_000);

@@ -6,7 +6,7 @@
 const pendingPairsMax = 4_000_000;
 
 /** Counts the pairs of large responses until their clients have read them. */
-export class PendingAnswers {
+export class PendingResponses {
   readonly #pairsMax: number;
   #pairs = 0;
 

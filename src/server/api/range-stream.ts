@@ -11,13 +11,13 @@ import { type Caller, type Method, type Responses, serverStreaming } from "./met
 const shape = services["etcdserverpb.KV"].RangeStream;
 type Parts = Awaited<ReturnType<Member["rangeParts"]>>;
 
-interface RangeStreamModules {
+interface RangeStreamDeps {
   readonly member: Pick<Member, "rangeParts">;
   readonly clock: Clock;
   stamp(revision: number): HeaderStamp;
 }
 
-export function rangeStreamMethod({ member, clock, stamp }: RangeStreamModules): Method {
+export function rangeStreamMethod({ member, clock, stamp }: RangeStreamDeps): Method {
   let running = 0;
   return serverStreaming(shape, async (request, responses, caller) => {
     checkRangeStream(request);
@@ -51,9 +51,9 @@ async function sendNext(parts: Parts, { responses, pace, stamp }: Sending): Prom
   if (pace.isOver) return true;
   const { part, isLast } = await parts.next();
   if (pace.isOver) return true;
-  const answer = { header: isLast ? stamp(part.revision) : undefined, result: part };
-  const message = Buffer.allocUnsafeSlow(rangeStreamResponse.size(answer));
-  rangeStreamResponse.writeBefore(answer, message, message.length);
+  const response = { header: isLast ? stamp(part.revision) : undefined, result: part };
+  const message = Buffer.allocUnsafeSlow(rangeStreamResponse.size(response));
+  rangeStreamResponse.writeBefore(response, message, message.length);
   pace.sent(responses.sendEncoded([message]));
   // Otherwise garbage collection pauses everything for some milliseconds every 16 MB.
   responses.onceWritten(() => {

@@ -3,7 +3,7 @@ import { RepeatGuard, type StageTimes } from "../../platform/host/index.ts";
 import type { CallReport } from "../../wire/grpc/index.ts";
 import type { MethodDescriptor } from "../../wire/protobuf/index.ts";
 
-interface SlowCallModules {
+interface SlowCallDeps {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly methods: readonly MethodDescriptor[];
@@ -13,7 +13,7 @@ interface SlowCallModules {
 }
 
 /** A response too large to send at once: the client reads it in pieces after the call has been answered. */
-interface LargeAnswer {
+interface LargeResponse {
   readonly path: string;
   readonly remoteAddress: string;
   readonly bytes: number;
@@ -22,14 +22,14 @@ interface LargeAnswer {
 export interface SlowCallLog {
   onCallEnd(report: CallReport): void;
   /** @returns a function to call once, when the client has read the response or is gone */
-  answering(answer: LargeAnswer): () => void;
+  answering(response: LargeResponse): () => void;
 }
 
 /**
  * Logs slow calls in the words of etcd 3.5 (logUnaryRequestStats), without the request's content, but with the stage
  * that took most of the time; for each method, once in a burst. Streams last as long as their clients like.
  */
-export function slowCallLog({ clock, logger, methods, stages, warnMs }: SlowCallModules): SlowCallLog {
+export function slowCallLog({ clock, logger, methods, stages, warnMs }: SlowCallDeps): SlowCallLog {
   const complaints = new RepeatGuard(clock);
   const streams = methods.filter((method) => method.requestStream || method.responseStream);
   const streamPaths = new Set(streams.map(({ path }) => path));
@@ -53,7 +53,7 @@ export function slowCallLog({ clock, logger, methods, stages, warnMs }: SlowCall
       "held-back": heldBack,
     });
   };
-  const complainOfTaking = ({ path, remoteAddress, bytes }: LargeAnswer, tookMs: number): void => {
+  const complainOfTaking = ({ path, remoteAddress, bytes }: LargeResponse, tookMs: number): void => {
     const heldBack = complaints.admit(`${path} send`);
     if (heldBack === undefined) return;
     logger.warn("request stats", {
@@ -71,11 +71,11 @@ export function slowCallLog({ clock, logger, methods, stages, warnMs }: SlowCall
     onCallEnd(report) {
       if (report.durationMs > warnMs) complain(report);
     },
-    answering(answer) {
+    answering(response) {
       const startMs = clock.monotonicMs();
       return () => {
         const tookMs = clock.monotonicMs() - startMs;
-        if (tookMs > warnMs) complainOfTaking(answer, tookMs);
+        if (tookMs > warnMs) complainOfTaking(response, tookMs);
       };
     },
   };

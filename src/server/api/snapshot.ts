@@ -20,7 +20,7 @@ interface Call {
   readonly caller: Caller;
 }
 
-interface SnapshotModules {
+interface SnapshotDeps {
   readonly member: Pick<Member, "storageVersion"> & { readonly snapshots: Pick<Member["snapshots"], "open"> };
   readonly clock: Clock;
   readonly logger: Logger;
@@ -30,14 +30,14 @@ interface SnapshotModules {
  * Maintenance.Snapshot. A client that disconnects, or reads nothing for `snapshotStallMs`, no longer holds a state of
  * the store.
  */
-export function snapshotMethod(modules: SnapshotModules): Method {
+export function snapshotMethod(deps: SnapshotDeps): Method {
   const shape = services["etcdserverpb.Maintenance"].Snapshot;
   return serverStreaming(shape, async ({ withV2Store: withV2 }, responses, caller) => {
-    const snapshot = modules.member.snapshots.open({ withV2 });
+    const snapshot = deps.member.snapshots.open({ withV2 });
     if (snapshot === undefined) throw tooMany();
     caller.onOver(() => snapshot.close());
     try {
-      await new SnapshotSending({ responses, caller }, modules).send(snapshot);
+      await new SnapshotSending({ responses, caller }, deps).send(snapshot);
     } catch (error) {
       // A caller that has cancelled needs no error.
       if (!caller.isCancelled) throw error;
@@ -55,7 +55,7 @@ class SnapshotSending {
   readonly #room: RoomToSend;
   readonly #hash: Hash = createHash("sha256");
 
-  constructor(call: Call, { member, clock, logger }: SnapshotModules) {
+  constructor(call: Call, { member, clock, logger }: SnapshotDeps) {
     this.#storageVersion = member.storageVersion ?? "";
     this.#call = call;
     this.#clock = clock;

@@ -9,7 +9,7 @@ import type { UserLimits } from "./user-limits/user-limits.ts";
  * etcdserverpb.Watch. Many watchers share a stream. A slow client delays only its own stream: the hub stops pushing to
  * it, and no further requests are read until there is room again.
  */
-export function watchService(member: Member, limits?: Pick<UserLimits, "refusalOfWatch">): readonly Method[] {
+export function watchService(member: Member, limits?: Pick<UserLimits, "rejectionOfWatch">): readonly Method[] {
   return [
     streaming(services["etcdserverpb.Watch"].Watch, (exchange, caller) => {
       const stream = member.openWatchStream({
@@ -22,10 +22,10 @@ export function watchService(member: Member, limits?: Pick<UserLimits, "refusalO
       exchange.sendHead();
       exchange.onMessage(({ createRequest, cancelRequest, progressRequest }) => {
         if (createRequest !== undefined) {
-          const refusal =
-            refusalOf(createRequest, { member, caller }) ?? goErrorOf(limits?.refusalOfWatch(caller, stream));
-          if (refusal === undefined) stream.create(createRequest);
-          else stream.refuse(refusal);
+          const rejection =
+            rejectionOf(createRequest, { member, caller }) ?? goErrorOf(limits?.rejectionOfWatch(caller, stream));
+          if (rejection === undefined) stream.create(createRequest);
+          else stream.refuse(rejection);
         } else if (cancelRequest !== undefined) stream.cancel(cancelRequest.watchId);
         else if (progressRequest !== undefined) stream.requestProgress();
       });
@@ -41,7 +41,7 @@ export function watchService(member: Member, limits?: Pick<UserLimits, "refusalO
 }
 
 /** Why a watch lacks permission, in the form in which grpc-go prints an error. */
-function refusalOf(
+function rejectionOf(
   request: etcdserverpb.WatchCreateRequest,
   { member, caller }: { readonly member: Member; readonly caller: Caller },
 ): string | undefined {

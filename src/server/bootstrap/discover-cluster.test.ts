@@ -53,10 +53,10 @@ class Registry implements DiscoveryService {
 }
 
 function discover(service: Registry, id: bigint) {
-  const world = smallWorld({});
+  const deps = smallWorld({});
   const registration = `m${id}=http://m${id}:2380`;
-  const text = discoverCluster({ memberId: id, registration }, { ...world, service });
-  return { world, text };
+  const text = discoverCluster({ memberId: id, registration }, { ...deps, service });
+  return { deps, text };
 }
 
 test("members wait for one another and agree on their order", async () => {
@@ -69,7 +69,7 @@ test("members wait for one another and agree on their order", async () => {
 test("a member that restarts while it waits is not registered twice", async () => {
   const service = new Registry("2");
   const [first, again] = [discover(service, 1n), discover(service, 1n)];
-  await first.world.clock.yield();
+  await first.deps.clock.yield();
   const second = discover(service, 2n);
   await Promise.all([first.text, second.text, again.text]);
   const late = discover(service, 1n);
@@ -102,12 +102,12 @@ test("an invalid size is refused", async () => {
 test("an unavailable service is asked again, after increasing pauses", async () => {
   const service = new Registry("1");
   service.failures = 3;
-  const { world, text } = discover(service, 1n);
+  const { deps, text } = discover(service, 1n);
   for (const seconds of [1, 2, 4]) {
-    await world.clock.yield();
-    assert.equal(world.clock.pendingTimers, 1);
-    await world.clock.advance(seconds * 1_000);
+    await deps.clock.yield();
+    assert.equal(deps.clock.pendingTimers, 1);
+    await deps.clock.advance(seconds * 1_000);
   }
   assert.equal(await text, "m1=http://m1:2380");
-  assert.equal(world.complaints.length, 3);
+  assert.equal(deps.complaints.length, 3);
 });

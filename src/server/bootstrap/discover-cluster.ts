@@ -46,7 +46,7 @@ interface Newcomer {
   readonly registration: string;
 }
 
-interface DiscoveryWorld {
+interface DiscoveryDeps {
   readonly service: DiscoveryService;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -61,20 +61,20 @@ const retryLastMs = 256_000;
  * Returns the members in the form of --initial-cluster.
  * @throws {BootstrapError} if the cluster has no size, or is complete without this member
  */
-export async function discoverCluster(newcomer: Newcomer, world: DiscoveryWorld): Promise<string> {
-  const { service, logger } = world;
+export async function discoverCluster(newcomer: Newcomer, deps: DiscoveryDeps): Promise<string> {
+  const { service, logger } = deps;
   const own = idText(newcomer.memberId);
-  const size = sizeOf(await patiently(world, () => service.size()), service);
-  const before = await patiently(world, () => service.registrations());
-  refuseFull(before, { own, size, service });
+  const size = sizeOf(await patiently(deps, () => service.size()), service);
+  const before = await patiently(deps, () => service.registrations());
+  rejectFull(before, { own, size, service });
   const earlier = before.members.find(({ id }) => id === own);
   if (earlier?.value !== newcomer.registration) {
-    await patiently(world, () => service.register(own, newcomer.registration));
+    await patiently(deps, () => service.register(own, newcomer.registration));
   }
   logger.info("registered at the discovery service", { service: service.name, "member-id": own });
   for (;;) {
-    const found = await patiently(world, () => service.registrations());
-    refuseFull(found, { own, size, service });
+    const found = await patiently(deps, () => service.registrations());
+    rejectFull(found, { own, size, service });
     const members = inOrder(found).slice(0, size);
     logger.info("found members at the discovery service", {
       service: service.name,
@@ -82,7 +82,7 @@ export async function discoverCluster(newcomer: Newcomer, world: DiscoveryWorld)
       wanted: size,
     });
     if (members.length === size) return complete(members, service);
-    await patiently(world, () => service.changed(found.position));
+    await patiently(deps, () => service.changed(found.position));
   }
 }
 
@@ -111,7 +111,7 @@ function inOrder({ members }: Registrations): Registration[] {
 }
 
 /** Refuses a member that is not among the first in a full cluster, registered or not. */
-function refuseFull(
+function rejectFull(
   registrations: Registrations,
   { own, size, service }: { own: string; size: number; service: DiscoveryService },
 ): void {
@@ -123,7 +123,7 @@ function refuseFull(
 }
 
 /** Repeats queries while the service is unavailable. */
-async function patiently<T>({ service, clock, logger }: DiscoveryWorld, ask: () => Promise<T>): Promise<T> {
+async function patiently<T>({ service, clock, logger }: DiscoveryDeps, ask: () => Promise<T>): Promise<T> {
   for (let waitMs = retryFirstMs; ; waitMs = Math.min(2 * waitMs, retryLastMs)) {
     try {
       return await ask();

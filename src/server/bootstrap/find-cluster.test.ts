@@ -8,8 +8,8 @@ import { FakeEtcd } from "./testing/fake-etcd.ts";
 import { memberOf, type SmallWorldOptions, smallWorld } from "./testing/small-world.ts";
 
 async function find(flags: string, options: SmallWorldOptions = {}) {
-  const world = smallWorld(options);
-  return findCluster(await runIn({ argv: flags.split(" ") }), world);
+  const deps = smallWorld(options);
+  return findCluster(await runIn({ argv: flags.split(" ") }), deps);
 }
 
 const own = "--name=a --initial-advertise-peer-urls=http://a:1";

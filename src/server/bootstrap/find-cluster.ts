@@ -11,13 +11,13 @@ import {
 import { initialMembers, type Sha1 } from "../../store/membership/index.ts";
 import { BootstrapError, reasonOf } from "./bootstrap-error.ts";
 import { type DiscoveryService, discoverCluster } from "./discover-cluster.ts";
-import { type Joined, type JoinWorld, joinExisting, otherUrls } from "./join-existing.ts";
+import { type JoinDeps, type Joined, joinExisting, otherUrls } from "./join-existing.ts";
 import type { ListedMember } from "./match-members.ts";
 import { openDiscovery } from "./open-discovery.ts";
-import { refuseBootstrapped } from "./refuse-bootstrapped.ts";
+import { rejectBootstrapped } from "./refuse-bootstrapped.ts";
 import { type LookupSrv, srvCluster } from "./srv-cluster.ts";
 
-export interface BootstrapWorld extends JoinWorld {
+export interface BootstrapDeps extends JoinDeps {
   readonly lookupSrv: LookupSrv;
   readonly sha1: Sha1;
   /** Peer URLs of members that this one knew before it lost its data. */
@@ -35,7 +35,7 @@ export interface FoundCluster {
  * @throws {ConfigError} for settings that contradict what was found
  * @throws {BootstrapError} if no cluster is found, or this member has no place in it
  */
-export async function findCluster(resolved: Resolved, world: BootstrapWorld): Promise<FoundCluster> {
+export async function findCluster(resolved: Resolved, deps: BootstrapDeps): Promise<FoundCluster> {
   const { settings } = resolved;
   if (settings.discovery !== "" || settings.discoveryEndpoints.length > 0) {
     const missing = unsupported(resolved, "discovery")[0];
@@ -43,18 +43,18 @@ export async function findCluster(resolved: Resolved, world: BootstrapWorld): Pr
   }
   const discovery = await openDiscovery(settings);
   try {
-    const initialCluster = await listedCluster(settings, world, discovery !== undefined);
+    const initialCluster = await listedCluster(settings, deps, discovery !== undefined);
     const listedSettings = { ...resolved, settings: { ...settings, initialCluster } };
-    const mistake = await bootstrapError(listedSettings, world.lookupHost);
+    const mistake = await bootstrapError(listedSettings, deps.lookupHost);
     if (mistake !== undefined) throw mistake;
     const listed = initialCluster.map(asListed);
     if (settings.initialClusterState === "existing") {
       const { initialClusterToken } = settings;
-      const join = await joinExisting(listed, settings.name, world);
+      const join = await joinExisting(listed, settings.name, deps);
       return { initialCluster: listed, initialClusterToken, join };
     }
     const initialClusterToken = discovery?.token ?? settings.initialClusterToken;
-    return await newCluster({ listed, initialClusterToken, discovery, own: settings.name }, world);
+    return await newCluster({ listed, initialClusterToken, discovery, own: settings.name }, deps);
   } finally {
     discovery?.close();
   }
@@ -63,7 +63,7 @@ export async function findCluster(resolved: Resolved, world: BootstrapWorld): Pr
 /** The members known before a discovery service is asked: with one, only this member. */
 async function listedCluster(
   settings: Settings,
-  world: BootstrapWorld,
+  deps: BootstrapDeps,
   isDiscovered: boolean,
 ): Promise<readonly InitialMember[]> {
   const { name, initialAdvertisePeerUrls, discoverySrv, discoverySrvName } = settings;
@@ -76,7 +76,7 @@ async function listedCluster(
       ownName: name,
       ownUrls: initialAdvertisePeerUrls.map(({ href }) => href),
     },
-    world,
+    deps,
   );
   return parseFound(clusterText(found));
 }
@@ -91,18 +91,18 @@ interface NewCluster {
 
 async function newCluster(
   { listed, initialClusterToken, discovery, own }: NewCluster,
-  world: BootstrapWorld,
+  deps: BootstrapDeps,
 ): Promise<FoundCluster> {
-  const members = initialMembers(listed, { token: initialClusterToken, sha1: world.sha1 });
+  const members = initialMembers(listed, { token: initialClusterToken, sha1: deps.sha1 });
   const memberId = members.find(({ name }) => name === own)!.id;
   const ownPeerUrls = listed.find(({ name }) => name === own)!.peerUrls;
   const newcomer = { memberId, ownPeerUrls };
-  const peerUrls = [...new Set([...otherUrls(listed, own), ...(world.knownPeerUrls ?? [])])];
-  await refuseBootstrapped({ ...newcomer, peerUrls }, world);
+  const peerUrls = [...new Set([...otherUrls(listed, own), ...(deps.knownPeerUrls ?? [])])];
+  await rejectBootstrapped({ ...newcomer, peerUrls }, deps);
   if (discovery === undefined) return { initialCluster: listed, initialClusterToken };
-  const text = await discoverCluster({ memberId, registration: clusterText(listed) }, { ...world, service: discovery });
+  const text = await discoverCluster({ memberId, registration: clusterText(listed) }, { ...deps, service: discovery });
   const found = parseFound(text).map(asListed);
-  await refuseBootstrapped({ ...newcomer, peerUrls: otherUrls(found, own) }, world);
+  await rejectBootstrapped({ ...newcomer, peerUrls: otherUrls(found, own) }, deps);
   return { initialCluster: found, initialClusterToken };
 }
 

@@ -25,11 +25,11 @@ function list(text: string): ListedMember[] {
 const allListed = list("a=http://a:1,b=http://b:1,c=http://c:2,c=http://c:1");
 
 function join(listed: readonly ListedMember[], options: SmallWorldOptions, own = "c") {
-  const world = smallWorld(options);
-  return { world, joined: joinExisting(listed, own, world) };
+  const deps = smallWorld(options);
+  return { deps, joined: joinExisting(listed, own, deps) };
 }
 
-function refusal(listed: readonly ListedMember[], options: SmallWorldOptions, message: RegExp) {
+function rejection(listed: readonly ListedMember[], options: SmallWorldOptions, message: RegExp) {
   return assert.rejects(join(listed, options).joined, (error) => {
     assert.ok(error instanceof BootstrapError, String(error));
     assert.match(error.message, /^Cannot join the cluster: /);
@@ -39,15 +39,15 @@ function refusal(listed: readonly ListedMember[], options: SmallWorldOptions, me
 }
 
 test("a member takes the ID that the cluster has assigned to it", async () => {
-  const { joined, world } = join(allListed, { clusters });
+  const { joined, deps } = join(allListed, { clusters });
   assert.deepEqual(await joined, { clusterId: 0xfn, memberId: 0xcn, members });
-  assert.deepEqual(world.complaints, []);
+  assert.deepEqual(deps.complaints, []);
 });
 
 test("one member that responds is enough, and the others are logged", async () => {
-  const { joined, world } = join(allListed, { clusters: { "http://b:1": cluster } });
+  const { joined, deps } = join(allListed, { clusters: { "http://b:1": cluster } });
   assert.equal((await joined).memberId, 0xcn);
-  assert.equal(world.complaints.length, 2);
+  assert.equal(deps.complaints.length, 2);
 });
 
 test("members with differently written URLs are matched by their hosts' addresses", async () => {
@@ -64,21 +64,21 @@ test("names in --initial-cluster need not be those of the cluster", async () => 
 });
 
 test("a cluster without a member that responds cannot be joined", async () => {
-  await refusal(allListed, {}, /could not retrieve cluster information .*http:\/\/a:1, http:\/\/b:1/);
+  await rejection(allListed, {}, /could not retrieve cluster information .*http:\/\/a:1, http:\/\/b:1/);
 });
 
 test("a cluster of only this member cannot be joined", async () => {
-  await refusal(list("c=http://c:1"), { clusters }, /lists no other member/);
+  await rejection(list("c=http://c:1"), { clusters }, /lists no other member/);
 });
 
 test("every member of the cluster must be listed, and no other one", async () => {
-  await refusal(
+  await rejection(
     list("a=http://a:1,c=http://c:1,c=http://c:2"),
     { clusters },
     /member count is unequal: --initial-cluster has 2, the cluster has 3 \(a, \[http:\/\/a:1\]; /,
   );
   const others = { a: ["10.0.0.1"], b: ["10.0.0.2"], c: ["10.0.0.3"], d: ["10.0.0.4"] };
-  await refusal(
+  await rejection(
     list("a=http://a:1,b=http://d:1,c=http://c:1,c=http://c:2"),
     { clusters, hosts: others },
     /PeerURLs: no match found for existing member \(b, \[http:\/\/b:1\]\)/,
@@ -87,24 +87,24 @@ test("every member of the cluster must be listed, and no other one", async () =>
 
 test("a duplicate name is reported as the problem", async () => {
   const wanted = /under a name of its own|give it a name of its own/;
-  await refusal(list("c=http://a:1,c=http://c:1"), { clusters }, wanted);
-  await refusal(list("a=http://a:1,c=http://b:1,c=http://c:1,c=http://c:2"), { clusters }, wanted);
+  await rejection(list("c=http://a:1,c=http://c:1"), { clusters }, wanted);
+  await rejection(list("a=http://a:1,c=http://b:1,c=http://c:1,c=http://c:2"), { clusters }, wanted);
   const started = { clusterId: 1n, members: [memberOf(0xan, "http://a:1", "c"), members[1]!] };
   const swapped = list("c=http://a:1,b=http://b:1");
-  await refusal(swapped, { clusters: { "http://b:1": started } }, wanted);
+  await rejection(swapped, { clusters: { "http://b:1": started } }, wanted);
 });
 
 test("a failed lookup of a host name is part of the error", async () => {
   const listed = list("a=http://a:1,b=http://10.0.0.2:1,c=http://c:1,c=http://c:2");
-  const { joined, world } = join(listed, { clusters });
+  const { joined, deps } = join(listed, { clusters });
   const failed = assert.rejects(joined, /last resolver error: getaddrinfo ENOTFOUND b/);
-  for (let second = 0; second < 31; second += 1) await world.clock.advance(1_000);
+  for (let second = 0; second < 31; second += 1) await deps.clock.advance(1_000);
   await failed;
 });
 
 test("a member that has run before cannot start without its data", async () => {
   const started = { clusterId: 1n, members: [members[0]!, memberOf(0xcn, "http://c:1", "c")] };
-  await refusal(
+  await rejection(
     list("a=http://a:1,c=http://c:1"),
     { clusters: { "http://a:1": started } },
     /member c \(c\) has already been bootstrapped/,
@@ -113,7 +113,7 @@ test("a member that has run before cannot start without its data", async () => {
 
 test("a cluster with an incompatible version cannot be joined", async () => {
   for (const clusterVersion of ["2.3.0", "99.0.0", "not_decided"]) {
-    await refusal(
+    await rejection(
       allListed,
       { clusters, clusterVersion },
       /incompatible with current running cluster: it is at (2\.3\.0|99\.0\.0|not_decided); wanted 3\.0 to 3\.\d+$/,

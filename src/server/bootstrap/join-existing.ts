@@ -8,13 +8,13 @@ import { askAll, type PeerQuestions, type RunningCluster } from "./peer-question
 import { AddressBook } from "./same-urls.ts";
 
 /** Timeout for a member's response (etcd: GetClusterFromRemotePeers). */
-const answerMs = 10_000;
+const responseMs = 10_000;
 /** How long the host names of peer URLs may take to resolve (etcd: ValidateClusterAndAssignIDs). */
 const retryForMs = 30_000;
 /** The oldest cluster version that this member supports. */
 const clusterVersionMin = "3.0.0";
 
-export interface JoinWorld {
+export interface JoinDeps {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly peers: PeerQuestions;
@@ -27,15 +27,15 @@ export interface Joined extends RunningCluster {
 }
 
 /** @throws {BootstrapError} that names what does not match */
-export async function joinExisting(listed: readonly ListedMember[], own: string, world: JoinWorld): Promise<Joined> {
-  const { clock, logger, peers, lookupHost } = world;
+export async function joinExisting(listed: readonly ListedMember[], own: string, deps: JoinDeps): Promise<Joined> {
+  const { clock, logger, peers, lookupHost } = deps;
   const peerUrls = otherUrls(listed, own);
-  const cluster = await fetchCluster(peerUrls, world);
+  const cluster = await fetchCluster(peerUrls, deps);
   const addresses = new AddressBook({ lookupHost, clock, logger, retryForMs });
   const members = await matchMembers(listed, cluster.members, addresses);
   const member = members.get(own);
   if (member === undefined) throw new BootstrapError(`Cannot join the cluster: ${own} is not listed`);
-  refuseStarted(member);
+  rejectStarted(member);
   await checkVersion(peerUrls, { logger, peers });
   return { ...cluster, memberId: member.id };
 }
@@ -48,19 +48,19 @@ export function otherUrls(listed: readonly ListedMember[], own: string): string[
     .sort();
 }
 
-async function fetchCluster(peerUrls: readonly string[], { logger, peers }: JoinWorld): Promise<RunningCluster> {
+async function fetchCluster(peerUrls: readonly string[], { logger, peers }: JoinDeps): Promise<RunningCluster> {
   if (peerUrls.length === 0) {
     throw new BootstrapError(
       "Cannot join the cluster: --initial-cluster lists no other member; it must list all members, each under a name of its own, as `etcdctl member add` prints them",
     );
   }
-  const answers = await askAll({
+  const responses = await askAll({
     peerUrls,
     subject: "the members of the cluster",
     logger,
-    ask: (url) => peers.members(url, answerMs),
+    ask: (url) => peers.members(url, responseMs),
   });
-  const cluster = answers.find(({ members }) => members.length > 0);
+  const cluster = responses.find(({ members }) => members.length > 0);
   if (cluster !== undefined) return cluster;
   throw new BootstrapError(
     `Cannot join the cluster: cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs (${peerUrls.join(", ")})`,
@@ -71,7 +71,7 @@ async function fetchCluster(peerUrls: readonly string[], { logger, peers }: Join
  * The others rely on what a member has acknowledged. A member that has lost its data may not continue with the same ID,
  * as it could vote twice in a term, or for a leader that lacks committed entries.
  */
-function refuseStarted({ id, name, clientUrls }: ClusterMember): void {
+function rejectStarted({ id, name, clientUrls }: ClusterMember): void {
   if (clientUrls.length === 0) return;
   throw new BootstrapError(
     `Cannot join the cluster: member ${idText(id)} (${name}) has already been bootstrapped, with data that is not in this data directory; bring the data back, or remove the member and add it again; if this is another member, give it a name of its own (--name)`,
@@ -80,19 +80,19 @@ function refuseStarted({ id, name, clientUrls }: ClusterMember): void {
 
 async function checkVersion(
   peerUrls: readonly string[],
-  { logger, peers }: Pick<JoinWorld, "logger" | "peers">,
+  { logger, peers }: Pick<JoinDeps, "logger" | "peers">,
 ): Promise<void> {
-  const answers = await askAll({
+  const responses = await askAll({
     peerUrls,
     subject: "the cluster's version",
     logger,
-    ask: (url) => peers.clusterVersion(url, answerMs),
+    ask: (url) => peers.clusterVersion(url, responseMs),
   });
-  const versions = answers.flatMap((text) => parseVersion(text) ?? []);
+  const versions = responses.flatMap((text) => parseVersion(text) ?? []);
   const [oldest, newest] = [parseVersion(clusterVersionMin)!, parseVersion(etcdVersion)!];
   const misfit = versions.find((v) => compareMinors(v, oldest) < 0 || compareMinors(v, newest) > 0);
   if (misfit === undefined && versions.length > 0) return;
-  const found = answers.length === 0 ? "no member reports its version" : `it is at ${answers[0]}`;
+  const found = responses.length === 0 ? "no member reports its version" : `it is at ${responses[0]}`;
   throw new BootstrapError(
     `Cannot join the cluster: incompatible with current running cluster: ${found}; wanted ${oldest.major}.${oldest.minor} to ${newest.major}.${newest.minor}`,
   );

@@ -11,26 +11,26 @@ interface ListedUrls {
   readonly clientUrls: readonly string[];
 }
 
-interface ListWorld {
+interface ListDeps {
   readonly logger: Logger;
   readonly lookupSrv: LookupSrv;
 }
 
 /** @throws {Error} as long as a name server or discovery service does not answer, or lists nobody */
-export async function listUrls(settings: Settings, world: ListWorld): Promise<ListedUrls> {
+export async function listUrls(settings: Settings, deps: ListDeps): Promise<ListedUrls> {
   const { discovery, discoveryEndpoints, discoverySrv, initialCluster } = settings;
-  if (discoverySrv !== "") return srvUrls(settings, world);
+  if (discoverySrv !== "") return srvUrls(settings, deps);
   if (discovery !== "" || discoveryEndpoints.length > 0) return registeredUrls(settings);
   return { peerUrls: hrefsOf(initialCluster), clientUrls: [] };
 }
 
 /** Records for members have peer URLs, those for clients have client URLs. Either is enough. */
-async function srvUrls({ discoverySrv, discoverySrvName }: Settings, world: ListWorld): Promise<ListedUrls> {
+async function srvUrls({ discoverySrv, discoverySrvName }: Settings, deps: ListDeps): Promise<ListedUrls> {
   const suffix = discoverySrvName === "" ? "" : `-${discoverySrvName}`;
   const ask = async (service: string): Promise<readonly string[]> => {
     const [secure, plain] = await Promise.all([
-      urlsFrom(`_${service}-ssl${suffix}._tcp.${discoverySrv}`, "https", world),
-      urlsFrom(`_${service}${suffix}._tcp.${discoverySrv}`, "http", world),
+      urlsFrom(`_${service}-ssl${suffix}._tcp.${discoverySrv}`, "https", deps),
+      urlsFrom(`_${service}${suffix}._tcp.${discoverySrv}`, "http", deps),
     ]);
     return [...secure.urls, ...plain.urls];
   };

@@ -6,7 +6,7 @@ import { smallWorld } from "./testing/small-world.ts";
 test("all members are asked at once, and failures are logged", async () => {
   const { logger, complaints } = smallWorld({});
   const asked: string[] = [];
-  const answers = await askAll({
+  const responses = await askAll({
     peerUrls: ["http://a:1", "http://b:1", "http://c:1"],
     subject: "its name",
     logger,
@@ -18,6 +18,6 @@ test("all members are asked at once, and failures are logged", async () => {
       return url.at(7);
     },
   });
-  assert.deepEqual(answers, ["a", "c"]);
+  assert.deepEqual(responses, ["a", "c"]);
   assert.deepEqual(complaints, ["cannot ask a member for its name"]);
 });

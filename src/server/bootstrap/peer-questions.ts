@@ -26,10 +26,10 @@ interface Poll<T> {
 
 /** All responses, in the order of the URLs. All members are asked at once, and failures are logged. */
 export async function askAll<T>({ peerUrls, subject, logger, ask }: Poll<T>): Promise<T[]> {
-  const answers = await Promise.allSettled(peerUrls.map(async (url) => ask(url)));
-  return answers.flatMap((answer, n) => {
-    if (answer.status === "fulfilled") return [answer.value];
-    const error = reasonOf(answer.reason);
+  const responses = await Promise.allSettled(peerUrls.map(async (url) => ask(url)));
+  return responses.flatMap((response, n) => {
+    if (response.status === "fulfilled") return [response.value];
+    const error = reasonOf(response.reason);
     logger.warn(`cannot ask a member for ${subject}`, { address: peerUrls[n], error });
     return [];
   });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { refuseBootstrapped } from "./refuse-bootstrapped.ts";
+import { rejectBootstrapped } from "./refuse-bootstrapped.ts";
 import { memberOf, smallWorld } from "./testing/small-world.ts";
 
 const peerUrls = ["http://a:1", "http://b:1"];
@@ -8,7 +8,7 @@ const ownPeerUrls = ["http://own:1"];
 
 function ask(memberId: bigint, members = [memberOf(1n, "http://a:1", "a"), memberOf(2n, "x")]) {
   const clusters = { "http://b:1": { clusterId: 9n, members } };
-  return refuseBootstrapped({ memberId, ownPeerUrls, peerUrls }, smallWorld({ clusters }));
+  return rejectBootstrapped({ memberId, ownPeerUrls, peerUrls }, smallWorld({ clusters }));
 }
 
 test("a member that the running cluster knows as started is refused", async () => {
@@ -21,7 +21,7 @@ test("a member that the others know but that has never run may start", async () 
 
 test("an unknown member may start, and so may one without a response", async () => {
   await ask(3n);
-  await refuseBootstrapped({ memberId: 1n, ownPeerUrls, peerUrls }, smallWorld({}));
+  await rejectBootstrapped({ memberId: 1n, ownPeerUrls, peerUrls }, smallWorld({}));
 });
 
 test("a member that was removed and added again is told how to join", async () => {

@@ -7,7 +7,7 @@ import type { PeerQuestions } from "./peer-questions.ts";
  * Members of a new cluster are mostly not up yet; those without a response within this time are skipped (etcd:
  * bootstrapTimeout).
  */
-const answerMs = 1_000;
+const responseMs = 1_000;
 
 interface Newcomer {
   readonly memberId: bigint;
@@ -21,19 +21,19 @@ interface Newcomer {
  * @throws {BootstrapError} if a running member knows this one, either as one that has run before or as one that it
  * waits for.
  */
-export async function refuseBootstrapped(
+export async function rejectBootstrapped(
   { memberId, ownPeerUrls, peerUrls }: Newcomer,
   { peers, logger }: { readonly peers: PeerQuestions; readonly logger: Logger },
 ): Promise<void> {
-  const answers = await Promise.allSettled(peerUrls.map((url) => peers.members(url, answerMs)));
-  const known = answers
-    .flatMap((answer) => (answer.status === "fulfilled" ? answer.value.members : []))
+  const responses = await Promise.allSettled(peerUrls.map((url) => peers.members(url, responseMs)));
+  const known = responses
+    .flatMap((response) => (response.status === "fulfilled" ? response.value.members : []))
     .find((member) => {
       return member.id === memberId || member.peerUrls.some((url) => ownPeerUrls.includes(url));
     });
   logger.debug("asked the other members whether they know this one", {
-    asked: answers.length,
-    answered: answers.filter(({ status }) => status === "fulfilled").length,
+    asked: responses.length,
+    answered: responses.filter(({ status }) => status === "fulfilled").length,
   });
   if (known === undefined) return;
   if (known.clientUrls.length === 0) {

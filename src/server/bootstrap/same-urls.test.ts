@@ -6,8 +6,8 @@ import { type SmallWorldOptions, smallWorld } from "./testing/small-world.ts";
 const hosts = { a: ["10.0.0.1"], alias: ["10.0.0.1"], b: ["10.0.0.2", "fd00::2"], c: ["fd00::2"] };
 
 function bookOf(options: SmallWorldOptions) {
-  const world = smallWorld(options);
-  return { world, book: new AddressBook({ ...world, retryForMs: 2_500 }) };
+  const deps = smallWorld(options);
+  return { deps, book: new AddressBook({ ...deps, retryForMs: 2_500 }) };
 }
 
 test("lists are equal in any order", () => {
@@ -32,21 +32,21 @@ test("unix sockets and unknown URLs are compared as written", async () => {
 });
 
 test("a name that does not resolve is retried until the time is over", async () => {
-  const { world, book } = bookOf({ hosts });
+  const { deps, book } = bookOf({ hosts });
   const same = book.areSame(["http://gone:1"], ["http://a:1"]);
   const failed = assert.rejects(same, /ENOTFOUND gone/);
-  await world.clock.yield();
-  for (let second = 0; second < 3; second += 1) await world.clock.advance(1_000);
+  await deps.clock.yield();
+  for (let second = 0; second < 3; second += 1) await deps.clock.advance(1_000);
   await failed;
-  assert.equal(world.complaints.length, 3);
+  assert.equal(deps.complaints.length, 3);
 });
 
 test("a name that appears in time is found", async () => {
   const late: Record<string, string[]> = {};
-  const { world, book } = bookOf({ hosts: late });
+  const { deps, book } = bookOf({ hosts: late });
   const same = book.areSame(["http://late:1"], ["http://10.0.0.9:1"]);
-  await world.clock.yield();
+  await deps.clock.yield();
   late.late = ["10.0.0.9"];
-  await world.clock.advance(1_000);
+  await deps.clock.advance(1_000);
   assert.ok(await same);
 });

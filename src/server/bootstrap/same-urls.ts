@@ -8,25 +8,25 @@ import { reasonOf } from "./bootstrap-error.ts";
 /** Names that do not resolve are retried: a cluster's names often appear while its members start. */
 const retryMs = 1_000;
 
-export interface AddressBookModules {
+export interface AddressBookDeps {
   readonly lookupHost: LookupHost;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
-interface AddressBookOptions extends AddressBookModules {
+interface AddressBookOptions extends AddressBookDeps {
   /** How long names that do not resolve are retried, from now. */
   readonly retryForMs: number;
 }
 
 /** Caches addresses, so that every name is resolved once. */
 export class AddressBook {
-  readonly #modules: AddressBookModules;
+  readonly #deps: AddressBookDeps;
   readonly #deadlineMs: number;
   readonly #found = new Map<string, Promise<readonly string[]>>();
 
   constructor(options: AddressBookOptions) {
-    this.#modules = options;
+    this.#deps = options;
     this.#deadlineMs = options.clock.monotonicMs() + options.retryForMs;
   }
 
@@ -61,7 +61,7 @@ export class AddressBook {
   }
 
   async #lookUp(host: string): Promise<readonly string[]> {
-    const { lookupHost, clock, logger } = this.#modules;
+    const { lookupHost, clock, logger } = this.#deps;
     for (;;) {
       try {
         return await lookupHost(host);

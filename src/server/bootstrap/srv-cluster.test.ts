@@ -15,9 +15,9 @@ const records = {
 };
 
 function find(question: Partial<SrvQuestion>, options: SmallWorldOptions = { hosts, records }) {
-  const world = smallWorld(options);
+  const deps = smallWorld(options);
   const asked = { domain: "example.com", serviceName: "", ownName: "m2", ownUrls: [], ...question };
-  return srvCluster(asked, world);
+  return srvCluster(asked, deps);
 }
 
 async function text(...args: Parameters<typeof find>): Promise<string> {

@@ -5,7 +5,7 @@
 import type { Logger } from "../../platform/base/index.ts";
 import { BootstrapError, reasonOf } from "./bootstrap-error.ts";
 import type { ListedMember } from "./match-members.ts";
-import { AddressBook, type AddressBookModules } from "./same-urls.ts";
+import { AddressBook, type AddressBookDeps } from "./same-urls.ts";
 
 /** One DNS record: a host, perhaps with a final dot, and a port. */
 export interface SrvRecord {
@@ -28,7 +28,7 @@ export interface SrvQuestion {
   readonly ownUrls: readonly string[];
 }
 
-interface SrvWorld extends AddressBookModules {
+interface SrvDeps extends AddressBookDeps {
   readonly lookupSrv: LookupSrv;
 }
 
@@ -36,21 +36,21 @@ interface SrvWorld extends AddressBookModules {
  * This member's entry has its name. The others are numbered from 0, as the DNS does not have their names.
  * @throws {BootstrapError} that names the queries
  */
-export async function srvCluster(question: SrvQuestion, world: SrvWorld): Promise<readonly ListedMember[]> {
+export async function srvCluster(question: SrvQuestion, deps: SrvDeps): Promise<readonly ListedMember[]> {
   const { domain, serviceName, ownName, ownUrls } = question;
   const suffix = serviceName === "" ? "" : `-${serviceName}`;
   const services = [
     { scheme: "https", asked: `_etcd-server-ssl${suffix}._tcp.${domain}` },
     { scheme: "http", asked: `_etcd-server${suffix}._tcp.${domain}` },
   ];
-  const answers = await Promise.all(services.map(({ scheme, asked }) => urlsFrom(asked, scheme, world)));
-  const urls = answers.flatMap((answer) => answer.urls);
+  const responses = await Promise.all(services.map(({ scheme, asked }) => urlsFrom(asked, scheme, deps)));
+  const urls = responses.flatMap((response) => response.urls);
   const asked = services.map((service) => service.asked).join(" and ");
   if (urls.length === 0) {
-    const reasons = answers.map(({ reason }) => reason).join("; ");
+    const reasons = responses.map(({ reason }) => reason).join("; ");
     throw new BootstrapError(`Cannot discover the cluster: no SRV records at ${asked}: ${reasons}`);
   }
-  const own = await urlsOf(ownUrls, urls, new AddressBook({ ...world, retryForMs }));
+  const own = await urlsOf(ownUrls, urls, new AddressBook({ ...deps, retryForMs }));
   if (own.length === 0) {
     throw new BootstrapError(
       `Cannot discover the cluster: cannot find local etcd member "${ownName}" in SRV records: none of ${urls.join(", ")} (from ${asked}) is ${ownUrls.join(", ")}`,
@@ -60,7 +60,7 @@ export async function srvCluster(question: SrvQuestion, world: SrvWorld): Promis
   return [{ name: ownName, peerUrls: own }, ...numbered(others, ownName)];
 }
 
-interface SrvAnswer {
+interface SrvResponse {
   readonly urls: readonly string[];
   /** Why there are no records. */
   readonly reason: string;
@@ -70,7 +70,7 @@ export async function urlsFrom(
   asked: string,
   scheme: string,
   { lookupSrv, logger }: { readonly lookupSrv: LookupSrv; readonly logger: Logger },
-): Promise<SrvAnswer> {
+): Promise<SrvResponse> {
   try {
     const records = await lookupSrv(asked);
     const urls = records.map(({ name, port }) => `${scheme}://${bareHost(name)}:${port}`);

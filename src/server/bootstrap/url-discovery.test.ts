@@ -12,9 +12,9 @@ interface Sent {
 }
 
 /** A service with these responses in order, each a status and JSON. */
-async function serve(t: TestContext, ...answers: readonly [status: number, json: unknown][]) {
+async function serve(t: TestContext, ...responses: readonly [status: number, json: unknown][]) {
   const sent: Sent[] = [];
-  const left = [...answers];
+  const left = [...responses];
   const handle = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const chunks: Buffer[] = [];
     for await (const chunk of request) chunks.push(chunk);

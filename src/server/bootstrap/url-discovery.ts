@@ -10,9 +10,9 @@ import { BootstrapError, reasonOf } from "./bootstrap-error.ts";
 import { type DiscoveryService, PassingError, type Registration, type Registrations } from "./discover-cluster.ts";
 
 /** Timeout for a response, except to a long poll. */
-const answerMs = 30_000;
+const responseMs = 30_000;
 /** Far more than the members of a cluster need. */
-const answerBytesMax = 1024 * 1024;
+const responseBytesMax = 1024 * 1024;
 const keyNotFound = 100;
 const nodeExists = 105;
 
@@ -84,7 +84,7 @@ class UrlDiscovery implements DiscoveryService {
 
   async #ask(path: string, options: { method?: "PUT"; body?: URLSearchParams; isPoll?: true } = {}): Promise<Answer> {
     const { isPoll, ...request } = options;
-    const timeout = isPoll === true ? [] : [AbortSignal.timeout(answerMs)];
+    const timeout = isPoll === true ? [] : [AbortSignal.timeout(responseMs)];
     const signal = AbortSignal.any([this.#closing.signal, ...timeout]);
     const url = `${this.#base}${path}`;
     try {
@@ -113,8 +113,8 @@ async function jsonOf({ body }: Response): Promise<unknown> {
   let bytes = 0;
   for await (const chunk of body ?? []) {
     bytes += chunk.length;
-    if (bytes > answerBytesMax) {
-      throw new Error(`it answers with more than ${answerBytesMax} bytes`);
+    if (bytes > responseBytesMax) {
+      throw new Error(`it answers with more than ${responseBytesMax} bytes`);
     }
     chunks.push(chunk);
   }

@@ -11,7 +11,7 @@ import {
   lookAtDataDir,
   memberPaths,
   type Right,
-  refusalOf,
+  rejectionOf,
 } from "../../platform/host/index.ts";
 import { storeDir } from "../service/index.ts";
 
@@ -40,7 +40,7 @@ export async function examineDataDir(settings: Settings, account: Account): Prom
     return { holds: undefined, isRunning: false, findings: [found("problem", about, { text, remedy })] };
   }
   const isRunning = await isLocked(join(dataDir, dataDirLockName));
-  const importOn = settings.importOfficialData || (report.holds === "official" && (await isRestored(settings)));
+  const importOn = settings.importOfficialData || (report.holds === "upstream" && (await isRestored(settings)));
   findings.push(...examineContent(dataDir, report, { isRunning, importOn }));
   if (await isImportUnfinished(dataDir)) {
     findings.push(
@@ -109,7 +109,7 @@ function contentFinding(
         text: `${dataDir} holds a proxy, which starts whatever --proxy says`,
         remedy: "for a member, name another directory, or move this one away",
       });
-    case "official":
+    case "upstream":
       if (importOn) return fine(about, `${dataDir} holds upstream etcd's data, to be taken over`);
       return found("problem", about, {
         text: `${dataDir} holds a member of upstream etcd`,
@@ -124,13 +124,13 @@ async function examineRights(
 ): Promise<Finding[]> {
   const { existing, isMissing } = await nearestExisting(path);
   const rights: readonly Right[] = isMissing ? ["write", "enter"] : ["read", "write", "enter"];
-  const refusal = await refusalOf(account, existing, rights);
-  if (refusal === undefined) return [];
+  const rejection = await rejectionOf(account, existing, rights);
+  if (rejection === undefined) return [];
   // systemd creates /var/lib/etcd for the service (StateDirectory=).
   if (isMissing && resolve(path).startsWith("/var/lib/etcd/")) return [];
   return [
     found("problem", about, {
-      text: isMissing ? `${path} cannot be made: ${refusal}` : `${path} cannot be used: ${refusal}`,
+      text: isMissing ? `${path} cannot be made: ${rejection}` : `${path} cannot be used: ${rejection}`,
       remedy: "a directory that belongs to the member's user (chown, mode 700)",
     }),
   ];

@@ -3,7 +3,7 @@ import { stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { type Finding, fine, found } from "../../platform/base/index.ts";
 import { type EtcdUrl, plainListeners, type Settings, type TcpUrl, type UnixUrl } from "../../platform/config/index.ts";
-import { type Account, ListenError, type Listener, openListener, refusalOf } from "../../platform/host/index.ts";
+import { type Account, ListenError, type Listener, openListener, rejectionOf } from "../../platform/host/index.ts";
 
 interface Surroundings {
   readonly account: Account;
@@ -86,10 +86,10 @@ async function examineSocketPath(
       remedy: `a path of at most ${socketPathBytesMax} bytes`,
     });
   }
-  const refusal = await refusalOf(account, dirname(socketPath), ["write", "enter"]);
-  if (refusal !== undefined) {
+  const rejection = await rejectionOf(account, dirname(socketPath), ["write", "enter"]);
+  if (rejection !== undefined) {
     return found("problem", about, {
-      text: `${href} cannot be made: ${refusal}`,
+      text: `${href} cannot be made: ${rejection}`,
       remedy: "a path in a directory that the member may write to",
     });
   }

@@ -46,7 +46,7 @@ export function examineWritable(
     ...settings.logOutputs.map((path) => ["--log-outputs", path] as const),
   ];
   return wanted
-    .filter(([, path]) => path.startsWith("/") && !writable.some((folder) => isIn(path, folder)))
+    .filter(([, path]) => path.startsWith("/") && !writable.some((directory) => isIn(path, directory)))
     .map(([about, path]) =>
       found("problem", about, {
         text: `the unit does not let the service write to ${path}`,
@@ -55,7 +55,7 @@ export function examineWritable(
     );
 }
 
-function isIn(path: string, folder: string): boolean {
+function isIn(path: string, directory: string): boolean {
   const absolute = resolve(path);
-  return absolute === folder || absolute.startsWith(`${folder}/`);
+  return absolute === directory || absolute.startsWith(`${directory}/`);
 }

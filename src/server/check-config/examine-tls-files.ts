@@ -3,7 +3,7 @@ import type { X509Certificate } from "node:crypto";
 import { readFile, stat } from "node:fs/promises";
 import { examineEnd, type Finding, found } from "../../platform/base/index.ts";
 import { type EtcdUrl, type RunResolution, type Settings, tlsPairs } from "../../platform/config/index.ts";
-import { type Account, refusalOf } from "../../platform/host/index.ts";
+import { type Account, rejectionOf } from "../../platform/host/index.ts";
 import {
   isFor,
   readCertificates,
@@ -40,10 +40,10 @@ export async function examineTlsFiles(
     findings.push(...examinePair({ ...pair, advertised }, surroundings.now));
   }
   for (const name of ["trustedCaFile", "peerTrustedCaFile"] as const) {
-    const authorities = await read(name);
-    const all = authorities && orFound(findings, authorities, certificatesIn);
+    const caBundle = await read(name);
+    const all = caBundle && orFound(findings, caBundle, certificatesIn);
     for (const certificate of all ?? []) {
-      findings.push(...examineValidity(authorities!.file.setting, certificate, surroundings.now));
+      findings.push(...examineValidity(caBundle!.file.setting, certificate, surroundings.now));
     }
   }
   for (const name of ["clientCrlFile", "peerCrlFile"] as const) {
@@ -71,10 +71,10 @@ function advertisedWith(settings: Settings, cert: string): readonly EtcdUrl[] {
 
 async function readOne(file: TlsFile, { account }: Surroundings, findings: Finding[]): Promise<ReadFile | undefined> {
   if (file.path === "") return undefined;
-  const refusal = await refusalOf(account, file.path, ["read"]);
+  const rejection = await rejectionOf(account, file.path, ["read"]);
   try {
-    if (refusal === undefined) return { file, bytes: await readFile(file.path) };
-    findings.push(unreadable(file.setting, refusal));
+    if (rejection === undefined) return { file, bytes: await readFile(file.path) };
+    findings.push(unreadable(file.setting, rejection));
   } catch (error) {
     findings.push(unreadable(file.setting, (error as Error).message));
   }

@@ -5,10 +5,10 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { TestAuthority } from "../../client/core/testing/certificates.ts";
+import { TestCa } from "../../client/core/testing/certificates.ts";
 import type { Finding } from "../../platform/base/index.ts";
 import { parseEtcdUrl, type RunResolution, resolveSettings } from "../../platform/config/index.ts";
-import { TestAuthority as TlsAuthority } from "../../platform/tls/testing/test-authority.ts";
+import { TestCa as TlsAuthority } from "../../platform/tls/testing/test-authority.ts";
 import { examineBootstrap } from "./examine-bootstrap.ts";
 import { examineClock } from "./examine-clock.ts";
 import { examineContent, examineDataDir, examineRoom } from "./examine-data-dir.ts";
@@ -19,7 +19,7 @@ import { findingOfWarning } from "./setting-findings.ts";
 
 const root = { name: "root", uid: 0, gids: [0] };
 
-async function folder(t: TestContext): Promise<string> {
+async function directory(t: TestContext): Promise<string> {
   const path = await mkdtemp(join(tmpdir(), "check-config-"));
   t.after(() => rm(path, { recursive: true, force: true }));
   return path;
@@ -36,8 +36,8 @@ const told = (findings: readonly Finding[]) =>
 const severitiesOf = (findings: readonly Finding[]) => findings.map(({ severity }) => severity);
 
 test("a private key that all users can read causes a warning", async (t) => {
-  const authority = await TlsAuthority.create(t);
-  const { cert, key } = await authority.issue("server");
+  const ca = await TlsAuthority.create(t);
+  const { cert, key } = await ca.issue("server");
   const listening = ["--listen-client-urls=https://localhost:0", `--cert-file=${cert}`];
   const advertising = "--advertise-client-urls=https://localhost:2379";
   const resolution = await resolve(...listening, advertising, `--key-file=${key}`);
@@ -48,7 +48,7 @@ test("a private key that all users can read causes a warning", async (t) => {
 });
 
 test("addresses are bound together and released", async (t) => {
-  const path = await folder(t);
+  const path = await directory(t);
   const other = createServer().listen(0, "127.0.0.1");
   await new Promise((listening) => other.once("listening", listening));
   const { port } = other.address() as { port: number };
@@ -86,11 +86,11 @@ test("advertised URLs are checked, and plain HTTP that others can reach", async 
 });
 
 test("a certificate and its key are checked together", async (t) => {
-  const path = await folder(t);
-  const authority = new TestAuthority(path);
+  const path = await directory(t);
+  const ca = new TestCa(path);
   const issue = async (name: string, fromSeconds: number, toSeconds: number) => {
     const names = { dns: ["m1.example"], ip: ["10.0.0.1"], validity: { fromSeconds, toSeconds } };
-    const { cert, key } = await authority.issue(name, names);
+    const { cert, key } = await ca.issue(name, names);
     return { certPem: await readFile(cert, "utf8"), keyPem: await readFile(key, "utf8") };
   };
   const dayS = 86_400;
@@ -124,7 +124,7 @@ test("a certificate and its key are checked together", async (t) => {
 });
 
 test("a data directory is checked and not created", async (t) => {
-  const path = await folder(t);
+  const path = await directory(t);
   const missing = await resolve(`--data-dir=${path}/none`);
   const data = await examineDataDir(missing.settings, root);
   assert.equal(data.holds, "empty");
@@ -135,11 +135,11 @@ test("a data directory is checked and not created", async (t) => {
   assert.equal(severitiesOf(closed.findings)[0], "problem");
   const found = { existed: true, looseMode: undefined, foreignNames: [], notice: undefined };
   const options = { isRunning: false, importOn: false };
-  const severities = (["empty", "member", "official", "proxy"] as const).map(
+  const severities = (["empty", "member", "upstream", "proxy"] as const).map(
     (holds) => examineContent("/d", { ...found, holds }, options)[0]?.severity,
   );
   assert.deepEqual(severities, ["fine", "fine", "problem", "note"]);
-  const importing = examineContent("/d", { ...found, holds: "official" }, { ...options, importOn: true });
+  const importing = examineContent("/d", { ...found, holds: "upstream" }, { ...options, importOn: true });
   assert.deepEqual(severitiesOf(importing), ["fine"]);
   const messy = { ...found, holds: "empty", looseMode: "755", foreignNames: ["lost+found"] } as const;
   assert.deepEqual(severitiesOf(examineContent("/d", messy, options)), ["warning", "warning", "fine"]);

@@ -10,7 +10,7 @@ const { MemberAdd, MemberList, MemberRemove } = services["etcdserverpb.Cluster"]
 const { MemberAddRequest, MemberListRequest, MemberRemoveRequest } = etcdserverpb;
 
 /** Timeout per request. A cluster that does not respond in time is assumed to be bootstrapping. */
-const answerMs = 5_000;
+const responseMs = 5_000;
 
 type OwnPlace = Pick<Settings, "name" | "initialAdvertisePeerUrls">;
 
@@ -24,7 +24,7 @@ export async function joinCluster(
   { name, initialAdvertisePeerUrls }: OwnPlace,
   logger: Pick<Logger, "warn">,
 ): Promise<string | undefined> {
-  const options = { timeoutMs: answerMs };
+  const options = { timeoutMs: responseMs };
   const peerUrls = initialAdvertisePeerUrls.map(({ href }) => href);
   const listed = await caller
     .unary(MemberList, MemberListRequest.create({ linearizable: true }), options)

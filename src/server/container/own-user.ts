@@ -19,7 +19,7 @@ export const ownUser = { uid: 1001, gid: 1001 } as const;
 
 interface NeededPaths {
   /** Data folders, created if missing. The user becomes their owner unless they contain unrelated files. */
-  readonly folders: readonly string[];
+  readonly directories: readonly string[];
   /** Files that are only read. */
   readonly files: readonly string[];
   /** Runs with the user's permissions. Throws if the server could not start with them. */
@@ -31,18 +31,18 @@ interface NeededPaths {
  * @returns why this process stays root, if it does
  * @throws {UntrustedLinkError} if the user has left a link there that root must not follow
  */
-export async function becomeOwnUser({ folders, files, check }: NeededPaths): Promise<string | undefined> {
+export async function becomeOwnUser({ directories, files, check }: NeededPaths): Promise<string | undefined> {
   const { uid, gid } = ownUser;
   // Keep the supplementary groups that a platform adds for its volumes.
   const gids = [gid, ...process.getgroups!().filter((group) => group !== 0)];
   const account = { name: "user etcd", uid, gids };
-  for (const folder of folders) await rejectUntrustedLinks(folder, dataNames);
+  for (const directory of directories) await rejectUntrustedLinks(directory, dataNames);
   try {
     await actAs(account, async () => {
       for (const file of files) await (await open(file, "r")).close();
       await check();
     });
-    for (const folder of folders) await takeOver(folder, account);
+    for (const directory of directories) await takeOver(directory, account);
     becomeAccount(account);
     return undefined;
   } catch (error) {

@@ -15,9 +15,9 @@ export type { Credentials } from "./options/credentials.ts";
 export { clientSnapshotsMax, grpcOverheadBytes } from "./options/limits.ts";
 export type { JoinedCluster, MemberOptions } from "./options/member-options.ts";
 export type {
+  MemberDeps,
   MemberIdentity,
   MemberPlace,
-  MemberWorld,
   StoreRenewal,
 } from "./options/member-world.ts";
 export { noPeers } from "./peers/no-peers.ts";

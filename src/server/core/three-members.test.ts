@@ -46,7 +46,7 @@ class Cluster {
     const { clock, network } = this;
     const disk = new MemoryDisk();
     this.disks.push(disk);
-    const world = {
+    const deps = {
       clock,
       random: new SeededRandom(seed),
       disk,
@@ -59,7 +59,7 @@ class Cluster {
       fatal: (error: unknown) => assert.fail(String(error)),
     };
     const dirs = { wal: "/wal", snap: "/snap", store: "/store" };
-    this.running.push(await startMember({ ...options, name }, world, dirs));
+    this.running.push(await startMember({ ...options, name }, deps, dirs));
   }
 
   get members(): readonly Member[] {

@@ -9,7 +9,7 @@ const fileBytesMax = 16 * 1024 * 1024;
 /** Larger files are parsed in a worker thread. A file of this size blocks the event loop for about 5 ms. */
 const readHereBytesMax = 32 * 1024;
 
-interface LimitsModules {
+interface LimitsDeps {
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -41,7 +41,7 @@ export async function readLimits(path: string): Promise<LimitsTable> {
 }
 
 /** Reads the limits in the file, and reads them again when it changes. An invalid file changes nothing. */
-export async function keepLimits(path: string, { clock, logger }: LimitsModules): Promise<KeptLimits> {
+export async function keepLimits(path: string, { clock, logger }: LimitsDeps): Promise<KeptLimits> {
   let read = await fingerprintOf(path);
   let seen = read;
   const table = await readLimits(path);

@@ -26,8 +26,8 @@ interface Sent {
 async function ask(peer: TestPeer, sent: Sent): Promise<readonly [number, string]> {
   const { method = "POST", path = "/raft", headers = ours, body } = sent;
   const init = { method, headers, ...(body === undefined ? {} : { body: new Uint8Array(body) }) };
-  const answer = await fetch(peer.url + path, init);
-  return [answer.status, (await answer.text()).trim()];
+  const response = await fetch(peer.url + path, init);
+  return [response.status, (await response.text()).trim()];
 }
 
 test("a request of another cluster, version or name is refused as in etcd", async (t) => {
@@ -51,8 +51,8 @@ test("a request of another cluster, version or name is refused as in etcd", asyn
   assert.deepEqual(await stream({}, "/raft/stream/message/xyz"), [404, "invalid from"]);
   assert.deepEqual(await stream({}, "/raft/stream/gossip/2"), [404, "invalid path"]);
   const removed = encodeMessage(message({ type: MessageType.vote, from: 9n, to: 1n }));
-  const answer = await ask(peer, { body: removed });
-  assert.deepEqual(answer, [403, "cannot process message from removed member"]);
+  const response = await ask(peer, { body: removed });
+  assert.deepEqual(response, [403, "cannot process message from removed member"]);
   const misled = encodeMessage(message({ type: MessageType.vote, from: 2n, to: 4n }));
   assert.deepEqual(await ask(peer, { body: misled }), [412, "to field mismatch"]);
   assert.deepEqual(peer.received, []);
@@ -87,8 +87,8 @@ test("wrong methods and paths are refused", async (t) => {
 test("bytes that are not a message are refused, and logged once", async (t) => {
   const peer = await TestPeer.start(t, 1n);
   for (let i = 0; i < 20; i++) {
-    const answer = await ask(peer, { body: Buffer.from("ffff", "hex") });
-    assert.deepEqual(answer, [400, "error unmarshalling raft message"]);
+    const response = await ask(peer, { body: Buffer.from("ffff", "hex") });
+    assert.deepEqual(response, [400, "error unmarshalling raft message"]);
   }
   assert.equal(peer.complaints("failed to unmarshal Raft message").length, 1);
   assert.deepEqual(peer.received, []);
@@ -98,10 +98,10 @@ test("an endless body is cut off at the limit", async (t) => {
   const peer = await TestPeer.start(t, 1n);
   const socket = connect(Number(new URL(peer.url).port), "127.0.0.1");
   t.after(() => socket.destroy());
-  let answer = "";
+  let response = "";
   let closed = false;
   socket.on("data", (bytes: Buffer) => {
-    answer += bytes;
+    response += bytes;
   });
   socket.on("error", () => {});
   socket.on("close", () => {
@@ -111,7 +111,7 @@ test("an endless body is cut off at the limit", async (t) => {
   socket.write(`POST /leases HTTP/1.1\r\nHost: x\r\n${lines.join("")}Content-Length: 1000000000\r\n\r\n`);
   for (let i = 0; i < 4; i++) socket.write(Buffer.alloc(32 * 1024));
   await until("it is closed", () => closed);
-  assert.match(answer, /^HTTP\/1.1 413 /);
+  assert.match(response, /^HTTP\/1.1 413 /);
 });
 
 test("a connection that sends no request, or half of one, is closed", async (t) => {

@@ -86,7 +86,7 @@ export const requestBodiesBytesMax = 256 * 1024 * 1024;
 
 /** Bodies of plain requests and responses: a member list, a lease with the names of its keys. */
 export const queryRequestBytesMax = 64 * 1024;
-export const queryAnswerBytesMax = 64 * 1024 * 1024;
+export const queryResponseBytesMax = 64 * 1024 * 1024;
 export const queryTimeoutMs = 5_000;
 /** A promotion is a proposal: etcd's request timeout with default settings is 7 s. */
 export const promotionTimeoutMs = 10_000;

@@ -9,7 +9,7 @@ import type { PeerIdentity } from "./http/identity.ts";
 import { answerError, Complaints, HttpServer, notFound, RequestError, type RequestListener } from "./http/server.ts";
 import { strangersMax } from "./limits.ts";
 import { isAddressed, type PeerDirectory, serveMessage, serveProbe, serveStream } from "./messages/endpoints.ts";
-import { type LinkModules, PeerLink, Pipeline } from "./messages/peer-link.ts";
+import { type LinkDeps, PeerLink, Pipeline } from "./messages/peer-link.ts";
 import type { StreamKind } from "./messages/stream-reader.ts";
 import {
   noPeerMetrics,
@@ -37,7 +37,7 @@ import { SnapshotEndpoint, type SnapshotEndpointOptions } from "./snapshots/endp
 import { serveStore, storePath } from "./snapshots/lost-store.ts";
 import { SnapshotUploader } from "./snapshots/uploader.ts";
 
-interface TransportModules {
+interface TransportDeps {
   readonly clock: Clock;
   readonly logger: Logger;
   /** @default nothing is counted */
@@ -59,22 +59,22 @@ export interface ServedTransport extends PeerTransport {
 }
 
 /** etcd's rafthttp, byte for byte, over HTTP/1.1. Contacts nobody before `setMember`. */
-export function createTransport(own: PeerIdentity, handler: PeerHandler, modules: TransportModules): ServedTransport {
-  return new HttpTransport(own, handler, modules);
+export function createTransport(own: PeerIdentity, handler: PeerHandler, deps: TransportDeps): ServedTransport {
+  return new HttpTransport(own, handler, deps);
 }
 
 class HttpTransport implements ServedTransport, PeerDirectory {
   readonly queries: PeerQueries;
   readonly #own: PeerIdentity;
   readonly #handler: PeerHandler;
-  readonly #modules: LinkModules;
+  readonly #deps: LinkDeps;
   readonly #complaints: Complaints;
   readonly #frames = new EntryFrames();
   readonly #server: HttpServer;
   readonly #snapshots: SnapshotUploader;
   readonly #prober: Prober;
   readonly #closeDialer: () => void;
-  readonly #movedUrls: TransportModules["movedUrls"];
+  readonly #movedUrls: TransportDeps["movedUrls"];
   readonly #links = new Map<bigint, PeerLink>();
   readonly #strangers = new Map<bigint, Pipeline>();
   /** Members whose messages were dropped; reported once the handler has returned from its own calls. */
@@ -82,30 +82,29 @@ class HttpTransport implements ServedTransport, PeerDirectory {
   #stopped = false;
   #wasRemoved = false;
 
-  constructor(own: PeerIdentity, handler: PeerHandler, modules: TransportModules) {
-    const { clock, logger, metrics = noPeerMetrics } = modules;
+  constructor(own: PeerIdentity, handler: PeerHandler, deps: TransportDeps) {
+    const { clock, logger, metrics = noPeerMetrics } = deps;
     const complaints = new Complaints({ clock, logger });
-    const dialer =
-      modules.dial === undefined ? peerDialer(modules.makeSecureAgent) : { dial: modules.dial, close() {} };
+    const dialer = deps.dial === undefined ? peerDialer(deps.makeSecureAgent) : { dial: deps.dial, close() {} };
     const { dial } = dialer;
     this.#own = own;
     this.#handler = handler;
-    this.#modules = { clock, logger, metrics, dial, complaints };
+    this.#deps = { clock, logger, metrics, dial, complaints };
     this.#closeDialer = () => dialer.close();
-    this.#movedUrls = modules.movedUrls;
+    this.#movedUrls = deps.movedUrls;
     this.#complaints = complaints;
     const toMember = { own, clock, dial, urlsOf: (id: bigint) => this.#links.get(id)?.picker };
     this.queries = createQueries(toMember);
     this.#prober = new Prober({ ...toMember, metrics });
     this.#snapshots = new SnapshotUploader({
       ...toMember,
-      modules: this.#modules,
+      deps: this.#deps,
       onSent: (id, ok) => this.#reportSnapshot(id, ok),
       onRemoved: () => this.#removed(),
     });
     const bodies = { bytes: 0 };
     const served = { own, handler, directory: this, complaints, clock, bodies, logger, metrics };
-    const router = requestRouter(served, modules.onInternalError ?? logInternalErrors(logger));
+    const router = requestRouter(served, deps.onInternalError ?? logInternalErrors(logger));
     this.#server = new HttpServer(router, { clock, complaints });
   }
 
@@ -145,12 +144,12 @@ class HttpTransport implements ServedTransport, PeerDirectory {
       onUnreachable: () => this.#reportUnreachable(id),
       onGone: () => this.#handler.gone(id),
       onRemoved: () => this.#removed(),
-      modules: this.#modules,
+      deps: this.#deps,
     });
     this.#links.set(id, link);
     this.#prober.add(id);
-    this.#modules.metrics.known(idText(id), true);
-    this.#modules.logger.info("added remote peer", this.#fields(id, peerUrls));
+    this.#deps.metrics.known(idText(id), true);
+    this.#deps.logger.info("added remote peer", this.#fields(id, peerUrls));
   }
 
   removeMember(id: bigint): void {
@@ -161,8 +160,8 @@ class HttpTransport implements ServedTransport, PeerDirectory {
     link.stop();
     this.#prober.remove(id);
     this.#snapshots.abort(id);
-    this.#modules.metrics.known(idText(id), false);
-    this.#modules.logger.info("removed remote peer", this.#fields(id));
+    this.#deps.metrics.known(idText(id), false);
+    this.#deps.logger.info("removed remote peer", this.#fields(id));
   }
 
   activeSinceMs(id: bigint): MonotonicMs | undefined {
@@ -206,14 +205,14 @@ class HttpTransport implements ServedTransport, PeerDirectory {
     const { from, index, logTerm, type } = message;
     if (type === MessageType.preVote || type === MessageType.vote) {
       const link = this.#links.get(from);
-      const atMs = this.#modules.clock.monotonicMs();
+      const atMs = this.#deps.clock.monotonicMs();
       if (link !== undefined) link.asked = { atMs, index, term: logTerm };
     }
     this.#handler.receive(message);
   }
 
   candidates(): readonly PeerCandidate[] {
-    const nowMs = this.#modules.clock.monotonicMs();
+    const nowMs = this.#deps.clock.monotonicMs();
     return [...this.#links].flatMap(([id, { asked }]) => {
       if (asked === undefined) return [];
       const { atMs, index, term } = asked;
@@ -231,8 +230,8 @@ class HttpTransport implements ServedTransport, PeerDirectory {
     const pipeline = new Pipeline({
       own: this.#own,
       picker: new UrlPicker(urls),
-      modules: this.#modules,
-      onSent: (bytes) => this.#modules.metrics.sentBytes(idText(id), bytes),
+      deps: this.#deps,
+      onSent: (bytes) => this.#deps.metrics.sentBytes(idText(id), bytes),
       onFailed: () => this.#reportUnreachable(id),
       onRemoved: () => this.#removed(),
     });
@@ -255,7 +254,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
       this.receive(message);
       return;
     }
-    this.#modules.metrics.receiveFailed(idText(sender));
+    this.#deps.metrics.receiveFailed(idText(sender));
     this.#complaints.warn("dropped a Raft message that is not between the ends of its stream", idText(sender), {
       "remote-peer-id": idText(sender),
       from: idText(message.from),
@@ -267,7 +266,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
   /** Deferred, as the handler may be in a call to `send`. */
   #reportUnreachable(id: bigint): void {
     if (this.#unreachable.size === 0) {
-      this.#modules.clock.soon(() => {
+      this.#deps.clock.soon(() => {
         const ids = this.#unreachable;
         this.#unreachable = new Set();
         if (this.#stopped) return;

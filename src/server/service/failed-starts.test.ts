@@ -24,9 +24,9 @@ async function pauseOf(env: Readonly<Record<string, string>>): Promise<number> {
 }
 
 test("the pause grows with each failure up to a minute, and ends with a success", async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), "failed-starts-"));
-  t.after(() => rmSync(folder, { recursive: true }));
-  const env = { RUNTIME_DIRECTORY: folder };
+  const directory = mkdtempSync(join(tmpdir(), "failed-starts-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const env = { RUNTIME_DIRECTORY: directory };
   const starts = new FailedStarts({ clock: new ManualClock(), env });
   const pauses: number[] = [];
   for (let n = 0; n < 9; n++) {
@@ -36,7 +36,7 @@ test("the pause grows with each failure up to a minute, and ends with a success"
   assert.deepEqual(pauses, [0, 0, 5_000, 10_000, 20_000, 40_000, 60_000, 60_000, 60_000]);
   starts.forget();
   assert.equal(await pauseOf(env), 0);
-  assert.deepEqual(readdirSync(folder), []);
+  assert.deepEqual(readdirSync(directory), []);
 });
 
 test("without a folder from the service manager, nothing is remembered", async () => {

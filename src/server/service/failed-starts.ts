@@ -34,7 +34,7 @@ interface Start {
  */
 export async function startServer<Outcome>(
   { settings, env, caller }: Start,
-  serve: (world: { readonly clock: Clock; readonly log: Log }) => Promise<Outcome>,
+  serve: (deps: { readonly clock: Clock; readonly log: Log }) => Promise<Outcome>,
 ): Promise<Outcome> {
   const allowExit = keepAlive();
   const clock = new RealClock();
@@ -67,8 +67,8 @@ export class FailedStarts {
   constructor({ clock, env }: { readonly clock: Clock; readonly env: Environment }) {
     this.#clock = clock;
     this.#notify = new SystemdNotify({ clock, log: { warn() {} }, env, pid: process.pid });
-    const folder = env.RUNTIME_DIRECTORY;
-    this.#path = folder === undefined ? undefined : join(folder, "failed-starts");
+    const directory = env.RUNTIME_DIRECTORY;
+    this.#path = directory === undefined ? undefined : join(directory, "failed-starts");
   }
 
   /** Backs off according to the number of failed starts. A stop signal ends the wait and resets the backoff. */

@@ -6,7 +6,7 @@ export {
   openSide,
   type Resolved,
   type Side,
-  type TlsModules,
+  type TlsDeps,
   tlsAsClient,
 } from "./member-tls.ts";
 export { otherMember } from "./other-member.ts";

@@ -32,7 +32,7 @@ export interface MemberTls {
   stop(): void;
 }
 
-export interface TlsModules {
+export interface TlsDeps {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: Pick<EtcdMetrics, "etcd_server_certificate_expiry_timestamp_seconds">;
@@ -49,16 +49,16 @@ export interface Side {
   readonly asksForCertificate: boolean;
   readonly allowed: AllowedNames;
   /** Where the trusted authorities are, for messages. */
-  readonly authorities: string;
+  readonly caBundle: string;
   readonly timers: readonly Timer[];
 }
 
 /** @throws {Error} for a file that cannot be used, in one line that names it and its setting */
-export async function openMemberTls(resolved: Resolved, modules: TlsModules): Promise<MemberTls> {
-  const { clock, logger } = modules;
+export async function openMemberTls(resolved: Resolved, deps: TlsDeps): Promise<MemberTls> {
+  const { clock, logger } = deps;
   const { settings } = resolved;
-  const clients = listenersOf(settings).client.some(isTls) ? await openSide("client", resolved, modules) : undefined;
-  const peers = await openSide("peer", resolved, modules);
+  const clients = listenersOf(settings).client.some(isTls) ? await openSide("client", resolved, deps) : undefined;
+  const peers = await openSide("peer", resolved, deps);
   const names = settings.peerSkipClientSanVerification ? {} : { names: nameService };
   // Members found by DNS discovery may have a certificate for the domain.
   const isForDomain = settings.discoverySrv !== "" && settings.peerTrustedCaFile === "";
@@ -106,7 +106,7 @@ const fileSettings = {
     key: "keyFile",
     clientCert: "clientCertFile",
     clientKey: "clientKeyFile",
-    authorities: "trustedCaFile",
+    caBundle: "trustedCaFile",
     revoked: "clientCrlFile",
   },
   peer: {
@@ -114,18 +114,14 @@ const fileSettings = {
     key: "peerKeyFile",
     clientCert: "peerClientCertFile",
     clientKey: "peerClientKeyFile",
-    authorities: "peerTrustedCaFile",
+    caBundle: "peerTrustedCaFile",
     revoked: "peerCrlFile",
   },
 } as const satisfies Record<Side["side"], Record<keyof TlsFiles, keyof Settings>>;
 
 /** Upstream members do not request certificates from each other if these are self-signed. */
-export async function openSide(
-  side: Side["side"],
-  { settings, provenance }: Resolved,
-  modules: TlsModules,
-): Promise<Side> {
-  const { clock, logger, metrics } = modules;
+export async function openSide(side: Side["side"], { settings, provenance }: Resolved, deps: TlsDeps): Promise<Side> {
+  const { clock, logger, metrics } = deps;
   const named = Object.entries(fileSettings[side]).flatMap(([role, name]) =>
     settings[name] === "" ? [] : [[role, { setting: `--${provenance[name].flag}`, path: settings[name] }] as const],
   );
@@ -136,7 +132,7 @@ export async function openSide(
   let files = given;
   if (isSelfSigned) {
     const making = {
-      folder: join(settings.dataDir, "fixtures", side),
+      directory: join(settings.dataDir, "fixtures", side),
       hosts: hostsOf(listenersOf(settings)[side]),
       validityYears: settings.selfSignedCertValidityYears,
       clock,
@@ -149,7 +145,7 @@ export async function openSide(
     files = side === "client" ? { ...given, ...own } : own;
   }
   await guardKeys(files, logger);
-  const asksForCertificate = files.authorities !== undefined || (settings[askingSettings[side]] && !isSelfSigned);
+  const asksForCertificate = files.caBundle !== undefined || (settings[askingSettings[side]] && !isSelfSigned);
   const keeper = await CredentialsKeeper.open({
     side,
     files,
@@ -170,7 +166,7 @@ export async function openSide(
   const report = (setting: string, endSeconds: number) =>
     metrics.etcd_server_certificate_expiry_timestamp_seconds.labels(setting).set(endSeconds);
   timers.push(watchValidity(files, keeper, { isMember: side === "peer", clock, logger, report }));
-  const { authorities } = files;
+  const { caBundle } = files;
   return {
     side,
     keeper,
@@ -178,8 +174,7 @@ export async function openSide(
     asksForCertificate,
     timers,
     allowed: allowedIn(settings, side),
-    authorities:
-      authorities === undefined ? "this machine's trust store" : `${authorities.path} (${authorities.setting})`,
+    caBundle: caBundle === undefined ? "this machine's trust store" : `${caBundle.path} (${caBundle.setting})`,
   };
 }
 

@@ -15,9 +15,9 @@ async function told(
     unitFile?: string;
   },
 ): Promise<string | undefined> {
-  const folder = await mkdtemp(join(tmpdir(), "other-member-"));
+  const directory = await mkdtemp(join(tmpdir(), "other-member-"));
   try {
-    const dirs = { full: join(folder, "full"), empty: join(folder, "empty") };
+    const dirs = { full: join(directory, "full"), empty: join(directory, "empty") };
     await mkdir(join(dirs.full, "member", "store"), { recursive: true });
     const { argv = [], env = {}, file, unitFile } = given(dirs);
     const resolution = await resolveSettings({
@@ -27,9 +27,9 @@ async function told(
     });
     assert.ok(resolution.kind === "run");
     const unitFiles = unitFile === undefined ? [] : [{ path: "/etc/etcd/etcd.conf", text: unitFile }];
-    return (await otherMember(resolution, unitFiles))?.text.replaceAll(folder, "");
+    return (await otherMember(resolution, unitFiles))?.text.replaceAll(directory, "");
   } finally {
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   }
 }
 

@@ -32,5 +32,5 @@ export async function otherMember(
 
 async function holdsMember(path: string): Promise<boolean> {
   const { holds } = await lookAtDataDir(path, { lockName: dataDirLockName, ourStore: storeDir });
-  return holds === "member" || holds === "official";
+  return holds === "member" || holds === "upstream";
 }

@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import type { Clock } from "../../platform/base/index.ts";
 import { etcdVersion, type Settings } from "../../platform/config/index.ts";
 import { internalErrorReporter, type Log, type Metrics, restoreNotePath } from "../../platform/host/index.ts";
-import type { MemberWorld } from "../core/index.ts";
+import type { MemberDeps } from "../core/index.ts";
 import { createTransport } from "../peer/index.ts";
 import type { MemberTls } from "../service/index.ts";
 import type { Doors } from "./doors.ts";
@@ -22,7 +22,7 @@ interface PeerSurroundings {
 export function connectPeers(
   settings: Settings,
   { clock, log, metrics, doors, tls, moved }: PeerSurroundings,
-): MemberWorld["connect"] {
+): MemberDeps["connect"] {
   const peerUrls = settings.initialAdvertisePeerUrls.map(({ href }) => href);
   const logger = log.logger("peer");
   return (own, handler) => {

@@ -7,8 +7,8 @@ import { resolveSettings } from "../../platform/config/index.ts";
 import { Doors } from "./doors.ts";
 
 test("URLs for HTTP only are listened on too", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "doors-"));
-  const urls = ["peer", "client", "http"].map((name) => `unix://${join(folder, name)}`);
+  const directory = await mkdtemp(join(tmpdir(), "doors-"));
+  const urls = ["peer", "client", "http"].map((name) => `unix://${join(directory, name)}`);
   const resolution = await resolveSettings({
     argv: [
       `--listen-peer-urls=${urls[0]}`,
@@ -21,8 +21,8 @@ test("URLs for HTTP only are listened on too", async () => {
   });
   assert.ok(resolution.kind === "run");
   const doors = await Doors.bind(resolution.settings);
-  assert.ok((await stat(join(folder, "http"))).isSocket());
+  assert.ok((await stat(join(directory, "http"))).isSocket());
   await doors.close(0);
   await doors.closePeers();
-  await rm(folder, { recursive: true });
+  await rm(directory, { recursive: true });
 });

@@ -13,7 +13,7 @@ import { isTls, type MemberTls } from "../service/index.ts";
 import type { Tracing } from "../tracing/index.ts";
 import { debugVars } from "./debug-vars.ts";
 
-interface DoorsModules {
+interface DoorsDeps {
   readonly member: Member;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -103,21 +103,21 @@ export class Doors {
   }
 
   /** Serves other members long before clients, as nothing starts without them. */
-  servePeers(accept: Accept, { logger, tls }: Pick<DoorsModules, "logger" | "tls">): void {
+  servePeers(accept: Accept, { logger, tls }: Pick<DoorsDeps, "logger" | "tls">): void {
     this.#peers.open(accept, tls.peers);
     for (const { url } of this.#peerListeners) logger.info("serving peer traffic", { address: url });
   }
 
-  serve(settings: Settings, modules: DoorsModules): void {
-    const { logger, tls, profiler } = modules;
-    const source = endpointSource(modules);
+  serve(settings: Settings, deps: DoorsDeps): void {
+    const { logger, tls, profiler } = deps;
+    const source = endpointSource(deps);
     const areCertificatesUsers = settings.clientCertAuth;
     const rules = { corsOrigins: settings.cors, hosts: settings.hostWhitelist };
-    const limits = modules.limits && new UserLimits(modules, modules.limits.table);
-    if (limits !== undefined) modules.limits?.follow((table) => limits.use(table));
-    const onInternalError = internalErrorReporter({ ...modules, metrics: modules.metrics.etcd });
+    const limits = deps.limits && new UserLimits(deps, deps.limits.table);
+    if (limits !== undefined) deps.limits?.follow((table) => limits.use(table));
+    const onInternalError = internalErrorReporter({ ...deps, metrics: deps.metrics.etcd });
     const clients = createClientServer({
-      ...modules,
+      ...deps,
       onInternalError,
       limits,
       version: etcdVersion,
@@ -127,9 +127,9 @@ export class Doors {
             ...source,
             gateway: settings.enableGrpcGateway ? gateway : undefined,
             profiles: profiler && profileEndpoints(profiler),
-            console: modules.console?.(gateway),
+            console: deps.console?.(gateway),
             v2: settings.enableV2
-              ? v2Endpoints({ ...modules, name: settings.name, areCertificatesUsers, userLimits: limits })
+              ? v2Endpoints({ ...deps, name: settings.name, areCertificatesUsers, userLimits: limits })
               : undefined,
           },
           rules,
@@ -173,7 +173,7 @@ export class Doors {
 function endpointSource({
   member,
   metrics,
-}: DoorsModules): Omit<EndpointSource, "console" | "gateway" | "profiles" | "v2"> {
+}: DoorsDeps): Omit<EndpointSource, "console" | "gateway" | "profiles" | "v2"> {
   const { etcd } = metrics;
   return {
     serverVersion: etcdVersion,

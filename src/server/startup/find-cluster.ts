@@ -43,14 +43,14 @@ export async function findClusterFor(
   }
 }
 
-function peerQuestions(modules: Parameters<typeof fetchVersion>[1]): PeerQuestions {
+function peerQuestions(deps: Parameters<typeof fetchVersion>[1]): PeerQuestions {
   return {
     async members(peerUrl, timeoutMs) {
-      const { clusterId, membersJson } = await fetchMembers(peerUrl, { ...modules, timeoutMs });
+      const { clusterId, membersJson } = await fetchMembers(peerUrl, { ...deps, timeoutMs });
       return { clusterId, members: decodeMembers(membersJson) };
     },
     async clusterVersion(peerUrl, timeoutMs) {
-      return (await fetchVersion(peerUrl, { ...modules, timeoutMs })).cluster;
+      return (await fetchVersion(peerUrl, { ...deps, timeoutMs })).cluster;
     },
   };
 }

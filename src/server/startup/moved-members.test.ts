@@ -70,7 +70,7 @@ interface Course {
 /** What member a tells the cluster, until that has recorded all. */
 async function recordedBy(
   dataDir: string,
-  { advertised = "http://new-a:1", refusals = 0 }: Course,
+  { advertised = "http://new-a:1", refusals: rejections = 0 }: Course,
 ): Promise<readonly string[]> {
   const members = (await MovedMembers.read(dataDir))!;
   const clock = new ManualClock();
@@ -85,7 +85,7 @@ async function recordedBy(
     members: {
       list: async () => [...recorded].map(([id, peerUrls]) => ({ id, peerUrls })),
       async update(id: bigint, peerUrls: string[]) {
-        if (refused++ < refusals) throw new Error("no leader");
+        if (refused++ < rejections) throw new Error("no leader");
         updates.push(`${id.toString(16)} ${peerUrls} after ${clock.monotonicMs()}`);
         recorded.set(id, peerUrls);
       },

@@ -4,7 +4,7 @@ import { type Log, type LogSink, type Metrics, RepeatGuard } from "../../platfor
 
 const setting = "--audit-log";
 
-interface AuditModules {
+interface AuditDeps {
   readonly log: Log;
   readonly clock: Clock;
   readonly metrics: Metrics;
@@ -16,7 +16,7 @@ interface AuditModules {
  */
 export function openAuditLog(
   { auditLog }: Pick<Settings, "auditLog">,
-  { log, clock, metrics }: AuditModules,
+  { log, clock, metrics }: AuditDeps,
 ): Pick<LogSink, "write"> | undefined {
   if (auditLog === "") return undefined;
   const sink = log.openOutput(auditLog === "journal" ? "systemd/journal" : auditLog, setting);

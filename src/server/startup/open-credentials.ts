@@ -13,13 +13,13 @@ const bcryptCostDefault = 10;
 /** Sets up user authentication. @throws {Error} if the token keys cannot be used */
 export async function openCredentials(
   { authToken, authTokenTtlSeconds, bcryptCost, clientCertAuth }: Settings,
-  modules: { readonly clock: Clock; readonly logger: Logger },
+  deps: { readonly clock: Clock; readonly logger: Logger },
 ): Promise<Credentials> {
   const kind = authToken.split(",", 1)[0];
   const fixed = kind === "" ? "none" : "simple";
   return {
-    passwords: new BcryptPasswords(usableCost(bcryptCost, modules.logger)),
-    tokens: kind === "jwt" ? await JwtTokens.open(authToken, modules) : fixed,
+    passwords: new BcryptPasswords(usableCost(bcryptCost, deps.logger)),
+    tokens: kind === "jwt" ? await JwtTokens.open(authToken, deps) : fixed,
     areCertificatesUsers: clientCertAuth,
     tokenTtlMs: 1_000 * (authTokenTtlSeconds || tokenTtlSecondsDefault),
   };

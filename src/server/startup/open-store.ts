@@ -7,7 +7,7 @@ import {
   putAside,
   removeTree,
 } from "../../store/backend/index.ts";
-import type { MemberWorld, StoreRenewal } from "../core/index.ts";
+import type { MemberDeps, StoreRenewal } from "../core/index.ts";
 import type { StoreSources } from "./fetch-store.ts";
 import type { MovedMembers } from "./moved-members.ts";
 
@@ -24,7 +24,7 @@ interface StorePlace {
  * Opens a member's store. A damaged one is put aside, and the member builds a new one; the next start after that
  * removes the damaged one.
  */
-export async function openStore(place: StorePlace): Promise<Pick<MemberWorld, "backend" | "renewal">> {
+export async function openStore(place: StorePlace): Promise<Pick<MemberDeps, "backend" | "renewal">> {
   const renewal: StoreRenewal = {
     putAside: () => openInstead(place),
     // Uses the library for streaming calls, which few members need.

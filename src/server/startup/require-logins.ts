@@ -10,7 +10,7 @@ export const rootPasswordVariable = "APPLIANCE_CONTAINER_ROOT_PASSWORD";
 /** Retry interval while the cluster has no leader. */
 const pauseMs = 500;
 
-interface Modules {
+interface Deps {
   readonly clock: Clock;
   readonly logger: Logger;
   isStopping(): boolean;
@@ -23,7 +23,7 @@ interface Modules {
 export async function requireLogins(
   { users }: Pick<Member, "users">,
   password: string,
-  { clock, logger, isStopping }: Modules,
+  { clock, logger, isStopping }: Deps,
 ): Promise<void> {
   const nobody = users.identify({ token: undefined, commonName: () => undefined });
   const root = { name: "root", password };

@@ -38,7 +38,7 @@ import {
 } from "../service/index.ts";
 import type { Tracing } from "../tracing/index.ts";
 import { connectPeers } from "./connect-peers.ts";
-import type { MemberConsoleModules } from "./console/member-answers.ts";
+import type { MemberConsoleDeps } from "./console/member-answers.ts";
 import { Doors } from "./doors.ts";
 import { findClusterFor } from "./find-cluster.ts";
 import { memberOptions } from "./member-options.ts";
@@ -207,9 +207,9 @@ async function serve(
 }
 
 /** Loads the console's code only if the console is enabled. @throws {Error} if the page is missing */
-async function consoleOf(modules: MemberConsoleModules) {
+async function consoleOf(deps: MemberConsoleDeps) {
   const { openConsole } = await import("./console/open-console.ts");
-  return openConsole(modules);
+  return openConsole(deps);
 }
 
 /**
@@ -241,9 +241,9 @@ async function checkDataDir(
     logger.warn("found invalid file under data directory", { "data-dir": dataDir, filenames: report.foreignNames });
   }
   if (report.holds === "proxy") throw new Error(`Cannot start: ${dataDir} holds a proxy`);
-  if (report.holds === "official") {
-    const { takeOverOfficialData } = await import("./take-over-official-data.ts");
-    await takeOverOfficialData(settings, { clock, logger });
+  if (report.holds === "upstream") {
+    const { takeOverUpstreamData } = await import("./take-over-official-data.ts");
+    await takeOverUpstreamData(settings, { clock, logger });
   }
   if (report.holds === "empty") {
     if (report.notice !== undefined) throw new Error(`Cannot start: ${report.notice}`);
@@ -255,7 +255,7 @@ async function checkDataDir(
 
 async function openMember(
   settings: Settings,
-  world: {
+  deps: {
     readonly clock: Clock;
     readonly log: Log;
     readonly metrics: Metrics;
@@ -268,31 +268,31 @@ async function openMember(
 ): Promise<RunningMember> {
   const { dataDir, walDir } = settings;
   const store = join(dataDir, storeDir);
-  const logger = world.log.logger("server");
-  const credentials = await openCredentials(settings, { clock: world.clock, logger });
+  const logger = deps.log.logger("server");
+  const credentials = await openCredentials(settings, { clock: deps.clock, logger });
   const disk = settings.unsafeNoFsync ? withoutFsync(hostDisk()) : hostDisk();
   const opened = await openStore({
     path: store,
     disk,
-    clock: world.clock,
+    clock: deps.clock,
     logger,
-    moved: world.moved,
+    moved: deps.moved,
     sources: {
       ownPeerUrls: settings.initialAdvertisePeerUrls.map(({ href }) => href),
-      makeSecureAgent: world.tls.makePeerAgent,
+      makeSecureAgent: deps.tls.makePeerAgent,
       tls: tlsAsClient(settings),
     },
   });
   logger.info("opened backend db", { path: store });
   return startMember(
-    memberOptions(settings, world.found),
+    memberOptions(settings, deps.found),
     {
-      ...world,
+      ...deps,
       random: new RealRandom(),
       disk,
       logger,
       ...opened,
-      connect: connectPeers(settings, world),
+      connect: connectPeers(settings, deps),
       sha1: (bytes) => createHash("sha1").update(bytes).digest(),
       credentials,
     },
@@ -319,7 +319,7 @@ async function startProfiler({ enablePprof, logLevel }: Settings, clock: Clock):
 
 async function openTraces(
   settings: Settings,
-  modules: { readonly clock: Clock; readonly logger: Logger },
+  deps: { readonly clock: Clock; readonly logger: Logger },
 ): Promise<Tracing | undefined> {
   if (!settings.enableDistributedTracing) return undefined;
   const { startTracing } = await import("../tracing/index.ts");
@@ -329,6 +329,6 @@ async function openTraces(
     instanceId: settings.distributedTracingInstanceId,
     samplesPerMillion: settings.distributedTracingSamplesPerMillion,
     random: new RealRandom(),
-    ...modules,
+    ...deps,
   });
 }

@@ -7,17 +7,17 @@ import { hostDisk, lockDataDir, memberPaths } from "../../platform/host/index.ts
  * restore` has just created is always converted: no member has run in it, so none depends on it.
  * @throws {Error} that says what was found, and how to take it over
  */
-export async function takeOverOfficialData(
+export async function takeOverUpstreamData(
   { dataDir, walDir, importOfficialData }: Settings,
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
 ): Promise<void> {
-  const { describeOfficialData, importInPlace, LivedInError, looksJustRestored, waysToImport } = await import(
+  const { describeUpstreamData, importInPlace, LivedInError, looksJustRestored, waysToImport } = await import(
     "../../store/datadir/index.ts"
   );
-  const found = await describeOfficialData(dataDir);
-  const refusal = `Cannot start: ${found}; ${waysToImport(dataDir)}`;
+  const found = await describeUpstreamData(dataDir);
+  const rejection = `Cannot start: ${found}; ${waysToImport(dataDir)}`;
   const isWanted = importOfficialData || (await looksJustRestored(memberPaths(dataDir, walDir)));
-  if (!isWanted) throw new Error(refusal);
+  if (!isWanted) throw new Error(rejection);
   logger.info(found);
   const lock = await lockDataDir(dataDir, { clock, log: logger });
   try {
@@ -34,7 +34,7 @@ export async function takeOverOfficialData(
       ...(keptAt.log === undefined ? {} : { "original-log-kept-at": keptAt.log }),
     });
   } catch (error) {
-    if (error instanceof LivedInError) throw new Error(refusal);
+    if (error instanceof LivedInError) throw new Error(rejection);
     throw error;
   } finally {
     lock.release();

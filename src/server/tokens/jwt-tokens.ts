@@ -19,7 +19,7 @@ interface Verified {
   readonly endMs: number;
 }
 
-interface JwtModules {
+interface JwtDeps {
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -53,7 +53,7 @@ function parseJwtOptions(text: string): JwtOptions {
 /** Creates and verifies tokens, with keys that are read again when their files change. */
 export class JwtTokens {
   readonly #options: JwtOptions;
-  readonly #modules: JwtModules;
+  readonly #deps: JwtDeps;
   readonly #verified = new Map<string, Verified>();
   #keys: JwtKeys;
   /** Fingerprints of the files when they were last read, and when they were last checked. */
@@ -62,11 +62,11 @@ export class JwtTokens {
   #timer: Timer | undefined;
 
   /** @throws {Error} if the options or the keys cannot be used */
-  static async open(authToken: string, modules: JwtModules): Promise<JwtTokens> {
+  static async open(authToken: string, deps: JwtDeps): Promise<JwtTokens> {
     try {
       const options = parseJwtOptions(authToken);
       const files = await fingerprintOf(options);
-      return new JwtTokens(options, modules, { keys: await readKeys(options), files });
+      return new JwtTokens(options, deps, { keys: await readKeys(options), files });
     } catch (error) {
       throw new Error(`Cannot use --auth-token ${authToken}`, { cause: error });
     }
@@ -74,11 +74,11 @@ export class JwtTokens {
 
   private constructor(
     options: JwtOptions,
-    modules: JwtModules,
+    deps: JwtDeps,
     { keys, files }: { readonly keys: JwtKeys; readonly files: string },
   ) {
     this.#options = options;
-    this.#modules = modules;
+    this.#deps = deps;
     this.#keys = keys;
     this.#read = files;
     this.#seen = files;
@@ -88,12 +88,12 @@ export class JwtTokens {
   /** @throws {EtcdError} AuthVerifyOnly */
   sign({ user, revision }: Holder): string {
     if (!this.#keys.canSign) throw new EtcdError("AuthVerifyOnly");
-    const exp = Math.floor((this.#modules.clock.wallMs() + this.#options.ttlMs) / 1_000);
+    const exp = Math.floor((this.#deps.clock.wallMs() + this.#options.ttlMs) / 1_000);
     return this.#keys.sign({ exp, revision, username: user });
   }
 
   verify(token: string): Holder | undefined {
-    const nowMs = this.#modules.clock.wallMs();
+    const nowMs = this.#deps.clock.wallMs();
     const known = this.#verified.get(token) ?? this.#verifyNew(token, nowMs);
     return known === undefined || known.endMs <= nowMs ? undefined : known.holder;
   }
@@ -117,7 +117,7 @@ export class JwtTokens {
   }
 
   #lookLater(): void {
-    this.#timer = this.#modules.clock.after(fileLookMs, () => {
+    this.#timer = this.#deps.clock.after(fileLookMs, () => {
       void this.#look().finally(() => {
         if (this.#timer !== undefined) this.#lookLater();
       });
@@ -125,7 +125,7 @@ export class JwtTokens {
   }
 
   async #look(): Promise<void> {
-    const { logger } = this.#modules;
+    const { logger } = this.#deps;
     const found = await fingerprintOf(this.#options);
     const isSettled = found === this.#seen;
     this.#seen = found;

@@ -24,12 +24,12 @@ test("many passwords at once are hashed in turn, without blocking the event loop
   const hash = await passwords.hash("x");
   let turns = 0;
   const timer = setInterval(() => turns++, 1);
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     Array.from({ length: 20 }, (_, n) => passwords.matches(n % 2 === 0 ? "x" : "y", hash)),
   );
   clearInterval(timer);
   assert.deepEqual(
-    answers,
+    responses,
     Array.from({ length: 20 }, (_, n) => n % 2 === 0),
   );
   assert.ok(turns > 20, `${turns} turns`);

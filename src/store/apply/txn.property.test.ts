@@ -26,7 +26,7 @@ interface Pair {
   readonly version: number;
 }
 
-class Refused extends Error {}
+class Rejected extends Error {}
 
 class Model {
   /** The live pairs after each revision; revision 1 is the empty store. */
@@ -41,9 +41,9 @@ class Model {
     const running = { pairs: new Map(before), revision: this.revision, writes: 0 };
     const path = this.#choose(request, before);
     this.#check(path, new Set(before.keys()));
-    const answer = this.#runPath(path, running);
+    const response = this.#runPath(path, running);
     if (running.writes > 0) this.history.push(running.pairs);
-    return answer;
+    return response;
   }
 
   #choose(request: TxnRequest, before: ReadonlyMap<string, Pair>): Path {
@@ -59,12 +59,12 @@ class Model {
     for (const put of operationsOf(path)) {
       const request = put.requestPut;
       if (request?.ignoreValue && !existing.has(request.key.toString("latin1"))) {
-        throw new Refused("etcdserver: key not found");
+        throw new Rejected("etcdserver: key not found");
       }
     }
     for (const { requestRange } of operationsOf(path)) {
       if (requestRange !== undefined && Number(requestRange.revision) > this.revision) {
-        throw new Refused("etcdserver: mvcc: required revision is a future revision");
+        throw new Rejected("etcdserver: mvcc: required revision is a future revision");
       }
     }
   }
@@ -246,12 +246,12 @@ const plainPuts = fc
   });
 const request = fc.oneof(txnOf(deletion), txnOf(keepingPut), plainPuts);
 
-function refusalOf(run: () => unknown): unknown {
+function rejectionOf(run: () => unknown): unknown {
   try {
     return run();
   } catch (error) {
     const known = clientError(error);
-    if (known instanceof EtcdError || known instanceof Refused) return known.message;
+    if (known instanceof EtcdError || known instanceof Rejected) return known.message;
     throw error;
   }
 }
@@ -275,14 +275,14 @@ test("transactions of any shape answer, write and refuse as the API documents", 
       const state = await openState({ stepKeys: 1 });
       const model = new Model();
       for (const one of requests) {
-        const answer = refusalOf(() => {
+        const response = rejectionOf(() => {
           const result = one instanceof PlainPuts ? putAll(state, one) : stepByStep(state, one);
           assert.equal(result.revision, state.store.currentRevision);
           return told(result);
         });
         assert.deepEqual(
-          answer,
-          refusalOf(() => model.run(one)),
+          response,
+          rejectionOf(() => model.run(one)),
         );
         assert.equal(state.store.currentRevision, model.revision);
       }

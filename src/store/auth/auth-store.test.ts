@@ -35,8 +35,8 @@ function grant(
 
 /** Authentication is enabled; `ann` may read a to c, and write b. */
 async function startEnabled() {
-  const world = await start();
-  const { auth } = world;
+  const deps = await start();
+  const { auth } = deps;
   auth.addRole({ name: "reader" });
   grant(auth, "reader", [READ, "a", "b"]);
   grant(auth, "reader", [READWRITE, "b"]);
@@ -44,8 +44,8 @@ async function startEnabled() {
   addUser(auth, "ann", "reader");
   addUser(auth, "root", "root");
   auth.enable();
-  const refusal = (user: string, need: Need) => auth.refusal({ user, revision: auth.revision }, need);
-  return { ...world, refusal };
+  const rejection = (user: string, need: Need) => auth.refusal({ user, revision: auth.revision }, need);
+  return { ...deps, refusal: rejection };
 }
 
 const refused = (kind: string) => ({ name: "EtcdError", kind });
@@ -72,15 +72,15 @@ test("enabling requires a user root with the role root, which need not be stored
 });
 
 test("permissions for adjacent ranges are merged", async () => {
-  const { refusal } = await startEnabled();
-  assert.equal(refusal("ann", { to: "read", key: "a", end: "d" }), undefined);
-  assert.equal(refusal("ann", { to: "write", key: "b", end: "" }), undefined);
+  const { refusal: rejection } = await startEnabled();
+  assert.equal(rejection("ann", { to: "read", key: "a", end: "d" }), undefined);
+  assert.equal(rejection("ann", { to: "write", key: "b", end: "" }), undefined);
   const denied = "PermissionDenied";
-  assert.equal(refusal("ann", { to: "read", key: "a", end: "e" }), denied);
-  assert.equal(refusal("ann", { to: "read", key: "a", end: "\0" }), denied);
-  assert.equal(refusal("ann", { to: "write", key: "a", end: "" }), denied);
-  assert.equal(refusal("bob", { to: "read", key: "a", end: "" }), denied);
-  assert.equal(refusal("root", { to: "write", key: "\0", end: "\0" }), undefined);
+  assert.equal(rejection("ann", { to: "read", key: "a", end: "e" }), denied);
+  assert.equal(rejection("ann", { to: "read", key: "a", end: "\0" }), denied);
+  assert.equal(rejection("ann", { to: "write", key: "a", end: "" }), denied);
+  assert.equal(rejection("bob", { to: "read", key: "a", end: "" }), denied);
+  assert.equal(rejection("root", { to: "write", key: "\0", end: "\0" }), undefined);
 });
 
 test("requests without a user are refused, and so are those of users who logged in before a change", async () => {
@@ -97,30 +97,30 @@ test("requests without a user are refused, and so are those of users who logged 
 });
 
 test("only root administers, and others are told why they may not", async () => {
-  const { refusal } = await startEnabled();
-  assert.equal(refusal("root", { to: "administer" }), undefined);
-  assert.equal(refusal("ann", { to: "administer" }), "PermissionDenied");
-  assert.equal(refusal("bob", { to: "administer" }), "UserNotFound");
+  const { refusal: rejection } = await startEnabled();
+  assert.equal(rejection("root", { to: "administer" }), undefined);
+  assert.equal(rejection("ann", { to: "administer" }), "PermissionDenied");
+  assert.equal(rejection("bob", { to: "administer" }), "UserNotFound");
 });
 
 test("users see themselves and their roles, root sees all", async () => {
-  const { refusal } = await startEnabled();
-  assert.equal(refusal("ann", { to: "see user", name: "ann" }), undefined);
-  assert.equal(refusal("ann", { to: "see user", name: "root" }), "PermissionDenied");
-  assert.equal(refusal("ann", { to: "see role", name: "reader" }), undefined);
-  assert.equal(refusal("ann", { to: "see role", name: "root" }), "PermissionDenied");
-  assert.equal(refusal("root", { to: "see user", name: "ann" }), undefined);
-  assert.equal(refusal("root", { to: "see role", name: "reader" }), undefined);
+  const { refusal: rejection } = await startEnabled();
+  assert.equal(rejection("ann", { to: "see user", name: "ann" }), undefined);
+  assert.equal(rejection("ann", { to: "see user", name: "root" }), "PermissionDenied");
+  assert.equal(rejection("ann", { to: "see role", name: "reader" }), undefined);
+  assert.equal(rejection("ann", { to: "see role", name: "root" }), "PermissionDenied");
+  assert.equal(rejection("root", { to: "see user", name: "ann" }), undefined);
+  assert.equal(rejection("root", { to: "see role", name: "reader" }), undefined);
 });
 
 test("users may manage a lease if they may write all of its keys", async () => {
-  const { refusal } = await startEnabled();
+  const { refusal: rejection } = await startEnabled();
   const writing = (...keys: string[]) =>
     ({ to: "write all", keys: { from: (key: string) => keys.find((one) => one >= key) } }) as const;
-  assert.equal(refusal("ann", writing("b")), undefined);
-  assert.equal(refusal("ann", writing("a", "b")), "PermissionDenied");
-  assert.equal(refusal("ann", writing()), undefined);
-  assert.equal(refusal("root", writing("b", "z")), undefined);
+  assert.equal(rejection("ann", writing("b")), undefined);
+  assert.equal(rejection("ann", writing("a", "b")), "PermissionDenied");
+  assert.equal(rejection("ann", writing()), undefined);
+  assert.equal(rejection("root", writing("b", "z")), undefined);
 });
 
 test("while authentication is enabled, root cannot lose its role or be deleted", async () => {

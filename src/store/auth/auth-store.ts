@@ -92,32 +92,32 @@ export class AuthStore {
   /** Decides every permission. @returns why it is refused; undefined if it is allowed */
   refusal(who: Identity, need: Need): EtcdErrorKind | undefined {
     if (!this.#isEnabled) return undefined;
-    const refusal = this.#upstreamRefusal(who, need);
+    const rejection = this.#upstreamRejection(who, need);
     const isExpired = who.expiresWithRevision === true && who.revision < this.#revision;
     // Clients log in again after either error.
-    return isExpired && refusal !== "AuthOldRevision" ? "InvalidAuthToken" : refusal;
+    return isExpired && rejection !== "AuthOldRevision" ? "InvalidAuthToken" : rejection;
   }
 
-  #upstreamRefusal(who: Identity, need: Need): EtcdErrorKind | undefined {
+  #upstreamRejection(who: Identity, need: Need): EtcdErrorKind | undefined {
     switch (need.to) {
       case "read":
       case "write":
-        return this.#refusalOfKeys(who, (ranges) => ranges[need.to].covers(need));
+        return this.#rejectionOfKeys(who, (ranges) => ranges[need.to].covers(need));
       case "read all":
       case "write all": {
         const isNone = need.keys.from("") === undefined;
-        if (isNone || this.#refusalOfRoot(who) === undefined) return undefined;
+        if (isNone || this.#rejectionOfRoot(who) === undefined) return undefined;
         const to = need.to === "read all" ? "read" : "write";
-        return this.#refusalOfKeys(who, (ranges) => ranges[to].coversAll(need.keys));
+        return this.#rejectionOfKeys(who, (ranges) => ranges[to].coversAll(need.keys));
       }
       case "see user":
-        return need.name === who.user ? undefined : this.#refusalOfRoot(who);
+        return need.name === who.user ? undefined : this.#rejectionOfRoot(who);
       case "see role": {
         const isOwn = this.#accounts.user(who.user)?.roles.includes(need.name);
-        return isOwn ? undefined : this.#refusalOfRoot(who);
+        return isOwn ? undefined : this.#rejectionOfRoot(who);
       }
       case "administer":
-        return this.#refusalOfRoot(who);
+        return this.#rejectionOfRoot(who);
       case "enter":
         return who.revision === 0 ? "UserEmpty" : undefined;
     }
@@ -125,11 +125,11 @@ export class AuthStore {
 
   /** @throws {EtcdError} why it is refused */
   check(who: Identity, need: Need): void {
-    const refusal = this.refusal(who, need);
-    if (refusal !== undefined) throw etcdError(refusal);
+    const rejection = this.refusal(who, need);
+    if (rejection !== undefined) throw etcdError(rejection);
   }
 
-  #refusalOfKeys(who: Identity, isCovered: (ranges: Ranges) => boolean): EtcdErrorKind | undefined {
+  #rejectionOfKeys(who: Identity, isCovered: (ranges: Ranges) => boolean): EtcdErrorKind | undefined {
     const { revision } = who;
     if (revision === 0) return "UserEmpty";
     if (revision < this.#revision) return "AuthOldRevision";
@@ -140,7 +140,7 @@ export class AuthStore {
   }
 
   /** As in upstream etcd, changes since the login do not matter for root. */
-  #refusalOfRoot({ user: name }: Identity): EtcdErrorKind | undefined {
+  #rejectionOfRoot({ user: name }: Identity): EtcdErrorKind | undefined {
     if (name === "") return "UserEmpty";
     const user = this.#accounts.user(name);
     if (user === undefined) return "UserNotFound";

@@ -123,10 +123,10 @@ function hasInode(line: string, inode: bigint): boolean {
 
 /** Reads a copy that shares most files with the original. @throws {Error} if the data is in use or missing */
 export async function stoppedMembers(dataDir: string): Promise<readonly ClusterMember[]> {
-  const { officialStore, store } = memberPaths(dataDir);
+  const { upstreamStore, store } = memberPaths(dataDir);
   if (!(await exists(store))) {
-    const isOfficial = await exists(officialStore);
-    throw new Error(isOfficial ? `${dataDir} has a member of upstream etcd` : `${dataDir} has no member`);
+    const isUpstream = await exists(upstreamStore);
+    throw new Error(isUpstream ? `${dataDir} has a member of upstream etcd` : `${dataDir} has no member`);
   }
   return actAs(await findDataOwner(dataDir), () => readMembers(dataDir));
 }

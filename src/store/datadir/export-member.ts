@@ -57,7 +57,7 @@ export async function exportMember(
         }
         const { memberId, clusterId, lastIndex } = log;
         const identity = { memberId, clusterId, lastIndex, storeIndex: index };
-        const exported = await exportStore({ backend, membership }, target.officialStore, tools);
+        const exported = await exportStore({ backend, membership }, target.upstreamStore, tools);
         return { ...exported, ...identity };
       } finally {
         await backend.close();

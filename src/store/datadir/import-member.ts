@@ -61,19 +61,19 @@ export async function importMember(
 ): Promise<MovedMember> {
   const paths = memberPaths(from, walDir);
   if (await exists(paths.store)) throw new Error(`${from} holds a member of this etcd already`);
-  if (!(await exists(paths.officialStore))) {
-    throw new Error(`${from} holds no member of upstream etcd: there is no ${paths.officialStore}`);
+  if (!(await exists(paths.upstreamStore))) {
+    throw new Error(`${from} holds no member of upstream etcd: there is no ${paths.upstreamStore}`);
   }
-  if (await isFileLocked(paths.officialStore)) {
+  if (await isFileLocked(paths.upstreamStore)) {
     throw new Error(`${from} is in use by another process: stop that etcd first`);
   }
-  await refuseSecondLog(from, walDir);
+  await rejectSecondLog(from, walDir);
   const fill = async (target: MemberPaths): Promise<MovedMember> => {
-    const log = await copyLog({ ...paths, store: paths.officialStore }, target, tools);
+    const log = await copyLog({ ...paths, store: paths.upstreamStore }, target, tools);
     if (onlyJustRestored && !isJustRestored(log)) {
       throw new LivedInError(`${from} holds a member that has lived`);
     }
-    const { file, place } = await openOfficialStore(paths, log);
+    const { file, place } = await openUpstreamStore(paths, log);
     try {
       let same: SameStore | undefined;
       let memberNames: readonly string[] = [];
@@ -109,7 +109,7 @@ export async function importMember(
 /**
  * Upstream's `snapshot restore` creates a log beside the store by default, while an old one may still be in `walDir`.
  */
-async function refuseSecondLog(from: string, walDir: string): Promise<void> {
+async function rejectSecondLog(from: string, walDir: string): Promise<void> {
   const { wal: beside } = memberPaths(from);
   if (walDir === "" || resolve(walDir) === resolve(beside)) return;
   const names = await readdir(beside).catch((): string[] => []);
@@ -132,7 +132,7 @@ async function takeV2Keys(
 
 interface SettledStore {
   readonly log: CopiedLog;
-  readonly place: OfficialStore["place"];
+  readonly place: UpstreamStore["place"];
 }
 
 /** Makes sure that the members are known, and that the cluster's version is supported. */
@@ -176,7 +176,7 @@ export function memberNamesOf(membership: MembershipStore): string[] {
 
 // Reads from `meta` upstream etcd's position in the log, and chooses the file that is the store.
 
-interface OfficialStore {
+interface UpstreamStore {
   readonly file: StoreFile;
   readonly place: StorePlace;
 }
@@ -194,12 +194,12 @@ interface StorePlace {
  * log begins with that and a crash came before it was used. The caller must close it.
  * @throws {Error} if neither is complete up to the beginning of the log
  */
-async function openOfficialStore(
-  paths: { readonly snap: string; readonly officialStore: string },
+async function openUpstreamStore(
+  paths: { readonly snap: string; readonly upstreamStore: string },
   log: CopiedLog,
-): Promise<OfficialStore> {
+): Promise<UpstreamStore> {
   const begin = log.snapshot?.metadata.index ?? 0;
-  const own = await openStoreFile(paths.officialStore);
+  const own = await openStoreFile(paths.upstreamStore);
   try {
     const { index, term } = await readPlace(own.bolt);
     if (index >= begin) {
@@ -214,7 +214,7 @@ async function openOfficialStore(
   const received = join(paths.snap, `${begin.toString(16).padStart(16, "0")}.snap.db`);
   if (!(await exists(received))) {
     throw new Error(
-      `Cannot import ${paths.officialStore}: its log begins behind index ${begin}, which it does not reach; start the upstream member once, so that it recovers`,
+      `Cannot import ${paths.upstreamStore}: its log begins behind index ${begin}, which it does not reach; start the upstream member once, so that it recovers`,
     );
   }
   const file = await openStoreFile(received);
@@ -314,7 +314,7 @@ function isJustRestored({ snapshot, hardState, lastIndex }: CopiedLog): boolean 
 }
 
 /** Facts about an upstream member from its store alone. */
-interface OfficialFacts {
+interface UpstreamFacts {
   /** Version of the cluster: `3.4.0`. */
   readonly version: string | undefined;
   readonly revision: bigint;
@@ -328,9 +328,9 @@ export function waysToImport(dataDir: string): string {
 }
 
 /** Describes the content of the directory, in one line. */
-export async function describeOfficialData(dataDir: string): Promise<string> {
+export async function describeUpstreamData(dataDir: string): Promise<string> {
   const what = `${dataDir} holds a member of upstream etcd`;
-  const facts = await factsOf(memberPaths(dataDir).officialStore).catch((error: Error) => error);
+  const facts = await factsOf(memberPaths(dataDir).upstreamStore).catch((error: Error) => error);
   if (facts instanceof Error) return `${what}, whose store cannot be read (${facts.message})`;
   const { version = "unknown", revision, members } = facts;
   return `${what} (cluster version ${version}, revision ${revision}, members ${members.join(", ")})`;
@@ -380,7 +380,7 @@ export async function importInPlace(
   return { moved, keptAt };
 }
 
-async function factsOf(path: string): Promise<OfficialFacts> {
+async function factsOf(path: string): Promise<UpstreamFacts> {
   const file = await openStoreFile(path);
   try {
     return await readFacts(file);
@@ -389,7 +389,7 @@ async function factsOf(path: string): Promise<OfficialFacts> {
   }
 }
 
-async function readFacts({ bolt }: StoreFile): Promise<OfficialFacts> {
+async function readFacts({ bolt }: StoreFile): Promise<UpstreamFacts> {
   const names = await bolt.bucketNames();
   const version = names.includes("cluster") ? await bolt.get("cluster", Buffer.from("clusterVersion")) : undefined;
   const members: string[] = [];

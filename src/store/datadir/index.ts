@@ -11,7 +11,7 @@ export {
 } from "./data-dir.ts";
 export { exportMember, writeStoreFile } from "./export-member.ts";
 export {
-  describeOfficialData,
+  describeUpstreamData,
   importInPlace,
   importMember,
   LivedInError,

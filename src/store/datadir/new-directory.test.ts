@@ -8,9 +8,9 @@ import { PowerCut } from "../../platform/host/testing/power-cut.ts";
 import { isVacant, makeDirectory } from "./new-directory.ts";
 
 async function place(t: TestContext) {
-  const folder = await mkdtemp(join(tmpdir(), "new-directory-"));
-  t.after(() => rm(folder, { recursive: true }));
-  return { folder, power: await PowerCut.watch(t, folder) };
+  const directory = await mkdtemp(join(tmpdir(), "new-directory-"));
+  t.after(() => rm(directory, { recursive: true }));
+  return { directory, power: await PowerCut.watch(t, directory) };
 }
 
 async function fill(building: string): Promise<void> {
@@ -19,31 +19,31 @@ async function fill(building: string): Promise<void> {
 }
 
 test("a power cut at any moment leaves a complete directory or none, and in the end it exists", async (t) => {
-  const { folder, power } = await place(t);
+  const { directory, power } = await place(t);
   const seen = new Set<string>();
   power.atEveryStep((left) => {
     for (const [path, text] of Object.entries(left)) {
       if (!path.includes(".partial")) seen.add(`${path}: ${text}`);
     }
   });
-  await makeDirectory(join(folder, "new", "parents", "data/"), fill);
+  await makeDirectory(join(directory, "new", "parents", "data/"), fill);
   assert.deepEqual(power.left(), { "new/parents/data/member/file": "whole" });
   assert.deepEqual([...seen], ["new/parents/data/member/file: whole"]);
 });
 
 test("an existing empty directory is kept, and filled atomically", async (t) => {
-  const { folder, power } = await place(t);
-  const path = join(folder, "mount");
+  const { directory, power } = await place(t);
+  const path = join(directory, "mount");
   await mkdir(join(path, ".partial", "member"), { recursive: true });
-  await symlink("mount", join(folder, "link"));
-  assert.equal(await isVacant(join(folder, "link")), true, "left by a killed process");
+  await symlink("mount", join(directory, "link"));
+  assert.equal(await isVacant(join(directory, "link")), true, "left by a killed process");
   const { ino } = await stat(path);
   power.atEveryStep((left) => {
     const names = Object.keys(left).filter((name) => name.startsWith("mount/"));
     const isThere = names.some((name) => name.startsWith("mount/member"));
     assert.ok(!isThere || names.includes("mount/log/file"), names.join(" "));
   });
-  await makeDirectory(join(folder, "link"), async (building) => {
+  await makeDirectory(join(directory, "link"), async (building) => {
     await fill(building);
     await mkdir(join(building, "log"));
     await writeFile(join(building, "log", "file"), "log");
@@ -54,20 +54,20 @@ test("an existing empty directory is kept, and filled atomically", async (t) => 
 });
 
 test("an empty directory is emptied again if it cannot be filled", async (t) => {
-  const { folder, power } = await place(t);
+  const { directory, power } = await place(t);
   power.refuseSync(() => {
-    if (existsSync(join(folder, "member"))) throw new Error("i/o error");
+    if (existsSync(join(directory, "member"))) throw new Error("i/o error");
   });
-  await assert.rejects(makeDirectory(folder, fill), /i\/o error/);
-  assert.deepEqual(await readdir(folder), []);
+  await assert.rejects(makeDirectory(directory, fill), /i\/o error/);
+  assert.deepEqual(await readdir(directory), []);
 });
 
 test("a directory whose name cannot be made durable is removed again", async (t) => {
-  const { folder, power } = await place(t);
-  const path = join(folder, "data");
+  const { directory, power } = await place(t);
+  const path = join(directory, "data");
   power.refuseSync(() => {
     if (existsSync(path)) throw Object.assign(new Error("i/o error"), { code: "EIO" });
   });
   await assert.rejects(makeDirectory(path, fill), { code: "EIO" });
-  assert.deepEqual(await readdir(folder), []);
+  assert.deepEqual(await readdir(directory), []);
 });

@@ -207,7 +207,7 @@ export function firstMembers(text: FirstMembersText): FirstMembers {
 /** In order of their IDs. @throws {Error} */
 export function parseFirstMembers(initialCluster: string, token: string): readonly ClusterMember[] {
   const listed = parseInitialCluster(initialCluster).map(({ name, peerUrls }) => ({ name, peerUrls: hrefs(peerUrls) }));
-  refuseSharedUrls(listed.flatMap(({ peerUrls }) => peerUrls));
+  rejectSharedUrls(listed.flatMap(({ peerUrls }) => peerUrls));
   return initialMembers(listed, { token, sha1 });
 }
 
@@ -215,7 +215,7 @@ function hrefs(urls: readonly { readonly href: string }[]): string[] {
   return urls.map(({ href }) => href).sort();
 }
 
-function refuseSharedUrls(urls: readonly string[]): void {
+function rejectSharedUrls(urls: readonly string[]): void {
   const shared = urls.find((url, at) => urls.indexOf(url) !== at);
   if (shared !== undefined) {
     throw new Error(`initial cluster has ${shared} twice: want a URL of its own for every member`);

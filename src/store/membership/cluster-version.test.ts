@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isDowngraded, nextClusterVersion, storageVersionOf } from "./cluster-version.ts";
 import { isLearnerReady } from "./learner-readiness.ts";
-import { refusalOfVersion } from "./own-version.ts";
+import { rejectionOfVersion } from "./own-version.ts";
 
 const none = { enabled: false, targetVersion: "" };
 const to34 = { enabled: true, targetVersion: "3.4.0" };
@@ -38,14 +38,14 @@ test("while a downgrade is under way the version goes down to its target and sta
 });
 
 test("a downgrade is complete when all members run its target version or are appliances", () => {
-  const official = (...servers: readonly string[]) => servers.map((server) => ({ server, isFlexible: false }));
+  const upstream = (...servers: readonly string[]) => servers.map((server) => ({ server, isFlexible: false }));
   const ours = { server: "3.7.4", isFlexible: true };
-  assert.ok(isDowngraded(to34, official("3.4.23", "3.4.9")));
-  assert.ok(isDowngraded(to34, [...official("3.4.23"), ours]));
+  assert.ok(isDowngraded(to34, upstream("3.4.23", "3.4.9")));
+  assert.ok(isDowngraded(to34, [...upstream("3.4.23"), ours]));
   assert.ok(!isDowngraded(to34, [ours, ours]));
-  assert.ok(!isDowngraded(to34, official("3.4.23", "3.5.17")));
-  assert.ok(!isDowngraded(to34, [...official("3.4.23"), undefined]));
-  assert.ok(!isDowngraded(none, official("3.4.23")));
+  assert.ok(!isDowngraded(to34, upstream("3.4.23", "3.5.17")));
+  assert.ok(!isDowngraded(to34, [...upstream("3.4.23"), undefined]));
+  assert.ok(!isDowngraded(none, upstream("3.4.23")));
 });
 
 test("the storage version is the cluster's version, but at least 3.5", () => {
@@ -55,15 +55,15 @@ test("the storage version is the cluster's version, but at least 3.5", () => {
 });
 
 test("a member older than its cluster is refused, unless the cluster is on its way down to it", () => {
-  const refusal = (own: string, clusterVersion: string | undefined, downgrade = none) =>
-    refusalOfVersion(own, { clusterVersion, downgrade });
-  assert.equal(refusal("3.5.17", undefined), undefined);
-  assert.equal(refusal("3.5.17", "3.5.0"), undefined);
-  assert.equal(refusal("3.5.17", "3.4.0"), undefined);
-  assert.match(refusal("3.4.23", "3.5.0") ?? "", /server version is lower than determined cluster version/);
-  assert.equal(refusal("3.4.23", "3.5.0", to34), undefined);
-  assert.match(refusal("3.3.0", "3.5.0", to34) ?? "", /lower/);
-  assert.match(refusal("3.5.17", "x") ?? "", /cannot compare/);
+  const rejection = (own: string, clusterVersion: string | undefined, downgrade = none) =>
+    rejectionOfVersion(own, { clusterVersion, downgrade });
+  assert.equal(rejection("3.5.17", undefined), undefined);
+  assert.equal(rejection("3.5.17", "3.5.0"), undefined);
+  assert.equal(rejection("3.5.17", "3.4.0"), undefined);
+  assert.match(rejection("3.4.23", "3.5.0") ?? "", /server version is lower than determined cluster version/);
+  assert.equal(rejection("3.4.23", "3.5.0", to34), undefined);
+  assert.match(rejection("3.3.0", "3.5.0", to34) ?? "", /lower/);
+  assert.match(rejection("3.5.17", "x") ?? "", /cannot compare/);
 });
 
 test("a learner is ready with nine tenths of the leader's log", () => {

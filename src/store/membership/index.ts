@@ -28,7 +28,7 @@ export { computeClusterId, computeMemberId, type Sha1 } from "./member-id.ts";
 export { decodeMembers, encodeMembers, MembershipFormatError } from "./member-json.ts";
 export type { ClusterChange, ConfigurationChange, Downgrade } from "./membership-change.ts";
 export { loadMembership, MembershipStore, type WriteListener } from "./membership-store.ts";
-export { refusalOfVersion } from "./own-version.ts";
+export { rejectionOfVersion } from "./own-version.ts";
 export { arePeerUrls, parsePeerUrls } from "./peer-urls.ts";
 export {
   checkAddition,

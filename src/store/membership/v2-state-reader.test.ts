@@ -6,7 +6,7 @@ import { encodeV2State } from "./v2-state.ts";
 import { decodeV2State } from "./v2-state-reader.ts";
 
 /** Made by etcd 3.4.23: one voter, one learner that has not started, one member removed, v2 keys /a/b and /a/c. */
-const official = readFileSync(new URL("testdata/official-3.4.23-v2-state.json", import.meta.url), "utf8");
+const upstream = readFileSync(new URL("testdata/official-3.4.23-v2-state.json", import.meta.url), "utf8");
 
 const voter = {
   id: 0xbdae9bbc11dd390dn,
@@ -36,7 +36,7 @@ function stateOfCluster(children: object): Buffer {
 }
 
 test("the cluster is read from a snapshot of etcd 3.4.23", () => {
-  assert.deepEqual(decodeV2State(Buffer.from(official)), {
+  assert.deepEqual(decodeV2State(Buffer.from(upstream)), {
     members: [learner, voter],
     removedIds: [0x91654c3a356984acn],
     clusterVersion: "3.4.0",
@@ -47,7 +47,7 @@ test("the cluster is read from a snapshot of etcd 3.4.23", () => {
 test("a written state has the same form as etcd's", () => {
   const view = { members: () => [learner, voter], removedIds: () => [0x91654c3a356984acn], clusterVersion: "3.4.0" };
   const ours = JSON.parse(encodeV2State(view).toString());
-  const theirs = JSON.parse(official);
+  const theirs = JSON.parse(upstream);
   assert.deepEqual(shape(ours.Root.Children[0]), shape(theirs.Root.Children[0]));
   assert.deepEqual(Object.keys(ours), Object.keys(theirs));
   assert.deepEqual(Object.keys(ours.WatcherHub.EventHistory.Queue), Object.keys(theirs.WatcherHub.EventHistory.Queue));

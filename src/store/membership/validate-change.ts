@@ -33,7 +33,7 @@ export function validateChange(
   if (member === undefined) throw etcdError("MemberNotFound");
   if (change.kind === "promote" && !member.isLearner) throw etcdError("MemberNotLearner");
   if (change.kind === "remove") checkNotLastVoter(view.members(), id);
-  if (change.kind === "update") refuseUsedUrls(view, { id, peerUrls: change.peerUrls });
+  if (change.kind === "update") rejectUsedUrls(view, { id, peerUrls: change.peerUrls });
 }
 
 /**
@@ -47,13 +47,13 @@ export function checkNotLastVoter(members: readonly ClusterMember[], id: bigint)
 
 function validateAddition(view: MembershipView, member: ClusterMember, learnersMax: number): void {
   if (view.member(member.id) !== undefined) throw etcdError("MemberExist");
-  refuseUsedUrls(view, member);
+  rejectUsedUrls(view, member);
   if (!member.isLearner) return;
   const learners = view.members().filter(({ isLearner }) => isLearner).length;
   if (learners >= learnersMax) throw etcdError("TooManyLearners");
 }
 
-function refuseUsedUrls(view: MembershipView, wanted: Pick<ClusterMember, "id" | "peerUrls">): void {
+function rejectUsedUrls(view: MembershipView, wanted: Pick<ClusterMember, "id" | "peerUrls">): void {
   const others = view.members().filter(({ id }) => id !== wanted.id);
   const used = new Set(others.flatMap(({ peerUrls }) => peerUrls));
   if (wanted.peerUrls.some((url) => used.has(url))) throw etcdError("PeerURLExist");

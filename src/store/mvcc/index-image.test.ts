@@ -190,9 +190,9 @@ test("an image that is damaged or of another store is ignored, and all pages are
   const cut = Array.from({ length: 40 }, () => image.subarray(0, random.below(image.length)));
   const longer = Buffer.concat([image, Buffer.from([0])]);
   for (const wrong of [older, foreign, Buffer.alloc(0), longer, ...cut]) {
-    let refusals = 0;
-    const opened = await openStore({ backend, clock, indexImage: wrong, onIndexImageRefused: () => refusals++ });
-    assert.equal(refusals, 1);
+    let rejections = 0;
+    const opened = await openStore({ backend, clock, indexImage: wrong, onIndexImageRejected: () => rejections++ });
+    assert.equal(rejections, 1);
     assert.deepEqual(await opened.hashKv(0), wanted);
   }
   const opened = await openStore({ backend, clock, indexImage: image });

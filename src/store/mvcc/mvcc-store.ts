@@ -54,7 +54,7 @@ interface StoreParts {
 
 /** Opens the store in the backend. @throws {CorruptPageError | BackendError} */
 export async function openStore(options: StoreOptions): Promise<Store> {
-  const { savedIndex, indexImage, onIndexImageRefused } = options;
+  const { savedIndex, indexImage, onIndexImageRejected } = options;
   if (savedIndex !== undefined || indexImage !== undefined) {
     try {
       return await open(options, (target) =>
@@ -62,9 +62,9 @@ export async function openStore(options: StoreOptions): Promise<Store> {
       );
     } catch (error) {
       // A page that does not fit may be the image's fault: only reading all pages shows whether they are sound.
-      const isRefused = error instanceof IndexImageError || error instanceof CorruptPageError;
-      if (!isRefused) throw error;
-      onIndexImageRefused?.(error);
+      const isRejected = error instanceof IndexImageError || error instanceof CorruptPageError;
+      if (!isRejected) throw error;
+      onIndexImageRejected?.(error);
     }
   }
   return open(options, load);
@@ -221,9 +221,9 @@ class MvccStore implements Store {
     if (cache.hasAll(history.pages)) return [];
     const pages = new Set<PageRef>();
     for (const query of queries) {
-      const isRefused =
+      const isRejected =
         query.revision > this.#currentRevision || (query.revision > 0 && query.revision < this.compactRevision);
-      if (isRefused) continue;
+      if (isRejected) continue;
       const result = readRange(this, query);
       if (result.kind === "missing") for (const page of result.pages) pages.add(page);
     }

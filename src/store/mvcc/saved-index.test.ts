@@ -11,10 +11,10 @@ import { EagerClock } from "./testing/eager-clock.ts";
 const clock = new EagerClock();
 
 function open(backend: Backend, savedIndex?: readonly Buffer[]): Promise<Store> {
-  const onIndexImageRefused = (reason: Error) => assert.fail(reason);
+  const onIndexImageRejected = (reason: Error) => assert.fail(reason);
   const pageCacheBytesMax = 300_000;
   const options = { backend, clock, compactionPauseMs: 0, pageCacheBytesMax };
-  return openStore({ ...options, savedIndex, onIndexImageRefused });
+  return openStore({ ...options, savedIndex, onIndexImageRejected });
 }
 
 /** Copies the blocks, as if read from a file. */
@@ -128,14 +128,14 @@ test("an index that is truncated or of another store is refused, and all pages a
   const wanted = await seen(next);
   const saved = await savedOf(next, backend);
   for (const wrong of [older, [], saved.slice(0, -1), [...saved, Buffer.alloc(8)]]) {
-    const refusals: Error[] = [];
+    const rejections: Error[] = [];
     const opened = await openStore({
       backend,
       clock,
       savedIndex: wrong,
-      onIndexImageRefused: (reason) => refusals.push(reason),
+      onIndexImageRejected: (reason) => rejections.push(reason),
     });
-    assert.equal(refusals[0]?.name, "IndexImageError");
+    assert.equal(rejections[0]?.name, "IndexImageError");
     assert.deepEqual(await seen(opened), wanted);
   }
 });

@@ -274,7 +274,7 @@ export interface StoreOptions {
   /** The result of `Store.saveIndex` of this same store: most pages are then read on demand. Takes precedence. */
   readonly savedIndex?: readonly Buffer[] | undefined;
   /** Called if the image or saved index was refused, so that all pages are read. */
-  readonly onIndexImageRefused?: (reason: Error) => void;
+  readonly onIndexImageRejected?: (reason: Error) => void;
   /** Called regularly while the index is rebuilt, and once at the end. */
   readonly onLoadProgress?: (progress: LoadProgress) => void;
 }

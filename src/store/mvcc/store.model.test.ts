@@ -91,7 +91,7 @@ class Pair {
     this.backend = await this.disk.open();
     this.store = await openStore({
       savedIndex,
-      onIndexImageRefused: (reason) => assert.fail(reason),
+      onIndexImageRejected: (reason) => assert.fail(reason),
       backend: this.backend,
       clock: new EagerClock(),
       pageCacheBytesMax: this.#pageCacheBytesMax,
@@ -178,7 +178,7 @@ class Pair {
   }
 
   /** Whether reads at the revision are refused; asserts that the store refuses them with the right error. */
-  #isRefused(revision: number, read: () => unknown): boolean {
+  #isRejected(revision: number, read: () => unknown): boolean {
     if (revision > this.model.currentRevision) {
       assert.throws(read, FutureRevisionError);
       return true;
@@ -197,7 +197,7 @@ class Pair {
 
   async #range(query: RangeQuery): Promise<void> {
     const { model, store } = this;
-    if (this.#isRefused(query.revision, () => store.range(query))) return;
+    if (this.#isRejected(query.revision, () => store.range(query))) return;
     const found = await store.whenLoaded(() => store.range(query));
     const expected = this.#expected(query);
     const cut = query.countOnly ? [] : expected.slice(0, query.limit || undefined);
@@ -208,7 +208,7 @@ class Pair {
   }
 
   async #walk(query: RangeQuery): Promise<void> {
-    if (this.#isRefused(query.revision, () => this.store.cursor(query))) return;
+    if (this.#isRejected(query.revision, () => this.store.cursor(query))) return;
     const cursor = this.store.cursor(query);
     const expected = this.#expected(query);
     const found: Payload[] = [];

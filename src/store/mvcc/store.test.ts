@@ -14,24 +14,24 @@ import { encodeEtcdRevision } from "./revision.ts";
 import type { Payload, RangeQuery, Store, StoreOptions } from "./store-contract.ts";
 import { EagerClock } from "./testing/eager-clock.ts";
 
-interface World {
+interface Deps {
   readonly disk: MemoryStores;
   readonly backend: Backend;
   readonly store: Store;
 }
 
-async function open(disk: MemoryStores = createMemoryDisk(), options: Partial<StoreOptions> = {}): Promise<World> {
+async function open(disk: MemoryStores = createMemoryDisk(), options: Partial<StoreOptions> = {}): Promise<Deps> {
   const backend = await disk.open();
   const clock = new EagerClock();
   const store = await openStore({ backend, clock, compactionPauseMs: 0, ...options });
   return { disk, backend, store };
 }
 
-async function reopen(world: World, options: Partial<StoreOptions> = {}): Promise<World> {
-  await world.backend.commit({ sync: true });
-  await world.store.close();
-  await world.backend.close();
-  return open(world.disk, options);
+async function reopen(deps: Deps, options: Partial<StoreOptions> = {}): Promise<Deps> {
+  await deps.backend.commit({ sync: true });
+  await deps.store.close();
+  await deps.backend.close();
+  return open(deps.disk, options);
 }
 
 function put(store: Store, key: string, value: string | Buffer = "v"): number {
@@ -182,13 +182,13 @@ test("a cursor reads at its revision to the end, and compaction waits for it to 
 });
 
 test("key-values that are read through a small cache do not retain their pages", async () => {
-  let world = await open();
+  let deps = await open();
   for (let n = 0; n < 20; n++) {
-    put(world.store, `small${n}`);
-    put(world.store, `other${n}`, Buffer.alloc(60_000));
+    put(deps.store, `small${n}`);
+    put(deps.store, `other${n}`, Buffer.alloc(60_000));
   }
-  world = await reopen(world, { pageCacheBytesMax: 0 });
-  const cursor = world.store.cursor(query("small", "smalm"));
+  deps = await reopen(deps, { pageCacheBytesMax: 0 });
+  const cursor = deps.store.cursor(query("small", "smalm"));
   const payloads = await cursor.next(100);
   cursor.close();
   assert.equal(payloads.length, 20);
@@ -197,12 +197,12 @@ test("key-values that are read through a small cache do not retain their pages",
 });
 
 test("compaction leaves a page in place while it is pinned", async () => {
-  let world = await open();
-  put(world.store, "a", "1");
-  put(world.store, "a", Buffer.alloc(70_000));
-  put(world.store, "a", "3");
-  world = await reopen(world, { pageCacheBytesMax: 0 });
-  const { store } = world;
+  let deps = await open();
+  put(deps.store, "a", "1");
+  put(deps.store, "a", Buffer.alloc(70_000));
+  put(deps.store, "a", "3");
+  deps = await reopen(deps, { pageCacheBytesMax: 0 });
+  const { store } = deps;
   const old = query("a", "", { revision: 3 });
   const lease = await store.load(store.missingFor([old]));
   store.compact(4);
@@ -220,13 +220,13 @@ test("compaction leaves a page in place while it is pinned", async () => {
 });
 
 test("a revision larger than the page cache is read whole", async () => {
-  let world = await open();
-  const txn = world.store.write();
+  let deps = await open();
+  const txn = deps.store.write();
   for (const key of ["a", "b", "c", "d", "e"]) txn.put(key, Buffer.alloc(50_000), 0n);
   txn.end();
-  put(world.store, "f");
-  world = await reopen(world, { pageCacheBytesMax: 0 });
-  const { store } = world;
+  put(deps.store, "f");
+  deps = await reopen(deps, { pageCacheBytesMax: 0 });
+  const { store } = deps;
   const limits = { revisionsMax: 100, bytesMax: 1 };
   const found = await store.whenLoaded(() => store.changesFrom(2, limits));
   assert.equal(found.kind, "found");
@@ -234,19 +234,19 @@ test("a revision larger than the page cache is read whole", async () => {
 });
 
 test("many small commits leave no more pairs than their bytes need", async () => {
-  let world = await open();
+  let deps = await open();
   for (let at = 0; at < 300; at++) {
-    put(world.store, `k${at}`, Buffer.alloc(500));
-    await world.backend.commit();
-    if (at % 50 === 49) world = await reopen(world);
+    put(deps.store, `k${at}`, Buffer.alloc(500));
+    await deps.backend.commit();
+    if (at % 50 === 49) deps = await reopen(deps);
   }
   let pairs = 0;
-  for await (const chunk of world.backend.entries("key")) pairs += chunk.length;
+  for await (const chunk of deps.backend.entries("key")) pairs += chunk.length;
   assert.ok(pairs <= 2 + 130, `${pairs} pairs`);
-  put(world.store, "large", Buffer.alloc(64 << 10));
-  await world.backend.commit();
+  put(deps.store, "large", Buffer.alloc(64 << 10));
+  await deps.backend.commit();
   pairs = 0;
-  for await (const chunk of world.backend.entries("key")) pairs += chunk.length;
+  for await (const chunk of deps.backend.entries("key")) pairs += chunk.length;
   assert.equal(pairs, 4, "three full pages and the large one");
 });
 
@@ -270,34 +270,34 @@ test("later commits do not rewrite what a commit of more than a page has written
 });
 
 test("a compaction interrupted by a restart is pending again and is carried out", async () => {
-  let world = await open();
-  for (const value of ["1", "2", "3"]) put(world.store, "a", value);
-  world.store.compact(4);
-  world = await reopen(world);
-  assert.equal(world.store.compactRevision, 4);
-  assert.equal(world.store.isCompactionPending, true);
-  const { removedRecords } = await world.store.runCompaction();
+  let deps = await open();
+  for (const value of ["1", "2", "3"]) put(deps.store, "a", value);
+  deps.store.compact(4);
+  deps = await reopen(deps);
+  assert.equal(deps.store.compactRevision, 4);
+  assert.equal(deps.store.isCompactionPending, true);
+  const { removedRecords } = await deps.store.runCompaction();
   assert.equal(removedRecords, 2);
-  assert.deepEqual(world.store.compactionHashes, [], "it may not have seen every record");
-  world = await reopen(world);
-  assert.equal(world.store.isCompactionPending, false);
-  assert.equal(world.store.currentRevision, 4);
+  assert.deepEqual(deps.store.compactionHashes, [], "it may not have seen every record");
+  deps = await reopen(deps);
+  assert.equal(deps.store.isCompactionPending, false);
+  assert.equal(deps.store.currentRevision, 4);
 });
 
 test("the compact revision survives when nothing else does", async () => {
-  let world = await open();
-  put(world.store, "a");
-  remove(world.store, "a");
-  put(world.store, "b");
-  remove(world.store, "b");
-  world.store.compact(4);
-  await world.store.runCompaction();
-  world = await reopen(world);
-  assert.equal(world.store.currentRevision, 5);
-  world.store.compact(5);
-  await world.store.runCompaction();
-  world = await reopen(world);
-  assert.deepEqual([world.store.currentRevision, world.store.compactRevision], [5, 5]);
+  let deps = await open();
+  put(deps.store, "a");
+  remove(deps.store, "a");
+  put(deps.store, "b");
+  remove(deps.store, "b");
+  deps.store.compact(4);
+  await deps.store.runCompaction();
+  deps = await reopen(deps);
+  assert.equal(deps.store.currentRevision, 5);
+  deps.store.compact(5);
+  await deps.store.runCompaction();
+  deps = await reopen(deps);
+  assert.deepEqual([deps.store.currentRevision, deps.store.compactRevision], [5, 5]);
 });
 
 test("the ten newest compaction hashes are remembered with the compact revision before them", async () => {
@@ -413,11 +413,11 @@ test("Maintenance.Hash leaves out what differs between members", async () => {
 const keyBucketPrefix = "\x06";
 
 async function openTampered(change: (pairs: Map<string, Buffer>) => void): Promise<unknown> {
-  const world = await open();
-  for (let at = 0; at < 40; at++) put(world.store, `k${at}`, Buffer.alloc(5000));
-  await world.backend.commit({ sync: true });
-  world.disk.tamper(change);
-  return open(world.disk);
+  const deps = await open();
+  for (let at = 0; at < 40; at++) put(deps.store, `k${at}`, Buffer.alloc(5000));
+  await deps.backend.commit({ sync: true });
+  deps.disk.tamper(change);
+  return open(deps.disk);
 }
 
 test("a history with a gap, foreign bytes or a bad compact revision is refused with bucket and key", async () => {
@@ -444,10 +444,10 @@ test("a history with a gap, foreign bytes or a bad compact revision is refused w
 });
 
 test("reading a page that is missing in the backend is an error", async () => {
-  let world = await open();
-  for (let at = 0; at < 40; at++) put(world.store, `k${at}`, Buffer.alloc(5000));
-  world = await reopen(world, { pageCacheBytesMax: 0 });
-  const { store, backend } = world;
+  let deps = await open();
+  for (let at = 0; at < 40; at++) put(deps.store, `k${at}`, Buffer.alloc(5000));
+  deps = await reopen(deps, { pageCacheBytesMax: 0 });
+  const { store, backend } = deps;
   const chunks = [];
   for await (const chunk of backend.entries("key")) chunks.push(...chunk);
   backend.delete("key", chunks[0]!.key);

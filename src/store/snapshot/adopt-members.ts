@@ -4,11 +4,11 @@
 import { idText, type Logger } from "../../platform/base/index.ts";
 import type { ConfState, Snapshot } from "../../raft/index.ts";
 import { decodeV2State, MembershipFormatError, type MembershipStore, type V2State } from "../membership/index.ts";
-import { SnapshotRefusedError } from "./errors.ts";
+import { SnapshotRejectedError } from "./errors.ts";
 
 /**
  * Corrects the membership found in the snapshot's store by the snapshot's v2 tree if necessary.
- * @throws {SnapshotRefusedError} if neither contains any member
+ * @throws {SnapshotRejectedError} if neither contains any member
  */
 export function adoptMembers(membership: MembershipStore, snapshot: Snapshot, logger: Logger): void {
   const configured = idsOf(snapshot.metadata.confState);
@@ -19,7 +19,7 @@ export function adoptMembers(membership: MembershipStore, snapshot: Snapshot, lo
     if (isStoreEmpty || agrees(tree.members, configured)) takeFrom(tree, membership);
   }
   const members = membership.members();
-  if (members.length === 0) throw new SnapshotRefusedError("it names no members");
+  if (members.length === 0) throw new SnapshotRejectedError("it names no members");
   if (agrees(members, configured)) return;
   logger.warn("the snapshot's members are not those of its configuration", {
     members: members.map(({ id }) => idText(id)),

@@ -1,5 +1,5 @@
 /** A snapshot from another member is refused: it is damaged, foreign, or comes at a bad time. Nothing has changed. */
-export class SnapshotRefusedError extends Error {
+export class SnapshotRejectedError extends Error {
   override readonly name = "SnapshotRefusedError";
   readonly code = "snapshot-refused";
 

@@ -1,6 +1,6 @@
 // Reads bucket `meta` of a store in a bbolt file.
 import type { BoltFile } from "../backend/bolt/index.ts";
-import { SnapshotRefusedError } from "./errors.ts";
+import { SnapshotRejectedError } from "./errors.ts";
 
 /** Index of the last log entry in the store, 8 bytes, big-endian. */
 export const indexKey = "consistent_index";
@@ -29,7 +29,7 @@ export async function readMeta(file: BoltFile): Promise<ReadonlyMap<string, Buff
 
 /**
  * The log position of a member's store. Stores of 3.4 do not contain the term.
- * @throws {SnapshotRefusedError | BoltError}
+ * @throws {SnapshotRejectedError | BoltError}
  */
 export async function readPlace(file: BoltFile): Promise<{ readonly index: number; readonly term: number }> {
   const meta = await readMeta(file);
@@ -37,7 +37,7 @@ export async function readPlace(file: BoltFile): Promise<{ readonly index: numbe
     const bytes = meta.get(key);
     const value = bytes?.length === 8 ? Number(bytes.readBigUInt64BE()) : Number.NaN;
     if (Number.isSafeInteger(value)) return value;
-    throw new SnapshotRefusedError(`its store does not say its ${key}`);
+    throw new SnapshotRejectedError(`its store does not say its ${key}`);
   });
   return { index: index!, term: term! };
 }

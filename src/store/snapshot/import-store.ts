@@ -7,7 +7,7 @@ import type { SnapshotMetadata } from "../../raft/index.ts";
 import type { BoltFile, BoltPair } from "../backend/bolt/index.ts";
 import { type Backend, type Bucket, storedBuckets } from "../backend/index.ts";
 import { createPairImporter, Slicer } from "../mvcc/index.ts";
-import { SnapshotRefusedError } from "./errors.ts";
+import { SnapshotRejectedError } from "./errors.ts";
 import { indexKey, ownMetaKeys, readMeta, v2PlaceKey } from "./file-meta.ts";
 import { importBatchBytes } from "./limits.ts";
 
@@ -32,7 +32,7 @@ const neededBuckets = ["key", "meta"] as const;
 
 /**
  * Everything is durable when it resolves, with the snapshot's index.
- * @throws {SnapshotRefusedError | BoltError | RevisionPairError} if the file is damaged, or not the store of that index
+ * @throws {SnapshotRejectedError | BoltError | RevisionPairError} if the file is damaged, or not the store of that index
  */
 export async function importStore(parts: StoreImport): Promise<void> {
   const { file, metadata, backend, isNewLog = false } = parts;
@@ -52,7 +52,7 @@ export async function importStore(parts: StoreImport): Promise<void> {
 async function bucketsOf({ file, logger, leftOut = [] }: StoreImport): Promise<Bucket[]> {
   const found = await file.bucketNames();
   for (const needed of neededBuckets) {
-    if (!found.includes(needed)) throw new SnapshotRefusedError(`its store has no bucket ${needed}`);
+    if (!found.includes(needed)) throw new SnapshotRejectedError(`its store has no bucket ${needed}`);
   }
   const known: ReadonlySet<string> = new Set(storedBuckets);
   const unknown = found.filter((name) => !known.has(name));
@@ -68,10 +68,10 @@ async function bucketsOf({ file, logger, leftOut = [] }: StoreImport): Promise<B
  */
 function checkIndex(stored: Buffer | undefined, snapshotIndex: number): void {
   if (stored === undefined) return;
-  if (stored.length !== 8) throw new SnapshotRefusedError(`its store's ${indexKey} has not 8 bytes`);
+  if (stored.length !== 8) throw new SnapshotRejectedError(`its store's ${indexKey} has not 8 bytes`);
   const index = stored.readBigUInt64BE();
   if (index <= BigInt(snapshotIndex)) return;
-  throw new SnapshotRefusedError(`its store is at index ${index}, behind which the snapshot's ${snapshotIndex} lies`);
+  throw new SnapshotRejectedError(`its store is at index ${index}, behind which the snapshot's ${snapshotIndex} lies`);
 }
 
 async function importKeys(

@@ -1,6 +1,6 @@
 // Export and import of a whole store in etcd's own format, for running members and for tools.
 export { adoptMembers } from "./adopt-members.ts";
-export { SnapshotRefusedError } from "./errors.ts";
+export { SnapshotRejectedError } from "./errors.ts";
 export { indexKey, ownMetaKeys, readMeta, readPlace } from "./file-meta.ts";
 export { importStore, type StoreImport } from "./import-store.ts";
 export { type LogRequest, requestIn } from "./log-request.ts";

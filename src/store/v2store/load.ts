@@ -1,13 +1,13 @@
 import type { Backend, BackendSnapshot } from "../backend/index.ts";
-import { V2Store, type V2StoreModules } from "./store.ts";
+import { V2Store, type V2StoreDeps } from "./store.ts";
 import { StoredForm, storedRecords } from "./stored-form.ts";
 
-interface LoadModules extends Pick<V2StoreModules, "nowNs"> {
+interface LoadDeps extends Pick<V2StoreDeps, "nowNs"> {
   readonly backend: Pick<BackendSnapshot, "entries"> & Pick<Backend, "put" | "delete">;
 }
 
 /** Loads the store from the backend. @throws {BackendError} */
-export async function loadV2Store({ backend, nowNs }: LoadModules): Promise<V2Store> {
+export async function loadV2Store({ backend, nowNs }: LoadDeps): Promise<V2Store> {
   const store = new V2Store({ stored: new StoredForm(backend), nowNs });
   for await (const records of storedRecords(backend)) {
     for (const record of records) store.restore(record);

@@ -20,7 +20,7 @@ export type V2Result = V2Event | Reading | V2Error | undefined;
 /** Yields where it may be interrupted: the tree is changed by then, but not everything is passed to the backend. */
 type Steps<Result> = Generator<undefined, Result, undefined>;
 
-export interface V2StoreModules {
+export interface V2StoreDeps {
   readonly stored: StoredForm;
   /** Unix time. Members may differ: it only decides which TTLs are shown. */
   nowNs(): bigint;
@@ -54,7 +54,7 @@ export class V2Store {
   #counts: Counts = newCounts();
   #index = 0;
 
-  constructor({ stored, nowNs }: V2StoreModules) {
+  constructor({ stored, nowNs }: V2StoreDeps) {
     this.#stored = stored;
     this.#nowNs = nowNs;
     const never = { createdIndex: 0, modifiedIndex: 0 };
@@ -241,7 +241,7 @@ export class V2Store {
     path: string,
     { value, isDirectory, expiresNs, isRefresh }: Change & { readonly isDirectory: boolean },
   ): V2Event {
-    this.#refuseRoots(path);
+    this.#rejectRoots(path);
     const index = this.#index + 1;
     const old = this.#makeRoom(action, path, index);
     const isLasting = expiresNs === undefined || expiresNs < expiresNsMin;
@@ -282,7 +282,7 @@ export class V2Store {
   }
 
   #update(path: string, change: Change, clusterVersion: string | undefined): V2Event {
-    this.#refuseRoots(path, "updateSuccess");
+    this.#rejectRoots(path, "updateSuccess");
     // Upstream counts what follows as a success.
     const old = this.#counted("update", () => this.#find(path));
     if (old.children !== undefined) {
@@ -298,7 +298,7 @@ export class V2Store {
   }
 
   #compareAndSwap(path: string, request: Request): V2Event {
-    this.#refuseRoots(path, "compareAndSwapSuccess");
+    this.#rejectRoots(path, "compareAndSwapSuccess");
     const event = this.#counted("compareAndSwap", () => {
       const old = this.#find(path);
       if (old.children !== undefined) throw this.#error("notFile", path);
@@ -330,7 +330,7 @@ export class V2Store {
   }
 
   *#delete(path: string, { dir, recursive }: Request): Steps<V2Event> {
-    this.#refuseRoots(path, "deleteSuccess");
+    this.#rejectRoots(path, "deleteSuccess");
     const { node, event } = this.#counted("delete", () => {
       const found = this.#find(path);
       if (found.children !== undefined) {
@@ -426,7 +426,7 @@ export class V2Store {
   }
 
   /** @param counted - upstream counts some refusals as successes */
-  #refuseRoots(path: string, counted?: CountName): void {
+  #rejectRoots(path: string, counted?: CountName): void {
     if (path !== "/" && path !== "/0" && path !== keysRoot) return;
     if (counted !== undefined) this.#counts[counted]++;
     throw this.#error("rootReadOnly", "/");

@@ -25,7 +25,7 @@ async function removeDirectory(disk: Disk, dir: string): Promise<void> {
   await disk.remove(dir);
 }
 
-async function refuseExisting(disk: Disk, dir: string): Promise<void> {
+async function rejectExisting(disk: Disk, dir: string): Promise<void> {
   if (!(await disk.exists(dir))) return;
   const names = await disk.readDirectory(dir);
   if (names.some(({ name }) => parseSegmentName(name) !== undefined))
@@ -39,7 +39,7 @@ async function refuseExisting(disk: Disk, dir: string): Promise<void> {
  */
 export async function createWal(disk: Disk, options: CreateWalOptions): Promise<Wal> {
   const { dir, metadata, segmentBytes = segmentBytesDefault } = options;
-  await refuseExisting(disk, dir);
+  await rejectExisting(disk, dir);
   const building = `${dir}.tmp`;
   await removeDirectory(disk, building);
   const name = { seq: 0, firstIndex: 0 };

@@ -7,7 +7,7 @@ import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { requireOfficial, startOfficialEtcd } from "../../../test/support/official.ts";
+import { requireUpstream, startUpstreamEtcd } from "../../../test/support/official.ts";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { MemoryDisk } from "../../platform/base/testing/memory-disk.ts";
 import { reservePort } from "../../platform/base/testing/reserve-port.ts";
@@ -84,16 +84,16 @@ test("a snapshot file of etcd 3.4.23 is read, and written again with the same by
 });
 
 async function v3(clientUrl: string, path: string, body: object): Promise<unknown> {
-  const answer = await fetch(`${clientUrl}/v3/${path}`, { method: "POST", body: JSON.stringify(body) });
-  assert.equal(answer.status, 200, `${path} answered ${answer.status}`);
-  return answer.json();
+  const response = await fetch(`${clientUrl}/v3/${path}`, { method: "POST", body: JSON.stringify(body) });
+  assert.equal(response.status, 200, `${path} answered ${response.status}`);
+  return response.json();
 }
 
 const base64 = (text: string): string => Buffer.from(text).toString("base64");
 
 async function storedValue(clientUrl: string, key: string): Promise<string | undefined> {
-  const answer = (await v3(clientUrl, "kv/range", { key: base64(key) })) as { kvs?: { value: string }[] };
-  const value = answer.kvs?.[0]?.value;
+  const response = (await v3(clientUrl, "kv/range", { key: base64(key) })) as { kvs?: { value: string }[] };
+  const value = response.kvs?.[0]?.value;
   return value === undefined ? undefined : Buffer.from(value, "base64").toString();
 }
 
@@ -113,7 +113,7 @@ async function dataDirectory(t: TestContext): Promise<string> {
 }
 
 test("upstream etcd starts on a log written here and serves its v3 and v2 keys", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const dataDir = await dataDirectory(t);
   const peerUrl = `http://127.0.0.1:${await reservePort()}`;
   const member = 0x0123456789abcdefn;
@@ -147,17 +147,17 @@ test("upstream etcd starts on a log written here and serves its v3 and v2 keys",
   assert.ok(wal.segments.length > 3);
   await wal.close();
   const args = ["--data-dir", dataDir, "--enable-v2"];
-  const { clientUrl } = await startOfficialEtcd(t, args);
+  const { clientUrl } = await startUpstreamEtcd(t, args);
   assert.equal(await storedValue(clientUrl, "key 3"), "value 3 ".repeat(20));
   assert.equal(await storedValue(clientUrl, "key 60"), "value 60 ".repeat(20));
-  const answer = await fetch(`${clientUrl}/v2/keys/legacy`);
-  assert.equal(((await answer.json()) as { node: { value: string } }).node.value, "old api");
+  const response = await fetch(`${clientUrl}/v2/keys/legacy`);
+  assert.equal(((await response.json()) as { node: { value: string } }).node.value, "old api");
 });
 
 test("the log of upstream etcd is read here, and upstream etcd reads what is appended here", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const dataDir = await dataDirectory(t);
-  const first = await startOfficialEtcd(t, ["--data-dir", dataDir, "--snapshot-count", "5"]);
+  const first = await startUpstreamEtcd(t, ["--data-dir", dataDir, "--snapshot-count", "5"]);
   for (let n = 1; n <= 20; n++)
     await v3(first.clientUrl, "kv/put", { key: base64(`key ${n}`), value: base64(`value ${n}`) });
   const exited = new Promise((resolve) => first.child.once("exit", resolve));
@@ -182,7 +182,7 @@ test("the log of upstream etcd is read here, and upstream etcd reads what is app
   await opened.wal.append({ entries: [more], hardState });
   await opened.wal.close();
 
-  const second = await startOfficialEtcd(t, ["--data-dir", dataDir, "--snapshot-count", "5"]);
+  const second = await startUpstreamEtcd(t, ["--data-dir", dataDir, "--snapshot-count", "5"]);
   assert.equal(await storedValue(second.clientUrl, "key 20"), "value 20");
   assert.equal(await storedValue(second.clientUrl, "key 21"), "appended here");
 });

@@ -83,7 +83,7 @@ test("a flipped bit anywhere in the last record loses that record and is reporte
   }
 });
 
-async function assertRefused(bit: number, at: number): Promise<void> {
+async function assertRejected(bit: number, at: number): Promise<void> {
   const disk = await diskWith(flipped(bit, at), segmentBytes);
   const before = await bytesOf(disk);
   const frame = frames.findLast((offset) => offset <= at);
@@ -97,8 +97,8 @@ async function assertRefused(bit: number, at: number): Promise<void> {
 }
 
 test("a log with a flipped bit before the last record is refused with the place, and not changed", async () => {
-  for (let at = frames[5]!; at < frames[7]!; at++) for (let bit = 0; bit < 8; bit++) await assertRefused(bit, at);
-  for (let at = 0; at < lastFrame; at++) await assertRefused((at * 5) % 8, at);
+  for (let at = frames[5]!; at < frames[7]!; at++) for (let bit = 0; bit < 8; bit++) await assertRejected(bit, at);
+  for (let at = 0; at < lastFrame; at++) await assertRejected((at * 5) % 8, at);
 });
 
 test("a log with any number of bytes missing in the middle is refused", async () => {

@@ -111,8 +111,8 @@ export class Wal {
   }
 
   #append(batch: AppendBatch): Promise<void> {
-    const refusal = this.#refusal();
-    if (refusal !== undefined) return Promise.reject(refusal);
+    const rejection = this.#rejection();
+    if (rejection !== undefined) return Promise.reject(rejection);
     const { entries } = batch;
     const before = this.#filling.end.hardState;
     const state = batch.hardState ?? before;
@@ -136,8 +136,8 @@ export class Wal {
    * @throws {WalError}
    */
   saveSnapshot(mark: SnapshotMark): Promise<void> {
-    const refusal = this.#refusal();
-    if (refusal !== undefined) return Promise.reject(refusal);
+    const rejection = this.#rejection();
+    if (rejection !== undefined) return Promise.reject(rejection);
     this.#makeRoom();
     this.#filling.encoder.data(recordTypes.snapshot, encodeSnapshotMark(mark));
     const { lastIndex, hardState } = this.#filling.end;
@@ -149,11 +149,11 @@ export class Wal {
    * @throws {WalError}
    */
   async sync(): Promise<void> {
-    const refusal = this.#refusal();
-    if (refusal !== undefined) throw refusal;
+    const rejection = this.#rejection();
+    if (rejection !== undefined) throw rejection;
     if (this.#filling.isEmpty) {
       await this.#writing;
-      const failure = this.#refusal();
+      const failure = this.#rejection();
       if (failure !== undefined) throw failure;
       return;
     }
@@ -195,7 +195,7 @@ export class Wal {
 
   async #recover(): Promise<void> {
     if (this.#state.kind === "open") return;
-    if (this.#state.kind !== "full") throw this.#refusal();
+    if (this.#state.kind !== "full") throw this.#rejection();
     await this.#writing;
     try {
       await this.#writer.recover();
@@ -220,7 +220,7 @@ export class Wal {
     }
   }
 
-  #refusal(): WalError | undefined {
+  #rejection(): WalError | undefined {
     switch (this.#state.kind) {
       case "open":
         return undefined;

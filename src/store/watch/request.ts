@@ -19,7 +19,7 @@ export interface WatchSpec {
   readonly progressNotify: boolean;
 }
 
-interface RefusedWatch {
+interface RejectedWatch {
   readonly kind: "refused";
   /** The cancel_reason. */
   readonly reason: string;
@@ -33,7 +33,7 @@ export function watchedRange({ key, rangeEnd }: etcdserverpb.WatchCreateRequest)
   return { key: key.length === 0 ? "\0" : key.toString("latin1"), end: rangeEnd.toString("latin1") };
 }
 
-export function parseWatch(request: etcdserverpb.WatchCreateRequest): WatchSpec | RefusedWatch {
+export function parseWatch(request: etcdserverpb.WatchCreateRequest): WatchSpec | RejectedWatch {
   const { key, end } = watchedRange(request);
   if (request.startRevision < 0n) return refused("Compacted");
   if (end !== "" && end !== "\0" && key >= end) return refused("WatcherRangeEmpty");
@@ -53,6 +53,6 @@ export function parseWatch(request: etcdserverpb.WatchCreateRequest): WatchSpec 
   };
 }
 
-function refused(kind: "Compacted" | "WatcherRangeEmpty"): RefusedWatch {
+function refused(kind: "Compacted" | "WatcherRangeEmpty"): RejectedWatch {
   return { kind: "refused", reason: etcdErrors[kind].message };
 }

@@ -20,8 +20,8 @@ test("h2load's ten thousand calls all succeed", { skip }, async () => {
   await new Promise<void>((resolve) => listener.listen(0, "127.0.0.1", resolve));
   const address = listener.address();
   assert(address !== null && typeof address === "object");
-  const folder = mkdtempSync(join(tmpdir(), "h2load-"));
-  const body = join(folder, "body.bin");
+  const directory = mkdtempSync(join(tmpdir(), "h2load-"));
+  const body = join(directory, "body.bin");
   writeFileSync(body, Buffer.from([0, 0, 0, 0, 2, 0x68, 0x69]));
   const child = spawn("h2load", [
     "-n",
@@ -41,7 +41,7 @@ test("h2load's ten thousand calls all succeed", { skip }, async () => {
     output += text;
   });
   await new Promise((resolve) => child.on("close", resolve));
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
   assert.match(output, /10000 succeeded, 0 failed/);
   listener.close();
   await server.stop();

@@ -59,13 +59,13 @@ test("calls work over TLS, and the handler sees the client's certificate", async
   );
   const client = new grpc.Client(`localhost:${address.port}`, credentials);
   for (const request of [Buffer.from("small"), Buffer.alloc(3_000_000, 7)]) {
-    const answer = await new Promise<Buffer | undefined>((resolve, reject) => {
+    const response = await new Promise<Buffer | undefined>((resolve, reject) => {
       const identity = (bytes: Buffer): Buffer => bytes;
       client.makeUnaryRequest("/t.T/Echo", identity, identity, request, (error, value) =>
         error === null ? resolve(value) : reject(error),
       );
     });
-    assert.equal(answer?.equals(request), true);
+    assert.equal(response?.equals(request), true);
   }
   assert.deepEqual(names, ["alice", "alice"]);
   client.close();

@@ -166,18 +166,18 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver {
       return;
     }
     try {
-      const answer = this.#method.handle(request, this);
-      if (answer instanceof Promise) this.#await(answer);
-      else this.#answer(answer);
+      const response = this.#method.handle(request, this);
+      if (response instanceof Promise) this.#await(response);
+      else this.#answer(response);
     } catch (error) {
       this.failWith(error);
     }
     if (this.#isAlone && this.#method.request.hasLeft?.(request, bytes)) freeBuffer(bytes);
   }
 
-  #await(answer: Promise<Response | LargeMessage>): void {
+  #await(response: Promise<Response | LargeMessage>): void {
     this.armDeadline();
-    answer.then(
+    response.then(
       (value) => {
         try {
           this.#answer(value);
@@ -189,25 +189,25 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver {
     );
   }
 
-  #answer(answer: Response | LargeMessage): void {
+  #answer(response: Response | LargeMessage): void {
     if (this.isOver) {
-      if (answer instanceof LargeMessage) answer.source.close?.();
+      if (response instanceof LargeMessage) response.source.close?.();
       return;
     }
-    if (answer instanceof LargeMessage) {
-      this.#answerLarge(answer);
+    if (response instanceof LargeMessage) {
+      this.#answerLarge(response);
       return;
     }
-    const size = this.#method.response.size(answer);
+    const size = this.#method.response.size(response);
     if (!this.#checkSize(size)) return;
     const { stream } = this;
     if (stream.connectionQueuedBytes > freeQueuedBytes) this.context.responses.check(size);
     this.sentBytes = size;
     this.sentMessages = 1;
     if (this.head.isGzipped && size <= gzipBytesMax) {
-      this.#answerPacked(answer, size);
+      this.#answerPacked(response, size);
     } else {
-      const body = { length: prefixBytes + size, writer: this.#method.writer, value: answer };
+      const body = { length: prefixBytes + size, writer: this.#method.writer, value: response };
       // Both header lists are read before the call is marked as ended, since sending may end the connection.
       stream.sendWhole(this.responseHead, body, this.okTrailers);
     }
@@ -221,25 +221,25 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver {
     this.stream.onClosed(() => responses.remove(bytes));
   }
 
-  #answerPacked(answer: Response, size: number): void {
+  #answerPacked(response: Response, size: number): void {
     const message = Buffer.allocUnsafe(size);
-    this.#method.response.writeBefore(answer, message, size);
+    this.#method.response.writeBefore(response, message, size);
     this.stream.sendHeaders(this.responseHead);
     this.stream.sendPieces(packed(message));
     this.stream.finish(this.okTrailers);
   }
 
-  #answerLarge(answer: LargeMessage): void {
-    const size = answer.source.length;
+  #answerLarge(response: LargeMessage): void {
+    const size = response.source.length;
     if (!this.#checkSize(size)) {
-      answer.source.close?.();
+      response.source.close?.();
       return;
     }
     const prefix = Buffer.allocUnsafe(prefixBytes);
     writePrefix(prefix, 0, size);
     this.stream.sendHeaders(this.responseHead);
     this.stream.sendPieces([prefix]);
-    this.stream.sendSource(answer.source);
+    this.stream.sendSource(response.source);
     this.sentBytes = size;
     this.sentMessages = 1;
     this.stream.finish(this.okTrailers);

@@ -1,6 +1,6 @@
 // --cors and --host-whitelist: what browsers may do with the plain HTTP endpoints, and by which names those may be
 // reached.
-import type { HttpAnswer, HttpHandler, HttpRequest } from "./http-handler.ts";
+import type { HttpHandler, HttpRequest, HttpResponse } from "./http-handler.ts";
 
 export interface AccessRules {
   /** `--cors`: allowed origins; "*" allows all. */
@@ -13,19 +13,19 @@ export function withAccessRules(rules: AccessRules, handler: HttpHandler): HttpH
   return async (request) => {
     const cors = corsHeaders(rules, request.headers.get("origin"));
     const isQuestion = request.method === "OPTIONS";
-    const answer = hostRefusal(rules, request) ?? (isQuestion ? allowedAnswer : await handler(request));
-    return { ...answer, headers: { ...answer.headers, ...cors } };
+    const response = hostRejection(rules, request) ?? (isQuestion ? allowedResponse : await handler(request));
+    return { ...response, headers: { ...response.headers, ...cors } };
   };
 }
 
 /** The response to a CORS preflight request. Only the headers matter. */
-export const allowedAnswer: HttpAnswer = { status: 200, headers: {}, body: "" };
+export const allowedResponse: HttpResponse = { status: 200, headers: {}, body: "" };
 
 /** Prevents web pages from talking to the member through a name that resolves to it (DNS rebinding). */
-export function hostRefusal(
+export function hostRejection(
   { hosts }: Pick<AccessRules, "hosts">,
   { host, isTls }: Pick<HttpRequest, "host" | "isTls">,
-): HttpAnswer | undefined {
+): HttpResponse | undefined {
   const name = hostname(host);
   if (isTls || hosts.includes("*") || hosts.includes(name)) return undefined;
   return {

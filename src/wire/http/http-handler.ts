@@ -23,7 +23,7 @@ export interface HttpRequest {
   onGone(listener: () => void): void;
 }
 
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   /** A streamed body comes in pieces. */
@@ -32,7 +32,7 @@ export interface HttpAnswer {
   readonly release?: () => void;
 }
 
-export type HttpHandler = (request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>;
+export type HttpHandler = (request: HttpRequest) => HttpResponse | Promise<HttpResponse>;
 
 /** The plain HTTP side of a port. */
 export interface HttpEndpoints {
@@ -43,7 +43,7 @@ export interface HttpEndpoints {
   takesWebsocket(request: HttpRequest): boolean;
 }
 
-export function isWhole(body: HttpAnswer["body"]): body is string | Buffer {
+export function isWhole(body: HttpResponse["body"]): body is string | Buffer {
   return typeof body === "string" || Buffer.isBuffer(body);
 }
 
@@ -52,7 +52,7 @@ export function isCutOff(body: Readable): boolean {
   return body.destroyed && !body.readableEnded;
 }
 
-export function textAnswer(status: number, body: string): HttpAnswer {
+export function textResponse(status: number, body: string): HttpResponse {
   return {
     status,
     headers: { "Content-Type": "text/plain; charset=utf-8", "X-Content-Type-Options": "nosniff" },
@@ -60,13 +60,13 @@ export function textAnswer(status: number, body: string): HttpAnswer {
   };
 }
 
-export function jsonAnswer(status: number, value: unknown): HttpAnswer {
+export function jsonResponse(status: number, value: unknown): HttpResponse {
   return { status, headers: { "Content-Type": "application/json" }, body: JSON.stringify(value) };
 }
 
-export const notFound: HttpAnswer = textAnswer(404, "404 page not found\n");
+export const notFound: HttpResponse = textResponse(404, "404 page not found\n");
 
-export function methodNotAllowed(allowed: string): HttpAnswer {
-  const answer = textAnswer(405, "Method Not Allowed\n");
-  return { ...answer, headers: { ...answer.headers, Allow: allowed } };
+export function methodNotAllowed(allowed: string): HttpResponse {
+  const response = textResponse(405, "Method Not Allowed\n");
+  return { ...response, headers: { ...response.headers, Allow: allowed } };
 }

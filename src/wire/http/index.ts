@@ -1,22 +1,22 @@
 export {
   type AccessRules,
-  allowedAnswer,
+  allowedResponse,
   corsHeaders,
-  hostRefusal,
+  hostRejection,
   withAccessRules,
 } from "./access-rules.ts";
-export { errorAnswer } from "./gateway/errors.ts";
+export { errorResponse } from "./gateway/errors.ts";
 export { jsonGateway } from "./gateway/gateway.ts";
 export { routes as gatewayRoutes } from "./gateway/routes.ts";
 export {
-  type HttpAnswer,
   type HttpEndpoints,
   type HttpHandler,
   type HttpRequest,
-  jsonAnswer,
+  type HttpResponse,
+  jsonResponse,
   methodNotAllowed,
   notFound,
-  textAnswer,
+  textResponse,
 } from "./http-handler.ts";
 export { Http2Body, Http2Outlet } from "./http2-body.ts";
 export { oneAtATime } from "./pipelining.ts";

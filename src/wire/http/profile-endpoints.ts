@@ -1,6 +1,6 @@
 // Profiles below /debug/pprof/, at the paths of Go's net/http/pprof.
 import type { Profiler } from "../pprof/index.ts";
-import { type HttpAnswer, type HttpHandler, type HttpRequest, notFound, textAnswer } from "./http-handler.ts";
+import { type HttpHandler, type HttpRequest, type HttpResponse, notFound, textResponse } from "./http-handler.ts";
 
 const secondsDefault = 30;
 const secondsMax = 600;
@@ -21,7 +21,7 @@ export function profileEndpoints(profiler: Pick<Profiler, "cpu" | "heap">): Http
       case "/debug/pprof/":
         return { status: 200, headers: { "Content-Type": "text/html; charset=utf-8" }, body: index };
       case "/debug/pprof/cmdline":
-        return textAnswer(200, process.argv.join("\0"));
+        return textResponse(200, process.argv.join("\0"));
       case "/debug/pprof/profile":
         return cpuProfile(profiler, request);
       case "/debug/pprof/heap":
@@ -32,11 +32,11 @@ export function profileEndpoints(profiler: Pick<Profiler, "cpu" | "heap">): Http
   };
 }
 
-async function cpuProfile(profiler: Pick<Profiler, "cpu">, { query, onGone }: HttpRequest): Promise<HttpAnswer> {
+async function cpuProfile(profiler: Pick<Profiler, "cpu">, { query, onGone }: HttpRequest): Promise<HttpResponse> {
   const given = query.get("seconds");
   const seconds = given === null ? secondsDefault : Number(given);
   if (!(seconds > 0 && seconds <= secondsMax)) {
-    return textAnswer(400, `Cannot profile for ${given} seconds: want 1 to ${secondsMax}\n`);
+    return textResponse(400, `Cannot profile for ${given} seconds: want 1 to ${secondsMax}\n`);
   }
   const stop = Promise.withResolvers<void>();
   const timer = setTimeout(stop.resolve, seconds * 1_000);
@@ -44,10 +44,10 @@ async function cpuProfile(profiler: Pick<Profiler, "cpu">, { query, onGone }: Ht
   const profile = await profiler.cpu(stop.promise);
   clearTimeout(timer);
   if (profile !== undefined) return file("profile", profile);
-  return textAnswer(500, "Could not enable CPU profiling: cpu profiling already in use\n");
+  return textResponse(500, "Could not enable CPU profiling: cpu profiling already in use\n");
 }
 
-function file(name: string, body: Buffer): HttpAnswer {
+function file(name: string, body: Buffer): HttpResponse {
   return {
     status: 200,
     headers: {

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { type TestContext, test } from "node:test";
 import { InvariantError, type Logger } from "../../platform/base/index.ts";
-import type { HttpAnswer, HttpHandler } from "./http-handler.ts";
+import type { HttpHandler, HttpResponse } from "./http-handler.ts";
 import { http1Server } from "./serve.ts";
 
 const nobody = (): void => undefined;
@@ -52,12 +52,12 @@ for (const [sent, wanted] of [
   test(`${sent} is answered`, async (t) => {
     const { client } = await connected(t, echo);
     client.write(`GET ${sent} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n`);
-    let answer = "";
+    let response = "";
     client.setEncoding("latin1").on("data", (text: string) => {
-      answer += text;
+      response += text;
     });
     await once(client, "close");
-    assert.ok(answer.endsWith(`\r\n\r\n${wanted}`), answer);
+    assert.ok(response.endsWith(`\r\n\r\n${wanted}`), response);
   });
 }
 
@@ -93,7 +93,7 @@ async function* brokenBody(): AsyncGenerator<string> {
   throw bug;
 }
 
-const unsendable: Readonly<Record<string, HttpAnswer>> = {
+const unsendable: Readonly<Record<string, HttpResponse>> = {
   "an invalid header": { status: 200, headers: { Location: "a\nb" }, body: "" },
   "a body that throws": { status: 200, headers: {}, body: brokenBody() },
 };

@@ -10,10 +10,10 @@ import {
   type StreamReceiver,
 } from "../http2/index.ts";
 import {
-  type HttpAnswer,
   type HttpEndpoints,
   type HttpHandler,
   type HttpRequest,
+  type HttpResponse,
   isCutOff,
   isWhole,
 } from "./http-handler.ts";
@@ -65,7 +65,7 @@ export function http1Server(
   logger: Logger,
   { onInternalError = logInternalErrors(logger), headTimeout = defaultHeadTimeout }: Http1Options = {},
 ): Server {
-  const respond = (request: HttpRequest) => answerOf(endpoints.answer, { request, onInternalError });
+  const respond = (request: HttpRequest) => responseOf(endpoints.answer, { request, onInternalError });
   const websockets = new Websockets(respond, onInternalError);
   const options: ServerOptions = {
     headersTimeout: headTimeout.timeoutMs,
@@ -141,7 +141,7 @@ export function http2Handler(
     const outlet = new Http2Outlet(stream);
     const request = fromHttp2(head, { stream, body, outlet });
     const serve = async (): Promise<void> => {
-      const response = await answerOf(handler, { request, onInternalError });
+      const response = await responseOf(handler, { request, onInternalError });
       try {
         body.resume();
         await sendHttp2(outlet, response, { isHead: head.method === "HEAD" });
@@ -166,10 +166,10 @@ export function http2Handler(
   };
 }
 
-async function answerOf(
+async function responseOf(
   handler: HttpHandler,
   { request, onInternalError }: { readonly request: HttpRequest } & Required<ServeOptions>,
-): Promise<HttpAnswer> {
+): Promise<HttpResponse> {
   try {
     return await handler(request);
   } catch (error) {
@@ -195,7 +195,7 @@ function fromHttp1(incoming: IncomingMessage, onGone: HttpRequest["onGone"]): Ht
   };
 }
 
-async function sendHttp1(outgoing: ServerResponse, { status, headers, body }: HttpAnswer): Promise<void> {
+async function sendHttp1(outgoing: ServerResponse, { status, headers, body }: HttpResponse): Promise<void> {
   if (isWhole(body)) {
     outgoing.writeHead(status, { ...headers, "Content-Length": Buffer.byteLength(body) });
     outgoing.end(body);
@@ -242,7 +242,7 @@ function fromHttp2(
 
 async function sendHttp2(
   outlet: Http2Outlet,
-  { status, headers, body }: HttpAnswer,
+  { status, headers, body }: HttpResponse,
   { isHead }: { readonly isHead: boolean },
 ): Promise<void> {
   const fields = Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value] as const);

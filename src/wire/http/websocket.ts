@@ -6,7 +6,7 @@ import type { Duplex } from "node:stream";
 import { PassThrough } from "node:stream";
 import { type WebSocket, WebSocketServer } from "ws";
 import type { OnInternalError } from "../http2/index.ts";
-import type { HttpAnswer, HttpRequest } from "./http-handler.ts";
+import type { HttpRequest, HttpResponse } from "./http-handler.ts";
 import { sendStallMs, websocketMessageBytesMax } from "./limits.ts";
 
 interface Upgrade {
@@ -20,7 +20,7 @@ export function isWebsocket({ headers }: Pick<IncomingMessage, "headers">): bool
 }
 
 export class Websockets {
-  readonly #answer: (request: HttpRequest) => Promise<HttpAnswer>;
+  readonly #answer: (request: HttpRequest) => Promise<HttpResponse>;
   readonly #onInternalError: OnInternalError;
   readonly #server = new WebSocketServer({
     noServer: true,
@@ -29,7 +29,7 @@ export class Websockets {
   });
 
   /** @param answer - handles the request that a websocket represents */
-  constructor(answer: (request: HttpRequest) => Promise<HttpAnswer>, onInternalError: OnInternalError) {
+  constructor(answer: (request: HttpRequest) => Promise<HttpResponse>, onInternalError: OnInternalError) {
     this.#answer = answer;
     this.#onInternalError = onInternalError;
   }
@@ -78,7 +78,7 @@ function forwardedHeaders(headers: HttpRequest["headers"]): HttpRequest["headers
   return forwarded;
 }
 
-async function send(websocket: WebSocket, { body }: HttpAnswer): Promise<void> {
+async function send(websocket: WebSocket, { body }: HttpResponse): Promise<void> {
   const pieces = typeof body === "string" || Buffer.isBuffer(body) ? [String(body)] : body;
   let isMidLine = false;
   for await (const piece of pieces) {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type AnyCodec, etcdserverpb, mvccpb, ProtobufError, type ProtobufFault, Reader, raftpb } from "./index.ts";
 
-function assertRefused(
+function assertRejected(
   codec: AnyCodec,
   hex: string,
   expected: { readonly fault: ProtobufFault; readonly where: string; readonly position: number },
@@ -23,25 +23,25 @@ const put = "etcdserverpb.PutRequest";
 
 test("a length past the end is refused, naming the field", () => {
   const fault = "truncated";
-  assertRefused(etcdserverpb.PutRequest, "0a05616263", { fault, where: `${put}.key`, position: 2 });
-  assertRefused(etcdserverpb.PutRequest, "0affffffff7f", { fault, where: `${put}.key`, position: 6 });
-  assertRefused(etcdserverpb.PutRequest, "0a8080808080808001", { fault, where: `${put}.key`, position: 9 });
+  assertRejected(etcdserverpb.PutRequest, "0a05616263", { fault, where: `${put}.key`, position: 2 });
+  assertRejected(etcdserverpb.PutRequest, "0affffffff7f", { fault, where: `${put}.key`, position: 6 });
+  assertRejected(etcdserverpb.PutRequest, "0a8080808080808001", { fault, where: `${put}.key`, position: 9 });
 });
 
 test("a nested message cannot reach past the one around it", () => {
-  assertRefused(etcdserverpb.RangeResponse, "0a02080108010000", {
+  assertRejected(etcdserverpb.RangeResponse, "0a02080108010000", {
     fault: "wire type of another field type",
     where: "etcdserverpb.RangeResponse.header",
     position: 5,
   });
-  assertRefused(mvccpb.Event, "12040a050102030405", { fault: "truncated", where: "mvccpb.KeyValue.key", position: 4 });
+  assertRejected(mvccpb.Event, "12040a050102030405", { fault: "truncated", where: "mvccpb.KeyValue.key", position: 4 });
 });
 
 test("a varint that ends too early or too late is refused", () => {
   const where = `${put}.lease`;
-  assertRefused(etcdserverpb.PutRequest, "1880", { fault: "truncated", where, position: 2 });
-  assertRefused(etcdserverpb.PutRequest, `18${"80".repeat(9)}`, { fault: "truncated", where, position: 10 });
-  assertRefused(etcdserverpb.PutRequest, `18${"80".repeat(10)}00`, {
+  assertRejected(etcdserverpb.PutRequest, "1880", { fault: "truncated", where, position: 2 });
+  assertRejected(etcdserverpb.PutRequest, `18${"80".repeat(9)}`, { fault: "truncated", where, position: 10 });
+  assertRejected(etcdserverpb.PutRequest, `18${"80".repeat(10)}00`, {
     fault: "varint over 10 bytes",
     where,
     position: 11,
@@ -56,20 +56,20 @@ test("a varint may be longer than it needs to be", () => {
 test("tags that no encoder writes are refused", () => {
   const where = put;
   const codec = etcdserverpb.PutRequest;
-  assertRefused(codec, "0001", { fault: "field number 0", where, position: 1 });
-  assertRefused(codec, "f8ffffff1f01", { fault: "tag over 32 bits", where, position: 5 });
+  assertRejected(codec, "0001", { fault: "field number 0", where, position: 1 });
+  assertRejected(codec, "f8ffffff1f01", { fault: "tag over 32 bits", where, position: 5 });
   const fault = "group or unknown wire type";
-  assertRefused(codec, "7b7c", { fault, where, position: 1 });
-  assertRefused(codec, "7c", { fault, where, position: 1 });
-  assertRefused(codec, "7e00", { fault, where, position: 1 });
-  assertRefused(codec, "7f00", { fault, where, position: 1 });
+  assertRejected(codec, "7b7c", { fault, where, position: 1 });
+  assertRejected(codec, "7c", { fault, where, position: 1 });
+  assertRejected(codec, "7e00", { fault, where, position: 1 });
+  assertRejected(codec, "7f00", { fault, where, position: 1 });
 });
 
 test("a known field with the wire type of another is refused", () => {
   const fault = "wire type of another field type";
-  assertRefused(etcdserverpb.PutRequest, "0801", { fault, where: `${put}.key`, position: 1 });
-  assertRefused(etcdserverpb.PutRequest, "1a0101", { fault, where: `${put}.lease`, position: 1 });
-  assertRefused(etcdserverpb.PutRequest, "2500000000", { fault, where: `${put}.prev_kv`, position: 1 });
+  assertRejected(etcdserverpb.PutRequest, "0801", { fault, where: `${put}.key`, position: 1 });
+  assertRejected(etcdserverpb.PutRequest, "1a0101", { fault, where: `${put}.lease`, position: 1 });
+  assertRejected(etcdserverpb.PutRequest, "2500000000", { fault, where: `${put}.prev_kv`, position: 1 });
 });
 
 test("truncated unknown fields are refused", () => {
@@ -85,12 +85,12 @@ test("truncated unknown fields are refused", () => {
 
 test("revisions and indexes beyond 2^53 are refused, naming the field", () => {
   const fault = "number over 2^53";
-  assertRefused(etcdserverpb.ResponseHeader, "188080808080808010", {
+  assertRejected(etcdserverpb.ResponseHeader, "188080808080808010", {
     fault,
     where: "etcdserverpb.ResponseHeader.revision",
     position: 9,
   });
-  assertRefused(raftpb.Entry, "18ffffffffffffffffff01", { fault, where: "raftpb.Entry.Index", position: 11 });
+  assertRejected(raftpb.Entry, "18ffffffffffffffffff01", { fault, where: "raftpb.Entry.Index", position: 11 });
   const largest = etcdserverpb.ResponseHeader.decode(Buffer.from("18ffffffffffffff0f", "hex"));
   assert.equal(largest.revision, Number.MAX_SAFE_INTEGER);
 });

@@ -8,15 +8,15 @@ import { type TestContext, test } from "node:test";
 import { status } from "@grpc/grpc-js";
 import { openBackupDirectory } from "../../../src/admin/backup/backup-directory.ts";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
-import { TestAuthority } from "../../../src/client/core/testing/certificates.ts";
-import { answering, FakeServer, Refusal, streaming } from "../../../src/client/core/testing/fake-server.ts";
+import { TestCa } from "../../../src/client/core/testing/certificates.ts";
+import { answering, FakeServer, Rejection, streaming } from "../../../src/client/core/testing/fake-server.ts";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
-import { fakeWorld } from "../../../src/platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../../src/platform/cli/testing/fake-world.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
-import { officialTool, saidBy, sameMember, startOn } from "../../bin/etcdutl/etcdutl.ts";
+import { saidBy, sameMember, startOn, upstreamTool } from "../../bin/etcdutl/etcdutl.ts";
 import { mayMount, SmallDisk } from "../../store/durability/small-disk.ts";
 import { freeAddress } from "../../support/addresses.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { skipOutsideCi } from "../../support/skip.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startTlsServer } from "../../support/tls-server.ts";
@@ -41,9 +41,9 @@ function withSum(store: Buffer): Buffer {
   return Buffer.concat([store, createHash("sha256").update(store).digest()]);
 }
 
-for (const kind of ["ours", "official"] as const) {
+for (const kind of ["ours", "upstream"] as const) {
   test(`either program starts from a backup of ${kind}`, async (t) => {
-    if (requireOfficial(t, "etcd") === undefined || requireOfficial(t, "etcdctl") === undefined) return;
+    if (requireUpstream(t, "etcd") === undefined || requireUpstream(t, "etcdctl") === undefined) return;
     const [dir, place] = [await temporaryDirectory(t), await BackupPlace.make(t)];
     const { client, server } = await startOn(t, kind, join(dir, "member"));
     await client.fill(new SeededRandom(11), { keys: 300, leases: [7n] });
@@ -60,10 +60,10 @@ for (const kind of ["ours", "official"] as const) {
     await server.stop();
     const [ours, theirs] = [join(dir, "ours"), join(dir, "theirs")];
     await saidBy("snapshot", "restore", path, "--data-dir", ours, ...sameMember);
-    await officialTool("restore", path, "--data-dir", theirs, ...sameMember);
+    await upstreamTool("restore", path, "--data-dir", theirs, ...sameMember);
     for (const [restored, by] of [
       [ours, "ours"],
-      [theirs, "official"],
+      [theirs, "upstream"],
     ] as const) {
       const { client: again } = await startOn(t, by, restored);
       assert.deepEqual(await again.hash(), hash, by);
@@ -178,7 +178,7 @@ test("a member without a quorum is backed up, with a warning", async (t) => {
   const { server } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
   const bytes = await readFile(await other.made(server.endpoint));
   const alone = await serverOf(t, bytes, () => {
-    throw new Refusal(status.UNAVAILABLE, "etcdserver: no leader");
+    throw new Rejection(status.UNAVAILABLE, "etcdserver: no leader");
   });
   const { exit, stdout, stderr } = await place.run(alone.endpoint);
   assert.equal(exit, 0, stderr);
@@ -214,15 +214,15 @@ test("files that root creates belong to the owner of the directory", async (t) =
 });
 
 test("clients unknown to the server, and servers with another identity, are named", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  const [folder, place] = [await temporaryDirectory(t), await BackupPlace.make(t)];
-  const authority = new TestAuthority(folder);
-  await authority.writeCa();
-  const stranger = new TestAuthority(folder, "stranger");
+  if (requireUpstream(t, "etcd") === undefined) return;
+  const [directory, place] = [await temporaryDirectory(t), await BackupPlace.make(t)];
+  const ca = new TestCa(directory);
+  await ca.writeCa();
+  const stranger = new TestCa(directory, "stranger");
   await stranger.writeCa();
-  const server = await authority.issue("server", { dns: ["localhost"], ip: ["127.0.0.1"] });
-  const client = await authority.issue("client", {});
-  const tls = await startTlsServer("official", { authority, server, client, folder });
+  const server = await ca.issue("server", { dns: ["localhost"], ip: ["127.0.0.1"] });
+  const client = await ca.issue("client", {});
+  const tls = await startTlsServer("upstream", { ca, server, client, directory });
   t.after(() => tls.stop());
   const here = `https://${tls.endpoint}`;
   const own = { ETCDCTL_CERT: client.cert, ETCDCTL_KEY: client.key };
@@ -231,17 +231,17 @@ test("clients unknown to the server, and servers with another identity, are name
   assert.equal(refused.exit, 1);
   assert.match(refused.stderr, /^Error: backup failed: no endpoint gave a snapshot: .*certificate/);
   assert.deepEqual(await place.names(), []);
-  await place.made(here, [], { ...own, ETCDCTL_CACERT: authority.caFile });
+  await place.made(here, [], { ...own, ETCDCTL_CACERT: ca.caFile });
 });
 
 test("a disk without space is reported before anything is written", async (t) => {
   if (!mayMount()) return skipOutsideCi(t, "mounting a small file system needs root");
-  const folder = await temporaryDirectory(t);
-  const disk = new SmallDisk(join(folder, "small"), 32 << 20);
+  const directory = await temporaryDirectory(t);
+  const disk = new SmallDisk(join(directory, "small"), 32 << 20);
   try {
     const place = (await BackupPlace.make(t)).at(join(disk.path, "backups"));
-    const { server } = await startOn(t, "ours", join(folder, "member"));
-    const metrics = { ETCD_BACKUP_METRICS_FILE: join(folder, "x.prom") };
+    const { server } = await startOn(t, "ours", join(directory, "member"));
+    const metrics = { ETCD_BACKUP_METRICS_FILE: join(directory, "x.prom") };
     const { exit, stderr } = await place.run(server.endpoint, [], metrics);
     assert.equal(exit, 1);
     assert.match(stderr, /backups has 3\d MB free, the backup and its test restore needs 1\d\d MB/);
@@ -275,8 +275,8 @@ test("a machine with a member needs no endpoint; mistakes in settings are named"
   const { server } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
   const metrics = { ETCD_BACKUP_METRICS_FILE: place.metricsFile };
   const env = { ETCD_ADVERTISE_CLIENT_URLS: `http://${server.endpoint}`, ...metrics };
-  const world = fakeWorld({ env: { ...env, ETCD_BACKUP_DIRECTORY: place.path } });
-  assert.equal(await runEtcdctl(["backup"], world), 0, world.stderrText);
+  const io = fakeIo({ env: { ...env, ETCD_BACKUP_DIRECTORY: place.path } });
+  assert.equal(await runEtcdctl(["backup"], io), 0, io.stderrText);
   assert.equal((await place.names()).length, 1);
   const mistakes: readonly (readonly [Record<string, string>, RegExp])[] = [
     [{ ETCD_BACKUP_KEP: "1" }, /ETCD_BACKUP_KEP is no setting of a backup: known are .*_KEEP,/],

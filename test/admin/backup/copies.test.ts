@@ -6,7 +6,7 @@ import { type TestContext, test } from "node:test";
 import { copyMissing, fetchFor, openCopyStore } from "../../../src/admin/backup/copies.ts";
 import { partBytes } from "../../../src/admin/backup/limits.ts";
 import { S3Store, signedHeaders } from "../../../src/admin/backup/s3.ts";
-import { TestAuthority } from "../../../src/client/core/testing/certificates.ts";
+import { TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { startOn } from "../../bin/etcdutl/etcdutl.ts";
 import { loopbackHost } from "../../support/addresses.ts";
@@ -65,7 +65,7 @@ test("a backup is copied to a bucket, and comes back on a machine without backup
     credentialsFile: env.ETCD_BACKUP_COPY_CREDENTIALS,
     region: "us-east-1",
     isVirtualHost: false,
-    authorityFile: "",
+    caFile: "",
   };
   const store = await openCopyStore(settings, {});
   assert.deepEqual(await copyMissing(place.path, store), []);
@@ -79,10 +79,10 @@ test("a backup is copied to a bucket, and comes back on a machine without backup
 });
 
 test("a large file goes in parts, over TLS", async (t) => {
-  const folder = await temporaryDirectory(t);
-  const authority = new TestAuthority(folder);
-  await authority.writeCa();
-  const { cert, key } = await authority.issue("server", { ip: [loopbackHost] });
+  const directory = await temporaryDirectory(t);
+  const ca = new TestCa(directory);
+  await ca.writeCa();
+  const { cert, key } = await ca.issue("server", { ip: [loopbackHost] });
   const identity = { cert: await readFile(cert), key: await readFile(key) };
   const s3 = await S3Server.start(t, { identity, region: "eu-1" });
   const settings = {
@@ -90,17 +90,17 @@ test("a large file goes in parts, over TLS", async (t) => {
     credentialsFile: await credentialsFile(t),
     region: "eu-1",
     isVirtualHost: false,
-    authorityFile: authority.caFile,
+    caFile: ca.caFile,
   };
   const store = await openCopyStore(settings, {});
   const bytes = new SeededRandom(32).bytes(2 * partBytes + 5);
-  await writeFile(join(folder, "large"), bytes);
-  await store.put(join(folder, "large"), "large (1)");
+  await writeFile(join(directory, "large"), bytes);
+  await store.put(join(directory, "large"), "large (1)");
   assert.equal(s3.requests.length, 5);
   assert.deepEqual(s3.objects.get("large (1)"), bytes);
-  await store.get("large (1)", join(folder, "again"));
-  assert.deepEqual(await readFile(join(folder, "again")), bytes);
-  const stranger = await openCopyStore({ ...settings, authorityFile: "" }, {});
+  await store.get("large (1)", join(directory, "again"));
+  assert.deepEqual(await readFile(join(directory, "again")), bytes);
+  const stranger = await openCopyStore({ ...settings, caFile: "" }, {});
   await assert.rejects(stranger.list(), /certificate/);
 });
 
@@ -112,7 +112,7 @@ test("the bucket may be part of the host name", async (t) => {
     url: new URL(`http://s3.test:${port}/bucket/etcd`),
     region: "us-east-1",
     isVirtualHost: true,
-    authorities: undefined,
+    caBundle: undefined,
     credentials: { accessKey, secretKey, sessionToken: undefined },
   };
   const store = new S3Store(target, {
@@ -128,9 +128,9 @@ test("the bucket may be part of the host name", async (t) => {
 });
 
 test("a command keeps copies", async (t) => {
-  const folder = await temporaryDirectory(t);
-  const program = join(folder, "keep");
-  const kept = join(folder, "kept");
+  const directory = await temporaryDirectory(t);
+  const program = join(directory, "keep");
+  const kept = join(directory, "kept");
   await mkdir(kept);
   await writeFile(
     program,
@@ -138,13 +138,13 @@ test("a command keeps copies", async (t) => {
   );
   await chmod(program, 0o755);
   const place = await BackupPlace.make(t);
-  const { server } = await startOn(t, "ours", join(folder, "member"));
+  const { server } = await startOn(t, "ours", join(directory, "member"));
   const path = await place.made(server.endpoint, ["--copy-to", program]);
   const [name] = (await place.names()) as [string];
   assert.deepEqual(await readdir(kept), [name]);
   const bytes = await readFile(path);
   await rm(path);
-  const settings = { to: program, region: "", isVirtualHost: false, authorityFile: "", credentialsFile: "" };
+  const settings = { to: program, region: "", isVirtualHost: false, caFile: "", credentialsFile: "" };
   assert.deepEqual(await fetchFor({ kind: "latest" }, place.path, await openCopyStore(settings, {})), [name]);
   assert.deepEqual(await readFile(path), bytes);
 });

@@ -3,7 +3,7 @@ import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
-import { fakeWorld } from "../../../src/platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../../src/platform/cli/testing/fake-world.ts";
 import type { CommandResult } from "../../support/command.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 
@@ -32,12 +32,12 @@ export class BackupPlace {
     env: Readonly<Record<string, string>> = {},
     { interruptedBy }: { readonly interruptedBy?: Promise<unknown> } = {},
   ): Promise<CommandResult> {
-    const world = fakeWorld({
+    const io = fakeIo({
       env: { ETCDCTL_ENDPOINTS: endpoints, ETCD_BACKUP_METRICS_FILE: this.metricsFile, ...env },
     });
-    void interruptedBy?.then(() => world.interrupt());
-    const exit = await runEtcdctl(["backup", "--directory", this.path, ...flags], world);
-    return { exit, stdout: world.stdoutText, stderr: world.stderrText };
+    void interruptedBy?.then(() => io.interrupt());
+    const exit = await runEtcdctl(["backup", "--directory", this.path, ...flags], io);
+    return { exit, stdout: io.stdoutText, stderr: io.stderrText };
   }
 
   /** The path of the new backup. */

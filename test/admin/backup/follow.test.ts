@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { choosePoint } from "../../../src/admin/backup/recorded.ts";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
-import { TestAuthority } from "../../../src/client/core/testing/certificates.ts";
-import { fakeWorld } from "../../../src/platform/cli/testing/fake-world.ts";
+import { TestCa } from "../../../src/client/core/testing/certificates.ts";
+import { fakeIo } from "../../../src/platform/cli/testing/fake-world.ts";
 import { startOn } from "../../bin/etcdutl/etcdutl.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startTlsServer } from "../../support/tls-server.ts";
@@ -16,10 +16,10 @@ import { startRecording } from "./recording.ts";
 /** `etcdctl` for one server; it must succeed. */
 function commandsFor(endpoint: string, flags: readonly string[] = []) {
   return async (...args: readonly string[]): Promise<string> => {
-    const world = fakeWorld({ env: { ETCDCTL_ENDPOINTS: endpoint } });
-    const exit = await runEtcdctl([...args, ...flags], world);
-    assert.equal(exit, 0, world.stderrText);
-    return world.stdoutText;
+    const io = fakeIo({ env: { ETCDCTL_ENDPOINTS: endpoint } });
+    const exit = await runEtcdctl([...args, ...flags], io);
+    assert.equal(exit, 0, io.stderrText);
+    return io.stdoutText;
   };
 }
 
@@ -92,13 +92,13 @@ test("a compaction that was faster than the recorder is named, and followed by a
 
 test("with TLS and users", async (t) => {
   const folder = await temporaryDirectory(t);
-  const authority = new TestAuthority(folder);
-  await authority.writeCa();
+  const ca = new TestCa(folder);
+  await ca.writeCa();
   const names = { dns: ["localhost"], ip: ["127.0.0.1"] };
-  const [server, client] = [await authority.issue("server", names), await authority.issue("client", {})];
-  const { endpoint, stop } = await startTlsServer("ours", { authority, server, client, folder });
+  const [server, client] = [await ca.issue("server", names), await ca.issue("client", {})];
+  const { endpoint, stop } = await startTlsServer("ours", { ca, server, client, directory: folder });
   t.after(stop);
-  const tls = ["--cacert", authority.caFile, "--cert", client.cert, "--key", client.key];
+  const tls = ["--cacert", ca.caFile, "--cert", client.cert, "--key", client.key];
   const url = `https://${endpoint}`;
   const anybody = commandsFor(url, tls);
   await anybody("user", "add", "root:secret");

@@ -69,7 +69,7 @@ class Writer {
   }
 }
 
-for (const kind of ["ours", "official"] as const) {
+for (const kind of ["ours", "upstream"] as const) {
   test(`each revision of ${kind} can be restored, with the same hash`, async (t) => {
     const dir = await temporaryDirectory(t);
     const place = await BackupPlace.make(t);

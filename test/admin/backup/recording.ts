@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { parseChangeFileName, readFrames } from "../../../src/admin/backup/change-file.ts";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
-import { fakeWorld } from "../../../src/platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../../src/platform/cli/testing/fake-world.ts";
 
 export interface Recording {
   readonly stderrText: string;
@@ -19,31 +19,31 @@ export interface Recording {
 
 /** @param flags of etcdctl */
 export function startRecording(t: TestContext, { directory, endpoint, flags = [] }: RecordingOptions): Recording {
-  const world = fakeWorld({ env: { ETCDCTL_ENDPOINTS: endpoint } });
+  const io = fakeIo({ env: { ETCDCTL_ENDPOINTS: endpoint } });
   let hasEnded = false;
-  const exited = runEtcdctl(["backup", "--follow", "--directory", directory, ...flags], world);
+  const exited = runEtcdctl(["backup", "--follow", "--directory", directory, ...flags], io);
   void exited.then(() => {
     hasEnded = true;
   });
   const stop = async (): Promise<void> => {
-    world.interrupt();
-    assert.equal(await exited, 0, world.stderrText);
+    io.interrupt();
+    assert.equal(await exited, 0, io.stderrText);
   };
   t.after(stop);
   return {
     get stderrText() {
-      return world.stderrText;
+      return io.stderrText;
     },
     async begun(revision) {
       const sentence = `recording changes after revision ${revision === undefined ? "" : `${revision},`}`;
-      while (!world.stderrText.includes(sentence)) {
-        assert.ok(!hasEnded, world.stderrText);
+      while (!io.stderrText.includes(sentence)) {
+        assert.ok(!hasEnded, io.stderrText);
         await new Promise((resolve) => setTimeout(resolve, 5));
       }
     },
     async until(revision) {
       while ((await lastRecorded(directory)) < revision) {
-        assert.ok(!hasEnded, world.stderrText);
+        assert.ok(!hasEnded, io.stderrText);
         await new Promise((resolve) => setTimeout(resolve, 20));
       }
     },

@@ -4,8 +4,8 @@ import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
-import { TestAuthority } from "../../../src/client/core/testing/certificates.ts";
-import { fakeWorld } from "../../../src/platform/cli/testing/fake-world.ts";
+import { TestCa } from "../../../src/client/core/testing/certificates.ts";
+import { fakeIo } from "../../../src/platform/cli/testing/fake-world.ts";
 import { loopbackHost } from "../../support/addresses.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
@@ -33,11 +33,11 @@ test("a second restore to the same point drops what was written since the first"
   assert.match(await restoresTo(2_000_000_000), /drops {5}what was written since the restore of /);
 
   // A role does not raise the revision, and a stopped member reports none.
-  const world = () => fakeWorld({ env: { ETCDCTL_ENDPOINTS: m1.client } });
-  assert.equal(await runEtcdctl(["role", "add", "later"], world()), 0);
+  const deps = () => fakeIo({ env: { ETCDCTL_ENDPOINTS: m1.client } });
+  assert.equal(await runEtcdctl(["role", "add", "later"], deps()), 0);
   await services.run("stop", "m1");
   await restoresTo(3_000_000_000);
-  assert.notEqual(await runEtcdctl(["role", "get", "later"], world()), 0);
+  assert.notEqual(await runEtcdctl(["role", "get", "later"], deps()), 0);
 
   // Restarts write nothing.
   await services.run("stop", "m1");
@@ -134,16 +134,16 @@ test("members that are restored to different data at the same moment are named",
 test("a machine without backups restores from the copies", async (t) => {
   const { machines, place } = await startMachines(t, "m1");
   const [m1] = machines as [Machine];
-  const folder = await temporaryDirectory(t);
-  const keep = join(folder, "keep");
-  const script = `#!/bin/sh\ncd ${folder}\ncase $1 in put) cp "$2" "$3.copy" ;; list) ls | sed -n 's/.copy$//p' ;; get) cp "$2.copy" "$3" ;; esac\n`;
+  const directory = await temporaryDirectory(t);
+  const keep = join(directory, "keep");
+  const script = `#!/bin/sh\ncd ${directory}\ncase $1 in put) cp "$2" "$3.copy" ;; list) ls | sed -n 's/.copy$//p' ;; get) cp "$2.copy" "$3" ;; esac\n`;
   await writeFile(keep, script, { mode: 0o755 });
   await m1.put("a", "1");
   const { keys } = await m1.content();
   await place.made(m1.client, ["--copy-to", keep]);
   await m1.put("a", "2");
   // The settings of the backup service, beside those of the member.
-  const settings = `ETCD_BACKUP_DIRECTORY=${folder}/backups\nETCD_BACKUP_COPY_TO=${keep}\n`;
+  const settings = `ETCD_BACKUP_DIRECTORY=${directory}/backups\nETCD_BACKUP_COPY_TO=${keep}\n`;
   await writeFile(m1.settingsFile.replace(".conf", "-backup.conf"), settings);
   const { exit, stderr } = await m1.restore("--latest");
   assert.equal(exit, 0, stderr);
@@ -194,10 +194,10 @@ test("a member that does not start with the restored data gets its old ones back
 
 test("with TLS and users, which are those of the backup", async (t) => {
   const folder = await temporaryDirectory(t);
-  const authority = new TestAuthority(folder);
-  await authority.writeCa();
-  const { cert, key } = await authority.issue("m1", { dns: ["localhost"], ip: [loopbackHost] });
-  const { caFile } = authority;
+  const ca = new TestCa(folder);
+  await ca.writeCa();
+  const { cert, key } = await ca.issue("m1", { dns: ["localhost"], ip: [loopbackHost] });
+  const { caFile } = ca;
   const settings = {
     ETCD_CERT_FILE: cert,
     ETCD_KEY_FILE: key,
@@ -206,14 +206,14 @@ test("with TLS and users, which are those of the backup", async (t) => {
   };
   const services = await ServiceManager.start(t, folder);
   const tls = { caFile, cert, key };
-  const [m1] = (await Machine.start(["m1"], { t, folder, services, settings, tls })) as [Machine];
+  const [m1] = (await Machine.start(["m1"], { t, directory: folder, services, settings, tls })) as [Machine];
   const run = async (...args: readonly string[]) => {
-    const world = fakeWorld({ env: { ETCDCTL_ENDPOINTS: `https://${m1.client}` } });
+    const io = fakeIo({ env: { ETCDCTL_ENDPOINTS: `https://${m1.client}` } });
     const files = ["--cacert", caFile, "--cert", cert, "--key", key];
     // A busy machine takes its time to check a password.
     const timeouts = ["--dial-timeout=60s", "--command-timeout=60s"];
-    const exit = await runEtcdctl([...args, ...files, ...timeouts], world);
-    return exit === 0 ? world.stdoutText : world.stderrText;
+    const exit = await runEtcdctl([...args, ...files, ...timeouts], io);
+    return exit === 0 ? io.stdoutText : io.stderrText;
   };
   const root = ["--user", "root:secret"];
   await run("user", "add", "root:secret");

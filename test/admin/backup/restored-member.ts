@@ -24,8 +24,8 @@ export class Machine {
 
   private constructor(name: string, addresses: readonly [string, string], place: Place) {
     [this.name, [this.client, this.peer]] = [name, addresses];
-    this.dataDir = join(place.folder, name);
-    this.settingsFile = join(place.folder, `${name}.conf`);
+    this.dataDir = join(place.directory, name);
+    this.settingsFile = join(place.directory, `${name}.conf`);
     this.#services = place.services;
     this.#tls = place.tls;
   }
@@ -110,7 +110,7 @@ export class Machine {
 
 interface Place {
   readonly t: TestContext;
-  readonly folder: string;
+  readonly directory: string;
   readonly services: ServiceManager;
   readonly settings?: Readonly<Record<string, string>>;
   /** Clients connect so, with the settings that belong to it. */

@@ -19,12 +19,12 @@ type Hook = (verb: string, unit: string) => Promise<"fail" | undefined> | "fail"
 
 export class ServiceManager {
   readonly #units = new Map<string, Unit>();
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #server: Server;
   hook: Hook = () => undefined;
 
-  private constructor(folder: string) {
-    this.#folder = folder;
+  private constructor(directory: string) {
+    this.#directory = directory;
     this.#server = createServer({ allowHalfOpen: true }, (socket) => {
       let text = "";
       socket.setEncoding("utf8").on("data", (piece: string) => {
@@ -32,19 +32,19 @@ export class ServiceManager {
       });
       socket.on("error", () => undefined);
       socket.on("end", () => {
-        void this.#answer(JSON.parse(text) as string[]).then((answer) => {
-          socket.end(JSON.stringify(answer));
+        void this.#answer(JSON.parse(text) as string[]).then((response) => {
+          socket.end(JSON.stringify(response));
         });
       });
     });
   }
 
-  static async start(t: TestContext, folder: string): Promise<ServiceManager> {
-    const manager = new ServiceManager(folder);
-    await mkdir(join(folder, "bin"), { recursive: true });
-    const socket = join(folder, "systemd");
+  static async start(t: TestContext, directory: string): Promise<ServiceManager> {
+    const manager = new ServiceManager(directory);
+    await mkdir(join(directory, "bin"), { recursive: true });
+    const socket = join(directory, "systemd");
     await new Promise<void>((resolve) => manager.#server.listen(socket, resolve));
-    const program = join(folder, "bin", "systemctl");
+    const program = join(directory, "bin", "systemctl");
     await writeFile(
       program,
       `#!${process.execPath}
@@ -65,7 +65,7 @@ socket.end(JSON.stringify(process.argv.slice(2)));
 
   /** For programs that are to find this systemctl. */
   get env(): Record<string, string> {
-    return { PATH: `${join(this.#folder, "bin")}${delimiter}${process.env.PATH}` };
+    return { PATH: `${join(this.#directory, "bin")}${delimiter}${process.env.PATH}` };
   }
 
   add(name: string, settingsFile: string): void {

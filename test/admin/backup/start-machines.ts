@@ -6,8 +6,8 @@ import { ServiceManager } from "./service-manager.ts";
 
 /** A running cluster of machines with a service each, and a directory for its backups. */
 export async function startMachines(t: TestContext, ...names: readonly string[]) {
-  const folder = await temporaryDirectory(t);
-  const services = await ServiceManager.start(t, folder);
+  const directory = await temporaryDirectory(t);
+  const services = await ServiceManager.start(t, directory);
   const place = await BackupPlace.make(t);
-  return { services, place, machines: await Machine.start(names, { t, folder, services }) };
+  return { services, place, machines: await Machine.start(names, { t, directory, services }) };
 }

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
-import type { CliWorld } from "../../../src/platform/cli/index.ts";
-import { fakeWorld } from "../../../src/platform/cli/testing/fake-world.ts";
+import type { CliIo } from "../../../src/platform/cli/index.ts";
+import { fakeIo } from "../../../src/platform/cli/testing/fake-world.ts";
 import { startOn } from "../../bin/etcdutl/etcdutl.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { BackupPlace } from "./etcdctl-backup.ts";
@@ -12,10 +12,10 @@ import { startRecording } from "./recording.ts";
 
 async function startServer(t: TestContext) {
   const { server } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
-  const run = async (args: readonly string[], options: Parameters<typeof fakeWorld>[0] = {}) => {
-    const world = fakeWorld({ env: { ETCDCTL_ENDPOINTS: server.endpoint }, ...options });
-    const exit = await runEtcdctl(args, world);
-    return { exit, stdout: world.stdoutText, stderr: world.stderrText };
+  const run = async (args: readonly string[], options: Parameters<typeof fakeIo>[0] = {}) => {
+    const io = fakeIo({ env: { ETCDCTL_ENDPOINTS: server.endpoint }, ...options });
+    const exit = await runEtcdctl(args, io);
+    return { exit, stdout: io.stdoutText, stderr: io.stderrText };
   };
   const said = async (...args: readonly string[]): Promise<string> => {
     const { exit, stdout, stderr } = await run(args);
@@ -88,7 +88,7 @@ test("what the cluster has compacted comes from the backups", async (t) => {
 });
 
 /** Answers "yes" after this. */
-function terminal(meanwhile: () => Promise<unknown>): CliWorld["stdin"] {
+function terminal(meanwhile: () => Promise<unknown>): CliIo["stdin"] {
   return {
     isTerminal: true,
     readAll: async () => Buffer.alloc(0),
@@ -106,11 +106,11 @@ test("nothing is written over a change that somebody makes meanwhile", async (t)
   for (const key of keys) await said("put", key, "old");
   const revision = String(1 + keys.length);
   await said("del", "--prefix", "k/");
-  const world = fakeWorld({ env: { ETCDCTL_ENDPOINTS: server.endpoint } });
+  const io = fakeIo({ env: { ETCDCTL_ENDPOINTS: server.endpoint } });
   const stdin = terminal(() => said("put", "k/120", "new"));
   const args = ["undo", "--prefix", "k/", "--revision", revision];
-  assert.equal(await runEtcdctl(args, { ...world, stdin }), 1);
-  assert.match(world.stderrText, /"k\/120" changed meanwhile, and 100 keys are as before already: run the/);
+  assert.equal(await runEtcdctl(args, { ...io, stdin }), 1);
+  assert.match(io.stderrText, /"k\/120" changed meanwhile, and 100 keys are as before already: run the/);
   assert.equal(await said("get", "k/120"), "k/120\nnew\n");
   assert.equal(await said("get", "k/121"), "");
   // The next run does the rest.

@@ -4,7 +4,7 @@ import { appendFileSync, readFileSync } from "node:fs";
 import { flushCompileCache } from "node:module";
 import { onLastingChange } from "../../../src/admin/lasting-changes.ts";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
-import { processWorld, runToEnd } from "../../../src/platform/cli/index.ts";
+import { processIo, runToEnd } from "../../../src/platform/cli/index.ts";
 import { ownScript } from "../../support/own-command.ts";
 
 const [file, ...argv] = process.argv.slice(2) as [string, ...string[]];
@@ -20,4 +20,4 @@ onLastingChange((change) => {
   process.kill(process.pid, "SIGKILL");
 });
 
-runToEnd(runEtcdctl(argv, processWorld()), (exitCode) => process.exit(exitCode));
+runToEnd(runEtcdctl(argv, processIo()), (exitCode) => process.exit(exitCode));

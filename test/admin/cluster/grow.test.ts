@@ -5,13 +5,13 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { Load } from "../../support/cluster/load.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { Operator } from "./cluster-command.ts";
 import { Machines } from "./machines.ts";
 
 /** On the new machine. */
 async function setUp(machines: Machines, operator: Operator, member: ClusterMember): Promise<void> {
-  const file = join(machines.folder, `${member.name}.join`);
+  const file = join(machines.directory, `${member.name}.join`);
   const init = ["init", "--yes", "--from", file, ...machines.placeOf(member)];
   const { exit, stderr, stdout } = await operator.run(...init);
   assert.equal(exit, 0, stderr + stdout);
@@ -19,9 +19,9 @@ async function setUp(machines: Machines, operator: Operator, member: ClusterMemb
 }
 
 test("a cluster with a member of upstream etcd grows under load", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const machines = await Machines.open(t);
-  const [first, second] = [await machines.add("m1"), await machines.add("m2", { kind: "official" })];
+  const [first, second] = [await machines.add("m1"), await machines.add("m2", { kind: "upstream" })];
   const operator = new Operator(t, { ETCDCTL_ENDPOINTS: first.endpoint });
   const cluster = `m1=${machines.hosts[0]},m2=${machines.hosts[1]}`;
   const named = ["--cluster", cluster, "--name", "m1", "--token", "grow", ...machines.ports];
@@ -34,7 +34,7 @@ test("a cluster with a member of upstream etcd grows under load", async (t) => {
   const load = await Load.start(machines);
   await load.goesOn();
 
-  const files = ["--file", machines.fileOf("m1"), "--out", machines.folder];
+  const files = ["--file", machines.fileOf("m1"), "--out", machines.directory];
   const grow = ["cluster", "grow", `m3=${machines.hosts[2]}`, ...files, ...machines.ports];
   const looked = await operator.run(...grow, "--dry-run");
   assert.equal(looked.exit, 0, looked.stderr);
@@ -74,7 +74,7 @@ test("a member that listened on localhost gets an address, and a failure leaves 
   first.start();
   assert.equal((await operator.run("put", "a", "1")).exit, 0);
 
-  const place = ["--file", file, "--out", machines.folder, "--address", machines.hosts[0]!];
+  const place = ["--file", file, "--out", machines.directory, "--address", machines.hosts[0]!];
   const grow = ["cluster", "grow", `m2=${machines.hosts[1]}`, ...place, ...machines.ports, "--yes"];
   const failed = await operator.run(...grow, "--restart-command", "false");
   assert.equal(failed.exit, 1);

@@ -29,7 +29,7 @@ export class Machines {
   readonly hosts: readonly string[] = [loopbackHost, ...otherLoopbackHosts];
   /** For a machine that moves. */
   readonly spare: string = spareLoopbackHost;
-  readonly folder: string = mkdtempSync(join(tmpdir(), "etcd-machines-"));
+  readonly directory: string = mkdtempSync(join(tmpdir(), "etcd-machines-"));
   readonly members: ClusterMember[] = [];
   readonly #ports: Ports;
   /** Of m4, which shares the address of m1. */
@@ -53,7 +53,7 @@ export class Machines {
 
   /** The settings file of this machine. */
   fileOf(name: string): string {
-    return join(this.folder, name, "etcd.conf");
+    return join(this.directory, name, "etcd.conf");
   }
 
   /** `host:port` for clients. */
@@ -67,7 +67,7 @@ export class Machines {
     const { client, peer } = this.#portsOf(name);
     const place = { client: `${host}:${client}`, peer: `${host}:${peer}`, launcher: [] };
     // Upstream etcd reads files of another form.
-    const file = spec.kind === "official" ? {} : { settingsFile: this.fileOf(name) };
+    const file = spec.kind === "upstream" ? {} : { settingsFile: this.fileOf(name) };
     const member = await ClusterMember.create({ kind: "ours", name, place, ...file, ...spec });
     this.members.push(member);
     return member;
@@ -85,12 +85,12 @@ export class Machines {
 
   /** The same member, with its data and settings, on a machine that has moved. */
   moved(member: ClusterMember, host: string): Promise<ClusterMember> {
-    const { dataDir, isOfficial, name, tls } = member;
+    const { dataDir, isUpstream, name, tls } = member;
     const [client, peer] = [member.clientUrl, member.peerUrl].map((url) => {
       return `${host}:${new URL(url).port}`;
     }) as [string, string];
     return this.add(name, {
-      kind: isOfficial ? "official" : "ours",
+      kind: isUpstream ? "upstream" : "ours",
       place: { client, peer, launcher: [] },
       args: ["--data-dir", dataDir],
       ...(tls === undefined ? {} : { tls }),
@@ -140,7 +140,7 @@ export class Machines {
   async dispose(): Promise<void> {
     for (const end of this.#ends) end();
     await Promise.all(this.members.map((member) => member.dispose()));
-    rmSync(this.folder, { recursive: true, force: true });
+    rmSync(this.directory, { recursive: true, force: true });
   }
 
   #hostOf(name: string): string {

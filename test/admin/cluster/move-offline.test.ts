@@ -10,7 +10,7 @@ import { eventually } from "../../support/cluster/eventually.ts";
 import { Load } from "../../support/cluster/load.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
 import { fill } from "../../support/cluster/requests.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { Operator } from "./cluster-command.ts";
 import { Machines } from "./machines.ts";
 
@@ -18,9 +18,9 @@ import { Machines } from "./machines.ts";
 const patience = { withinMs: 100_000 };
 
 test("members take one another's addresses while all are down, interrupted after every change", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const machines = await Machines.open(t);
-  const members = [await machines.add("m1"), await machines.add("m2", { kind: "official" }), await machines.add("m3")];
+  const members = [await machines.add("m1"), await machines.add("m2", { kind: "upstream" }), await machines.add("m3")];
   const list = members.map(({ initialEntry }) => initialEntry).join(",");
   for (const member of members) {
     machines.writeSettings(member);
@@ -48,7 +48,7 @@ test("members take one another's addresses while all are down, interrupted after
     "--file",
     machines.fileOf(name),
     "--out",
-    machines.folder,
+    machines.directory,
   ];
   for (const [wrong, text] of [
     [`m1=${second}`, /two members would be at http/],
@@ -63,11 +63,11 @@ test("members take one another's addresses while all are down, interrupted after
   const moves = ["m1", "m3"].map((name) => operator.throughInterruptions(moveOn(name)));
   await Promise.all(
     members.map(async (member: ClusterMember, at) => {
-      const { isOfficial, name } = member;
+      const { isUpstream, name } = member;
       const text = `ETCD_LISTEN_PEER_URLS=http://${addresses[at]}:`;
       const isChanged = async () => readFileSync(machines.fileOf(name), "utf8").includes(text);
       // Upstream etcd only learns its own addresses. The others tell it theirs.
-      if (!isOfficial) await eventually(`${name} has its new address`, isChanged, patience);
+      if (!isUpstream) await eventually(`${name} has its new address`, isChanged, patience);
       (await machines.moved(member, addresses[at]!)).start();
     }),
   );

@@ -3,18 +3,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Load } from "../../support/cluster/load.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { Operator } from "./cluster-command.ts";
 import { Machines } from "./machines.ts";
 import { restartCommand } from "./restart-command.ts";
 
 test("members move to other addresses under load, one of upstream etcd among them", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const machines = await Machines.open(t);
   const [m1, m2, m3] = [
     await machines.add("m1"),
     await machines.add("m2"),
-    await machines.add("m3", { kind: "official" }),
+    await machines.add("m3", { kind: "upstream" }),
   ];
   const all = [m1, m2, m3].map(({ initialEntry }) => initialEntry).join(",");
   for (const member of machines.members) {
@@ -25,7 +25,7 @@ test("members move to other addresses under load, one of upstream etcd among the
   const load = await Load.start(machines);
   await load.goesOn();
   const operator = new Operator(t, { ETCDCTL_ENDPOINTS: m2.endpoint });
-  const files = ["--file", machines.fileOf("m1"), "--out", machines.folder];
+  const files = ["--file", machines.fileOf("m1"), "--out", machines.directory];
   const unknown = await operator.run("cluster", "move", "m9=10.0.0.1", ...files);
   assert.match(unknown.stderr, /there is no member m9: the members are/);
 
@@ -55,7 +55,7 @@ test("members move to other addresses under load, one of upstream etcd among the
   assert.match(refused.stderr, /m1, m2 exchange their addresses, .* stop them, .* --offline/);
   await Promise.all(machines.running.filter(({ name }) => name !== "m3").map((one) => one.stop()));
   const returns = ["m1", "m2"].map((name) => {
-    const place = ["--file", machines.fileOf(name), "--out", machines.folder];
+    const place = ["--file", machines.fileOf(name), "--out", machines.directory];
     return operator.begin("cluster", "move", "--offline", exchange, "--yes", ...place);
   });
   for (const [at, returning] of returns.entries()) {

@@ -7,7 +7,7 @@ import { type TestContext, test } from "node:test";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { runCommand } from "../../support/command.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { Operator } from "./cluster-command.ts";
 import { Machines } from "./machines.ts";
@@ -24,7 +24,7 @@ async function halved(t: TestContext, late: "m1" | "m2") {
   const machines = await Machines.open(t);
   const members = [
     await machines.add("m1"),
-    await machines.add("m2", { kind: "official" }),
+    await machines.add("m2", { kind: "upstream" }),
     await machines.add("m3"),
     await machines.add("m4"),
   ] as const;
@@ -64,13 +64,13 @@ async function halved(t: TestContext, late: "m1" | "m2") {
     "--file",
     machines.fileOf(name),
     "--out",
-    machines.folder,
+    machines.directory,
   ];
   return { machines, operator, data, m1, m2, recover };
 }
 
 test("a survivor of upstream etcd that has less comes back, interrupted after every change", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const { data, m1, m2, machines, operator, recover } = await halved(t, "m2");
   const list = `${m1.initialEntry},${m2.initialEntry}`;
   let isBack = false;
@@ -92,7 +92,7 @@ test("a survivor of upstream etcd that has less comes back, interrupted after ev
 });
 
 test("if a survivor of upstream etcd has more, the cluster goes on with its data in an appliance", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const { data, m2, machines, operator, recover } = await halved(t, "m1");
   const { exit, stderr, stdout } = await operator.run(...recover("m1"));
   assert.equal(exit, 1, stdout);

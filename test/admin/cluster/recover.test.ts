@@ -38,7 +38,7 @@ test("the survivor with most goes on with all data, and the other one comes back
     "--file",
     machines.fileOf(name),
     "--out",
-    machines.folder,
+    machines.directory,
   ];
   const unneeded = await operator.run(...recoverOn("m2"));
   assert.match(unneeded.stderr, /the majority is not lost/);
@@ -78,7 +78,7 @@ test("the survivor with most goes on with all data, and the other one comes back
 
   const last = operator.begin(...recover);
   await last.until(/etcdctl init --from m1\.join/, 60_000);
-  const init = ["init", "--yes", "--from", join(machines.folder, "m1.join"), ...machines.placeOf(m1)];
+  const init = ["init", "--yes", "--from", join(machines.directory, "m1.join"), ...machines.placeOf(m1)];
   await m1.stop();
   const lock = tryLock(join(m1.dataDir, "data", dataDirLockName))!;
   const early = await operator.run(...init);

@@ -5,21 +5,21 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { Load } from "../../support/cluster/load.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { Operator } from "./cluster-command.ts";
 import { Machines } from "./machines.ts";
 
 test("a dead member is replaced under load beside one of upstream etcd, and a living one is not", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const machines = await Machines.open(t);
-  const second = await machines.add("m2", { kind: "official" });
+  const second = await machines.add("m2", { kind: "upstream" });
   const members = [await machines.add("m1"), second, await machines.add("m3")];
   const list = members.map(({ name }, at) => `${name}=${machines.hosts[at]}`).join(",");
   const endpoints = members.map(({ endpoint }) => endpoint).join(",");
   const operator = new Operator(t, { ETCDCTL_ENDPOINTS: endpoints });
   for (const member of members) {
     const cluster = ["--cluster", list, "--name", member.name, "--token", "replace"];
-    if (member.isOfficial) {
+    if (member.isUpstream) {
       const entries = members.map(({ initialEntry }) => initialEntry).join(",");
       member.start(["--initial-cluster", entries, "--initial-cluster-token", "replace"]);
       continue;

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { Load } from "../../support/cluster/load.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { Operator } from "./cluster-command.ts";
 import { restartCommand } from "./restart-command.ts";
 
@@ -47,8 +47,8 @@ test("members restart one by one under load, also after an interruption at each 
 });
 
 test("without a command it waits for the operator, and refuses while a member is down", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  const members = [{ kind: "ours" }, { kind: "official" }, { kind: "official" }] as const;
+  if (requireUpstream(t, "etcd") === undefined) return;
+  const members = [{ kind: "ours" }, { kind: "upstream" }, { kind: "upstream" }] as const;
   await Cluster.with({ members }, async (cluster) => {
     const load = await Load.start(cluster);
     const operator = new Operator(t, { ETCDCTL_ENDPOINTS: cluster.endpoints.join() });

@@ -24,19 +24,19 @@ let machines: Machines;
 let operator: Operator;
 let restarting: string[];
 
-const dataDir = (name: string) => join(machines.folder, name, "data");
+const dataDir = (name: string) => join(machines.directory, name, "data");
 const place = (name: string) => ["--file", machines.fileOf(name), "--data-dir", dataDir(name)];
-const files = () => ["--file", machines.fileOf("m1"), "--out", machines.folder];
+const files = () => ["--file", machines.fileOf("m1"), "--out", machines.directory];
 
 function tlsOfRoot() {
-  const folder = join(dirname(machines.fileOf("m1")), "ca/clients/root");
-  const [caFile, cert, key] = ["ca.crt", "root.crt", "root.key"].map((name) => join(folder, name));
+  const directory = join(dirname(machines.fileOf("m1")), "ca/clients/root");
+  const [caFile, cert, key] = ["ca.crt", "root.crt", "root.key"].map((name) => join(directory, name));
   return { caFile: caFile!, cert: cert!, key: key! };
 }
 
 /** What the operator does on another machine, with the file that the command writes for it. */
 async function setUp(t: TestContext, name: string, how?: "without interruptions"): Promise<void> {
-  const path = join(machines.folder, `${name}.join`);
+  const path = join(machines.directory, `${name}.join`);
   await eventually(`the file for ${name} is written`, async () => existsSync(path), patience);
   const init = ["init", "--yes", "--from", path, ...place(name)];
   const operator = new Operator(t, {});
@@ -150,7 +150,7 @@ test("they come back at their former addresses after all were down", async (t) =
     const commands = [operator.begin(...move)];
     await commands[0]!.until(/start it: etcd/, patience.withinMs);
     await machines.restart("m1");
-    const from = ["init", "--yes", "--from", join(machines.folder, "m2.join"), ...place("m2")];
+    const from = ["init", "--yes", "--from", join(machines.directory, "m2.join"), ...place("m2")];
     commands.push(new Operator(t, {}).begin(...from));
     await commands[1]!.until(/start it: etcd/, patience.withinMs);
     await Promise.all(["m2", "m3"].map((name) => machines.restart(name)));

@@ -2,14 +2,14 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { runCommand } from "../../support/command.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { onBoth, startPair, stopPair } from "../../support/pair.ts";
 import type { ServerKind, TestServer } from "../../support/server.ts";
 import { perfResult, verdict } from "./check-output.ts";
 import { etcdctlOf, etcdctlProgramOf } from "./session.ts";
 
 function requireBoth(t: TestContext): boolean {
-  return requireOfficial(t, "etcd") !== undefined && requireOfficial(t, "etcdctl") !== undefined;
+  return requireUpstream(t, "etcd") !== undefined && requireUpstream(t, "etcdctl") !== undefined;
 }
 
 async function checkedBy(tool: ServerKind, { endpoint }: TestServer, args: readonly string[]) {
@@ -25,17 +25,17 @@ test("etcdctl: check perf runs to its result", async (t) => {
   const pair = await startPair();
   t.after(() => stopPair(pair));
   // All four at the same time, as each takes a minute.
-  const [byOfficial, byOurs] = await Promise.all([
-    onBoth(pair, (server) => checkedBy("official", server, ["perf", "--load=s"])),
+  const [byUpstream, byOurs] = await Promise.all([
+    onBoth(pair, (server) => checkedBy("upstream", server, ["perf", "--load=s"])),
     onBoth(pair, (server) => checkedBy("ours", server, ["perf", "--load=s", "--prefix=/ours/"])),
   ]);
-  t.diagnostic(byOfficial.subject.stdout.slice(-200));
+  t.diagnostic(byUpstream.subject.stdout.slice(-200));
   t.diagnostic(byOurs.subject.stdout);
-  assert.deepEqual(verdict(byOfficial.subject.stdout), perfResult);
-  assert.deepEqual(verdict(byOfficial.official.stdout), verdict(byOfficial.subject.stdout));
-  assert.equal(byOfficial.subject.stderr, byOfficial.official.stderr);
-  for (const { stdout, stderr } of [byOurs.subject, byOurs.official]) {
-    assert.deepEqual(verdict(stdout), verdict(byOfficial.subject.stdout));
+  assert.deepEqual(verdict(byUpstream.subject.stdout), perfResult);
+  assert.deepEqual(verdict(byUpstream.upstream.stdout), verdict(byUpstream.subject.stdout));
+  assert.equal(byUpstream.subject.stderr, byUpstream.upstream.stderr);
+  for (const { stdout, stderr } of [byOurs.subject, byOurs.upstream]) {
+    assert.deepEqual(verdict(stdout), verdict(byUpstream.subject.stdout));
     assert.equal(stderr, "", "no progress where there is no terminal");
   }
 });
@@ -61,7 +61,7 @@ test("etcdctl: check datascale runs to its result, and leaves nothing behind", a
   const pair = await startPair();
   t.after(() => stopPair(pair));
   const args = ["datascale", "--load=s", "--auto-compact", "--auto-defrag"];
-  for (const tool of ["official", "ours"] as const) {
+  for (const tool of ["upstream", "ours"] as const) {
     const results = await onBoth(pair, (server) => checkedBy(tool, server, args));
     for (const [kind, { stdout, stderr, exit }] of Object.entries(results)) {
       t.diagnostic(`${tool} on ${kind}: ${stdout.trimEnd().split("\n").at(-1)}`);
@@ -71,6 +71,6 @@ test("etcdctl: check datascale runs to its result, and leaves nothing behind", a
     const left = await onBoth(pair, ({ endpoint }) =>
       etcdctlOf.ours(["get", "", "--prefix", "--keys-only", `--endpoints=${endpoint}`], {}),
     );
-    assert.equal(left.subject.stdout + left.official.stdout, "");
+    assert.equal(left.subject.stdout + left.upstream.stdout, "");
   }
 });

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
-import { fakeWorld } from "../../../src/platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../../src/platform/cli/testing/fake-world.ts";
 import { TestServer } from "../../support/server.ts";
 import { perfResult, verdict } from "./check-output.ts";
 import { etcdctlOf } from "./session.ts";
@@ -17,16 +17,16 @@ async function getAll({ endpoint }: TestServer) {
 test("check perf writes for a minute of its clock, prints its result, and deletes its keys", async (t) => {
   const server = await TestServer.start("ours");
   t.after(() => server.stop());
-  const world = fakeWorld();
+  const io = fakeIo();
   // Every reading advances the clock, so the minute is over after some hundred writes.
   let clockMs = 0;
   const nowMs = () => {
     clockMs += 50;
     return clockMs;
   };
-  await runEtcdctl(["check", "perf", `--endpoints=${server.endpoint}`], { ...world, nowMs });
-  assert.deepEqual(verdict(world.stdoutText), perfResult);
-  assert.equal(world.stderrText, "", "no progress where there is no terminal");
+  await runEtcdctl(["check", "perf", `--endpoints=${server.endpoint}`], { ...io, nowMs });
+  assert.deepEqual(verdict(io.stdoutText), perfResult);
+  assert.equal(io.stderrText, "", "no progress where there is no terminal");
   assert.ok(clockMs >= 60_000, `ended at ${clockMs} ms`);
   const { header, kvs } = await getAll(server);
   assert.ok(header.revision > 100, `revision ${header.revision}`);

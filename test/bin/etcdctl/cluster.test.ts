@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
 import { allSay, ourMinor } from "../../support/cluster/versions.ts";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import type { ServerKind } from "../../support/server.ts";
 import { etcdctlOf } from "./session.ts";
 import { asNewer } from "./versions.ts";
@@ -75,20 +75,20 @@ async function handOver(cluster: Cluster, tool: ServerKind): Promise<string> {
 }
 
 test("both etcdctl move the leader of both kinds of clusters", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  if (requireOfficial(t, "etcdctl") === undefined) return;
-  const tools = ["official", "ours"] as const;
+  if (requireUpstream(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcdctl") === undefined) return;
+  const tools = ["upstream", "ours"] as const;
   const said = async (kind: ServerKind) =>
     Cluster.with(threeOf(kind), async (cluster) => {
       const transcripts: string[] = [];
       for (const tool of tools) transcripts.push(await handOver(cluster, tool));
       return transcripts;
     });
-  const [byOfficial, byOurs] = await said("official");
-  assert.match(byOfficial!, /\nLeadership transferred from <m1> to <m2>\nexit 0\n/);
-  assert.equal(byOurs, byOfficial, "the appliance's etcdctl on upstream members");
+  const [byUpstream, byOurs] = await said("upstream");
+  assert.match(byUpstream!, /\nLeadership transferred from <m1> to <m2>\nexit 0\n/);
+  assert.equal(byOurs, byUpstream, "the appliance's etcdctl on upstream members");
   const ours = await said("ours");
-  assert.deepEqual(ours, [byOfficial, byOfficial], "both etcdctl on members of the appliance");
+  assert.deepEqual(ours, [byUpstream, byUpstream], "both etcdctl on members of the appliance");
 });
 
 interface Downgraded {
@@ -124,20 +124,20 @@ async function makeRoom(cluster: Cluster, { tool, minor }: Downgraded): Promise<
   return talk.transcript.replaceAll(new RegExp(`3\\.${minor}(\\.0)?`, "g"), "<version>").replaceAll(older, "<older>");
 }
 
-const refusals = [
+const rejections = [
   ["x", "wrong downgrade target version format"],
   ["3.1", "invalid downgrade target version"],
   [`3.${ourMinor + 1}`, "invalid downgrade target version"],
   ["<version>", "invalid downgrade target version"],
-].flatMap(([version, refusal]) =>
+].flatMap(([version, rejection]) =>
   ["validate", "enable"].map(
-    (command) => `$ etcdctl downgrade ${command} ${version}\n-- stderr\nError: etcdserver: ${refusal}\nexit 1\n`,
+    (command) => `$ etcdctl downgrade ${command} ${version}\n-- stderr\nError: etcdserver: ${rejection}\nexit 1\n`,
   ),
 );
 const jsonOf = (version: string) =>
   `{"header":{"cluster_id":<id>,"member_id":<id>,"revision":1,"raft_term":<term>},"version":"${version}"}`;
 /** How etcdctl 3.6, the first one with these commands, prints the responses of 3.5. */
-const madeRoom = `${refusals.join("")}$ etcdctl downgrade enable
+const madeRoom = `${rejections.join("")}$ etcdctl downgrade enable
 -- stderr
 Error: TARGET_VERSION not provided
 exit 128
@@ -179,11 +179,11 @@ test("the appliance's etcdctl enables and cancels a downgrade", async () => {
 });
 
 // Upstream etcd 3.4 has no downgrades, and 3.5 never responds to the request.
-if (officialMinor() > 5) {
+if (upstreamMinor() > 5) {
   test("both etcdctl enable a downgrade of upstream members of 3.6", async () => {
-    const minor = officialMinor();
+    const minor = upstreamMinor();
     const said = (tool: ServerKind) =>
-      Cluster.with(threeOf("official"), (cluster) => makeRoom(cluster, { tool, minor }));
-    assert.equal(await said("ours"), await said("official"));
+      Cluster.with(threeOf("upstream"), (cluster) => makeRoom(cluster, { tool, minor }));
+    assert.equal(await said("ours"), await said("upstream"));
   });
 }

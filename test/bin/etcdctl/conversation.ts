@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { byTier } from "../../../src/platform/base/testing/test-run.ts";
 import { Conversation } from "../../support/command.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
 import { EtcdctlSession, etcdctlOf, etcdctlProgramOf } from "./session.ts";
 import { asNewer } from "./versions.ts";
@@ -90,15 +90,15 @@ async function onNewServer(
 }
 
 /** Where the appliance's etcdctl runs. */
-const servers = byTier<readonly ServerKind[]>({ gate: ["ours"], full: ["ours", "official"] });
+const servers = byTier<readonly ServerKind[]>({ gate: ["ours"], full: ["ours", "upstream"] });
 
 export function conversation(name: string, talk: (talk: Talk) => Promise<void>): void {
   test(`etcdctl: ${name}`, async (t) => {
-    if (requireOfficial(t, "etcd") === undefined) return;
-    if (requireOfficial(t, "etcdctl") === undefined) return;
+    if (requireUpstream(t, "etcd") === undefined) return;
+    if (requireUpstream(t, "etcdctl") === undefined) return;
     const [expected, upstreamOnAppliance, ...others] = await Promise.all([
-      onNewServer(talk, { tool: "official", server: "official" }),
-      onNewServer(talk, { tool: "official", server: "ours" }),
+      onNewServer(talk, { tool: "upstream", server: "upstream" }),
+      onNewServer(talk, { tool: "upstream", server: "ours" }),
       ...servers.map((server) => onNewServer(talk, { tool: "ours", server })),
     ]);
     assert.equal(upstreamOnAppliance, expected);

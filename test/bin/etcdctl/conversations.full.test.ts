@@ -1,6 +1,6 @@
 // More commands that run until they are stopped: formats, errors and input of watch and lock, and leases, whose timers
 // take ten seconds.
-import { officialEtcdctl } from "../../support/official.ts";
+import { upstreamEtcdctl } from "../../support/official.ts";
 import { conversation } from "./conversation.ts";
 
 const watches = [
@@ -96,7 +96,7 @@ conversation("lock runs a command and unlocks", async (talk) => {
   const lock = "lock mutex -- sh -c 'echo held: $ETCD_LOCK_KEY $ETCD_LOCK_REV; exit 3'";
   await talk.note(lock, talk.start(lock));
   // A time below a second is ignored: the lease has the client library's default.
-  const ttl = `${officialEtcdctl} lease timetolive \${ETCD_LOCK_KEY#mutex/} | grep -o TTL.[0-9]*`;
+  const ttl = `${upstreamEtcdctl} lease timetolive \${ETCD_LOCK_KEY#mutex/} | grep -o TTL.[0-9]*`;
   const brief = `lock mutex --ttl=0 -- sh -c '${ttl}'`;
   await talk.note(brief, talk.start(brief));
   const again = "lock mutex echo again";

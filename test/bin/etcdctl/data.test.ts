@@ -7,13 +7,13 @@ import { type TestContext, test } from "node:test";
 import { CuttingProxy } from "../../../src/client/core/testing/cutting-proxy.ts";
 import { byTier } from "../../../src/platform/base/testing/test-run.ts";
 import { type CommandResult, Conversation } from "../../support/command.ts";
-import { officialEtcdctl, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamEtcdctl } from "../../support/official.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { etcdctlOf } from "./session.ts";
 
-const kinds: readonly ServerKind[] = ["official", "ours"];
+const kinds: readonly ServerKind[] = ["upstream", "ours"];
 const servers = byTier<readonly ServerKind[]>({ gate: ["ours"], full: kinds });
 const [program, ...own] = ownCommand("etcdctl");
 
@@ -43,7 +43,7 @@ function utf8(text: string): string {
 }
 
 function requireBoth(t: TestContext): boolean {
-  return requireOfficial(t, "etcd") !== undefined && requireOfficial(t, "etcdctl") !== undefined;
+  return requireUpstream(t, "etcd") !== undefined && requireUpstream(t, "etcdctl") !== undefined;
 }
 
 /** Messages of log lines in JSON or, as 3.4 writes some of them, in text. */
@@ -54,12 +54,12 @@ function messagesOf(stderr: string): string[] {
 for (const kind of servers) {
   test(`a snapshot of ${kind} etcd saved by either etcdctl is the same to either`, async (t) => {
     if (!requireBoth(t)) return;
-    const folder = await temporaryDirectory(t);
+    const directory = await temporaryDirectory(t);
     const { endpoint } = await startServer(t, kind);
     await putAll(endpoint, { a: "1", b: "2", c: "x".repeat(50_000) });
     const statuses: string[] = [];
     for (const tool of kinds) {
-      const path = join(folder, `${tool}.db`);
+      const path = join(directory, `${tool}.db`);
       const saved = await run(tool, endpoint, ["snapshot", "save", path]);
       assert.equal(saved.exit, 0, saved.stderr);
       assert.match(saved.stdout, new RegExp(`^Snapshot saved at ${path}\n$`, "m"));
@@ -70,7 +70,7 @@ for (const kind of servers) {
         statuses.push(stdout);
       }
     }
-    assert.deepEqual(await readdir(folder), ["official.db", "ours.db"]);
+    assert.deepEqual(await readdir(directory), ["ours.db", "upstream.db"]);
     assert.match(statuses[0]!, /^[0-9a-f]+, 4, \d+, \d+ kB\n$/);
     assert.deepEqual(new Set(statuses).size, 1, statuses.join(""));
   });
@@ -78,9 +78,9 @@ for (const kind of servers) {
 
 test("snapshot save logs its steps, and refuses what upstream etcdctl refuses", async (t) => {
   if (!requireBoth(t)) return;
-  const folder = await temporaryDirectory(t);
-  const { endpoint } = await startServer(t, "official");
-  const path = join(folder, "x.db");
+  const directory = await temporaryDirectory(t);
+  const { endpoint } = await startServer(t, "upstream");
+  const path = join(directory, "x.db");
   const { stderr } = await run("ours", endpoint, ["snapshot", "save", path]);
   assert.deepEqual(messagesOf(stderr), [
     "created temporary db file",
@@ -92,38 +92,38 @@ test("snapshot save logs its steps, and refuses what upstream etcdctl refuses", 
   ]);
   const refused = [
     ["snapshot", "save"],
-    ["snapshot", "save", join(folder, "no", "x.db")],
+    ["snapshot", "save", join(directory, "no", "x.db")],
     ["snapshot", "save", path, "--endpoints", `${endpoint},${endpoint}`],
     ["snapshot", "status"],
   ];
   for (const words of refused) {
-    const [official, ours] = await Promise.all(kinds.map((tool) => run(tool, endpoint, words)));
-    assert.equal(ours!.exit, official!.exit, words.join(" "));
+    const [upstream, ours] = await Promise.all(kinds.map((tool) => run(tool, endpoint, words)));
+    assert.equal(ours!.exit, upstream!.exit, words.join(" "));
     const errorOf = ({ stderr: text }: CommandResult) => /^Error: .*/m.exec(text)?.[0];
-    assert.equal(errorOf(ours!), errorOf(official!));
+    assert.equal(errorOf(ours!), errorOf(upstream!));
   }
 });
 
 test("a broken connection leaves no snapshot file", async (t) => {
-  const folder = await temporaryDirectory(t);
+  const directory = await temporaryDirectory(t);
   const { endpoint } = await startServer(t, "ours");
   // More than the connection holds in transit.
   for (let n = 0; n < 24; n += 1) await say(endpoint, ["put", `k${n}`, "x".repeat(1_000_000)]);
   const proxy = await CuttingProxy.start(t, endpoint);
-  const words = ["--endpoints", proxy.endpoint, "snapshot", "save", join(folder, "x.db")];
+  const words = ["--endpoints", proxy.endpoint, "snapshot", "save", join(directory, "x.db")];
   const save = new Conversation(program, [...own, ...words]);
-  await partBegun(folder);
+  await partBegun(directory);
   proxy.cut();
   const { exit, stderr } = await save.end();
-  assert.deepEqual(await readdir(folder), [], stderr);
+  assert.deepEqual(await readdir(directory), [], stderr);
   assert.equal(exit, 5);
   assert.match(stderr, /^Error: /m);
 });
 
 /** Resolves when a part of the file exists. */
-async function partBegun(folder: string): Promise<void> {
+async function partBegun(directory: string): Promise<void> {
   for (;;) {
-    const part = await stat(join(folder, "x.db.part")).catch(() => undefined);
+    const part = await stat(join(directory, "x.db.part")).catch(() => undefined);
     if (part !== undefined && part.size > 0) return;
     await new Promise((resolve) => setImmediate(resolve));
   }
@@ -131,10 +131,10 @@ async function partBegun(folder: string): Promise<void> {
 
 for (const kind of servers) {
   test(`a mirror of ${kind} etcd gets existing keys and later changes, and continues where it stopped`, async (t) => {
-    if (requireOfficial(t, "etcd") === undefined) return;
+    if (requireUpstream(t, "etcd") === undefined) return;
     const [source, destination] = await Promise.all([
       startServer(t, kind),
-      startServer(t, kind === "ours" ? "official" : "ours"),
+      startServer(t, kind === "ours" ? "upstream" : "ours"),
     ]);
     await putAll(source.endpoint, { "a/1": "one", "a/2": "two", "b/1": "other" });
     const words = ["make-mirror", "--prefix=a/", "--dest-prefix=m/"];
@@ -166,7 +166,7 @@ function startMirror(source: TestServer, words: readonly string[]): Conversation
 
 /** Resolves when this has happened to the key, now or earlier. */
 async function seen(endpoint: string, key: string, type = "PUT"): Promise<void> {
-  const watch = new Conversation(officialEtcdctl, ["watch", key, "--rev=1"], {
+  const watch = new Conversation(upstreamEtcdctl, ["watch", key, "--rev=1"], {
     env: { ETCDCTL_API: "3", ETCDCTL_ENDPOINTS: endpoint },
   });
   await watch.until(new RegExp(`^${type}$`, "m"));
@@ -176,7 +176,7 @@ async function seen(endpoint: string, key: string, type = "PUT"): Promise<void> 
 
 for (const kind of servers) {
   test(`keys of ${kind} etcd are shown as paths`, async (t) => {
-    if (kind === "official" && requireOfficial(t, "etcd") === undefined) return;
+    if (kind === "upstream" && requireUpstream(t, "etcd") === undefined) return;
     const { endpoint } = await startServer(t, kind);
     const pairs = { "/a/b/c": "1", "/a/b/d": "22", "/a/e": "333", "/g/": "", "/g/h": "<é>", x: "" };
     await putAll(endpoint, pairs);
@@ -208,7 +208,7 @@ for (const kind of servers) {
   });
 
   test(`doctor checks ${kind} etcd`, async (t) => {
-    if (kind === "official" && requireOfficial(t, "etcd") === undefined) return;
+    if (kind === "upstream" && requireUpstream(t, "etcd") === undefined) return;
     const { endpoint } = await startServer(t, kind);
     const { stdout, exit } = await run("ours", endpoint, ["doctor", "-w=json"]);
     const findings: { severity: string; text: string }[] = JSON.parse(stdout);

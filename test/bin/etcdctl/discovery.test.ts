@@ -1,13 +1,13 @@
 // Both etcdctl find servers in the DNS, with a DNS server of the test.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { TestAuthority } from "../../../src/client/core/testing/certificates.ts";
+import { TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { loopbackHost } from "../../support/addresses.ts";
 import { requireNamespaces } from "../../support/cluster/network/ip.ts";
 import { runCommand } from "../../support/command.ts";
 import { withNamesOf, type Zone } from "../../support/dns-server.ts";
 import { maskOutput } from "../../support/masks.ts";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startTlsServer, type TlsServer } from "../../support/tls-server.ts";
@@ -50,17 +50,17 @@ function zoneOf(plain: number, secure: number): Zone {
 
 async function startPlace(t: TestContext, kind: ServerKind): Promise<Place> {
   const tls = await temporaryDirectory(t);
-  const authority = new TestAuthority(tls);
-  await authority.writeCa();
-  const server = await authority.issue("server", {
+  const ca = new TestCa(tls);
+  await ca.writeCa();
+  const server = await ca.issue("server", {
     // A discovered domain stands for its servers, if records without TLS are refused.
     dns: ["secure.test", "m1.secure.test", "mixed.test"],
     ip: ["127.0.0.1"],
   });
-  const client = await authority.issue("client", {});
+  const client = await ca.issue("client", {});
   const [plain, secure] = await Promise.all([
     TestServer.start(kind),
-    startTlsServer(kind, { authority, server, client, folder: tls }),
+    startTlsServer(kind, { ca, server, client, directory: tls }),
   ]);
   t.after(() => Promise.all([plain.stop(), secure.stop()]));
   const launcher = await withNamesOf(t, zoneOf(portOf(plain), portOf(secure)));
@@ -104,7 +104,7 @@ async function transcript(tool: ServerKind, place: Place): Promise<string> {
   const { launcher, plain, secure, tls } = place;
   const [first, ...rest] = [...launcher, ...etcdctlProgramOf[tool]];
   const parts: string[] = [];
-  const ofVersion = officialMinor() > 4 ? [] : [ofAnotherDomain];
+  const ofVersion = upstreamMinor() > 4 ? [] : [ofAnotherDomain];
   for (const [command, env = {}] of [...steps, ...ofVersion]) {
     const words = command.split(" ").map((word) => {
       return word.replace("$tls", tls).replace("$plain", plain.endpoint);
@@ -121,11 +121,11 @@ async function transcript(tool: ServerKind, place: Place): Promise<string> {
 }
 
 test("both etcdctl find servers in the DNS", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined || !requireNamespaces(t)) return;
-  if (requireOfficial(t, "etcdctl") === undefined) return;
-  const place = await startPlace(t, "official");
-  const [official, ours] = await Promise.all([transcript("official", place), transcript("ours", place)]);
-  assert.equal(ours, official);
+  if (requireUpstream(t, "etcd") === undefined || !requireNamespaces(t)) return;
+  if (requireUpstream(t, "etcdctl") === undefined) return;
+  const place = await startPlace(t, "upstream");
+  const [upstream, ours] = await Promise.all([transcript("upstream", place), transcript("ours", place)]);
+  assert.equal(ours, upstream);
 });
 
 test("endpoint commands use the servers in the DNS, where upstream etcdctl uses its default", async (t) => {

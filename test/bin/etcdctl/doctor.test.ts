@@ -3,11 +3,11 @@ import assert from "node:assert/strict";
 import { utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { type CertificateFiles, TestAuthority } from "../../../src/client/core/testing/certificates.ts";
+import { type CertificateFiles, TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { etcdVersion } from "../../../src/platform/base/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { allSay, ourMinor } from "../../support/cluster/versions.ts";
-import { officialMinor, officialVersion, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor, upstreamVersion } from "../../support/official.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startTlsServer } from "../../support/tls-server.ts";
 import { etcdctlOf } from "./session.ts";
@@ -50,7 +50,7 @@ const daySeconds = 24 * 3_600;
 const ours = { kind: "ours" } as const;
 
 test("the doctor finds a healthy cluster, and reports on its backups", async (t) => {
-  const folder = await temporaryDirectory(t);
+  const directory = await temporaryDirectory(t);
   await Cluster.with({ members: [ours, ours, ours] }, async (cluster) => {
     const unknown = await diagnose(cluster.endpoints, []);
     assert.deepEqual(faults(unknown), [noBackup]);
@@ -66,15 +66,15 @@ test("the doctor finds a healthy cluster, and reports on its backups", async (t)
     }
     assert.equal(said.filter((text) => text.startsWith("syncing the log takes up to")).length, 3);
 
-    const none = await diagnose(cluster.endpoints, [`--backup=${folder}`]);
-    assert.deepEqual(faults(none), [`problem backups: there is no snapshot file at ${folder}`]);
+    const none = await diagnose(cluster.endpoints, [`--backup=${directory}`]);
+    assert.deepEqual(faults(none), [`problem backups: there is no snapshot file at ${directory}`]);
     assert.equal(none.exit, 1);
-    const file = join(folder, "snapshot.db");
+    const file = join(directory, "snapshot.db");
     await writeFile(file, "");
-    assert.deepEqual(faults(await diagnose(cluster.endpoints, [`--backup=${folder}`])), []);
+    assert.deepEqual(faults(await diagnose(cluster.endpoints, [`--backup=${directory}`])), []);
     const twoDaysAgo = new Date(Date.now() - 48 * hourMs);
     await utimes(file, twoDaysAgo, twoDaysAgo);
-    const old = await diagnose(cluster.endpoints, [`--backup=${folder}`]);
+    const old = await diagnose(cluster.endpoints, [`--backup=${directory}`]);
     assert.deepEqual(faults(old), [`warning backups: the newest, ${file}, is 48 hours old`]);
     assert.equal(old.exit, 0);
   });
@@ -114,13 +114,13 @@ test("the doctor finds missing members and a lost quorum", async () => {
 });
 
 test("the doctor finds members of another version", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  const members = [ours, ours, { kind: "official" }] as const;
+  if (requireUpstream(t, "etcd") === undefined) return;
+  const members = [ours, ours, { kind: "upstream" }] as const;
   await Cluster.with({ members }, async (cluster) => {
-    await allSay(cluster, `3.${Math.min(officialMinor(), ourMinor)}.0`);
+    await allSay(cluster, `3.${Math.min(upstreamMinor(), ourMinor)}.0`);
     const { exit, findings } = await diagnose(cluster.endpoints, []);
     const skew = findings.find(({ text }) => text.startsWith("members are of versions"));
-    const versions = [officialVersion(), etcdVersion].sort().join(", ");
+    const versions = [upstreamVersion(), etcdVersion].sort().join(", ");
     assert.equal(skew!.text, `members are of versions ${versions}`);
     assert.equal(skew!.severity, "warning");
     assert.match(skew!.remedy!, /finish the upgrade/);
@@ -129,24 +129,20 @@ test("the doctor finds members of another version", async (t) => {
 });
 
 test("the doctor finds certificates that expire soon, the servers' and its own", async (t) => {
-  const folder = await temporaryDirectory(t);
-  const authority = new TestAuthority(folder);
-  await authority.writeCa();
+  const directory = await temporaryDirectory(t);
+  const ca = new TestCa(directory);
+  await ca.writeCa();
   const soon = { fromSeconds: -daySeconds, toSeconds: 10.5 * daySeconds };
   const late = { fromSeconds: -daySeconds, toSeconds: 400 * daySeconds };
   const names = { dns: ["localhost"], ip: ["127.0.0.1"] };
-  const server = await authority.issue("server", { ...names, validity: soon });
-  const client = await authority.issue("client", { validity: late });
-  const ending = await authority.issue("ending", { validity: soon });
-  const place = await startTlsServer("ours", { authority, server, client, folder });
+  const server = await ca.issue("server", { ...names, validity: soon });
+  const client = await ca.issue("client", { validity: late });
+  const ending = await ca.issue("ending", { validity: soon });
+  const place = await startTlsServer("ours", { ca, server, client, directory });
   t.after(() => place.stop());
   const endpoint = `https://${place.endpoint}`;
   const day = new Date(Date.now() + soon.toSeconds * 1_000).toISOString().slice(0, 10);
-  const flagsOf = ({ cert, key }: CertificateFiles) => [
-    `--cacert=${authority.caFile}`,
-    `--cert=${cert}`,
-    `--key=${key}`,
-  ];
+  const flagsOf = ({ cert, key }: CertificateFiles) => [`--cacert=${ca.caFile}`, `--cert=${cert}`, `--key=${key}`];
   const ends = (what: string) => `${what} ends in 10 days, on ${day}`;
   const diagnosis = await diagnose([endpoint], flagsOf(ending));
   const warnings = diagnosis.findings.filter(({ text }) => / ends in /.test(text));
@@ -156,7 +152,7 @@ test("the doctor finds certificates that expire soon, the servers' and its own",
       `warning ${endpoint}: ${ends("its certificate")}`,
       `warning etcdctl: ${ends(`the certificate ${ending.cert}`)}`,
       // The test's authority expires in an hour.
-      `warning etcdctl: the certificate ${authority.caFile} ends in 0 days, on ${new Date(Date.now() + hourMs).toISOString().slice(0, 10)}`,
+      `warning etcdctl: the certificate ${ca.caFile} ends in 0 days, on ${new Date(Date.now() + hourMs).toISOString().slice(0, 10)}`,
     ],
   );
   for (const { remedy } of warnings) assert.match(remedy!, /renew/);

@@ -2,7 +2,7 @@
 // upstream etcd.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { authScenarios } from "./auth-scenarios.ts";
 import { keyValueScenarios } from "./key-value-scenarios.ts";
 import { memberScenarios } from "./member-scenarios.ts";
@@ -30,11 +30,11 @@ const scenarios = scenariosByTier(
 
 for (const scenario of scenarios) {
   test(`upstream etcdctl: ${scenario.name}`, async (t) => {
-    if (requireOfficial(t, "etcd") === undefined) return;
-    if (requireOfficial(t, "etcdctl") === undefined) return;
+    if (requireUpstream(t, "etcd") === undefined) return;
+    if (requireUpstream(t, "etcdctl") === undefined) return;
     const expected = await upstreamTranscript(scenario);
     assert.doesNotMatch(expected, /\(unexpected\)/, "upstream etcd does what the scenario expects");
-    const actual = await runScenario(scenario, { tool: "official", server: "ours" });
+    const actual = await runScenario(scenario, { tool: "upstream", server: "ours" });
     assert.equal(withoutServerChanges(actual), withoutServerChanges(expected));
   });
 }

@@ -5,16 +5,16 @@ import { test } from "node:test";
 import { CuttingProxy } from "../../../src/client/core/testing/cutting-proxy.ts";
 import { freeAddress } from "../../support/addresses.ts";
 import { Conversation } from "../../support/command.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
 import { etcdctlOf, etcdctlProgramOf } from "./session.ts";
 
 const env = { ETCDCTL_API: "3" };
 
 test("a watch leaves a silent connection after the keepalive time and timeout", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  if (requireOfficial(t, "etcdctl") === undefined) return;
-  const server = await TestServer.start("official");
+  if (requireUpstream(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcdctl") === undefined) return;
+  const server = await TestServer.start("upstream");
   t.after(() => server.stop());
   const put = async (value: string): Promise<void> => {
     const words = ["--endpoints", server.endpoint, "put", "k", value];
@@ -33,17 +33,17 @@ test("a watch leaves a silent connection after the keepalive time and timeout", 
   await put("first");
   const brief = ["--keepalive-time=1s", "--keepalive-timeout=1s"];
   const patient = ["--keepalive-time=1h", "--keepalive-timeout=1s"];
-  const [ours, official, waiting] = await Promise.all([
+  const [ours, upstream, waiting] = await Promise.all([
     start("ours", brief),
-    start("official", brief),
+    start("upstream", brief),
     start("ours", patient),
   ]);
-  for (const { proxy } of [ours, official, waiting]) proxy.stall();
+  for (const { proxy } of [ours, upstream, waiting]) proxy.stall();
   await put("second");
-  await Promise.all([ours, official].map(({ watch }) => watch.until(/second\n$/)));
-  assert.equal(ours.watch.stdout, official.watch.stdout);
+  await Promise.all([ours, upstream].map(({ watch }) => watch.until(/second\n$/)));
+  assert.equal(ours.watch.stdout, upstream.watch.stdout);
   assert.deepEqual(
-    [ours, official, waiting].map(({ proxy }) => proxy.accepted),
+    [ours, upstream, waiting].map(({ proxy }) => proxy.accepted),
     [2, 2, 1],
   );
   assert.equal(waiting.watch.stdout, "PUT\nk\nfirst\n");
@@ -51,10 +51,10 @@ test("a watch leaves a silent connection after the keepalive time and timeout", 
 
 // Both wait five seconds for the first response.
 test("for a lease that they cannot renew, both etcdctl only report that it is gone", async (t) => {
-  if (requireOfficial(t, "etcdctl") === undefined) return;
+  if (requireUpstream(t, "etcdctl") === undefined) return;
   const words = ["lease", "keep-alive", "1", `--endpoints=${await freeAddress()}`];
-  const [official, ours] = await Promise.all([etcdctlOf.official(words, { env }), etcdctlOf.ours(words, { env })]);
+  const [upstream, ours] = await Promise.all([etcdctlOf.upstream(words, { env }), etcdctlOf.ours(words, { env })]);
   const stdout = "lease 0000000000000001 expired or revoked.\n";
-  assert.deepEqual(official, { stdout, stderr: "", exit: 0 });
-  assert.deepEqual(ours, official);
+  assert.deepEqual(upstream, { stdout, stderr: "", exit: 0 });
+  assert.deepEqual(ours, upstream);
 });

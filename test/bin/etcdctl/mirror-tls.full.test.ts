@@ -4,15 +4,15 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, type TestContext, test } from "node:test";
-import { TestAuthority } from "../../../src/client/core/testing/certificates.ts";
+import { TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { byTier } from "../../../src/platform/base/testing/test-run.ts";
 import { Conversation } from "../../support/command.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
 import { startTlsServer, type TlsIdentity } from "../../support/tls-server.ts";
 import { etcdctlOf, etcdctlProgramOf } from "./session.ts";
 
-const kinds: readonly ServerKind[] = ["official", "ours"];
+const kinds: readonly ServerKind[] = ["upstream", "ours"];
 const env = { ETCDCTL_API: "3" };
 
 interface Certificates extends TlsIdentity {
@@ -22,15 +22,15 @@ interface Certificates extends TlsIdentity {
 
 let identity: Certificates;
 before(async () => {
-  const folder = await mkdtemp(join(tmpdir(), "etcd-test-mirror-tls-"));
-  const authority = new TestAuthority(folder);
-  const other = new TestAuthority(folder, "other");
-  await Promise.all([authority.writeCa(), other.writeCa()]);
-  const server = await authority.issue("server", { dns: ["localhost"], ip: ["127.0.0.1"] });
-  const client = await authority.issue("client", {});
-  identity = { folder, authority, server, client, otherCa: other.caFile };
+  const directory = await mkdtemp(join(tmpdir(), "etcd-test-mirror-tls-"));
+  const ca = new TestCa(directory);
+  const other = new TestCa(directory, "other");
+  await Promise.all([ca.writeCa(), other.writeCa()]);
+  const server = await ca.issue("server", { dns: ["localhost"], ip: ["127.0.0.1"] });
+  const client = await ca.issue("client", {});
+  identity = { directory, ca, server, client, otherCa: other.caFile };
 });
-after(() => rm(identity.folder, { recursive: true, force: true }));
+after(() => rm(identity.directory, { recursive: true, force: true }));
 
 /** A source with one pair. */
 async function startSource(t: TestContext): Promise<string> {
@@ -56,9 +56,9 @@ function startMirror(t: TestContext, tool: ServerKind, words: readonly string[])
   return mirror;
 }
 
-const destinationFiles = ({ authority, client }: TlsIdentity): string[] => [
+const destinationFiles = ({ ca, client }: TlsIdentity): string[] => [
   "--dest-cacert",
-  authority.caFile,
+  ca.caFile,
   "--dest-cert",
   client.cert,
   "--dest-key",
@@ -67,8 +67,8 @@ const destinationFiles = ({ authority, client }: TlsIdentity): string[] => [
 
 /** Resolves when the destination has the key. */
 async function arrived(endpoint: string): Promise<void> {
-  const { authority, client } = identity;
-  const files = ["--cacert", authority.caFile, "--cert", client.cert, "--key", client.key];
+  const { ca, client } = identity;
+  const files = ["--cacert", ca.caFile, "--cert", client.cert, "--key", client.key];
   const [program, ...own] = etcdctlProgramOf.ours;
   const words = [...own, "--endpoints", endpoint, ...files, "watch", "k", "--rev=1"];
   const watch = new Conversation(program, words, { env });
@@ -86,8 +86,8 @@ const ways: readonly { readonly name: string; readonly more: string[]; readonly 
 for (const kind of byTier<readonly ServerKind[]>({ gate: ["ours"], full: kinds })) {
   for (const { name, more, scheme } of byTier({ gate: ways.slice(0, 1), full: ways })) {
     test(`both etcdctl mirror to ${kind} etcd with TLS, by ${name}`, async (t) => {
-      if (requireOfficial(t, "etcd") === undefined) return;
-      if (requireOfficial(t, "etcdctl") === undefined) return;
+      if (requireUpstream(t, "etcd") === undefined) return;
+      if (requireUpstream(t, "etcdctl") === undefined) return;
       const source = await startSource(t);
       for (const tool of kinds) {
         const destination = await startDestination(t, kind);
@@ -104,23 +104,23 @@ for (const kind of byTier<readonly ServerKind[]>({ gate: ["ours"], full: kinds }
 }
 
 test("unusable files for the destination are refused by both etcdctl alike", async (t) => {
-  if (requireOfficial(t, "etcdctl") === undefined) return;
-  const { client, folder } = identity;
+  if (requireUpstream(t, "etcdctl") === undefined) return;
+  const { client, directory } = identity;
   for (const flags of [
     ["--dest-key", client.key],
-    ["--dest-cacert", join(folder, "none.pem")],
+    ["--dest-cacert", join(directory, "none.pem")],
   ]) {
     const words = ["make-mirror", ...flags, "127.0.0.1:1"];
-    const [official, ours] = await Promise.all(kinds.map((tool) => startMirror(t, tool, words).end()));
+    const [upstream, ours] = await Promise.all(kinds.map((tool) => startMirror(t, tool, words).end()));
     assert.equal(ours!.exit, 128);
-    assert.deepEqual(ours, official);
+    assert.deepEqual(ours, upstream);
   }
 });
 
 test("while TLS with the destination fails, the reason is printed and it is tried again", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const source = await startSource(t);
-  const destination = await startDestination(t, "official");
+  const destination = await startDestination(t, "upstream");
   const { client, otherCa } = identity;
   const certificate = ["--dest-cert", client.cert, "--dest-key", client.key];
   const ways = [["--dest-insecure-transport=false"], ["--dest-cacert", otherCa, ...certificate]];
@@ -134,11 +134,11 @@ test("while TLS with the destination fails, the reason is printed and it is trie
 });
 
 test("the source's certificate is not presented to the destination", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  const { authority, client } = identity;
-  const { endpoint: source, stop } = await startTlsServer("official", identity);
+  if (requireUpstream(t, "etcd") === undefined) return;
+  const { ca, client } = identity;
+  const { endpoint: source, stop } = await startTlsServer("upstream", identity);
   t.after(stop);
-  const files = ["--cacert", authority.caFile, "--cert", client.cert, "--key", client.key];
+  const files = ["--cacert", ca.caFile, "--cert", client.cert, "--key", client.key];
   const at = ["--endpoints", source, ...files];
   const put = await etcdctlOf.ours([...at, "put", "k", "v"], { env });
   assert.equal(put.exit, 0, put.stderr);

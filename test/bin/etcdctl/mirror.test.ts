@@ -8,20 +8,20 @@ import { byTier } from "../../../src/platform/base/testing/test-run.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { type CommandResult, Conversation, runCommand } from "../../support/command.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
-import { officialEtcdctl, officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamEtcdctl, upstreamMinor } from "../../support/official.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { etcdctlProgramOf } from "./session.ts";
 
 const { CompactionRequest, DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;
 const { Compact, DeleteRange, Put, Range, Txn } = services["etcdserverpb.KV"];
-const kinds: readonly ServerKind[] = ["official", "ours"];
+const kinds: readonly ServerKind[] = ["upstream", "ours"];
 const env = { ETCDCTL_API: "3" };
 /** MIRRORED_KEYS=100000 mirrors more keys. */
 const manyKeys = Number(process.env.MIRRORED_KEYS ?? byTier({ gate: 1_000, full: 20_000 }));
 
 function requireBoth(t: TestContext): boolean {
-  return requireOfficial(t, "etcd") !== undefined && requireOfficial(t, "etcdctl") !== undefined;
+  return requireUpstream(t, "etcd") !== undefined && requireUpstream(t, "etcdctl") !== undefined;
 }
 
 async function start(
@@ -94,7 +94,7 @@ for (const { flags, from, to } of byTier({ gate: mappings.slice(2, 3), full: [..
     if (!requireBoth(t)) return;
     const found: unknown[] = [];
     for (const tool of kinds) {
-      const [source, destination] = [await start(t, "official"), await start(t, "official")];
+      const [source, destination] = [await start(t, "upstream"), await start(t, "upstream")];
       for (const key of ["a/1", "a/2", "a/a/3", "b/1"]) await put(source.client, key, `of ${key}`);
       const words = ["--endpoints", source.endpoint, "make-mirror", ...flags];
       const mirror = startMirror(t, tool, [...words, destination.endpoint]);
@@ -119,11 +119,11 @@ for (const { flags, from, to } of byTier({ gate: mappings.slice(2, 3), full: [..
 
 test("a destination with authentication gets the user, and an unknown user ends the mirror", async (t) => {
   if (!requireBoth(t)) return;
-  const [source, destination] = [await start(t, "official"), await start(t, "official")];
+  const [source, destination] = [await start(t, "upstream"), await start(t, "upstream")];
   await put(source.client, "k", "v");
   const ctl = async (...args: readonly string[]): Promise<string> => {
     const words = ["--endpoints", destination.endpoint, ...args];
-    const { exit, stderr, stdout } = await runCommand(officialEtcdctl, words, { env });
+    const { exit, stderr, stdout } = await runCommand(upstreamEtcdctl, words, { env });
     assert.equal(exit, 0, stderr);
     return stdout;
   };
@@ -132,7 +132,7 @@ test("a destination with authentication gets the user, and an unknown user ends 
   await ctl("auth", "enable");
   const words = ["--endpoints", source.endpoint, "make-mirror"];
   // Upstream etcdctl supports this since 3.5.
-  const tools = officialMinor() < 5 ? (["ours"] as const) : kinds;
+  const tools = upstreamMinor() < 5 ? (["ours"] as const) : kinds;
   for (const tool of tools) {
     const ways = [["--dest-user=root:secret"], ["--dest-user=root", "--dest-password=secret"]];
     for (const [n, way] of ways.entries()) {
@@ -140,7 +140,7 @@ test("a destination with authentication gets the user, and an unknown user ends 
       const mirror = startMirror(t, tool, [...words, ...way, destination.endpoint]);
       await put(source.client, key, "mirrored");
       const asRoot = ["--user=root:secret", "watch", key, "--rev=1"];
-      const watch = new Conversation(officialEtcdctl, ["--endpoints", destination.endpoint, ...asRoot], { env });
+      const watch = new Conversation(upstreamEtcdctl, ["--endpoints", destination.endpoint, ...asRoot], { env });
       await watch.until(/mirrored/);
       await interrupt(watch);
       await interrupt(mirror);
@@ -161,7 +161,7 @@ test("a destination with authentication gets the user, and an unknown user ends 
 
 test("many keys arrive, also those written meanwhile", async (t) => {
   if (!requireBoth(t)) return;
-  const [source, destination] = [await start(t, "official"), await start(t, "official")];
+  const [source, destination] = [await start(t, "upstream"), await start(t, "upstream")];
   const random = new SeededRandom(9);
   const perTxn = 100;
   for (let at = 0; at < manyKeys; at += perTxn) {
@@ -187,7 +187,7 @@ test("many keys arrive, also those written meanwhile", async (t) => {
 
 test("a mirror continues with --rev, and reports if that revision is compacted", async (t) => {
   if (!requireBoth(t)) return;
-  const [source, destination] = [await start(t, "official"), await start(t, "official")];
+  const [source, destination] = [await start(t, "upstream"), await start(t, "upstream")];
   const words = ["--endpoints", source.endpoint, "make-mirror"];
   await put(source.client, "a", "1");
   const first = startMirror(t, "ours", [...words, destination.endpoint]);
@@ -206,7 +206,7 @@ test("a mirror continues with --rev, and reports if that revision is compacted",
   assert.deepEqual(await pairsOf(destination.client), { b: "2", c: "3" });
 
   await source.client.ask(Compact, CompactionRequest.create({ revision: 5n }));
-  const tools = officialMinor() < 6 ? (["ours"] as const) : kinds;
+  const tools = upstreamMinor() < 6 ? (["ours"] as const) : kinds;
   const results: string[] = [];
   for (const tool of tools) {
     const args = [...words, `--rev=${next}`, destination.endpoint];
@@ -225,7 +225,7 @@ test("a mirror continues with --rev, and reports if that revision is compacted",
 
 test("after a broken connection, the source is watched from where it was", async (t) => {
   if (!requireBoth(t)) return;
-  const [source, destination] = [await start(t, "official"), await start(t, "official")];
+  const [source, destination] = [await start(t, "upstream"), await start(t, "upstream")];
   const proxy = await CuttingProxy.start(t, source.endpoint);
   const words = ["--endpoints", proxy.endpoint, "make-mirror", destination.endpoint];
   const mirror = startMirror(t, "ours", words);
@@ -250,8 +250,8 @@ test("after a broken connection, the source is watched from where it was", async
 test("a destination that is killed and returns gets what was written meanwhile", async (t) => {
   if (!requireBoth(t)) return;
   const dir = join(await temporaryDirectory(t), "data");
-  const source = await start(t, "official");
-  const before = await start(t, "official", "--data-dir", dir);
+  const source = await start(t, "upstream");
+  const before = await start(t, "upstream", "--data-dir", dir);
   const proxy = await CuttingProxy.start(t, before.endpoint);
   const words = ["--endpoints", source.endpoint, "make-mirror", proxy.endpoint];
   const mirror = startMirror(t, "ours", words);
@@ -260,7 +260,7 @@ test("a destination that is killed and returns gets what was written meanwhile",
   await before.server.kill();
   await put(source.client, "b", "2");
   await remove(source.client, "a");
-  const after = await start(t, "official", "--data-dir", dir);
+  const after = await start(t, "upstream", "--data-dir", dir);
   proxy.target = after.endpoint;
   await put(source.client, "last", "");
   await seen(after.client, "last");

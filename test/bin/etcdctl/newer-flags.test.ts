@@ -2,7 +2,7 @@
 // print on upstream etcd. If the installed upstream tools know these flags, they are compared as well.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
 import { etcdctlOf, type Scenario, type Step, transcriptOf } from "./session.ts";
 
@@ -222,14 +222,14 @@ async function transcript(tool: ServerKind, kind: ServerKind, scenario: Scenario
 
 for (const scenario of scenarios) {
   test(`etcdctl 3.${scenario.since}: ${scenario.name}`, async (t) => {
-    if (requireOfficial(t, "etcd") === undefined) return;
+    if (requireUpstream(t, "etcd") === undefined) return;
     assert.equal(await transcript("ours", "ours", scenario), scenario.told, "the appliance's etcdctl on the appliance");
     assert.equal(
-      await transcript("ours", "official", scenario),
+      await transcript("ours", "upstream", scenario),
       scenario.told,
       "the appliance's etcdctl on upstream etcd",
     );
-    if (officialMinor() < scenario.since) return;
-    assert.equal(await transcript("official", "official", scenario), scenario.told, "official");
+    if (upstreamMinor() < scenario.since) return;
+    assert.equal(await transcript("upstream", "upstream", scenario), scenario.told, "upstream");
   });
 }

@@ -4,11 +4,11 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { byTier } from "../../../src/platform/base/testing/test-run.ts";
 import { Conversation } from "../../support/command.ts";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
 import { etcdctlOf, etcdctlProgramOf } from "./session.ts";
 
-const kinds: readonly ServerKind[] = ["official", "ours"];
+const kinds: readonly ServerKind[] = ["upstream", "ours"];
 const servers = byTier<readonly ServerKind[]>({ gate: ["ours"], full: kinds });
 const brief = ["--experimental-watch-progress-notify-interval=200ms"];
 
@@ -28,8 +28,8 @@ function startWatch(t: TestContext, tool: ServerKind, words: readonly string[]):
 
 for (const kind of servers) {
   test(`a watch reports progress at ${kind} etcd if requested`, async (t) => {
-    if (requireOfficial(t, "etcd") === undefined) return;
-    if (requireOfficial(t, "etcdctl") === undefined) return;
+    if (requireUpstream(t, "etcd") === undefined) return;
+    if (requireUpstream(t, "etcdctl") === undefined) return;
     const server = await TestServer.start(kind, brief);
     t.after(() => server.stop());
     const at = ["--endpoints", server.endpoint];
@@ -38,7 +38,7 @@ for (const kind of servers) {
       assert.equal(exit, 0, stderr);
     };
     await put("first");
-    const tools = officialMinor() < 5 ? (["ours"] as const) : kinds;
+    const tools = upstreamMinor() < 5 ? (["ours"] as const) : kinds;
     const silent = startWatch(t, "ours", [...at, "k", "--rev=2"]);
     await silent.until(/first\n/);
     for (const tool of tools) {

@@ -1,10 +1,10 @@
 // One server's side of a scenario: runs etcdctl commands in turn and records their output.
 
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
-import { fakeWorld } from "../../../src/platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../../src/platform/cli/testing/fake-world.ts";
 import { type CommandOptions, type CommandResult, runCommand } from "../../support/command.ts";
 import { maskOutput } from "../../support/masks.ts";
-import { officialEtcdctl } from "../../support/official.ts";
+import { upstreamEtcdctl } from "../../support/official.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import type { ServerKind, TestServer } from "../../support/server.ts";
 
@@ -48,17 +48,17 @@ export type Etcdctl = (
 
 /** The program to start if a separate process is needed. */
 export const etcdctlProgramOf: Readonly<Record<ServerKind, readonly [string, ...string[]]>> = {
-  official: [officialEtcdctl],
+  upstream: [upstreamEtcdctl],
   ours: ownCommand("etcdctl"),
 };
 
 export const etcdctlOf: Readonly<Record<ServerKind, Etcdctl>> = {
-  official: (words, options) => runCommand(officialEtcdctl, words, options),
+  upstream: (words, options) => runCommand(upstreamEtcdctl, words, options),
   /** In this process, as starting one for each command would take most of the time. */
   async ours(words, options) {
-    const world = fakeWorld(options);
-    const exit = await runEtcdctl(words, world);
-    return { stdout: world.stdoutText, stderr: world.stderrText, exit };
+    const io = fakeIo(options);
+    const exit = await runEtcdctl(words, io);
+    return { stdout: io.stdoutText, stderr: io.stderrText, exit };
   },
 };
 
@@ -73,7 +73,7 @@ export class EtcdctlSession {
   readonly #etcdctl: Etcdctl;
   readonly #names = new Map<string, string>();
 
-  constructor(server: SessionServer, etcdctl: Etcdctl = etcdctlOf.official) {
+  constructor(server: SessionServer, etcdctl: Etcdctl = etcdctlOf.upstream) {
     this.#server = server;
     this.#etcdctl = etcdctl;
   }

@@ -3,16 +3,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
-import { fakeWorld } from "../../../src/platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../../src/platform/cli/testing/fake-world.ts";
 import { TestServer } from "../../support/server.ts";
 
 test("a member cannot be added under the name of another one", async (t) => {
   const server = await TestServer.start("ours");
   t.after(() => server.stop());
   const etcdctl = async (...args: readonly string[]) => {
-    const world = fakeWorld();
-    const exit = await runEtcdctl([...args, "--endpoints", server.endpoint], world);
-    return { exit, stdout: world.stdoutText, stderr: world.stderrText };
+    const io = fakeIo();
+    const exit = await runEtcdctl([...args, "--endpoints", server.endpoint], io);
+    return { exit, stdout: io.stdoutText, stderr: io.stderrText };
   };
   const add = (name: string) => etcdctl("member", "add", name, "--learner", "--peer-urls=http://127.0.0.1:1");
   const refused = await add("default");

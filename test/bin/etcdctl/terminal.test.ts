@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { runCommand } from "../../support/command.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { Terminal, type TerminalEnd } from "../../support/terminal.ts";
@@ -148,7 +148,7 @@ function withoutLogs(screen: string): string {
 }
 
 async function onOwnServer(t: TestContext, tool: ServerKind, scene: Scene): Promise<TerminalEnd> {
-  const server = await TestServer.start("official");
+  const server = await TestServer.start("upstream");
   t.after(() => server.stop());
   return play(tool, server, scene);
 }
@@ -162,10 +162,10 @@ const selected = scenariosByTier(scenes, [
 for (const scene of selected) {
   test(`both etcdctl at a terminal: ${scene.name}`, async (t) => {
     for (const name of ["python3", "etcd", "etcdctl"] as const) {
-      if (requireOfficial(t, name) === undefined) return;
+      if (requireUpstream(t, name) === undefined) return;
     }
-    const [official, ours] = await Promise.all([onOwnServer(t, "official", scene), onOwnServer(t, "ours", scene)]);
-    assert.deepEqual(ours, official);
+    const [upstream, ours] = await Promise.all([onOwnServer(t, "upstream", scene), onOwnServer(t, "ours", scene)]);
+    assert.deepEqual(ours, upstream);
     assert.ok(ours.isShowing, "the terminal shows again what is typed");
     assert.doesNotMatch(ours.screen, /secret|secrex|wrong|new\n|other/);
   });
@@ -173,7 +173,7 @@ for (const scene of selected) {
 
 test("a password that is typed right after the prompt is not shown", async (t) => {
   for (const name of ["python3", "etcd", "etcdctl"] as const) {
-    if (requireOfficial(t, name) === undefined) return;
+    if (requireUpstream(t, name) === undefined) return;
   }
   const move = { shown: /Password: /, keys: "secret\n" };
   const scene = { name: "", before: withRoot, command: "get a --user root", moves: [move] };
@@ -183,7 +183,7 @@ test("a password that is typed right after the prompt is not shown", async (t) =
 
 test("a password prompt can be interrupted, with the usual exit code", async (t) => {
   for (const name of ["python3", "etcd", "etcdctl"] as const) {
-    if (requireOfficial(t, name) === undefined) return;
+    if (requireUpstream(t, name) === undefined) return;
   }
   const moves = [asked(/Password: /, interrupt)];
   const end = await onOwnServer(t, "ours", { name: "", command: "get a --user root", moves });
@@ -194,25 +194,25 @@ test("a password prompt can be interrupted, with the usual exit code", async (t)
 const redrawn = "\r\u001b[K";
 
 test("a snapshot shows its progress only on a terminal", async (t) => {
-  if (requireOfficial(t, "python3") === undefined) return;
+  if (requireUpstream(t, "python3") === undefined) return;
   const server = await TestServer.start("ours");
   t.after(() => server.stop());
-  const folder = await temporaryDirectory(t);
+  const directory = await temporaryDirectory(t);
   const args = ["snapshot", "save"];
-  const { screen, exit } = await etcdctlAt("ours", server, [...args, join(folder, "one")]).end();
+  const { screen, exit } = await etcdctlAt("ours", server, [...args, join(directory, "one")]).end();
   assert.equal(exit, 0, screen);
   const [, progress, rest] = screen.split(redrawn);
   assert.match(progress!, /^[\d.]+ [kM]?B of [\d.]+ [kM]?B, [\d.]+ [kMG]?B\/s$/);
-  assert.ok(rest!.endsWith(`Snapshot saved at ${join(folder, "one")}\n`), screen);
+  assert.ok(rest!.endsWith(`Snapshot saved at ${join(directory, "one")}\n`), screen);
   const [program, ...own] = etcdctlProgramOf.ours;
   const env = { ETCDCTL_ENDPOINTS: server.endpoint };
-  const piped = await runCommand(program, [...own, ...args, join(folder, "two")], { env });
-  assert.equal(piped.stdout, `Snapshot saved at ${join(folder, "two")}\n`);
+  const piped = await runCommand(program, [...own, ...args, join(directory, "two")], { env });
+  assert.equal(piped.stdout, `Snapshot saved at ${join(directory, "two")}\n`);
   for (const line of piped.stderr.trimEnd().split("\n")) assert.equal(JSON.parse(line).level, "info");
 });
 
 test("a load check shows its progress on a terminal, and cleans up if it is interrupted", async (t) => {
-  if (requireOfficial(t, "python3") === undefined) return;
+  if (requireUpstream(t, "python3") === undefined) return;
   const server = await TestServer.start("ours");
   t.after(() => server.stop());
   const terminal = etcdctlAt("ours", server, ["check", "perf", "--load=s"]);

@@ -6,7 +6,7 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import { type TestContext, test } from "node:test";
 import { byTier } from "../../../src/platform/base/testing/test-run.ts";
 import { freeAddress } from "../../support/addresses.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { etcdctlOf, type Scenario, type Step, transcriptOf } from "./session.ts";
 import { asNewer } from "./versions.ts";
@@ -78,7 +78,7 @@ const endless = { txn: 1, "lease timetolive 1": 2, "lease list": 2, "user list":
 
 const scenario: Scenario = { name: "nobody answers", steps };
 
-async function saidBy(tool: "official" | "ours", endpoint: string, out: string): Promise<string> {
+async function saidBy(tool: "upstream" | "ours", endpoint: string, out: string): Promise<string> {
   const server = { endpoint, places: { $out: out } };
   return asNewer(await transcriptOf(server, scenario, etcdctlOf[tool]));
 }
@@ -92,14 +92,14 @@ const places = byTier<Record<string, (t: TestContext) => Promise<string>>>({
 
 for (const [where, open] of Object.entries(places)) {
   test(`both etcdctl respect their timeout, ${where}`, async (t) => {
-    if (requireOfficial(t, "etcdctl") === undefined) return;
+    if (requireUpstream(t, "etcdctl") === undefined) return;
     const [endpoint, out] = await Promise.all([open(t), temporaryDirectory(t)]);
-    const [official, ours] = await Promise.all([
-      saidBy("official", endpoint, out),
+    const [upstream, ours] = await Promise.all([
+      saidBy("upstream", endpoint, out),
       saidBy("ours", endpoint, await temporaryDirectory(t)),
     ]);
-    assert.doesNotMatch(official, /\(unexpected\)/);
-    assert.equal(ours, official);
+    assert.doesNotMatch(upstream, /\(unexpected\)/);
+    assert.equal(ours, upstream);
   });
 }
 

@@ -5,10 +5,10 @@ import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { TestAuthority } from "../../../src/client/core/testing/certificates.ts";
+import { TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { byTier } from "../../../src/platform/base/testing/test-run.ts";
 import { runCommand } from "../../support/command.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import type { ServerKind } from "../../support/server.ts";
 import { startTlsServer, type TlsIdentity } from "../../support/tls-server.ts";
 import { etcdctlOf, etcdctlProgramOf, type Scenario, transcriptOf } from "./session.ts";
@@ -25,24 +25,24 @@ interface Certificates extends TlsIdentity {
 
 /** An authority, and certificates of a server, of a client, an expired one, and one of another authority. */
 async function makeCertificates(): Promise<Certificates> {
-  const folder = await mkdtemp(join(tmpdir(), "etcd-test-tls-"));
-  const tls = join(folder, "tls");
+  const directory = await mkdtemp(join(tmpdir(), "etcd-test-tls-"));
+  const tls = join(directory, "tls");
   await mkdir(tls);
-  const authority = new TestAuthority(tls);
-  const other = new TestAuthority(tls, "other");
-  await Promise.all([authority.writeCa(), other.writeCa()]);
-  const server = await authority.issue("server", { dns: ["localhost"], ip: ["127.0.0.1"] });
-  const client = await authority.issue("client", {});
-  await authority.issue("expired", { validity: past });
+  const ca = new TestCa(tls);
+  const other = new TestCa(tls, "other");
+  await Promise.all([ca.writeCa(), other.writeCa()]);
+  const server = await ca.issue("server", { dns: ["localhost"], ip: ["127.0.0.1"] });
+  const client = await ca.issue("client", {});
+  await ca.issue("expired", { validity: past });
   await other.issue("stranger", {});
-  return { folder, tls, authority, server, client };
+  return { directory, tls, ca, server, client };
 }
 
 let identity: Certificates;
 before(async () => {
   identity = await makeCertificates();
 });
-after(() => rm(identity.folder, { recursive: true, force: true }));
+after(() => rm(identity.directory, { recursive: true, force: true }));
 
 /** Upstream etcdctl reads any PEM block; the appliance's names the file without a block of the required kind. */
 function withoutKindOfBlock(text: string): string {
@@ -54,7 +54,7 @@ function withoutKindOfBlock(text: string): string {
 
 async function transcript(tool: ServerKind, kind: ServerKind, scenario: Scenario): Promise<string> {
   const server = await startTlsServer(kind, identity);
-  const out = await mkdtemp(join(identity.folder, "out-"));
+  const out = await mkdtemp(join(identity.directory, "out-"));
   const places = { $tls: identity.tls, $out: out };
   try {
     const { endpoint } = server;
@@ -66,7 +66,7 @@ async function transcript(tool: ServerKind, kind: ServerKind, scenario: Scenario
 }
 
 /** Where the appliance's etcdctl runs. */
-const servers = byTier<readonly ServerKind[]>({ gate: ["ours"], full: ["ours", "official"] });
+const servers = byTier<readonly ServerKind[]>({ gate: ["ours"], full: ["ours", "upstream"] });
 
 const scenarios = scenariosByTier(tlsScenarios, [
   "a client with a certificate is served, whatever the command",
@@ -76,26 +76,26 @@ const scenarios = scenariosByTier(tlsScenarios, [
 
 for (const scenario of scenarios) {
   test(`both etcdctl, with TLS: ${scenario.name}`, async (t) => {
-    if (requireOfficial(t, "etcd") === undefined) return;
-    if (requireOfficial(t, "etcdctl") === undefined) return;
-    const [official, ...others] = await Promise.all([
-      transcript("official", "official", scenario),
+    if (requireUpstream(t, "etcd") === undefined) return;
+    if (requireUpstream(t, "etcdctl") === undefined) return;
+    const [upstream, ...others] = await Promise.all([
+      transcript("upstream", "upstream", scenario),
       ...servers.map((server) => transcript("ours", server, scenario)),
     ]);
-    assert.doesNotMatch(official, /\(unexpected\)/);
-    for (const other of others) assert.equal(other, official);
+    assert.doesNotMatch(upstream, /\(unexpected\)/);
+    for (const other of others) assert.equal(other, upstream);
   });
 }
 
 test("both etcdctl, with TLS: without --cacert the machine's own authorities are used", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  if (requireOfficial(t, "etcdctl") === undefined) return;
-  const server = await startTlsServer("official", identity);
+  if (requireUpstream(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcdctl") === undefined) return;
+  const server = await startTlsServer("upstream", identity);
   t.after(() => server.stop());
   const { cert, key } = identity.client;
   const args = ["put", "a", "1", `--endpoints=https://${server.endpoint}`, `--cert=${cert}`, `--key=${key}`];
-  const env = { ETCDCTL_API: "3", SSL_CERT_FILE: identity.authority.caFile };
-  for (const kind of ["official", "ours"] as const) {
+  const env = { ETCDCTL_API: "3", SSL_CERT_FILE: identity.ca.caFile };
+  for (const kind of ["upstream", "ours"] as const) {
     const [program, ...own] = etcdctlProgramOf[kind];
     const { stdout, exit } = await runCommand(program, [...own, ...args], { env });
     assert.deepEqual({ stdout, exit }, { stdout: "OK\n", exit: 0 }, kind);

@@ -2,20 +2,20 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { buildOfficial } from "../../../scripts/official/build-official.ts";
+import { buildUpstream } from "../../../scripts/official/build-official.ts";
 import { runCommand } from "../../support/command.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import type { Etcdctl } from "./session.ts";
 import { recordedScenarios, recordedTranscript, runScenario, upstreamTranscript } from "./transcripts.ts";
 import { asNewer, withoutServerChanges } from "./versions.ts";
 
-const etcdctl37: Etcdctl = (words, options) => runCommand(join(buildOfficial("3.7.4"), "etcdctl"), words, options);
+const etcdctl37: Etcdctl = (words, options) => runCommand(join(buildUpstream("3.7.4"), "etcdctl"), words, options);
 
 for (const scenario of recordedScenarios) {
   test(`the appliance's etcdctl on upstream etcd: ${scenario.name}`, async (t) => {
-    if (requireOfficial(t, "etcd") === undefined) return;
-    if (requireOfficial(t, "etcdctl") === undefined) return;
-    const actual = await runScenario(scenario, { tool: "ours", server: "official" });
+    if (requireUpstream(t, "etcd") === undefined) return;
+    if (requireUpstream(t, "etcdctl") === undefined) return;
+    const actual = await runScenario(scenario, { tool: "ours", server: "upstream" });
     assert.equal(asNewer(actual), asNewer(await upstreamTranscript(scenario)));
   });
 

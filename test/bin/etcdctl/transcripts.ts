@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { officialVersion } from "../../support/official.ts";
+import { upstreamVersion } from "../../support/official.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
 import { authScenarios } from "./auth-scenarios.ts";
 import { keyValueScenarios } from "./key-value-scenarios.ts";
@@ -41,7 +41,7 @@ export async function runScenario(
 export async function recordEtcdctl(): Promise<string> {
   const sections: string[] = [];
   for (const scenario of recordedScenarios) {
-    const transcript = await runScenario(scenario, { tool: "official", server: "official" });
+    const transcript = await runScenario(scenario, { tool: "upstream", server: "upstream" });
     sections.push(`## ${scenario.name}\n${transcript}`);
   }
   return sections.join("");
@@ -57,7 +57,7 @@ export function recordedTranscript(version: string, { name }: Scenario): string 
 
 /** The transcript of the installed upstream programs. They run only if their version has no recording. */
 export async function upstreamTranscript(scenario: Scenario): Promise<string> {
-  const version = officialVersion();
+  const version = upstreamVersion();
   if (existsSync(etcdctlRecordingFile(version))) return recordedTranscript(version, scenario);
-  return runScenario(scenario, { tool: "official", server: "official" });
+  return runScenario(scenario, { tool: "upstream", server: "upstream" });
 }

@@ -1,5 +1,5 @@
 // Output of upstream etcdctl 3.4 that differs from 3.5, which the appliance follows.
-import { officialMinor } from "../../support/official.ts";
+import { upstreamMinor } from "../../support/official.ts";
 
 export interface Rewriting {
   readonly why: string;
@@ -124,7 +124,7 @@ export function asNewer(transcript: string): string {
 }
 
 /** A transcript without what the appliance and upstream etcd of this minor version are known to return differently. */
-export function withoutServerChanges(transcript: string, minor = officialMinor()): string {
+export function withoutServerChanges(transcript: string, minor = upstreamMinor()): string {
   // 3.7 writes no space after an alarm in the errors of a status.
   if (minor >= 7) return transcript.replaceAll(/(?<=alarm:NOSPACE) /g, "");
   if (minor === 6) return transcript;

@@ -5,12 +5,12 @@ import { readdir, rename } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { runCommand } from "../../support/command.ts";
-import { officialEtcd, officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamEtcd, upstreamMinor } from "../../support/official.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { etcdutl, startOn } from "./etcdutl.ts";
 
 const nothing = "No custom content found in both v2store and WAL records.\n";
-const officialTool = join(dirname(officialEtcd), "etcdutl");
+const upstreamTool = join(dirname(upstreamEtcd), "etcdutl");
 
 /** Requests of the v2 API; the one after the raft snapshot is only in the log. */
 interface Written {
@@ -57,21 +57,21 @@ const cases: readonly Written[] = [
 
 /** The data of a member with these requests, which made its snapshots and then stopped. */
 async function dataWith(t: TestContext, { before, puts, behind }: Written): Promise<string> {
-  const dataDir = join(await temporaryDirectory(t), "official");
+  const dataDir = join(await temporaryDirectory(t), "upstream");
   // A snapshot every ten entries; the log after the last one is shorter.
   const flags = ["--enable-v2", "--snapshot-count=10"];
-  const { server } = await startOn(t, "official", dataDir, flags);
+  const { server } = await startOn(t, "upstream", dataDir, flags);
   const send = async (requests: readonly Request[]): Promise<void> => {
     for (const [method, path] of requests) {
-      const answer = await fetch(`http://${server.endpoint}${path}`, { method });
-      assert.ok(answer.ok, await answer.text());
+      const response = await fetch(`http://${server.endpoint}${path}`, { method });
+      assert.ok(response.ok, await response.text());
     }
   };
   const body = JSON.stringify({ key: "aw==", value: "dg==" });
   await send(before);
   for (let n = 0; n < puts; n += 1) {
-    const answer = await fetch(`http://${server.endpoint}/v3/kv/put`, { method: "POST", body });
-    assert.ok(answer.ok, await answer.text());
+    const response = await fetch(`http://${server.endpoint}/v3/kv/put`, { method: "POST", body });
+    assert.ok(response.ok, await response.text());
   }
   await send(behind);
   await server.stop();
@@ -80,9 +80,9 @@ async function dataWith(t: TestContext, { before, puts, behind }: Written): Prom
 
 for (const written of cases) {
   test(`users' data in the v2 store is found: ${written.name}`, async (t) => {
-    if (requireOfficial(t, "etcd") === undefined) return;
+    if (requireUpstream(t, "etcd") === undefined) return;
     // 3.6 has no v2 store.
-    if (officialMinor() > 5) return;
+    if (upstreamMinor() > 5) return;
     const dataDir = await dataWith(t, written);
     const files = await readdir(dataDir, { recursive: true });
     const said = await etcdutl("check", "v2store", "--data-dir", dataDir);
@@ -92,16 +92,16 @@ for (const written of cases) {
         : { exit: 1, stdout: "", stderr: `Error: ${written.found}\n` };
     assert.deepEqual(said, expected);
     assert.deepEqual(await readdir(dataDir, { recursive: true }), files, "it is only read");
-    if (officialMinor() < 5 || !existsSync(officialTool)) return;
-    const official = await runCommand(officialTool, ["check", "v2store", "--data-dir", dataDir]);
-    assert.deepEqual([official.exit, official.stdout], [said.exit, said.stdout]);
-    if (written.found !== undefined) assert.ok(official.stderr.endsWith(said.stderr));
+    if (upstreamMinor() < 5 || !existsSync(upstreamTool)) return;
+    const upstream = await runCommand(upstreamTool, ["check", "v2store", "--data-dir", dataDir]);
+    assert.deepEqual([upstream.exit, upstream.stdout], [said.exit, said.stdout]);
+    if (written.found !== undefined) assert.ok(upstream.stderr.endsWith(said.stderr));
   });
 }
 
 test("--wal-dir names a log elsewhere, and a missing log is reported", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  if (officialMinor() > 5) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
+  if (upstreamMinor() > 5) return;
   const dataDir = await dataWith(t, cases[1]!);
   const walDir = join(dataDir, "..", "log");
   await rename(join(dataDir, "member", "wal"), walDir);

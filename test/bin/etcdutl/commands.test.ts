@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
 import { runEtcdutl } from "../../../src/bin/etcdutl/index.ts";
-import { fakeWorld } from "../../../src/platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../../src/platform/cli/testing/fake-world.ts";
 import { memberTools, takeDataDir } from "../../../src/store/datadir/data-dir.ts";
 import { firstMembers, restoreMember } from "../../../src/store/datadir/restore-member.ts";
 import { openStoreFile } from "../../../src/store/datadir/store-file.ts";
@@ -50,7 +50,7 @@ test("if a restore cannot put its directory in place, it leaves no log either", 
   t.after(() => file.close());
   const dir = await temporaryDirectory(t);
   const [dataDir, walDir] = [join(dir, "data"), join(dir, "wal")];
-  const tools = memberTools(fakeWorld());
+  const tools = memberTools(fakeIo());
   const first = firstMembers({
     name: "default",
     initialCluster: "default=http://localhost:2380",
@@ -68,9 +68,9 @@ test("if a restore cannot put its directory in place, it leaves no log either", 
 test("etcdctl's old commands do what etcdutl's do, and say that they have moved", async (t) => {
   const path = await emptySnapshot(t);
   const etcdctl = async (...argv: readonly string[]) => {
-    const world = fakeWorld();
-    const exit = await runEtcdctl(["snapshot", ...argv], world);
-    return { exit, stdout: world.stdoutText, stderr: world.stderrText };
+    const io = fakeIo();
+    const exit = await runEtcdctl(["snapshot", ...argv], io);
+    return { exit, stdout: io.stdoutText, stderr: io.stderrText };
   };
   const status = await etcdctl("status", path);
   assert.deepEqual([status.exit, status.stdout], [0, await saidBy("snapshot", "status", path)]);
@@ -206,16 +206,16 @@ test("defrag waits for a data directory that is in use, and says so", async (t) 
   const path = await emptySnapshot(t);
   const target = `${path}.etcd`;
   await saidBy("snapshot", "restore", path, "--data-dir", target);
-  const tools = memberTools(fakeWorld());
+  const tools = memberTools(fakeIo());
   const lock = await takeDataDir(target, tools);
   const noted = Promise.withResolvers<void>();
-  const world = fakeWorld();
-  const stderr = { ...world.stderr, write: (text: string | Buffer) => noted.resolve(world.stderr.write(text)) };
-  const defragmented = runEtcdutl(["defrag", "--data-dir", target], { ...world, stderr });
+  const io = fakeIo();
+  const stderr = { ...io.stderr, write: (text: string | Buffer) => noted.resolve(io.stderr.write(text)) };
+  const defragmented = runEtcdutl(["defrag", "--data-dir", target], { ...io, stderr });
   await noted.promise;
   lock.release();
   assert.equal(await defragmented, 0);
-  assert.deepEqual(world.stderrText.split("\n"), [
+  assert.deepEqual(io.stderrText.split("\n"), [
     `waiting for etcd to close and release its lock on "${target}". To defrag a running etcd instance, use etcdctl defrag.`,
     `finished defragmenting directory "${target}"`,
     "",

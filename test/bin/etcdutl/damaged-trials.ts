@@ -8,7 +8,7 @@ import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.t
 import { testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { damaged } from "./damaged-file.ts";
@@ -24,11 +24,11 @@ const allocatedBytesMax = 16 << 20;
 const mistake = /TypeError|undefined|is not a function|AssertionError|at .*\.ts:\d+|out of memory/;
 
 /** A small store with all kinds of data, and the directory of the stopped upstream member with it. */
-async function officialStore(t: TestContext) {
-  if (requireOfficial(t, "etcd") === undefined) return undefined;
+async function upstreamStore(t: TestContext) {
+  if (requireUpstream(t, "etcd") === undefined) return undefined;
   const dir = await temporaryDirectory(t);
   const member = join(dir, "member");
-  const server = await TestServer.start("official", ["--data-dir", member]);
+  const server = await TestServer.start("upstream", ["--data-dir", member]);
   const client = new EtcdClient(server.endpoint);
   await client.ask(LeaseGrant, LeaseGrantRequest.create({ id: 7n, ttl: 6_000n }));
   for (let n = 0; n < 400; n++) {
@@ -104,7 +104,7 @@ export function testDamagedFiles(options: TrialOptions): void {
   const { files } = options;
 
   test("the status of a damaged file is printed or refused", async (t) => {
-    const found = await officialStore(t);
+    const found = await upstreamStore(t);
     if (found === undefined) return;
     const path = join(found.dir, "damaged.db");
     const nothing = async (): Promise<void> => undefined;
@@ -123,7 +123,7 @@ export function testDamagedFiles(options: TrialOptions): void {
   });
 
   test("a damaged file is restored or refused, with nothing left behind", async (t) => {
-    const found = await officialStore(t);
+    const found = await upstreamStore(t);
     if (found === undefined) return;
     const path = join(found.dir, "damaged.db");
     const target = join(found.dir, "to", "data");
@@ -142,7 +142,7 @@ export function testDamagedFiles(options: TrialOptions): void {
   });
 
   test("a member with a damaged store is imported or refused, with nothing left behind", async (t) => {
-    const found = await officialStore(t);
+    const found = await upstreamStore(t);
     if (found === undefined) return;
     const source = join(found.dir, "source");
     await cp(found.member, source, { recursive: true });

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { promisify } from "node:util";
 import { runEtcdutl } from "../../../src/bin/etcdutl/index.ts";
-import { fakeWorld } from "../../../src/platform/cli/testing/fake-world.ts";
-import { officialSnapshotTool } from "../../support/official.ts";
+import { fakeIo } from "../../../src/platform/cli/testing/fake-world.ts";
+import { upstreamSnapshotTool } from "../../support/official.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
 import { Filler } from "./filling.ts";
 
@@ -20,9 +20,9 @@ export interface Said {
 
 /** The appliance's etcdutl, in this process. */
 export async function etcdutl(...argv: readonly string[]): Promise<Said> {
-  const world = fakeWorld();
-  const exit = await runEtcdutl(argv, world);
-  return { exit, stdout: world.stdoutText, stderr: world.stderrText };
+  const io = fakeIo();
+  const exit = await runEtcdutl(argv, io);
+  return { exit, stdout: io.stdoutText, stderr: io.stderrText };
 }
 
 /** Its output; it must succeed. */
@@ -33,9 +33,9 @@ export async function saidBy(...argv: readonly string[]): Promise<string> {
 }
 
 /** The output of upstream etcd's own tool for a snapshot. */
-export async function officialTool(...argv: readonly string[]): Promise<string> {
+export async function upstreamTool(...argv: readonly string[]): Promise<string> {
   const env = { ...process.env, ETCDCTL_API: "3" };
-  return (await run(officialSnapshotTool, ["snapshot", ...argv], { env })).stdout;
+  return (await run(upstreamSnapshotTool, ["snapshot", ...argv], { env })).stdout;
 }
 
 /** The member that all servers of tests are, in its own data directory, which remains after a stop. */

@@ -72,12 +72,12 @@ export class Filler {
   /** HashKV of the newest revision. */
   async hash(): Promise<FoundHash> {
     const { HashKV } = services["etcdserverpb.Maintenance"];
-    const answer = await this.#client.ask(HashKV, HashKVRequest.create({}));
-    assert.ok(answer.header !== undefined);
+    const response = await this.#client.ask(HashKV, HashKVRequest.create({}));
+    assert.ok(response.header !== undefined);
     return {
-      hash: answer.hash,
-      revision: Number(answer.header.revision),
-      compactRevision: Number(answer.compactRevision),
+      hash: response.hash,
+      revision: Number(response.header.revision),
+      compactRevision: Number(response.compactRevision),
     };
   }
 

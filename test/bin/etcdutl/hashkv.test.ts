@@ -4,20 +4,20 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { runCommand } from "../../support/command.ts";
-import { officialMinor, officialSnapshotTool, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor, upstreamSnapshotTool } from "../../support/official.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { etcdutl, startOn, storeOf } from "./etcdutl.ts";
 
 test("a store has the hash that its member returned, at every revision and in every format", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  const folder = await temporaryDirectory(t);
-  const dataDir = join(folder, "data");
-  const { server, client } = await startOn(t, "official", dataDir);
+  if (requireUpstream(t, "etcd") === undefined) return;
+  const directory = await temporaryDirectory(t);
+  const dataDir = join(directory, "data");
+  const { server, client } = await startOn(t, "upstream", dataDir);
   // Etcdutl 3.6 crashes on leases.
   await client.fill(new SeededRandom(1), { keys: 1_000, leases: [] });
   const { hash, revision, compactRevision } = await client.hash();
   await server.stop();
-  const path = await storeOf(dataDir, join(folder, "db"));
+  const path = await storeOf(dataDir, join(directory, "db"));
   const simple = await etcdutl("hashkv", path);
   assert.deepEqual(simple.stdout, `${hash}, ${revision}, ${compactRevision}\n`);
   const ways = [
@@ -29,10 +29,10 @@ test("a store has the hash that its member returned, at every revision and in ev
   ];
   for (const flags of ways) {
     const { exit, stdout, stderr } = await etcdutl("hashkv", path, ...flags);
-    const isRefused = /protobuf|nonsense/.test(flags.join()) || /Error: mvcc: /.test(stderr);
-    assert.equal(exit !== 0, isRefused, stderr);
-    if (officialMinor() < 6) continue;
-    const official = await runCommand(officialSnapshotTool, ["hashkv", path, ...flags]);
-    assert.deepEqual({ exit, stdout, stderr }, { ...official }, flags.join(" "));
+    const isRejected = /protobuf|nonsense/.test(flags.join()) || /Error: mvcc: /.test(stderr);
+    assert.equal(exit !== 0, isRejected, stderr);
+    if (upstreamMinor() < 6) continue;
+    const upstream = await runCommand(upstreamSnapshotTool, ["hashkv", path, ...flags]);
+    assert.deepEqual({ exit, stdout, stderr }, { ...upstream }, flags.join(" "));
   }
 });

@@ -11,7 +11,7 @@ import { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { ClusterMember } from "../../support/cluster/member.ts";
 import { agreedLeader } from "../../support/cluster/observe.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { lease, Writers } from "./acknowledged-writes.ts";
 import { saidBy } from "./etcdutl.ts";
 
@@ -21,21 +21,21 @@ const { HashKV } = services["etcdserverpb.Maintenance"];
 const { Range } = services["etcdserverpb.KV"];
 
 /** A member of the appliance that replaces a killed upstream one, with its data. */
-async function takePlaceOf(t: TestContext, official: ClusterMember): Promise<ClusterMember> {
-  const peer = official.peerUrl.replace("http://", "");
-  const place = { client: official.endpoint, peer, launcher: [] };
-  const member = await ClusterMember.create({ kind: "ours", name: official.name, place });
+async function takePlaceOf(t: TestContext, upstream: ClusterMember): Promise<ClusterMember> {
+  const peer = upstream.peerUrl.replace("http://", "");
+  const place = { client: upstream.endpoint, peer, launcher: [] };
+  const member = await ClusterMember.create({ kind: "ours", name: upstream.name, place });
   t.after(() => member.dispose());
   await rm(member.dataDir, { recursive: true });
-  t.diagnostic(await saidBy("import", official.dataDir, "--data-dir", member.dataDir));
+  t.diagnostic(await saidBy("import", upstream.dataDir, "--data-dir", member.dataDir));
   member.start([]);
   return member;
 }
 
 test("a cluster whose members were all killed at once is imported with everything acknowledged", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   t.diagnostic(`TEST_SEED=${seed}`);
-  const members = Array.from({ length: 3 }, () => ({ kind: "official" as const }));
+  const members = Array.from({ length: 3 }, () => ({ kind: "upstream" as const }));
   await Cluster.with({ members, args: ["--snapshot-count", "700"] }, async (cluster) => {
     const grant = LeaseGrantRequest.create({ id: lease, ttl: 6_000n });
     await cluster.members[0]!.client.ask(LeaseGrant, grant);

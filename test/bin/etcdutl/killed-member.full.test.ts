@@ -9,7 +9,7 @@ import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.t
 import { testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { lease, Writers, writesBeforeKill } from "./acknowledged-writes.ts";
@@ -34,7 +34,7 @@ const { MemberAdd, MemberRemove } = services["etcdserverpb.Cluster"];
 const { Alarm } = services["etcdserverpb.Maintenance"];
 
 /** Everything that an etcd stores, as it returns it. */
-async function factsOf(t: TestContext, kind: "official" | "ours", dir: string) {
+async function factsOf(t: TestContext, kind: "upstream" | "ours", dir: string) {
   const { server, client } = await startOn(t, kind, dir);
   const plain = new EtcdClient(server.endpoint);
   const list = AlarmRequest.create({ action: AlarmAction.GET });
@@ -59,11 +59,11 @@ const ways = [
 
 for (const { what, flags } of ways) {
   test(`an upstream member that syncs its store ${what} is killed, and everything acknowledged is imported`, async (t) => {
-    if (requireOfficial(t, "etcd") === undefined) return;
+    if (requireUpstream(t, "etcd") === undefined) return;
     t.diagnostic(`TEST_SEED=${seed}`);
     const dir = await temporaryDirectory(t);
     const [theirs, reference, imported] = ["theirs", "reference", "imported"].map((name) => join(dir, name));
-    const server = await TestServer.start("official", ["--data-dir", theirs!, ...flags]);
+    const server = await TestServer.start("upstream", ["--data-dir", theirs!, ...flags]);
     t.after(() => server.stop());
     await ask(server.endpoint, async (client) => {
       await client.ask(LeaseGrant, LeaseGrantRequest.create({ id: lease, ttl: 6_000n }));
@@ -85,10 +85,10 @@ for (const { what, flags } of ways) {
     const [storeIndex, logIndex] = [...said.matchAll(/up to index (\d+)/g)].map((m) => Number(m[1]));
     t.diagnostic(`the store ended at index ${storeIndex}, the log at ${logIndex}`);
     if (flags.length > 0) assert.ok(storeIndex! + writesBeforeKill < logIndex!, said);
-    const official = await factsOf(t, "official", reference!);
-    await official.server.stop();
+    const upstream = await factsOf(t, "upstream", reference!);
+    await upstream.server.stop();
     const ours = await factsOf(t, "ours", imported!);
-    assert.deepEqual(ours.facts, official.facts);
+    assert.deepEqual(ours.facts, upstream.facts);
     assert.equal(ours.facts.members.length, 2);
     assert.equal(ours.facts.alarms.length, 1);
     await writers.check(ours.server.endpoint);
@@ -102,10 +102,10 @@ for (const flags of [[], ["--snapshot-count", "5"]] as const) {
 }
 
 async function configurationMovesOnce(t: TestContext, flags: readonly string[]): Promise<void> {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const dir = await temporaryDirectory(t);
   const [theirs, imported] = ["theirs", "imported"].map((name) => join(dir, name));
-  const first = await startOn(t, "official", theirs!, flags);
+  const first = await startOn(t, "upstream", theirs!, flags);
   let kept = 0n;
   await ask(first.server.endpoint, async (client) => {
     const add = (peerUrl: string) =>
@@ -123,11 +123,11 @@ async function configurationMovesOnce(t: TestContext, flags: readonly string[]):
   assert.deepEqual(await client.members(), members);
   const configurations = [...server.logTail.matchAll(/"switched configuration".*"learners":"(.*?)"/g)];
   // After 3.6 the log starts after the store, with the configuration, so no switch is logged.
-  if (officialMinor() < 6) assert.equal(configurations.at(-1)?.[1], kept.toString(16));
+  if (upstreamMinor() < 6) assert.equal(configurations.at(-1)?.[1], kept.toString(16));
 }
 
 test("after a member of the appliance is killed and exported, upstream etcd has everything acknowledged", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   t.diagnostic(`TEST_SEED=${seed}`);
   const dir = await temporaryDirectory(t);
   const [own, exported] = ["own", "exported"].map((name) => join(dir, name));
@@ -139,21 +139,21 @@ test("after a member of the appliance is killed and exported, upstream etcd has 
   const { ended } = await writers.begin();
   await server.kill();
   await ended;
-  const target = officialMinor() < 5 ? ["--target-version", `3.${officialMinor()}`] : [];
+  const target = upstreamMinor() < 5 ? ["--target-version", `3.${upstreamMinor()}`] : [];
   const said = await saidBy("export", own!, "--data-dir", exported!, ...target);
   t.diagnostic(said);
-  const official = await factsOf(t, "official", exported!);
+  const upstream = await factsOf(t, "upstream", exported!);
   const ours = await factsOf(t, "ours", own!);
-  assert.deepEqual(official.facts.hash, ours.facts.hash);
-  assert.deepEqual(official.facts.leases, [`${lease}`]);
-  await writers.check(official.server.endpoint);
+  assert.deepEqual(upstream.facts.hash, ours.facts.hash);
+  assert.deepEqual(upstream.facts.leases, [`${lease}`]);
+  await writers.check(upstream.server.endpoint);
 });
 
 test("a change of users that is only in the log is applied by either program", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const dir = await temporaryDirectory(t);
   const [theirs, ours] = [join(dir, "theirs"), join(dir, "ours")];
-  const server = await TestServer.start("official", ["--data-dir", theirs, ...seldom]);
+  const server = await TestServer.start("upstream", ["--data-dir", theirs, ...seldom]);
   t.after(() => server.stop());
   const { AuthEnable, Authenticate, UserAdd, UserGrantRole } = services["etcdserverpb.Auth"];
   await ask(server.endpoint, async (client) => {

@@ -8,7 +8,7 @@ import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.t
 import { byTier, testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
 import { runCommand } from "../../support/command.ts";
 import { filesOf } from "../../support/files-of.ts";
-import { officialEtcdctl, officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamEtcdctl, upstreamMinor } from "../../support/official.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { etcdutl, saidBy, startOn } from "./etcdutl.ts";
 
@@ -35,22 +35,22 @@ async function usersOf(endpoint: string): Promise<string> {
 
 async function ctl(endpoint: string, ...words: readonly string[]): Promise<string> {
   const args = ["--endpoints", endpoint, ...words];
-  const { exit, stdout, stderr } = await runCommand(officialEtcdctl, args, { env: { ETCDCTL_API: "3" } });
+  const { exit, stdout, stderr } = await runCommand(upstreamEtcdctl, args, { env: { ETCDCTL_API: "3" } });
   assert.equal(exit, 0, stderr);
   return stdout;
 }
 
 /** For `export`, if upstream etcd is older than the appliance's cluster version. */
-const target = officialMinor() < 5 ? ["--target-version", `3.${officialMinor()}`] : [];
+const target = upstreamMinor() < 5 ? ["--target-version", `3.${upstreamMinor()}`] : [];
 
 test("a member moves to the appliance and back, with history, leases, users, members and identity", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined || requireOfficial(t, "etcdctl") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined || requireUpstream(t, "etcdctl") === undefined) return;
   const dir = await temporaryDirectory(t);
-  const [theirs, ours, again] = ["official", "ours", "again"].map((name) => join(dir, name));
+  const [theirs, ours, again] = ["upstream", "ours", "again"].map((name) => join(dir, name));
   t.diagnostic(`TEST_SEED=${seed} MOVED_KEYS=${keys}`);
   const random = new SeededRandom(seed);
 
-  const first = await startOn(t, "official", theirs!);
+  const first = await startOn(t, "upstream", theirs!);
   await addUsers(first.server.endpoint);
   const users = await usersOf(first.server.endpoint);
   await first.client.fill(random, { keys, leases });
@@ -80,7 +80,7 @@ test("a member moves to the appliance and back, with history, leases, users, mem
   const exported = await saidBy("export", ours!, "--data-dir", again!, ...target);
   assert.match(exported, new RegExp(`revision ${later.revision}, .* hash ${later.hash}, `));
   assert.equal(await filesOf(ours!), source, "the source is as it was");
-  const third = await startOn(t, "official", again!);
+  const third = await startOn(t, "upstream", again!);
   assert.deepEqual(await third.client.hash(), later);
   assert.deepEqual(await third.client.leases(), [...leases, 12n].map(String).sort());
   assert.equal(await usersOf(third.server.endpoint), users);
@@ -88,9 +88,9 @@ test("a member moves to the appliance and back, with history, leases, users, mem
 });
 
 test("a member of the appliance moves to upstream etcd and back", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const dir = await temporaryDirectory(t);
-  const [ours, theirs, again] = ["ours", "official", "again"].map((name) => join(dir, name));
+  const [ours, theirs, again] = ["ours", "upstream", "again"].map((name) => join(dir, name));
   t.diagnostic(`TEST_SEED=${seed} MOVED_KEYS=${keys}`);
   const random = new SeededRandom(seed);
 
@@ -102,7 +102,7 @@ test("a member of the appliance moves to upstream etcd and back", async (t) => {
   const exported = await saidBy("export", ours!, "--data-dir", theirs!, ...target);
   assert.match(exported, new RegExp(`revision ${hash.revision}, .* hash ${hash.hash}, `));
 
-  const second = await startOn(t, "official", theirs!);
+  const second = await startOn(t, "upstream", theirs!);
   assert.deepEqual(await second.client.hash(), hash);
   assert.deepEqual(await second.client.leases(), leases.map(String).sort());
   assert.deepEqual(await second.client.members(), members);

@@ -6,24 +6,24 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { promisify } from "node:util";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
-import { officialEtcdctl, officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamEtcdctl, upstreamMinor } from "../../support/official.ts";
 import { TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
-import { officialTool, saidBy, sameMember, startOn } from "./etcdutl.ts";
+import { saidBy, sameMember, startOn, upstreamTool } from "./etcdutl.ts";
 import { Filler, type FoundHash } from "./filling.ts";
 
 const run = promisify(execFile);
 
 /** The data directory of a stopped upstream member. */
-async function officialDir(
+async function upstreamDir(
   t: TestContext,
   ...flags: readonly string[]
 ): Promise<{ readonly dir: string; readonly hash: FoundHash } | undefined> {
-  if (requireOfficial(t, "etcd") === undefined || requireOfficial(t, "etcdctl") === undefined) {
+  if (requireUpstream(t, "etcd") === undefined || requireUpstream(t, "etcdctl") === undefined) {
     return undefined;
   }
   const dir = join(await temporaryDirectory(t), "data");
-  const { server, client } = await startOn(t, "official", dir, flags);
+  const { server, client } = await startOn(t, "upstream", dir, flags);
   await client.fill(new SeededRandom(8), { keys: 100, leases: [7n] });
   const hash = await client.hash();
   await server.stop();
@@ -34,7 +34,7 @@ const ours = (dir: string, ...flags: readonly string[]): Promise<TestServer> =>
   TestServer.start("ours", ["--data-dir", dir, ...flags]);
 
 test("the data is reported and left alone unless it is to be taken over; then the original is kept", async (t) => {
-  const found = await officialDir(t);
+  const found = await upstreamDir(t);
   if (found === undefined) return;
   const { dir, hash } = found;
   const facts = `cluster version 3\\.\\d\\.0, revision ${hash.revision}, members default`;
@@ -58,18 +58,18 @@ test("the data is reported and left alone unless it is to be taken over; then th
   const kept = join(dir, "..", "kept");
   await mkdir(kept);
   await cp(join(dir, names[1]!), join(kept, "member"), { recursive: true });
-  const { client: official } = await startOn(t, "official", kept);
-  assert.deepEqual(await official.hash(), hash);
+  const { client: upstream } = await startOn(t, "upstream", kept);
+  assert.deepEqual(await upstream.hash(), hash);
 });
 
 test("data that upstream's restore has just created starts as it is, but not after a member has run in it", async (t) => {
-  const found = await officialDir(t);
+  const found = await upstreamDir(t);
   if (found === undefined) return;
-  const folder = join(found.dir, "..");
+  const directory = join(found.dir, "..");
   const restore = async (name: string): Promise<string> => {
-    const dir = join(folder, name);
+    const dir = join(directory, name);
     const file = join(found.dir, "member", "snap", "db");
-    await officialTool("restore", file, "--data-dir", dir, "--skip-hash-check", ...sameMember);
+    await upstreamTool("restore", file, "--data-dir", dir, "--skip-hash-check", ...sameMember);
     return dir;
   };
   const fresh = await restore("fresh");
@@ -79,11 +79,11 @@ test("data that upstream's restore has just created starts as it is, but not aft
   assert.deepEqual(await readdir(join(fresh, names.join())), ["snap", "wal"]);
 
   const lived = await restore("lived");
-  const { server } = await startOn(t, "official", lived);
+  const { server } = await startOn(t, "upstream", lived);
   await server.stop();
   await assert.rejects(ours(lived), /holds a member of upstream etcd .*--import-official-data/);
   assert.deepEqual(await readdir(join(lived, "member")), ["snap", "wal"]);
-  const old = join(folder, "old-log");
+  const old = join(directory, "old-log");
   await cp(join(lived, "member", "wal"), old, { recursive: true });
   const mixed = ["--import-official-data", "--wal-dir", old];
   await assert.rejects(ours(await restore("mixed"), ...mixed), /another one beside the store/);
@@ -91,7 +91,7 @@ test("data that upstream's restore has just created starts as it is, but not aft
 
 test("a log elsewhere is taken over there, and the original kept beside it", async (t) => {
   const wal = join(await temporaryDirectory(t), "wal");
-  const found = await officialDir(t, "--wal-dir", wal);
+  const found = await upstreamDir(t, "--wal-dir", wal);
   if (found === undefined) return;
   const { dir, hash } = found;
   await assert.rejects(ours(dir, "--import-official-data"), /no such file or directory.*wal/);
@@ -110,12 +110,12 @@ test("a log elsewhere is taken over there, and the original kept beside it", asy
   await mkdir(kept);
   await cp(join(dir, `member.${asides[0]}`), join(kept, "member"), { recursive: true });
   const keptLog = ["--wal-dir", join(wal, asides[0]!)];
-  const { client: official } = await startOn(t, "official", kept, keptLog);
-  assert.deepEqual(await official.hash(), hash);
+  const { client: upstream } = await startOn(t, "upstream", kept, keptLog);
+  assert.deepEqual(await upstream.hash(), hash);
 });
 
 test("after a crash between two renames, taking over continues", async (t) => {
-  const found = await officialDir(t);
+  const found = await upstreamDir(t);
   if (found === undefined) return;
   const { dir, hash } = found;
   await saidBy("import", dir, "--data-dir", join(dir, "imported"));
@@ -125,12 +125,12 @@ test("after a crash between two renames, taking over continues", async (t) => {
 });
 
 test("each server starts as it is on a store with authentication", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined || requireOfficial(t, "etcdctl") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined || requireUpstream(t, "etcdctl") === undefined) return;
   const dir = await temporaryDirectory(t);
   const [theirs, imported, back] = ["theirs", "imported", "back"].map((name) => join(dir, name));
-  const { server } = await startOn(t, "official", theirs!);
+  const { server } = await startOn(t, "upstream", theirs!);
   const ctl = (endpoint: string, ...args: readonly string[]) =>
-    run(officialEtcdctl, ["--endpoints", endpoint, ...args], { env: { ...process.env, ETCDCTL_API: "3" } });
+    run(upstreamEtcdctl, ["--endpoints", endpoint, ...args], { env: { ...process.env, ETCDCTL_API: "3" } });
   await ctl(server.endpoint, "user", "add", "root:secret");
   await ctl(server.endpoint, "user", "grant-role", "root", "root");
   await ctl(server.endpoint, "auth", "enable");
@@ -143,8 +143,8 @@ test("each server starts as it is on a store with authentication", async (t) => 
   const { server: middle } = await startOn(t, "ours", imported!);
   await asksFor(middle.endpoint);
   await middle.stop();
-  const target = officialMinor() < 5 ? ["--target-version", `3.${officialMinor()}`] : [];
+  const target = upstreamMinor() < 5 ? ["--target-version", `3.${upstreamMinor()}`] : [];
   await saidBy("export", imported!, "--data-dir", back!, ...target);
-  const { server: again } = await startOn(t, "official", back!);
+  const { server: again } = await startOn(t, "upstream", back!);
   await asksFor(again.endpoint);
 });

@@ -5,17 +5,17 @@ import { cp, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { etcdutl, saidBy, startOn } from "./etcdutl.ts";
 
 test("the store that came with a snapshot is imported if the member's own ends before it", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const dir = await temporaryDirectory(t);
   const [old, ours, crashed, reference, imported] = ["old", "ours", "crashed", "reference", "imported"].map((name) =>
     join(dir, name),
   );
-  const before = await startOn(t, "official", old!);
+  const before = await startOn(t, "upstream", old!);
   await before.client.fill(new SeededRandom(3), { keys: 10, leases: [7n] });
   await before.server.stop();
   await saidBy("import", old!, "--data-dir", ours!);
@@ -37,8 +37,8 @@ test("the store that came with a snapshot is imported if the member's own ends b
   const { client } = await startOn(t, "ours", imported!);
   assert.deepEqual(await client.hash(), hash);
   assert.deepEqual(await client.leases(), ["7", "8"]);
-  const { client: official } = await startOn(t, "official", reference!);
-  assert.deepEqual(await official.hash(), hash);
+  const { client: upstream } = await startOn(t, "upstream", reference!);
+  assert.deepEqual(await upstream.hash(), hash);
 
   await rm(join(snap, `${index}.snap.db`));
   const { exit, stderr } = await etcdutl("import", crashed!, "--data-dir", join(dir, "again"));

@@ -9,10 +9,10 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { gzipSync, zstdCompressSync } from "node:zlib";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
-import { etcdutl, officialTool, saidBy, sameMember, startOn, storeOf } from "./etcdutl.ts";
+import { etcdutl, saidBy, sameMember, startOn, storeOf, upstreamTool } from "./etcdutl.ts";
 import type { FoundHash } from "./filling.ts";
 
 const [program, ...own] = ownCommand("etcdutl");
@@ -25,12 +25,12 @@ interface Fixture {
   readonly hash: FoundHash;
 }
 
-async function officialStore(t: TestContext): Promise<Fixture | undefined> {
-  if (requireOfficial(t, "etcd") === undefined || requireOfficial(t, "etcdctl") === undefined) {
+async function upstreamStore(t: TestContext): Promise<Fixture | undefined> {
+  if (requireUpstream(t, "etcd") === undefined || requireUpstream(t, "etcdctl") === undefined) {
     return undefined;
   }
   const dir = await temporaryDirectory(t);
-  const { server, client } = await startOn(t, "official", join(dir, "member"));
+  const { server, client } = await startOn(t, "upstream", join(dir, "member"));
   await client.fill(new SeededRandom(5), { keys: 500, leases: [7n] });
   const hash = await client.hash();
   await server.stop();
@@ -41,14 +41,14 @@ async function officialStore(t: TestContext): Promise<Fixture | undefined> {
 async function assertSameStatus(path: string): Promise<void> {
   for (const form of forms) {
     const said = await saidBy("snapshot", "status", path, "-w", form);
-    const official = await officialTool("status", path, "-w", form);
-    if (officialMinor() < 6) assert.equal(said, official);
-    else assert.equal(said.split(/[,:|]/)[1], official.split(/[,:|]/)[1]);
+    const upstream = await upstreamTool("status", path, "-w", form);
+    if (upstreamMinor() < 6) assert.equal(said, upstream);
+    else assert.equal(said.split(/[,:|]/)[1], upstream.split(/[,:|]/)[1]);
   }
 }
 
 test("status and hash of a file are the same as from upstream etcd", async (t) => {
-  const found = await officialStore(t);
+  const found = await upstreamStore(t);
   if (found === undefined) return;
   const { path, hash } = found;
   await assertSameStatus(path);
@@ -60,14 +60,14 @@ test("status and hash of a file are the same as from upstream etcd", async (t) =
     `"Hash" : ${hash.hash}\n"Hash revision" : ${hashRevision}\n"Compact revision" : ${compactRevision}\n`,
   );
   const compacted = await etcdutl("hashkv", path, "--rev", `${compactRevision - 1}`);
-  const refusal = "Error: mvcc: required revision has been compacted\n";
-  assert.deepEqual([compacted.exit, compacted.stderr], [1, refusal]);
+  const rejection = "Error: mvcc: required revision has been compacted\n";
+  assert.deepEqual([compacted.exit, compacted.stderr], [1, rejection]);
   const odd = await etcdutl("snapshot", "status", path, "-w", "odd");
   assert.deepEqual([odd.exit, odd.stderr], [4, "Error: unsupported output format\n"]);
 });
 
 test("a member restored from an upstream file serves its data, and its own file restores upstream etcd", async (t) => {
-  const found = await officialStore(t);
+  const found = await upstreamStore(t);
   if (found === undefined) return;
   const { dir, path, hash } = found;
   const [ours, exported, theirs] = ["ours", "exported", "theirs"].map((name) => join(dir, name));
@@ -86,14 +86,14 @@ test("a member restored from an upstream file serves its data, and its own file 
   await saidBy("export", ours!, "--data-dir", exported!);
   const file = await storeOf(exported!, join(dir, "ours.db"));
   await assertSameStatus(file);
-  await officialTool("restore", file, "--data-dir", theirs!, "--skip-hash-check", ...sameMember);
-  const { client: official } = await startOn(t, "official", theirs!);
-  assert.deepEqual(await official.hash(), later);
-  assert.deepEqual(await official.leases(), ["7", "8"]);
+  await upstreamTool("restore", file, "--data-dir", theirs!, "--skip-hash-check", ...sameMember);
+  const { client: upstream } = await startOn(t, "upstream", theirs!);
+  assert.deepEqual(await upstream.hash(), later);
+  assert.deepEqual(await upstream.leases(), ["7", "8"]);
 });
 
 test("revisions increase by the requested number, and earlier ones are compacted", async (t) => {
-  const found = await officialStore(t);
+  const found = await upstreamStore(t);
   if (found === undefined) return;
   const { dir, path, hash } = found;
   const target = join(dir, "bumped");
@@ -107,29 +107,29 @@ test("revisions increase by the requested number, and earlier ones are compacted
   const { revision, compactRevision } = bumped;
   assert.deepEqual([revision, compactRevision], Array(2).fill(hash.revision + 100_000));
   // The tool of 3.4 does not support it.
-  if (officialMinor() >= 5) {
+  if (upstreamMinor() >= 5) {
     const theirs = join(dir, "theirs");
     const from = ["restore", path, "--data-dir", theirs, "--skip-hash-check", ...sameMember];
-    await officialTool(...from, ...bump);
-    const official = await startOn(t, "official", theirs);
-    assert.deepEqual(await official.client.hash(), bumped);
-    await official.client.fill(new SeededRandom(6), { keys: 10, leases: [8n] });
+    await upstreamTool(...from, ...bump);
+    const upstream = await startOn(t, "upstream", theirs);
+    assert.deepEqual(await upstream.client.hash(), bumped);
+    await upstream.client.fill(new SeededRandom(6), { keys: 10, leases: [8n] });
     await ours.client.fill(new SeededRandom(6), { keys: 10, leases: [8n] });
-    assert.deepEqual(await official.client.hash(), await ours.client.hash());
-    await official.server.stop();
+    assert.deepEqual(await upstream.client.hash(), await ours.client.hash());
+    await upstream.server.stop();
     await saidBy("import", theirs, "--data-dir", join(dir, "imported"));
   }
   const later = await ours.client.hash();
   await ours.server.stop();
   const exported = join(dir, "exported");
-  const version = officialMinor() < 5 ? ["--target-version", `3.${officialMinor()}`] : [];
+  const version = upstreamMinor() < 5 ? ["--target-version", `3.${upstreamMinor()}`] : [];
   await saidBy("export", target, "--data-dir", exported, ...version);
-  const { client } = await startOn(t, "official", exported);
+  const { client } = await startOn(t, "upstream", exported);
   assert.deepEqual(await client.hash(), later);
 });
 
 test("a file that is damaged, truncated, missing or without its checksum is refused, and leaves nothing", async (t) => {
-  const found = await officialStore(t);
+  const found = await upstreamStore(t);
   if (found === undefined) return;
   const { dir, path } = found;
   const target = join(dir, "target");
@@ -210,7 +210,7 @@ async function runLimited(script: string, args: readonly string[]): Promise<numb
 }
 
 test("a restore that is killed, or refused by the disk, leaves no incomplete directory", async (t) => {
-  const found = await officialStore(t);
+  const found = await upstreamStore(t);
   if (found === undefined) return;
   const { dir, path } = found;
   const target = join(dir, "target");

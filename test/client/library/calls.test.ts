@@ -5,11 +5,11 @@ import { once } from "node:events";
 import { type TestContext, test } from "node:test";
 import { Client, compare, EtcdError, op } from "../../../src/client/library/index.ts";
 import { freeAddress } from "../../support/addresses.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
 
 async function startClient(t: TestContext, kind: ServerKind): Promise<Client | undefined> {
-  if (kind === "official" && requireOfficial(t, "etcd") === undefined) return undefined;
+  if (kind === "upstream" && requireUpstream(t, "etcd") === undefined) return undefined;
   const own = { client: await freeAddress(), peer: await freeAddress() };
   const server = await TestServer.start(kind, [], { listen: own, advertised: own });
   t.after(() => server.stop());
@@ -208,7 +208,7 @@ async function administer(client: Client): Promise<void> {
   }
 }
 
-for (const kind of ["official", "ours"] as const) {
+for (const kind of ["upstream", "ours"] as const) {
   test(`all calls at the server "${kind}"`, async (t) => {
     const client = await startClient(t, kind);
     if (client === undefined) return;

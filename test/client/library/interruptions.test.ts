@@ -5,11 +5,11 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { CuttingProxy } from "../../../src/client/core/testing/cutting-proxy.ts";
 import { Client } from "../../../src/client/library/index.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { connect, patient, placeFor, shown, startSilentServer, take } from "./interrupted-clients.ts";
 
-for (const kind of ["official", "ours"] as const) {
-  const isMissing = (t: TestContext) => kind === "official" && requireOfficial(t, "etcd") === undefined;
+for (const kind of ["upstream", "ours"] as const) {
+  const isMissing = (t: TestContext) => kind === "upstream" && requireUpstream(t, "etcd") === undefined;
 
   test(`a watch goes on after its server was killed, at the server "${kind}"`, async (t) => {
     if (isMissing(t)) return;

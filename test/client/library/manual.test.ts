@@ -40,8 +40,8 @@ test("the examples of the manual", async (t) => {
   const page = await readFile(join(root, "docs/client.md"), "utf8");
   const { printed, text } = programOf(page);
   assert.ok(printed.length > 8);
-  const folder = await temporaryDirectory(t);
-  const file = join(folder, "examples.mts");
+  const directory = await temporaryDirectory(t);
+  const file = join(directory, "examples.mts");
   await writeFile(file, text.replaceAll("http://localhost:2379", `http://${server.endpoint}`));
   const settings = {
     extends: join(root, "tsconfig.json"),
@@ -55,9 +55,9 @@ test("the examples of the manual", async (t) => {
     },
     include: [file],
   };
-  await writeFile(join(folder, "tsconfig.json"), JSON.stringify(settings));
+  await writeFile(join(directory, "tsconfig.json"), JSON.stringify(settings));
   const node = (...args: string[]) => promisify(execFile)(process.execPath, args);
-  await node(join(root, "node_modules/typescript/bin/tsc"), "--project", folder);
+  await node(join(root, "node_modules/typescript/bin/tsc"), "--project", directory);
   const hooks = join(import.meta.dirname, "resolve-source.ts");
   const { stdout } = await node("--import", hooks, file);
   assert.deepEqual(stdout.trim().split("\n"), printed);

@@ -3,12 +3,12 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
 import { CuttingProxy } from "../../../src/client/core/testing/cutting-proxy.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { connect, cutOff, placeFor, shown, take } from "./interrupted-clients.ts";
 
-for (const kind of ["official", "ours"] as const) {
+for (const kind of ["upstream", "ours"] as const) {
   test(`connections that fall silent, at the server "${kind}"`, { concurrency: true }, async (t) => {
-    if (kind === "official" && requireOfficial(t, "etcd") === undefined) return;
+    if (kind === "upstream" && requireUpstream(t, "etcd") === undefined) return;
     const { member, direct } = await placeFor(t, kind);
     await Promise.all([
       t.test("a watch notices it and goes on", async (t) => {

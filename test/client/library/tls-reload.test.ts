@@ -4,7 +4,7 @@ import { copyFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { Client } from "../../../src/client/core/index.ts";
-import { type CertificateFiles, TestAuthority } from "../../../src/client/core/testing/certificates.ts";
+import { type CertificateFiles, TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { LightClient } from "../../../src/client/light/index.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
@@ -13,26 +13,26 @@ import { startTlsServer } from "../../support/tls-server.ts";
 const { Range } = services["etcdserverpb.KV"];
 
 interface Issued {
-  readonly authority: TestAuthority;
+  readonly ca: TestCa;
   readonly client: CertificateFiles;
 }
 
-async function issue(folder: string, name: string): Promise<Issued> {
-  const authority = new TestAuthority(folder, name);
-  await authority.writeCa();
-  return { authority, client: await authority.issue(`${name}-client`, {}) };
+async function issue(directory: string, name: string): Promise<Issued> {
+  const ca = new TestCa(directory, name);
+  await ca.writeCa();
+  return { ca, client: await ca.issue(`${name}-client`, {}) };
 }
 
 test("both clients read certificates again for the next connection", async (t) => {
-  const folder = await temporaryDirectory(t);
-  const [right, wrong] = [await issue(folder, "right"), await issue(folder, "wrong")];
+  const directory = await temporaryDirectory(t);
+  const [right, wrong] = [await issue(directory, "right"), await issue(directory, "wrong")];
   const names = { dns: ["localhost"], ip: ["127.0.0.1"] };
-  const certificate = await right.authority.issue("server", names);
-  const server = await startTlsServer("ours", { ...right, folder, server: certificate });
+  const certificate = await right.ca.issue("server", names);
+  const server = await startTlsServer("ours", { ...right, directory, server: certificate });
   t.after(() => server.stop());
-  const [caFile, certFile, keyFile] = ["ca", "cert", "key"].map((name) => join(folder, name));
-  const place = async ({ authority, client }: Issued) => {
-    await copyFile(authority.caFile, caFile!);
+  const [caFile, certFile, keyFile] = ["ca", "cert", "key"].map((name) => join(directory, name));
+  const place = async ({ ca, client }: Issued) => {
+    await copyFile(ca.caFile, caFile!);
     await copyFile(client.cert, certFile!);
     await copyFile(client.key, keyFile!);
   };

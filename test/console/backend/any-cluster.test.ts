@@ -7,7 +7,7 @@ import { WebSocket } from "ws";
 import type { ConsoleHost, ConsoleMembers } from "../../../src/console/index.ts";
 import { freeAddress } from "../../support/addresses.ts";
 import { runCommand } from "../../support/command.ts";
-import { officialEtcd, officialVersion, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamEtcd, upstreamVersion } from "../../support/official.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
 import { base64, type ConsoleAddress, type ConsoleProgram, startConsole } from "./console-program.ts";
@@ -18,14 +18,14 @@ interface Event {
   readonly result: { readonly events?: readonly { readonly kv: { readonly value: string } }[] };
 }
 
-for (const kind of ["ours", "official"] as const) {
+for (const kind of ["ours", "upstream"] as const) {
   describe(kind === "ours" ? "the appliance" : "upstream etcd", () => {
     let server: TestServer;
     let program: ConsoleProgram | undefined;
     let page: ConsoleAddress;
 
     before(async () => {
-      if (kind === "official" && !existsSync(officialEtcd)) return;
+      if (kind === "upstream" && !existsSync(upstreamEtcd)) return;
       [server, program] = await start(kind);
       page = program.page;
     });
@@ -33,7 +33,7 @@ for (const kind of ["ours", "official"] as const) {
       await program?.interrupt();
       await server?.stop();
     });
-    const isMissing = (t: TestContext) => kind === "official" && requireOfficial(t, "etcd") === undefined;
+    const isMissing = (t: TestContext) => kind === "upstream" && requireUpstream(t, "etcd") === undefined;
 
     test("the page learns who serves it and which members there are", async (t) => {
       if (isMissing(t)) return;
@@ -49,7 +49,7 @@ for (const kind of ["ours", "official"] as const) {
       const [{ status }] = members as [ConsoleMembers["members"][number]];
       assert.equal(status?.isLeader, true);
       assert.equal(status?.lagEntries, 0);
-      if (kind === "official") assert.equal(status?.version, officialVersion());
+      if (kind === "upstream") assert.equal(status?.version, upstreamVersion());
       const own = `api/member/${leaderId}/maintenance/status`;
       assert.equal((await page.json(own, { body: {} })).leader, leaderId);
       const other = await page.ask("api/member/1/maintenance/status", { body: {} });

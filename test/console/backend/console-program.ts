@@ -22,14 +22,14 @@ export interface Answered {
 /** The address of a console, of etcdctl or of a member. */
 export class ConsoleAddress {
   readonly url: string;
-  readonly #authority: Buffer | undefined;
+  readonly #ca: Buffer | undefined;
   /** As the browser keeps it. */
   cookie: string | undefined;
 
   /** @param url - ends with /console/ */
-  constructor(url: string, authority?: Buffer) {
+  constructor(url: string, ca?: Buffer) {
     this.url = url;
-    this.#authority = authority;
+    this.#ca = ca;
   }
 
   /** The answer as soon as its head is there. @param path - relative to the page */
@@ -54,7 +54,7 @@ export class ConsoleAddress {
       const request =
         url.protocol === "http:"
           ? requestPlain(url, options, resolve)
-          : requestSecure(url, { ...options, ca: this.#authority }, resolve);
+          : requestSecure(url, { ...options, ca: this.#ca }, resolve);
       request.on("error", reject);
       request.end(typeof body === "string" || body === undefined ? body : JSON.stringify(body));
     });
@@ -62,21 +62,21 @@ export class ConsoleAddress {
 
   /** Opens the link, which has the password. @returns the answer, which leads to the page */
   async enter(): Promise<Answered> {
-    const answer = await this.ask(`./${new URL(this.url).search}`);
-    this.cookie = answer.headers["set-cookie"]?.[0]?.split(";")[0];
-    return answer;
+    const response = await this.ask(`./${new URL(this.url).search}`);
+    this.cookie = response.headers["set-cookie"]?.[0]?.split(";")[0];
+    return response;
   }
 
   async ask(path: string, asked?: Asked): Promise<Answered> {
-    const answer = await this.open(path, asked);
-    return { status: answer.statusCode!, headers: answer.headers, body: await text(answer) };
+    const response = await this.open(path, asked);
+    return { status: response.statusCode!, headers: response.headers, body: await text(response) };
   }
 
   /** @throws {Error} for another status than 200 */
-  async json<Answer = Record<string, unknown>>(path: string, asked?: Asked): Promise<Answer> {
+  async json<Response = Record<string, unknown>>(path: string, asked?: Asked): Promise<Response> {
     const { status, body } = await this.ask(path, asked);
     if (status !== 200) throw new Error(`${path}: ${status} ${body}`);
-    return JSON.parse(body) as Answer;
+    return JSON.parse(body) as Response;
   }
 }
 
@@ -89,14 +89,14 @@ export interface ConsoleProgram {
 /** Starts it at any free port; the caller interrupts it. */
 export async function startConsole(
   args: readonly string[],
-  { authority, env = {} }: { authority?: Buffer; env?: Readonly<Record<string, string>> } = {},
+  { ca, env = {} }: { ca?: Buffer; env?: Readonly<Record<string, string>> } = {},
 ): Promise<ConsoleProgram> {
   const [program, ...first] = ownCommand("etcdctl");
   const running = new Conversation(program, [...first, "console", "--port", "0", ...args], { env });
   await running.until(/^The console is at (\S+)\n/);
   const [, link = ""] = /^The console is at (\S+)\n/.exec(running.stdout) ?? [];
   return {
-    page: new ConsoleAddress(link, authority),
+    page: new ConsoleAddress(link, ca),
     interrupt() {
       running.kill("SIGINT");
       return running.end();

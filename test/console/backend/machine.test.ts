@@ -12,21 +12,21 @@ import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { base64, startConsole } from "./console-program.ts";
 
 test("backups and writers are shown, and a browser opens, while no member answers", async (t) => {
-  const folder = await temporaryDirectory(t);
+  const directory = await temporaryDirectory(t);
   const backups = ["etcd-2030-06-15T021503Z-r48211.db", "etcd-2030-06-16T021503Z-r48300.db"];
-  for (const name of [...backups, "etcd.db.part"]) await writeFile(join(folder, name), "12345");
-  const log = join(folder, ".audit");
+  for (const name of [...backups, "etcd.db.part"]) await writeFile(join(directory, name), "12345");
+  const log = join(directory, ".audit");
   const [time, remote] = ["2030-06-15T02:00:00.000Z", "10.0.0.7:40122"];
   const line = { time, remote, user: "ann", method: "/etcdserverpb.KV/Put", outcome: "OK" };
   await writeFile(log, `not JSON\n${JSON.stringify({ ...line, revision: 812, wrote: true })}\n`);
-  const opened = join(folder, ".opened");
-  await writeFile(join(folder, "xdg-open"), `#!/bin/sh\necho "$1" > ${opened}\n`);
-  await chmod(join(folder, "xdg-open"), 0o755);
+  const opened = join(directory, ".opened");
+  await writeFile(join(directory, "xdg-open"), `#!/bin/sh\necho "$1" > ${opened}\n`);
+  await chmod(join(directory, "xdg-open"), 0o755);
 
   const endpoint = await freeAddress();
   const { page, interrupt } = await startConsole(
-    ["--endpoints", endpoint, "--backup", folder, "--audit-log", log, "--open"],
-    { env: { PATH: `${folder}:${process.env.PATH}` } },
+    ["--endpoints", endpoint, "--backup", directory, "--audit-log", log, "--open"],
+    { env: { PATH: `${directory}:${process.env.PATH}` } },
   );
   t.after(interrupt);
   const link = await eventually("the browser is asked", () =>

@@ -19,20 +19,20 @@ import { ConsoleAddress } from "./console-program.ts";
 
 let server: TestServer;
 let page: ConsoleAddress;
-let folder: string;
+let directory: string;
 
 before(async () => {
   const listen = { client: await freeAddress(), peer: await freeAddress() };
-  folder = await mkdtemp(join(tmpdir(), "console-member-"));
-  process.env.ETCD_BACKUP_DIRECTORY = folder;
-  const audit = ["--audit-log", join(folder, ".audit")];
+  directory = await mkdtemp(join(tmpdir(), "console-member-"));
+  process.env.ETCD_BACKUP_DIRECTORY = directory;
+  const audit = ["--audit-log", join(directory, ".audit")];
   const flags = ["--console", "--cors", "*", ...audit];
   server = await TestServer.start("ours", flags, { listen, advertised: listen });
   page = new ConsoleAddress(`http://${server.endpoint}/console/`);
 });
 after(async () => {
   await server?.stop();
-  await rm(folder, { recursive: true });
+  await rm(directory, { recursive: true });
 });
 
 test("it serves the page, which may load nothing from elsewhere", async () => {
@@ -78,11 +78,11 @@ test("with users, it tells nobody more than the API does", async () => {
 
 test("findings are for every user, backups and writers for those who may do everything", async () => {
   const backup = "etcd-2030-06-15T021503Z-r48211.db";
-  await writeFile(join(folder, backup), "12345");
+  await writeFile(join(directory, backup), "12345");
   const login = async (name: string, password: string) => {
     const body = { name, password };
-    const answer = await page.json<{ token: string }>("../v3/auth/authenticate", { body });
-    return { headers: { Authorization: answer.token } };
+    const response = await page.json<{ token: string }>("../v3/auth/authenticate", { body });
+    return { headers: { Authorization: response.token } };
   };
   const root = await login("root", "root");
   const ann = await login("ann", "ann");
@@ -97,7 +97,7 @@ test("findings are for every user, backups and writers for those who may do ever
   assert.deepEqual(await aboutOf(ann), new Set(["cluster", `http://${server.endpoint}`]));
   assert.ok((await aboutOf(root)).has("backups"));
   const { place, backups } = await page.json<ConsoleBackups>("api/backups", root);
-  assert.deepEqual([place, backups.map(({ name }) => name)], [folder, [backup]]);
+  assert.deepEqual([place, backups.map(({ name }) => name)], [directory, [backup]]);
   const { writers } = await page.json<ConsoleWriters>("api/writers", { ...writersAsked, ...root });
   assert.equal(writers[header.revision]?.user, "root");
   for (const [question, asked] of [

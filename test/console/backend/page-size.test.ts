@@ -9,10 +9,10 @@ import { temporaryDirectory } from "../../support/temporary-directory.ts";
 const packedBytesMax = 300_000;
 
 test("the whole page, packed, has at most 300 kB", async (t) => {
-  const folder = join(await temporaryDirectory(t), "page");
-  await bundleConsolePage(folder);
-  const names = await readdir(folder);
-  const packed = names.map(async (name) => gzipSync(await readFile(join(folder, name))).length);
+  const directory = join(await temporaryDirectory(t), "page");
+  await bundleConsolePage(directory);
+  const names = await readdir(directory);
+  const packed = names.map(async (name) => gzipSync(await readFile(join(directory, name))).length);
   const bytes = (await Promise.all(packed)).reduce((sum, each) => sum + each, 0);
   assert.ok(names.includes("index.html") && names.includes("main.js"));
   assert.ok(bytes <= packedBytesMax, `${bytes} bytes`);

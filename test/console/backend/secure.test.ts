@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { TestAuthority } from "../../../src/client/core/testing/certificates.ts";
+import { TestCa } from "../../../src/client/core/testing/certificates.ts";
 import type { ConsoleCertificates } from "../../../src/console/index.ts";
 import { freeAddress, loopbackHost } from "../../support/addresses.ts";
 import { EtcdProcess } from "../../support/etcd-process.ts";
@@ -11,17 +11,17 @@ import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { base64, ConsoleAddress, startConsole } from "./console-program.ts";
 
 test("the page and the cluster have certificates of their own", async (t) => {
-  const folder = await temporaryDirectory(t);
-  const authority = new TestAuthority(folder);
-  await authority.writeCa();
-  const server = await authority.issue("server", { dns: ["localhost"], ip: [loopbackHost, "127.0.0.1"] });
-  const client = await authority.issue("client", {});
+  const directory = await temporaryDirectory(t);
+  const ca = new TestCa(directory);
+  await ca.writeCa();
+  const server = await ca.issue("server", { dns: ["localhost"], ip: [loopbackHost, "127.0.0.1"] });
+  const client = await ca.issue("client", {});
   const [listen, peer] = [await freeAddress(), await freeAddress()];
   const url = `https://${listen}`;
   const member = new EtcdProcess([
     ...ownCommand("etcd"),
     "--data-dir",
-    `${folder}/data`,
+    `${directory}/data`,
     "--listen-client-urls",
     url,
     "--advertise-client-urls",
@@ -37,7 +37,7 @@ test("the page and the cluster have certificates of their own", async (t) => {
     "--key-file",
     server.key,
     "--trusted-ca-file",
-    authority.caFile,
+    ca.caFile,
     "--client-cert-auth",
   ]);
   t.after(() => member.stop());
@@ -48,7 +48,7 @@ test("the page and the cluster have certificates of their own", async (t) => {
       "--endpoints",
       url,
       "--cacert",
-      authority.caFile,
+      ca.caFile,
       "--cert",
       client.cert,
       "--key",
@@ -58,7 +58,7 @@ test("the page and the cluster have certificates of their own", async (t) => {
       "--key-file",
       server.key,
     ],
-    { authority: await readFile(authority.caFile) },
+    { ca: await readFile(ca.caFile) },
   );
   t.after(interrupt);
   assert.match(page.url, /^https:.*\?password=/);

@@ -61,8 +61,8 @@ test("without a user the page asks for a login, and has the rights of whoever lo
   const protocols = ["Bearer", reader.headers.Authorization];
   const socket = new WebSocket(url, protocols, { origin: new URL(page.url).origin });
   socket.once("open", () => socket.send(JSON.stringify(range.body)));
-  const [answer] = await once(socket, "message");
-  assert.equal(JSON.parse(String(answer)).count, "1");
+  const [response] = await once(socket, "message");
+  assert.equal(JSON.parse(String(response)).count, "1");
   assert.equal((await page.ask("api/members")).status, 400);
   assert.equal((await page.ask("api/members", reader)).status, 200);
 });
@@ -132,9 +132,9 @@ test("other sites, hosts and forms are refused", async () => {
   ];
   for (const [status, headers] of foreign) {
     for (const path of ["../v3/kv/put", "api/doctor"]) {
-      const answer = await page.ask(path, { body: {}, headers });
-      assert.equal(answer.status, status, `${path} ${JSON.stringify(headers)}`);
-      assert.equal(answer.headers["access-control-allow-origin"], undefined);
+      const response = await page.ask(path, { body: {}, headers });
+      assert.equal(response.status, status, `${path} ${JSON.stringify(headers)}`);
+      assert.equal(response.headers["access-control-allow-origin"], undefined);
     }
   }
   const url = new URL("../v3/watch", page.url.replace("http", "ws"));

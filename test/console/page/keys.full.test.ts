@@ -52,8 +52,10 @@ async function scrollTo(isThere: () => Promise<boolean>): Promise<void> {
 }
 
 async function storedValue(key: string): Promise<string | undefined> {
-  const answer = await ask<{ kvs?: { value?: string }[] }>(shared.member.endpoint, "kv/range", { key: toBase64(key) });
-  const [kv] = answer.kvs ?? [];
+  const response = await ask<{ kvs?: { value?: string }[] }>(shared.member.endpoint, "kv/range", {
+    key: toBase64(key),
+  });
+  const [kv] = response.kvs ?? [];
   return kv && Buffer.from(kv.value ?? "", "base64").toString();
 }
 
@@ -151,8 +153,8 @@ test("YAML tells its mistakes, and hexadecimal digits change bytes", async () =>
   await shared.button("Save").click();
   await shared.notice("Saved.").waitFor();
   const key = Buffer.from([0xff, 0x00, 0x01]).toString("base64");
-  const answer = await ask<{ kvs: { value: string }[] }>(shared.member.endpoint, "kv/range", { key });
-  assert.equal(answer.kvs[0]!.value, "/w==");
+  const response = await ask<{ kvs: { value: string }[] }>(shared.member.endpoint, "kv/range", { key });
+  assert.equal(response.kvs[0]!.value, "/w==");
 });
 
 test("nobody overwrites what somebody else has written meanwhile", async () => {

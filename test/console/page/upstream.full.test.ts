@@ -5,7 +5,7 @@ import { usePage } from "./page-test.ts";
 import { ask, startMember, toBase64 } from "./served-page.ts";
 
 const shared = usePage({
-  start: () => startMember([], "official"),
+  start: () => startMember([], "upstream"),
   prepare: async ({ endpoint }) => {
     for (let n = 0; n < 150; n++) {
       await ask(endpoint, "kv/put", { key: toBase64(`/set/${n}`), value: toBase64(String(n)) });

@@ -3,35 +3,35 @@ import { test } from "node:test";
 import { byTier } from "../../../src/platform/base/testing/test-run.ts";
 import { type ComparedPair, compareSequences } from "../../conformance/compare-sequences.ts";
 import { sequences } from "../../conformance/random-sequences.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { TestServer } from "../../support/server.ts";
 import { launchSubProgram } from "./support/sub-program.ts";
 
 /** A proxy in front of one member of upstream etcd, and another member. */
 async function start(flags: readonly string[]): Promise<ComparedPair> {
-  const [behind, official] = await Promise.all([TestServer.start("official"), TestServer.start("official")]);
+  const [behind, upstream] = await Promise.all([TestServer.start("upstream"), TestServer.start("upstream")]);
   const proxy = await launchSubProgram("grpc-proxy", ["--endpoints", behind.endpoint, ...flags]);
   return {
     subject: { endpoint: proxy.address },
-    official,
+    upstream,
     get logTail() {
       return proxy.process.log.tail;
     },
     stop: async () => {
-      await Promise.all([proxy.process.stop(), behind.stop(), official.stop()]);
+      await Promise.all([proxy.process.stop(), behind.stop(), upstream.stop()]);
     },
   };
 }
 
 /** Proxies of both kinds, each in front of its own member. */
 async function startProxies(): Promise<ComparedPair> {
-  const [own, upstream] = await Promise.all([start([]), TestServer.start("official")]);
+  const [own, upstream] = await Promise.all([start([]), TestServer.start("upstream")]);
   const flags = ["--endpoints", upstream.endpoint];
-  const proxy = await launchSubProgram("grpc-proxy", flags, { kind: "official" });
+  const proxy = await launchSubProgram("grpc-proxy", flags, { kind: "upstream" });
   return {
     ...own,
-    official: { endpoint: proxy.address },
-    isOfficialProxied: true,
+    upstream: { endpoint: proxy.address },
+    isUpstreamProxied: true,
     stop: async () => {
       await Promise.all([own.stop(), proxy.process.stop(), upstream.stop()]);
     },
@@ -41,23 +41,23 @@ async function startProxies(): Promise<ComparedPair> {
 // In the gate, the sequences with watchers below stand for these two: they have the same operations.
 if (byTier({ gate: false, full: true })) {
   test("random sequences get the same answers as through an upstream proxy", async (t) => {
-    if (requireOfficial(t, "etcd") === undefined) return;
+    if (requireUpstream(t, "etcd") === undefined) return;
     await compareSequences(t, sequences.ofKeys, { count: 100, start: startProxies });
   });
 
   test("random sequences on keys and leases get the same answers through a proxy", async (t) => {
-    if (requireOfficial(t, "etcd") === undefined) return;
+    if (requireUpstream(t, "etcd") === undefined) return;
     await compareSequences(t, sequences.withoutWatch, { count: 150, start: () => start([]) });
   });
 }
 
 test("random sequences with watchers get the same answers and events through a proxy", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   await compareSequences(t, sequences.withWatch, { count: byTier({ gate: 10, full: 50 }), start: () => start([]) });
 });
 
 test("random sequences get the same answers in a namespace", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const namespaced = async () => {
     return { ...(await start(["--namespace", "one/"])), isNamespaced: true };
   };

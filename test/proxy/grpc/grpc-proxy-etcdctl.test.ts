@@ -7,15 +7,15 @@ import { transcriptOf } from "../../bin/etcdctl/session.ts";
 import { scenariosByTier } from "../../bin/etcdctl/steps.ts";
 import { upstreamTranscript } from "../../bin/etcdctl/transcripts.ts";
 import { asNewer } from "../../bin/etcdctl/versions.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { TestServer } from "../../support/server.ts";
 import { startSubProgram } from "./support/sub-program.ts";
 
 for (const scenario of scenariosByTier(keyValueScenarios, proxiedInGate)) {
   test(`etcdctl through a proxy: ${scenario.name}`, async (t) => {
-    if (requireOfficial(t, "etcd") === undefined) return;
-    if (requireOfficial(t, "etcdctl") === undefined) return;
-    const server = await TestServer.start("official", scenario.serverArgs);
+    if (requireUpstream(t, "etcd") === undefined) return;
+    if (requireUpstream(t, "etcdctl") === undefined) return;
+    const server = await TestServer.start("upstream", scenario.serverArgs);
     t.after(() => server.stop());
     const proxy = await startSubProgram(t, "grpc-proxy", [
       "--endpoints",

@@ -3,11 +3,11 @@
 import assert from "node:assert/strict";
 import { copyFile } from "node:fs/promises";
 import { test } from "node:test";
-import { TestAuthority } from "../../../src/client/core/testing/certificates.ts";
+import { TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { addUsers, UserClient, verdictOf } from "../../server/auth/support/users.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startTlsServer } from "../../support/tls-server.ts";
 import { startProxiedMember } from "./support/proxied-member.ts";
@@ -19,17 +19,17 @@ const { Put, Range, RangeStream } = services["etcdserverpb.KV"];
 const { AuthEnable } = services["etcdserverpb.Auth"];
 const key = Buffer.from("k");
 
-for (const kind of ["ours", "official"] as const) {
+for (const kind of ["ours", "upstream"] as const) {
   test(`clients do not become root when the proxy's certificate is replaced by root's (member: ${kind})`, async (t) => {
-    if (kind === "official" && requireOfficial(t, "etcd") === undefined) return;
-    const folder = await temporaryDirectory(t);
-    const authority = new TestAuthority(folder);
-    await authority.writeCa();
-    const server = await authority.issue("server", { dns: ["localhost"], ip: ["127.0.0.1"] });
-    const [root, own] = [await authority.issue("root", {}), await authority.issue("", {})];
-    const member = await startTlsServer(kind, { authority, server, client: root, folder });
+    if (kind === "upstream" && requireUpstream(t, "etcd") === undefined) return;
+    const directory = await temporaryDirectory(t);
+    const ca = new TestCa(directory);
+    await ca.writeCa();
+    const server = await ca.issue("server", { dns: ["localhost"], ip: ["127.0.0.1"] });
+    const [root, own] = [await ca.issue("root", {}), await ca.issue("", {})];
+    const member = await startTlsServer(kind, { ca, server, client: root, directory });
     t.after(() => member.stop());
-    const admin = new EtcdClient(member.endpoint, { caFile: authority.caFile, ...root });
+    const admin = new EtcdClient(member.endpoint, { caFile: ca.caFile, ...root });
     t.after(() => admin.close());
     await addUsers(new UserClient(admin), { root: [] });
     await admin.ask(AuthEnable, AuthEnableRequest.create());
@@ -37,7 +37,7 @@ for (const kind of ["ours", "official"] as const) {
       "--endpoints",
       `https://${member.endpoint}`,
       "--cacert",
-      authority.caFile,
+      ca.caFile,
       "--cert",
       own.cert,
       "--key",
@@ -56,7 +56,7 @@ for (const kind of ["ours", "official"] as const) {
     t.after(() => watching.close());
     watching.create({ key });
     assert.equal((await watching.created()).canceled, true);
-    if (kind === "official") return;
+    if (kind === "upstream") return;
     assert.match(verdictOf(await client.collect(RangeStream, range)), /user name is empty/);
     const logged = proxy.process.log.shows(/non empty Common Name \(root\)/);
     proxy.process.child.kill("SIGHUP");

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { TestAuthority } from "../../../src/client/core/testing/certificates.ts";
+import { TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { etcdserverpb, services, v3electionpb, v3lockpb } from "../../../src/wire/protobuf/index.ts";
 import { logIn, startUsers } from "../../server/auth/support/users.ts";
 import { freeAddress } from "../../support/addresses.ts";
@@ -11,7 +11,7 @@ import { eventually } from "../../support/cluster/eventually.ts";
 import { runCommand } from "../../support/command.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
 import { getText } from "../../support/get-text.ts";
-import { officialEtcd, officialEtcdctl, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamEtcd, upstreamEtcdctl } from "../../support/official.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
@@ -103,17 +103,17 @@ test("registered proxies are the members of their group, until they stop", async
   const endpoints = ["--endpoints", first.member.endpoint];
   const second = await startSubProgram(t, "grpc-proxy", [...endpoints, ...group]);
   const members = async () => {
-    const answer = await first.client.ask(MemberList, etcdserverpb.MemberListRequest.create());
-    return answer.members.flatMap(({ clientUrls }) => clientUrls).sort();
+    const response = await first.client.ask(MemberList, etcdserverpb.MemberListRequest.create());
+    return response.members.flatMap(({ clientUrls }) => clientUrls).sort();
   };
   await eventually("both are listed", async () => (await members()).length === 2);
   assert.deepEqual(await members(), [first.address, second.address].sort());
-  if (requireOfficial(t, "etcd") !== undefined) {
+  if (requireUpstream(t, "etcd") !== undefined) {
     // The entries are those of upstream's proxies.
-    const official = await startSubProgram(t, "grpc-proxy", [...endpoints, ...group], { kind: "official" });
+    const upstream = await startSubProgram(t, "grpc-proxy", [...endpoints, ...group], { kind: "upstream" });
     await eventually("all are listed", async () => (await members()).length === 3);
-    assert.ok((await members()).includes(official.address));
-    await official.process.kill();
+    assert.ok((await members()).includes(upstream.address));
+    await upstream.process.kill();
     await eventually("a killed one leaves", async () => (await members()).length === 2);
   }
   await second.process.stop();
@@ -166,16 +166,16 @@ test("requests and answers are logged if wanted, but no passwords", async (t) =>
 });
 
 test("TLS on both sides, with client certificates", async (t) => {
-  if (requireOfficial(t, "etcdctl") === undefined) return;
-  const folder = await temporaryDirectory(t);
-  const authority = new TestAuthority(folder);
-  await authority.writeCa();
+  if (requireUpstream(t, "etcdctl") === undefined) return;
+  const directory = await temporaryDirectory(t);
+  const ca = new TestCa(directory);
+  await ca.writeCa();
   const names = { dns: ["localhost"], ip: ["127.0.0.1"] };
-  const server = await authority.issue("server", names);
-  const client = await authority.issue("client", {});
-  const member = await startTlsServer("ours", { authority, server, client, folder });
+  const server = await ca.issue("server", names);
+  const client = await ca.issue("client", {});
+  const member = await startTlsServer("ours", { ca, server, client, directory });
   t.after(() => member.stop());
-  const toCluster = ["--endpoints", `https://${member.endpoint}`, "--cacert", authority.caFile];
+  const toCluster = ["--endpoints", `https://${member.endpoint}`, "--cacert", ca.caFile];
   const named = await runCommand(ownCommand("etcd")[0], [
     ...ownCommand("etcd").slice(1),
     "grpc-proxy",
@@ -191,7 +191,7 @@ test("TLS on both sides, with client certificates", async (t) => {
   assert.match(named.stderr, /cert has non empty Common Name \(client\)/);
   assert.equal(named.exit, 1);
 
-  const nameless = await authority.issue("", {});
+  const nameless = await ca.issue("", {});
   const { address } = await startSubProgram(t, "grpc-proxy", [
     ...toCluster,
     "--cert",
@@ -203,10 +203,10 @@ test("TLS on both sides, with client certificates", async (t) => {
     "--key-file",
     server.key,
     "--trusted-ca-file",
-    authority.caFile,
+    ca.caFile,
   ]);
   const ctl = (...args: readonly string[]) =>
-    runCommand(officialEtcdctl, ["--endpoints", `https://${address}`, "--cacert", authority.caFile, ...args], {
+    runCommand(upstreamEtcdctl, ["--endpoints", `https://${address}`, "--cacert", ca.caFile, ...args], {
       env: { ETCDCTL_API: "3" },
     });
   const own = ["--cert", client.cert, "--key", client.key, "--insecure-skip-tls-verify"];
@@ -216,15 +216,15 @@ test("TLS on both sides, with client certificates", async (t) => {
 });
 
 test("the flags are those of upstream etcd, with the same types and defaults", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const [program, ...args] = ownCommand("etcd");
   for (const name of ["gateway", "grpc-proxy"]) {
-    const [own, official] = await Promise.all([
+    const [own, upstream] = await Promise.all([
       runCommand(program, [...args, name, "start", "--help"]),
-      runCommand(officialEtcd, [name, "start", "--help"]),
+      runCommand(upstreamEtcd, [name, "start", "--help"]),
     ]);
     const known = flagsIn(own.stdout);
-    for (const [flag, form] of flagsIn(official.stdout)) assert.equal(known.get(flag), form, flag);
+    for (const [flag, form] of flagsIn(upstream.stdout)) assert.equal(known.get(flag), form, flag);
   }
 });
 

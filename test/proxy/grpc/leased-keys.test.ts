@@ -6,7 +6,7 @@ import { etcdserverpb, services, v3lockpb } from "../../../src/wire/protobuf/ind
 import { eventually } from "../../support/cluster/eventually.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
 import { getText } from "../../support/get-text.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import type { ServerKind } from "../../support/server.ts";
 import { startProxiedMember } from "./support/proxied-member.ts";
 import { startSubProgram } from "./support/sub-program.ts";
@@ -80,8 +80,8 @@ test("an owned key is read without a member, until another proxy changes it", as
 });
 
 test("proxies of upstream etcd with the same prefix see each write, and their writes are seen", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  const { client, clients, owns } = await setUp(t, ["official", "ours"], ["--namespace", "one/"]);
+  if (requireUpstream(t, "etcd") === undefined) return;
+  const { client, clients, owns } = await setUp(t, ["upstream", "ours"], ["--namespace", "one/"]);
   const all = [client, ...clients];
   await write(client, "k", "0");
   await owns("k");

@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { cacheFolder } from "../../../scripts/official/build-official.ts";
+import { cacheDirectory } from "../../../scripts/official/build-official.ts";
 import { buildGo } from "../../support/build-go.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { Conversation, runCommand } from "../../support/command.ts";
@@ -54,7 +54,7 @@ const clients: Readonly<Record<string, (t: TestContext) => Promise<Command | und
     if (!isThere("cargo", "--version") || !isThere("protoc", "--version")) return undefined;
     const manifest = join(import.meta.dirname, "clients/rust/Cargo.toml");
     // What is compiled there is kept for the next run.
-    const target = join(cacheFolder(), "../rust");
+    const target = join(cacheDirectory(), "../rust");
     const where = ["--manifest-path", manifest, "--target-dir", target];
     await run("cargo", "build", "--quiet", "--locked", ...where);
     return [join(target, "debug/failures")];

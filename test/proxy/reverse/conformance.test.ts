@@ -17,7 +17,7 @@ import { askJson } from "../../server/json-gateway/json-client.ts";
 import { chunkedStream, type LineStream, websocketStream } from "../../server/json-gateway/line-streams.ts";
 import { freeAddress } from "../../support/addresses.ts";
 import { runCommand } from "../../support/command.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
 import { startHidden } from "./support/hidden-server.ts";
 
@@ -28,35 +28,35 @@ interface Sides {
   /** A server behind a proxy. */
   readonly subject: { readonly endpoint: string };
   /** Another one, without. */
-  readonly official: { readonly endpoint: string };
+  readonly upstream: { readonly endpoint: string };
 }
 
 async function startSides(
   t: TestContext,
-  { behind = "official", args = [] }: { behind?: ServerKind; args?: readonly string[] } = {},
+  { behind = "upstream", args = [] }: { behind?: ServerKind; args?: readonly string[] } = {},
 ): Promise<Sides> {
   // IDs follow from the advertised addresses, so both advertise the same.
   const place = { client: await freeAddress(), peer: await freeAddress() };
-  const [{ proxy }, official] = await Promise.all([
+  const [{ proxy }, upstream] = await Promise.all([
     startHidden(t, behind, { args, place }),
-    TestServer.start("official", args, { advertised: place }),
+    TestServer.start("upstream", args, { advertised: place }),
   ]);
-  t.after(() => official.stop());
-  return { subject: proxy, official };
+  t.after(() => upstream.stop());
+  return { subject: proxy, upstream };
 }
 
 for (const scenario of scenarios) {
   test(`etcdctl through a proxy: ${scenario.name}`, async (t) => {
-    if (requireOfficial(t, "etcd") === undefined) return;
-    if (requireOfficial(t, "etcdctl") === undefined) return;
-    const { subject, official } = await startSides(t, { args: scenario.serverArgs ?? [] });
-    const [through, direct] = await Promise.all([transcriptOf(subject, scenario), transcriptOf(official, scenario)]);
+    if (requireUpstream(t, "etcd") === undefined) return;
+    if (requireUpstream(t, "etcdctl") === undefined) return;
+    const { subject, upstream } = await startSides(t, { args: scenario.serverArgs ?? [] });
+    const [through, direct] = await Promise.all([transcriptOf(subject, scenario), transcriptOf(upstream, scenario)]);
     assert.equal(through, direct);
   });
 }
 
 test("random sequences with watchers get the same answers and events through a proxy", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   t.diagnostic(`TEST_SEED=${seed}`);
   const lockstep = new Lockstep(await startSides(t));
   t.after(() => lockstep.close());
@@ -72,13 +72,13 @@ test("random sequences with watchers get the same answers and events through a p
 });
 
 test("Python's etcd3 gets the same answers through a proxy to the appliance", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  const python = requireOfficial(t, "python3-etcd3");
+  if (requireUpstream(t, "etcd") === undefined) return;
+  const python = requireUpstream(t, "python3-etcd3");
   if (python === undefined) return;
-  const { subject, official } = await startSides(t, { behind: "ours" });
+  const { subject, upstream } = await startSides(t, { behind: "ours" });
   const script = join(import.meta.dirname, "../../client/third-party/operations.py");
   const [through, direct] = await Promise.all(
-    [subject, official].map(({ endpoint }) =>
+    [subject, upstream].map(({ endpoint }) =>
       runCommand(python, [script, ...endpoint.split(":")], { timeoutMs: 60_000 }),
     ),
   );

@@ -38,7 +38,7 @@ test("streams leave a member that is cut off from the others", async (t) => {
         for (const client of clients) client.close();
       });
       const watches = clients.map((client) => new SteadyWatch(client, 1));
-      const load = await Load.start(cluster, { targets: () => [proxy], answerWithinMs: 10_000 });
+      const load = await Load.start(cluster, { targets: () => [proxy], responseWithinMs: 10_000 });
       await load.goesOn();
       for (const [place, member] of cluster.members.entries()) {
         await network.isolate(place + 1);

@@ -108,18 +108,18 @@ test("an idle watch goes on behind a firewall that forgets connections silently"
       await watch.reached(await put());
       assert.equal((await proxy.get("/version"))?.status, 200);
       const forgotten = connect(2379, memberHost!.address);
-      const answers: unknown[] = [];
-      forgotten.on("data", (bytes) => answers.push(bytes)).on("error", () => undefined);
+      const responses: unknown[] = [];
+      forgotten.on("data", (bytes) => responses.push(bytes)).on("error", () => undefined);
       const ask = () => forgotten.write("GET /version HTTP/1.1\r\nHost: m\r\n\r\n");
       ask();
       await once(forgotten, "data");
       // Nothing tells when a firewall has forgotten something.
       await new Promise((resolve) => setTimeout(resolve, 2_000 * forgetsAfterSeconds));
-      const before = answers.length;
+      const before = responses.length;
       ask();
       await watch.reached(await put());
       assert.equal((await proxy.get("/version"))?.status, 200);
-      assert.equal(answers.length, before);
+      assert.equal(responses.length, before);
       forgotten.destroy();
       watch.stop();
     } finally {

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { ProxyProcess } from "./support/proxy-process.ts";
 import { SteadyWatch } from "./support/steady-watch.ts";
 
@@ -17,8 +17,8 @@ const questions = 3;
 const patience = { withinMs: 150_000, everyMs: 500 };
 
 test("an idle watch survives a compaction and the restart of its member", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  await Cluster.with({ members: [{ kind: "official" }] }, async (cluster) => {
+  if (requireUpstream(t, "etcd") === undefined) return;
+  await Cluster.with({ members: [{ kind: "upstream" }] }, async (cluster) => {
     const [member] = cluster.members;
     const proxy = await ProxyProcess.start({
       args: ["--proxy-endpoints", member!.clientUrl, "--proxy-failure-wait=100"],

@@ -1,7 +1,7 @@
 // Goal: HAProxy and nginx before and behind a proxy change nothing for clients, over gRPC and JSON.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type IssuedFiles, TestAuthority } from "../../../src/platform/tls/testing/test-authority.ts";
+import { type IssuedFiles, TestCa } from "../../../src/platform/tls/testing/test-authority.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { freeAddress, loopbackHost } from "../../support/addresses.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
@@ -51,26 +51,26 @@ async function checkFrom(endpoint: string, tls: ClientTls): Promise<void> {
 
 test("HAProxy and nginx terminate TLS before a proxy", async (t) => {
   if (!requireBalancers(t)) return;
-  const authority = await TestAuthority.create(t);
-  const issued = await authority.issue("front", { hosts: [loopbackHost, "localhost"] });
-  const tls = { caFile: authority.caFile, ...issued };
+  const ca = await TestCa.create(t);
+  const issued = await ca.issue("front", { hosts: [loopbackHost, "localhost"] });
+  const tls = { caFile: ca.caFile, ...issued };
   await Cluster.with({ members: [{ kind: "ours" }] }, async ({ members: [member] }) => {
     const proxy = await ProxyProcess.start({ args: ["--proxy-endpoints", member!.clientUrl] });
     try {
       const pem = await joinedPem(issued);
-      const { folder } = authority;
+      const { directory } = ca;
       const haproxy = await freeAddress();
       const configuration = `listen etcd
   mode http
   bind ${haproxy} ssl crt ${pem} alpn h2,http/1.1
   server proxy ${proxy.endpoint} proto h2
 `;
-      await startBalancer(t, { program: "haproxy", folder, listen: haproxy, configuration });
+      await startBalancer(t, { program: "haproxy", directory, listen: haproxy, configuration });
       await checkFrom(haproxy, tls);
       const nginx = await freeAddress();
       await startBalancer(t, {
         program: "nginx",
-        folder,
+        directory,
         listen: nginx,
         configuration: nginxServer(nginx, proxy.endpoint, issued),
       });
@@ -83,10 +83,10 @@ test("HAProxy and nginx terminate TLS before a proxy", async (t) => {
 
 test("members are reached through HAProxy, which passes TLS on, and through nginx, which terminates it", async (t) => {
   if (!requireBalancers(t)) return;
-  const authority = await TestAuthority.create(t);
-  const issued = await authority.issue("all", { hosts: [loopbackHost, "localhost"] });
-  const tls = { caFile: authority.caFile, ...issued };
-  const folder = authority.folder;
+  const ca = await TestCa.create(t);
+  const issued = await ca.issue("all", { hosts: [loopbackHost, "localhost"] });
+  const tls = { caFile: ca.caFile, ...issued };
+  const directory = ca.directory;
   const check = async (member: ClusterMember, balancer: string): Promise<void> => {
     const files = ["--client-cert-file", issued.cert, "--client-key-file", issued.key];
     const args = ["--proxy-endpoints", `https://${balancer}`, ...files];
@@ -107,14 +107,14 @@ test("members are reached through HAProxy, which passes TLS on, and through ngin
   bind ${haproxy}
   server member ${member!.endpoint}
 `;
-    await startBalancer(t, { program: "haproxy", folder, listen: haproxy, configuration });
+    await startBalancer(t, { program: "haproxy", directory, listen: haproxy, configuration });
     await check(member!, haproxy);
   });
   const nginx = await freeAddress();
   const plain = { kind: "ours", args: advertised(nginx) } as const;
   await Cluster.with({ members: [plain] }, async ({ members: [member] }) => {
     const configuration = nginxServer(nginx, member!.endpoint, issued);
-    await startBalancer(t, { program: "nginx", folder, listen: nginx, configuration });
+    await startBalancer(t, { program: "nginx", directory, listen: nginx, configuration });
     await check(member!, nginx);
   });
 });

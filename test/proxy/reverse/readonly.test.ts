@@ -9,7 +9,7 @@ import { freeAddress } from "../../support/addresses.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { EtcdProcess, fastDataParent } from "../../support/etcd-process.ts";
 import { getText } from "../../support/get-text.ts";
-import { officialEtcd, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamEtcd } from "../../support/official.ts";
 import { startHidden } from "./support/hidden-server.ts";
 import { SteadyWatch } from "./support/steady-watch.ts";
 
@@ -17,7 +17,7 @@ const { Compare, LeaseGrantRequest, PutRequest, RangeRequest, RequestOp, TxnRequ
 const { Put, Range, Txn } = services["etcdserverpb.KV"];
 const { LeaseGrant } = services["etcdserverpb.Lease"];
 const key = Buffer.from("k");
-const refusal = {
+const rejection = {
   kind: "failed",
   error: { code: 12, details: "etcdproxy: this proxy is read-only (--proxy=readonly)" },
 } as const;
@@ -26,8 +26,8 @@ test("a read-only proxy reads, watches and refuses writes", async (t) => {
   const { server, proxy } = await startHidden(t, "ours", { proxyArgs: ["--proxy=readonly"] });
   const { client } = proxy;
   const put = PutRequest.create({ key, value: Buffer.from("v") });
-  assert.deepEqual(await client.call(Put, put), refusal);
-  assert.deepEqual(await client.call(LeaseGrant, LeaseGrantRequest.create({ ttl: 9n })), refusal);
+  assert.deepEqual(await client.call(Put, put), rejection);
+  assert.deepEqual(await client.call(LeaseGrant, LeaseGrantRequest.create({ ttl: 9n })), rejection);
   const requestRange = RangeRequest.create({ key });
   const read = RequestOp.create({ requestRange });
   const write = RequestOp.create({ requestPut: put });
@@ -35,7 +35,7 @@ test("a read-only proxy reads, watches and refuses writes", async (t) => {
   const compare = [Compare.create({ key })];
   for (const op of [write, nested(write)]) {
     const request = TxnRequest.create({ compare, success: [read, op] });
-    assert.deepEqual(await client.call(Txn, request), refusal);
+    assert.deepEqual(await client.call(Txn, request), rejection);
   }
   const harmless = TxnRequest.create({ compare, success: [read, nested(read)] });
   assert.equal((await client.call(Txn, harmless)).kind, "answered");
@@ -56,14 +56,14 @@ test("a read-only proxy reads, watches and refuses writes", async (t) => {
 });
 
 test("plain HTTP gets the answers of upstream etcd's own proxy", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const peer = await freeAddress();
   const place = { client: await freeAddress(), peer };
-  const { proxy } = await startHidden(t, "official", { place, args: ["--enable-v2"], proxyArgs: ["--proxy=readonly"] });
+  const { proxy } = await startHidden(t, "upstream", { place, args: ["--enable-v2"], proxyArgs: ["--proxy=readonly"] });
   const upstream = await freeAddress();
   const dataDir = await mkdtemp(join(fastDataParent, "etcd-proxy-"));
   const process = new EtcdProcess([
-    officialEtcd,
+    upstreamEtcd,
     "--proxy=readonly",
     "--data-dir",
     dataDir,
@@ -92,9 +92,9 @@ test("plain HTTP gets the answers of upstream etcd's own proxy", async (t) => {
         ["DELETE", "/v2/keys/a"],
         ["PUT", configured],
       ].map(async ([method, path]) => {
-        const answer = await fetch(`http://${endpoint}${path}`, { method: method! });
-        const body = (await answer.text()).trim();
-        return [method, path, answer.status, answer.headers.get("content-type"), body];
+        const response = await fetch(`http://${endpoint}${path}`, { method: method! });
+        const body = (await response.text()).trim();
+        return [method, path, response.status, response.headers.get("content-type"), body];
       }),
     );
   assert.deepEqual(await answers(proxy.endpoint), await answers(upstream));

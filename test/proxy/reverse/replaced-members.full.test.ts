@@ -5,21 +5,21 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { Load } from "../../support/cluster/load.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { ProxyProcess } from "./support/proxy-process.ts";
 import { SteadyLease, SteadyWatch } from "./support/steady-watch.ts";
 
-const members = [{ kind: "ours" }, { kind: "official" }, { kind: "ours" }] as const;
+const members = [{ kind: "ours" }, { kind: "upstream" }, { kind: "ours" }] as const;
 
 test("clients of a proxy survive the replacement of all members, and so does the proxy", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   await Cluster.with({ members }, async (cluster) => {
     const initialCluster = cluster.members.map(({ initialEntry }) => initialEntry).join(",");
     const proxy = await ProxyProcess.start({ args: ["--initial-cluster", initialCluster, "--proxy-failure-wait=500"] });
     cluster.beforeEnd(() => void proxy.dispose());
     const watch = new SteadyWatch(proxy.client, 1);
     const { lease, id } = await SteadyLease.grant(proxy.client);
-    const load = await Load.start(cluster, { targets: () => [proxy], answerWithinMs: 10_000 });
+    const load = await Load.start(cluster, { targets: () => [proxy], responseWithinMs: 10_000 });
     await load.goesOn();
     for (const member of [...cluster.members]) {
       // Where the proxy's streams are is its own choice: at one of these they were.

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { createServer, request as openRequest } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { type TestContext, test } from "node:test";
-import { TestAuthority } from "../../../src/platform/tls/testing/test-authority.ts";
+import { TestCa } from "../../../src/platform/tls/testing/test-authority.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { loopbackHost } from "../../support/addresses.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
@@ -78,10 +78,10 @@ test("members are reached through the web proxy of http_proxy and https_proxy, b
   const { address, launcher } = host!;
   const place = { client: `${address}:2379`, peer: `${address}:2380`, launcher };
   const web = await startWebProxy(t);
-  const authority = await TestAuthority.create(t);
+  const ca = await TestCa.create(t);
   // Members accept a peer only from an address in its certificate: here, that of the web proxy.
   const hosts = [address, address.replace(/\d+$/, "1"), loopbackHost, "localhost"];
-  const tls = { caFile: authority.caFile, ...(await authority.issue("all", { hosts })) };
+  const tls = { caFile: ca.caFile, ...(await ca.issue("all", { hosts })) };
   /** What the web proxy is asked for while a proxy starts and serves. */
   const askedWith = async (member: ClusterMember, ...variables: readonly string[]) => {
     web.asked.clear();

@@ -2,7 +2,7 @@
 // and tokens pass.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TestAuthority } from "../../../src/platform/tls/testing/test-authority.ts";
+import { TestCa } from "../../../src/platform/tls/testing/test-authority.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { verdictOf } from "../../server/auth/support/users.ts";
 import { loopbackHost } from "../../support/addresses.ts";
@@ -18,12 +18,12 @@ const key = Buffer.from("k");
 const hosts = [loopbackHost, "127.0.0.1", "localhost"];
 
 test("a proxy uses certificates on both sides, and tokens pass", async (t) => {
-  const authority = await TestAuthority.create(t);
-  const tls = { caFile: authority.caFile, ...(await authority.issue("member", { hosts })) };
+  const ca = await TestCa.create(t);
+  const tls = { caFile: ca.caFile, ...(await ca.issue("member", { hosts })) };
   const members = [{ kind: "ours", tls }] as const;
   await Cluster.with({ members }, async (cluster) => {
     // Members would take a client with this certificate for root.
-    const own = await authority.issue("root", { hosts });
+    const own = await ca.issue("root", { hosts });
     const proxy = await ProxyProcess.start({
       tls,
       args: [

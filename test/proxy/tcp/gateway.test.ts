@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { type TestContext, test } from "node:test";
-import { TestAuthority } from "../../../src/client/core/testing/certificates.ts";
+import { TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { freeAddress, loopbackHost } from "../../support/addresses.ts";
 import { requireNamespaces } from "../../support/cluster/network/ip.ts";
 import { runCommand } from "../../support/command.ts";
@@ -75,8 +75,8 @@ test("a large transfer waits for its reader", async (t) => {
   const { address } = await startSubProgram(t, "gateway", ["--endpoints", await listenUntilEnd(t, sink)]);
   const socket = dial(address);
   socket.end(Buffer.alloc(bytes));
-  const [answer] = (await once(socket, "data")) as [Buffer];
-  assert.equal(answer.toString(), String(bytes));
+  const [response] = (await once(socket, "data")) as [Buffer];
+  assert.equal(response.toString(), String(bytes));
 });
 
 test("a failed endpoint is left out and tried again", async (t) => {
@@ -127,9 +127,9 @@ test("a mistake on the command line ends the gateway with a sentence that says w
 
 test("endpoints come from the DNS; those without a trusted certificate are ignored", async (t) => {
   if (!requireNamespaces(t)) return;
-  const folder = await temporaryDirectory(t);
-  const trusted = new TestAuthority(folder);
-  const other = new TestAuthority(folder, "other");
+  const directory = await temporaryDirectory(t);
+  const trusted = new TestCa(directory);
+  const other = new TestCa(directory, "other");
   await Promise.all([trusted.writeCa(), other.writeCa()]);
   const good = await startTlsEcho(t, await trusted.issue("good", { dns: ["cluster.test"] }));
   const foreign = await startTlsEcho(t, await other.issue("bad", { dns: ["cluster.test"] }));

@@ -10,7 +10,7 @@ import {
   v3electionpb,
   v3lockpb,
 } from "../../../src/wire/protobuf/index.ts";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { onBoth, startPair, stopPair } from "../../support/pair.ts";
 import { startUsers, UserClient, type Verdict, verdictOf } from "./support/users.ts";
 
@@ -92,7 +92,7 @@ const isAskedBy = (caller: string, { path, name }: MethodDescriptor): boolean =>
   !(name === "AuthDisable" && caller === "root");
 
 test("only a few requests need no user, and every caller gets the response of upstream etcd", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const pair = await startPair();
   t.after(() => stopPair(pair));
   const some = [{ kind: "READWRITE", key: "k", end: "l" }] as const;
@@ -101,7 +101,7 @@ test("only a few requests need no user, and every caller gets the response of up
     for (const { client } of Object.values(served)) client.close();
   });
   // Releases before 2026 allow some of them, and 3.7 tells everybody whether authentication is enabled.
-  const isComparable = officialMinor() >= 7;
+  const isComparable = upstreamMinor() >= 7;
   for (const method of methods) {
     for (const caller of ["nobody", "wrong", "plain", "some", "root"]) {
       if (!isAskedBy(caller, method)) continue;
@@ -109,16 +109,16 @@ test("only a few requests need no user, and every caller gets the response of up
         const user = { nobody, wrong: new UserClient(client, "abcdefghijklmnop.5") }[caller];
         return ask(user ?? as(caller), method);
       };
-      const [subject, official] = await Promise.all([
+      const [subject, upstream] = await Promise.all([
         askOn(served.subject),
-        isComparable ? askOn(served.official) : undefined,
+        isComparable ? askOn(served.upstream) : undefined,
       ]);
       const text = `${method.path} by ${caller}`;
       if (caller === "nobody" && !forEverybody.has(method.path)) {
         assert.match(subject, /etcdserver: user name is empty$/, text);
       }
-      if (official === undefined || method.path === silentWhenRefused) continue;
-      assert.equal(subject, official, text);
+      if (upstream === undefined || method.path === silentWhenRefused) continue;
+      assert.equal(subject, upstream, text);
     }
   }
 });

@@ -2,9 +2,9 @@
 // same commands with several certificates on both servers; the output must be equal.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TestAuthority } from "../../../src/client/core/testing/certificates.ts";
+import { TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { runCommand } from "../../support/command.ts";
-import { officialEtcdctl, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamEtcdctl } from "../../support/official.ts";
 import type { ServerKind } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startTlsServer } from "../../support/tls-server.ts";
@@ -30,31 +30,31 @@ const commands: readonly (readonly [name: string, command: string])[] = [
 ];
 
 test("a certificate's common name is the user, as in upstream etcd", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined || requireOfficial(t, "etcdctl") === undefined) return;
-  const folder = await temporaryDirectory(t);
-  const authority = new TestAuthority(folder);
-  await authority.writeCa();
-  const server = await authority.issue("server", { dns: ["localhost"], ip: ["127.0.0.1"] });
-  const [root, ann, stranger] = await Promise.all(["root", "ann", "stranger"].map((name) => authority.issue(name, {})));
+  if (requireUpstream(t, "etcd") === undefined || requireUpstream(t, "etcdctl") === undefined) return;
+  const directory = await temporaryDirectory(t);
+  const ca = new TestCa(directory);
+  await ca.writeCa();
+  const server = await ca.issue("server", { dns: ["localhost"], ip: ["127.0.0.1"] });
+  const [root, ann, stranger] = await Promise.all(["root", "ann", "stranger"].map((name) => ca.issue(name, {})));
   const certificates = { root: root!, ann: ann!, stranger: stranger! };
   const transcriptOf = async (kind: ServerKind): Promise<readonly string[]> => {
-    const identity = { authority, server, client: root!, folder };
+    const identity = { ca, server, client: root!, directory };
     const { endpoint, stop } = await startTlsServer(kind, identity);
     t.after(stop);
     const transcript: string[] = [];
     for (const [name, command] of commands) {
       const { cert, key } = certificates[name as keyof typeof certificates];
-      const flags = ["--endpoints", `https://${endpoint}`, "--cacert", authority.caFile];
+      const flags = ["--endpoints", `https://${endpoint}`, "--cacert", ca.caFile];
       const args = [...flags, "--cert", cert, "--key", key, ...command.split(" ")];
       const env = { ETCDCTL_API: "3" };
-      const { exit, stdout, stderr } = await runCommand(officialEtcdctl, args, { env });
+      const { exit, stdout, stderr } = await runCommand(upstreamEtcdctl, args, { env });
       const error = /^Error: (.*)$/m.exec(stderr)?.[1] ?? "";
       transcript.push(`${name}: ${command}: ${exit} ${stdout.trim()}${error}`);
     }
     return transcript;
   };
-  const [ours, official] = await Promise.all([transcriptOf("ours"), transcriptOf("official")]);
-  assert.deepEqual(ours, official);
+  const [ours, upstream] = await Promise.all([transcriptOf("ours"), transcriptOf("upstream")]);
+  assert.deepEqual(ours, upstream);
   const denied = ours.filter((line) => line.includes("permission denied"));
   assert.deepEqual(
     denied.map((line) => line.split(": ", 2).join(": ")),

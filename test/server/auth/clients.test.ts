@@ -6,7 +6,7 @@ import { Etcd3 } from "etcd3";
 import { Client } from "../../../src/client/core/index.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { runCommand } from "../../support/command.ts";
-import { officialEtcdctl, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamEtcdctl } from "../../support/official.ts";
 import { TestServer } from "../../support/server.ts";
 import { startUsers, type Users } from "./support/users.ts";
 
@@ -53,13 +53,13 @@ test("the appliance's client continues when its token has expired", async (t) =>
 });
 
 test("upstream etcdctl, a Go client, unlocks with a new token when the first has expired", async (t) => {
-  if (requireOfficial(t, "etcdctl") === undefined) return;
+  if (requireUpstream(t, "etcdctl") === undefined) return;
   const { endpoint } = await start(t);
   const ctl = (...args: readonly string[]) =>
-    runCommand(officialEtcdctl, ["--endpoints", endpoint, "--user", "ann:ann", ...args], { env: { ETCDCTL_API: "3" } });
+    runCommand(upstreamEtcdctl, ["--endpoints", endpoint, "--user", "ann:ann", ...args], { env: { ETCDCTL_API: "3" } });
   // The command that holds the lock ends the token.
   const passwd = `echo ann | "$0" --endpoints ${endpoint} --user root:root user passwd ann --interactive=false`;
-  const locked = await ctl("lock", "a", "--", "sh", "-c", passwd, officialEtcdctl);
+  const locked = await ctl("lock", "a", "--", "sh", "-c", passwd, upstreamEtcdctl);
   assert.deepEqual([locked.exit, locked.stdout], [0, "Password updated\n"], locked.stderr);
   assert.equal((await ctl("get", "a", "a0", "--keys-only")).stdout, "");
 });

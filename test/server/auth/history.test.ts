@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { runCommand } from "../../support/command.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
@@ -27,11 +27,11 @@ async function historyOf(server: TestServer, key: string, flags: readonly string
 }
 
 test("history lists the revisions that compactions have left, with their users", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const audit = join(await temporaryDirectory(t), "audit.log");
   const [ours, official] = await Promise.all([
     TestServer.start("ours", ["--audit-log", audit]),
-    TestServer.start("official"),
+    TestServer.start("upstream"),
   ]);
   t.after(() => Promise.all([ours.stop(), official.stop()]));
   const everything = [{ kind: "READWRITE", key: "\0", end: "\0" }] as const;

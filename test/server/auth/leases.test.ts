@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { etcdserverpb, services, v3electionpb, v3lockpb } from "../../../src/wire/protobuf/index.ts";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { onBoth, startPair, stopPair } from "../../support/pair.ts";
 import { startUsers, type UserClient, type Users, verdictOf } from "./support/users.ts";
 
@@ -60,20 +60,20 @@ async function startBoth(t: TestContext) {
     for (const { client } of Object.values(served)) client.close();
   });
   return async <Result>(work: (side: Served) => Promise<Result>) => {
-    const [subject, official] = await Promise.all([work(served.subject), work(served.official)]);
-    return { subject, official };
+    const [subject, upstream] = await Promise.all([work(served.subject), work(served.upstream)]);
+    return { subject, upstream };
   };
 }
 
 test("permissions for a lease follow from its keys", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const both = await startBoth(t);
   let id = 1n;
   for (const keys of keySets) {
     for (const [name, grants] of Object.entries(users)) {
       for (const [what, attempt] of Object.entries(attempts)) {
         id++;
-        const { subject, official } = await both(async ({ as }) => {
+        const { subject, upstream } = await both(async ({ as }) => {
           const root = as("root");
           await root.ask(Lease.LeaseGrant, LeaseGrantRequest.create({ id, ttl: 1_000n }));
           for (const key of keys) {
@@ -93,21 +93,21 @@ test("permissions for a lease follow from its keys", async (t) => {
           (!writing.has(what) || mayAll(["WRITE", "READWRITE"], touched)) &&
           (!reading.has(what) || mayAll(["READ", "READWRITE"], touched));
         assert.equal(subject === "allowed", allowed, `${text}: ${subject}`);
-        if (officialMinor() >= 5) assert.equal(subject, official, text);
+        if (upstreamMinor() >= 5) assert.equal(subject, upstream, text);
       }
     }
   }
 });
 
 test("locks and elections need the permission to write below their names", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const both = await startBoth(t);
   let lease = 1n;
   for (const user of Object.keys(users)) {
     for (const text of ["a", "b", "c"]) {
       lease++;
       const name = Buffer.from(text);
-      const { subject, official } = await both(async ({ as }) => {
+      const { subject, upstream } = await both(async ({ as }) => {
         const client = as(user);
         await as("root").ask(Lease.LeaseGrant, LeaseGrantRequest.create({ id: lease, ttl: 1_000n }));
         const key = Buffer.from(`${text}/${lease.toString(16)}`);
@@ -128,7 +128,7 @@ test("locks and elections need the permission to write below their names", async
       assert.equal(locked === "allowed", mayBoth, `${user} locks ${text}: ${locked}`);
       const mayWrite = mayBoth || (user === "writer" && text !== "c");
       assert.equal(unlocked === "allowed", mayWrite, `${user} unlocks ${text}: ${unlocked}`);
-      assert.deepEqual(subject, official, `${user} and the name ${text}`);
+      assert.deepEqual(subject, upstream, `${user} and the name ${text}`);
     }
   }
 });

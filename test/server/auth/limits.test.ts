@@ -43,12 +43,12 @@ test("users have the limits in the file, also after it changes; an invalid file 
   assert.equal(await ann.try(LeaseGrant, LeaseGrantRequest.create({ ttl: 100n })), "allowed");
   assert.equal(await put(bob, "a/4"), "allowed");
   const createRequest = WatchCreateRequest.create({ key: Buffer.from("a") });
-  const refusalOfWatch = async () => {
+  const rejectionOfWatch = async () => {
     const watch = await ann.exchange(Watch, WatchRequest.create({ createRequest }));
     return watch.kind === "answered" ? watch.response.cancelReason : assert.fail("no answer");
   };
   let reason = "";
-  while (reason === "") reason = await refusalOfWatch();
+  while (reason === "") reason = await rejectionOfWatch();
   assert.match(reason, /^rpc error: code = ResourceExhausted desc = .*requests-per-second/);
 
   await replace("users:\n  ann:\n    requests: 5\n");

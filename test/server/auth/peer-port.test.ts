@@ -2,14 +2,14 @@
 // @mixed-versions
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TestAuthority } from "../../../src/platform/tls/testing/test-authority.ts";
+import { TestCa } from "../../../src/platform/tls/testing/test-authority.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { loopbackHost } from "../../support/addresses.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
 import { statusOf } from "../../support/cluster/observe.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { addUsers, UserClient } from "./support/users.ts";
 
 const { AuthEnable, Authenticate } = services["etcdserverpb.Auth"];
@@ -94,9 +94,9 @@ const unknownId = MemberPromoteRequest.create({ id: 1n });
 const notFound = /member not found/;
 
 test("with peer certificates, a follower forwards a promotion for a client without a token", async (t) => {
-  const authority = await TestAuthority.create(t);
-  const issued = await authority.issue("root", { hosts: [loopbackHost, "localhost"] });
-  const tls = { caFile: authority.caFile, ...issued };
+  const ca = await TestCa.create(t);
+  const issued = await ca.issue("root", { hosts: [loopbackHost, "localhost"] });
+  const tls = { caFile: ca.caFile, ...issued };
   const members = [1, 2].map(() => ({ kind: "ours", tls }) as const);
   await Cluster.with({ members }, async (cluster) => {
     const [follower] = await cluster.followers();
@@ -106,8 +106,8 @@ test("with peer certificates, a follower forwards a promotion for a client witho
 });
 
 test("upstream members and the appliance accept each other's forwarded promotions", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  const members = [{ kind: "ours" }, { kind: "official" }] as const;
+  if (requireUpstream(t, "etcd") === undefined) return;
+  const members = [{ kind: "ours" }, { kind: "upstream" }] as const;
   await Cluster.with({ members }, async (cluster) => {
     const [own, upstream] = cluster.members as [ClusterMember, ClusterMember];
     await cluster.moveLeader(upstream);

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { onBoth, startPair, stopPair } from "../../support/pair.ts";
 import {
   buffers,
@@ -138,7 +138,7 @@ const operations: Readonly<Record<string, Operation>> = {
 };
 
 test("what users may do follows from their permissions alone, as in upstream etcd", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const pair = await startPair();
   t.after(() => stopPair(pair));
   const served = await onBoth(pair, ({ endpoint }) => startUsers(endpoint, users));
@@ -146,19 +146,19 @@ test("what users may do follows from their permissions alone, as in upstream etc
     for (const { client } of Object.values(served)) client.close();
   });
   for (const [what, { needs, sinceMinor = 0, spans, ask }] of Object.entries(operations)) {
-    const isComparable = officialMinor() >= sinceMinor;
+    const isComparable = upstreamMinor() >= sinceMinor;
     for (const [name, grants] of Object.entries(users)) {
-      const askedOf = (side: "subject" | "official") =>
+      const askedOf = (side: "subject" | "upstream") =>
         Promise.all(spans.map((span) => ask(served[side].as(name), span)));
-      const [subject, official] = await Promise.all([
+      const [subject, upstream] = await Promise.all([
         askedOf("subject"),
-        isComparable ? askedOf("official") : undefined,
+        isComparable ? askedOf("upstream") : undefined,
       ]);
       for (const [place, span] of spans.entries()) {
         const text = `${what}: ${name} asks for ${JSON.stringify(span)}`;
         const allowed = needs.every((kind) => isAllowed(grants, kind, span));
         assert.equal(subject[place] === "allowed", allowed, `${text}: ${subject[place]}`);
-        if (official !== undefined) assert.equal(subject[place], official[place], text);
+        if (upstream !== undefined) assert.equal(subject[place], upstream[place], text);
       }
     }
   }

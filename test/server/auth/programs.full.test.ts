@@ -10,7 +10,7 @@ import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberKind } from "../../support/cluster/member.ts";
 import { allSay, ourMinor } from "../../support/cluster/versions.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { TestServer } from "../../support/server.ts";
 import { describeStep, drawProgram, ProgramRun } from "./support/programs.ts";
 
@@ -18,14 +18,14 @@ const steps = 400;
 
 async function runBeside(t: TestContext, clients: readonly EtcdClient[]): Promise<void> {
   t.diagnostic(`TEST_SEED=${seed}`);
-  const server = await TestServer.start("official");
+  const server = await TestServer.start("upstream");
   const reference = new EtcdClient(server.endpoint);
   try {
-    const [subject, official] = [new ProgramRun(clients), new ProgramRun([reference])];
+    const [subject, upstream] = [new ProgramRun(clients), new ProgramRun([reference])];
     const journal: string[] = [];
     for (const [place, step] of drawProgram(seed, steps).entries()) {
       journal.push(describeStep(step));
-      const [ours, theirs] = await Promise.all([subject.take(step), official.take(step)]);
+      const [ours, theirs] = await Promise.all([subject.take(step), upstream.take(step)]);
       const text = `TEST_SEED=${seed}, step ${place}:\n${journal.slice(-30).join("\n")}`;
       assert.deepEqual(ours, theirs, text);
     }
@@ -36,7 +36,7 @@ async function runBeside(t: TestContext, clients: readonly EtcdClient[]): Promis
 }
 
 test("random programs get the responses of upstream etcd", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const server = await TestServer.start("ours");
   const client = new EtcdClient(server.endpoint);
   t.after(async () => {
@@ -46,15 +46,15 @@ test("random programs get the responses of upstream etcd", async (t) => {
   await runBeside(t, [client]);
 });
 
-const kinds: readonly MemberKind[] = ["ours", "official", "ours"];
-for (const leading of ["official", "ours"] as const) {
+const kinds: readonly MemberKind[] = ["ours", "upstream", "ours"];
+for (const leading of ["upstream", "ours"] as const) {
   test(`they get the same responses in a cluster of both, led by one that is ${leading}`, async (t) => {
-    if (requireOfficial(t, "etcd") === undefined) return;
+    if (requireUpstream(t, "etcd") === undefined) return;
     const members = kinds.map((kind) => ({ kind }));
     await Cluster.with({ members }, async (cluster) => {
       await cluster.moveLeader(cluster.of(leading)[0]!);
       // Before that, members of 3.4 and later ones may use different names for a token.
-      await allSay(cluster, `3.${Math.min(officialMinor(), ourMinor)}.0`);
+      await allSay(cluster, `3.${Math.min(upstreamMinor(), ourMinor)}.0`);
       await runBeside(
         t,
         cluster.members.map(({ client }) => client),

@@ -10,7 +10,7 @@ import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { runCommand } from "../../support/command.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
@@ -64,7 +64,7 @@ async function startSigning(t: TestContext, method: string, makeKeys: (dir: stri
   const dir = await temporaryDirectory(t);
   const token = `jwt,sign-method=${method},${makeKeys(dir)},ttl=1m`;
   return Promise.all(
-    (["ours", "official"] as const).map(async (kind) => {
+    (["ours", "upstream"] as const).map(async (kind) => {
       const server = await TestServer.start(kind, ["--auth-token", token]);
       t.after(() => server.stop());
       const users = await startUsers(server.endpoint, { ann: [{ kind: "WRITE", key: "a" }] });
@@ -99,7 +99,7 @@ const keyMakers: Readonly<Record<string, (dir: string) => string>> = {
 
 for (const [method, makeKeys] of Object.entries(keyMakers)) {
   test(`tokens signed by ${method} are valid for upstream members too, and theirs for the appliance`, async (t) => {
-    if (requireOfficial(t, "etcd") === undefined) return;
+    if (requireUpstream(t, "etcd") === undefined) return;
     const [ours, theirs] = await startSigning(t, method, makeKeys);
     const put = PutRequest.create({ key: Buffer.from("a") });
     for (const [from, to] of [

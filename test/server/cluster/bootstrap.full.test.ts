@@ -10,7 +10,7 @@ import { Cluster, stableElections } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { ClusterMember, type MemberKind } from "../../support/cluster/member.ts";
 import { agreedLeader, statusOf } from "../../support/cluster/observe.ts";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 
 const { PutRequest, RangeRequest, MemberAddRequest, MemberListRequest, MemberUpdateRequest } = etcdserverpb;
 const { Put, Range } = services["etcdserverpb.KV"];
@@ -24,11 +24,11 @@ async function create(t: TestContext, kind: MemberKind, name: string): Promise<C
 
 /** The first version without the v2 API, which discovery by URL needs, and with discovery through another cluster. */
 const withoutV2 = 6;
-const hasV2 = officialMinor() < withoutV2;
+const hasV2 = upstreamMinor() < withoutV2;
 
 /** A single upstream etcd that serves discovery for clusters of three. */
 async function startService(t: TestContext): Promise<ClusterMember> {
-  const service = await create(t, "official", "service");
+  const service = await create(t, "upstream", "service");
   const v2 = hasV2 ? ["--enable-v2"] : [];
   service.start(["--initial-cluster", service.initialEntry, ...v2]);
   await service.ready();
@@ -41,8 +41,8 @@ async function put(member: ClusterMember, key: string, value: string): Promise<v
 }
 
 async function get(member: ClusterMember, key: string): Promise<string | undefined> {
-  const answer = await member.client.ask(Range, RangeRequest.create({ key: Buffer.from(key) }));
-  return answer.kvs[0]?.value.toString();
+  const response = await member.client.ask(Range, RangeRequest.create({ key: Buffer.from(key) }));
+  return response.kvs[0]?.value.toString();
 }
 
 async function namesOf(member: ClusterMember): Promise<string[]> {
@@ -70,11 +70,11 @@ async function membersMeet(t: TestContext, kinds: readonly MemberKind[], discove
 }
 
 async function meetAtUrl(t: TestContext): Promise<void> {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const service = await startService(t);
   const url = `http://${service.endpoint}/v2/keys/_etcd/registry/tok`;
   await fetch(`${url}/_config/size`, { method: "PUT", body: new URLSearchParams({ value: "3" }) });
-  await membersMeet(t, ["ours", "official", "ours"], ["--discovery", url]);
+  await membersMeet(t, ["ours", "upstream", "ours"], ["--discovery", url]);
   const fifth = await create(t, "ours", "m5");
   fifth.start(["--discovery", url]);
   await fifth.ready();
@@ -91,11 +91,11 @@ async function meetAtUrl(t: TestContext): Promise<void> {
 if (hasV2) test("members of both kinds meet at a discovery URL", meetAtUrl);
 
 test("members meet at another etcd cluster", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const service = await startService(t);
   await put(service, "/_etcd/registry/tok/_config/size", "3");
   const discovery = ["--discovery-endpoints", service.endpoint, "--discovery-token", "tok"];
-  await membersMeet(t, ["ours", hasV2 ? "ours" : "official", "ours"], discovery);
+  await membersMeet(t, ["ours", hasV2 ? "ours" : "upstream", "ours"], discovery);
 });
 
 test("a founder that is alone in its settings does not begin an empty cluster when it has lost its data", async (t) => {
@@ -134,8 +134,8 @@ test("a member that lost its data does not return as if nothing had happened", a
 });
 
 test("a member that was not added cannot join", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  const options = { members: [{ kind: "official" }] } as const;
+  if (requireUpstream(t, "etcd") === undefined) return;
+  const options = { members: [{ kind: "upstream" }] } as const;
   await Cluster.with(options, async ({ members }) => {
     const stranger = await create(t, "ours", "m2");
     const entries = `${members[0]!.initialEntry},${stranger.initialEntry}`;

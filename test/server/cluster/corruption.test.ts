@@ -9,7 +9,7 @@ import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { Cluster, type ClusterOptions } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 
 const { AlarmAction, AlarmRequest, AlarmType, CompactionRequest, PutRequest } = etcdserverpb;
 const { Alarm } = services["etcdserverpb.Maintenance"];
@@ -17,7 +17,7 @@ const { Compact, Put } = services["etcdserverpb.KV"];
 
 /** Upstream etcd 3.7 no longer knows the names with "experimental". */
 const checks =
-  officialMinor() < 6
+  upstreamMinor() < 6
     ? { atStart: "--experimental-initial-corrupt-check", eachSecond: ["--experimental-corrupt-check-time", "1s"] }
     : { atStart: "--feature-gates=InitialCorruptCheck=true", eachSecond: ["--corrupt-check-time", "1s"] };
 
@@ -34,24 +34,24 @@ async function withCorruptMember(
   options: Pick<ClusterOptions, "args">,
   work: (cluster: Cluster, corrupt: ClusterMember) => Promise<void>,
 ): Promise<void> {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  const members = [{ kind: "ours" }, { kind: "ours" }, { kind: "official" }] as const;
+  if (requireUpstream(t, "etcd") === undefined) return;
+  const members = [{ kind: "ours" }, { kind: "ours" }, { kind: "upstream" }] as const;
   await Cluster.with({ ...options, members }, async (cluster) => {
-    const [one, , official] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];
+    const [one, , upstream] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];
     await put(one, "key", right);
     await cluster.moveLeader(one);
-    await cluster.hasCaughtUp(official);
-    await official.stop();
-    const path = join(official.dataDir, "member", "snap", "db");
+    await cluster.hasCaughtUp(upstream);
+    await upstream.stop();
+    const path = join(upstream.dataDir, "member", "snap", "db");
     const file = await readFile(path);
     const at = file.indexOf(right);
     assert.ok(at > 0, "the value is in the file");
     for (let place = at; place >= 0; place = file.indexOf(right, place + 1)) file.write(wrong, place);
     await writeFile(path, file);
-    official.start();
+    upstream.start();
     // Not until it is healthy: the leader may raise the alarm before that is visible.
-    await eventually("the corrupt member answers", () => official.get("/health"));
-    await work(cluster, official);
+    await eventually("the corrupt member answers", () => upstream.get("/health"));
+    await work(cluster, upstream);
   });
 }
 
@@ -84,11 +84,11 @@ test("a member that compares data at its start does not start if others have dif
 });
 
 test("members with the same data pass every check, also after compactions", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const compactions = ["--experimental-compact-hash-check-enabled", "--experimental-compact-hash-check-time", "1s"];
   const ours = { kind: "ours", args: compactions } as const;
   await Cluster.with(
-    { members: [ours, ours, { kind: "official" }], args: [checks.atStart, ...checks.eachSecond] },
+    { members: [ours, ours, { kind: "upstream" }], args: [checks.atStart, ...checks.eachSecond] },
     async (cluster) => {
       const [one, two, three] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];
       for (const leader of [one, three]) {

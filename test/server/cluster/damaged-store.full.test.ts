@@ -4,14 +4,14 @@ import assert from "node:assert/strict";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { TestAuthority } from "../../../src/platform/tls/testing/test-authority.ts";
+import { TestCa } from "../../../src/platform/tls/testing/test-authority.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { loopbackHost } from "../../support/addresses.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { ClusterMember, MemberKind } from "../../support/cluster/member.ts";
 import { agreement } from "../../support/cluster/observe.ts";
 import { fill, get, put } from "../../support/cluster/requests.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { addUsers, logIn, UserClient } from "../auth/support/users.ts";
 
 const { AuthDisableRequest, AuthEnableRequest, PutRequest, RangeRequest } = etcdserverpb;
@@ -22,12 +22,12 @@ const args = ["--snapshot-count", "20"];
 /** Members of 3.4 do not report the position of their store, so a member of the appliance is asked in the end. */
 const clusters: readonly (readonly MemberKind[])[] = [
   ["ours", "ours", "ours"],
-  ["ours", "official", "ours"],
+  ["ours", "upstream", "ours"],
 ];
 
 for (const kinds of clusters) {
   test(`a member without its store gets that of another one: ${kinds.join(", ")}`, async (t) => {
-    if (kinds.includes("official") && requireOfficial(t, "etcd") === undefined) return;
+    if (kinds.includes("upstream") && requireUpstream(t, "etcd") === undefined) return;
     await Cluster.with({ members: kinds.map((kind) => ({ kind })), args }, async (cluster) => {
       const [spoiled, , third] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];
       await cluster.moveLeader(third);
@@ -48,9 +48,9 @@ for (const kinds of clusters) {
 }
 
 test("a member without its store gets that of another one while users have to log in, over TLS", async (t) => {
-  const authority = await TestAuthority.create(t);
+  const ca = await TestCa.create(t);
   const hosts = [loopbackHost, "localhost"];
-  const tls = { caFile: authority.caFile, ...(await authority.issue("member", { hosts })) };
+  const tls = { caFile: ca.caFile, ...(await ca.issue("member", { hosts })) };
   const members = [1, 2, 3].map(() => ({ kind: "ours", tls }) as const);
   await Cluster.with({ members, args }, async (cluster) => {
     const [spoiled, , third] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];

@@ -6,7 +6,7 @@ import { Cluster, quickElections } from "../../support/cluster/cluster.ts";
 import { killLeader } from "../../support/cluster/kill-leader.ts";
 import { Load } from "../../support/cluster/load.ts";
 import type { ClusterMember, MemberKind } from "../../support/cluster/member.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 
 /** Ways to lose a leader; each returns how it comes back. */
 type Loss = (leader: ClusterMember) => Promise<() => void>;
@@ -24,7 +24,7 @@ const hung: Loss = async (leader) => {
 
 /** Leaders of each kind are lost in turn under load; each comes back and rejoins. */
 async function loseLeaders(t: TestContext, kinds: readonly MemberKind[]): Promise<void> {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const members = kinds.map((kind) => ({ kind }));
   await Cluster.with({ members, args: quickElections }, async (cluster) => {
     const load = await Load.start(cluster);
@@ -47,12 +47,12 @@ async function loseLeaders(t: TestContext, kinds: readonly MemberKind[]): Promis
 }
 
 const clusters = byTier<readonly (readonly MemberKind[])[]>({
-  gate: [["official", "ours", "ours"]],
+  gate: [["upstream", "ours", "ours"]],
   full: [
     // Upstream members alone test the test.
-    ["official", "official", "official"],
-    ["official", "official", "ours"],
-    ["official", "ours", "ours"],
+    ["upstream", "upstream", "upstream"],
+    ["upstream", "upstream", "ours"],
+    ["upstream", "ours", "ours"],
     ["ours", "ours", "ours"],
   ],
 });

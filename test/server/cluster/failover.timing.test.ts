@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { killLeader } from "../../support/cluster/kill-leader.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 
 /** Long enough to distinguish an election that waited for it from one that did not, on a busy machine. */
 const electionTimeoutMs = 4_000;
@@ -31,17 +31,17 @@ test("three members of the appliance do not wait for the election timeout when t
 });
 
 test("with an upstream member that remembers its leader, an election takes no longer than usual", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  const members = [{ kind: "official" }, { kind: "ours" }, { kind: "ours" }] as const;
+  if (requireUpstream(t, "etcd") === undefined) return;
+  const members = [{ kind: "upstream" }, { kind: "ours" }, { kind: "ours" }] as const;
   await Cluster.with({ members, args: slowElections }, async (cluster) => {
-    await cluster.moveLeader(cluster.of("official")[0]!);
+    await cluster.moveLeader(cluster.of("upstream")[0]!);
     const betweenOursMs = await killLeader(cluster);
     await comesBack(cluster);
     await cluster.moveLeader(cluster.of("ours")[0]!);
-    const withOfficialMs = await killLeader(cluster);
-    t.diagnostic(`${Math.round(betweenOursMs)} ms, ${Math.round(withOfficialMs)} ms`);
+    const withUpstreamMs = await killLeader(cluster);
+    t.diagnostic(`${Math.round(betweenOursMs)} ms, ${Math.round(withUpstreamMs)} ms`);
     assert.ok(betweenOursMs < electionTimeoutMs / 2, `${betweenOursMs} ms`);
     // At most twice the timeout for the first campaign, and as long again if votes are split.
-    assert.ok(withOfficialMs < 4 * electionTimeoutMs, `${withOfficialMs} ms`);
+    assert.ok(withUpstreamMs < 4 * electionTimeoutMs, `${withUpstreamMs} ms`);
   });
 });

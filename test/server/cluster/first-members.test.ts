@@ -9,7 +9,7 @@ import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { ClusterMember, type MemberKind } from "../../support/cluster/member.ts";
 import { versionsOf } from "../../support/cluster/versions.ts";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { askV2 } from "../v2/v2-client.ts";
 import { v2StateOf } from "../v2/v2-data.ts";
 
@@ -53,8 +53,8 @@ async function logsIn({ client }: ClusterMember, given: string): Promise<boolean
 }
 
 test("an upstream member that starts late can apply the log, which has no password in the clear", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  const { members, first, late, startLate } = await startWithoutLast(t, ["ours", "ours", "official"]);
+  if (requireUpstream(t, "etcd") === undefined) return;
+  const { members, first, late, startLate } = await startWithoutLast(t, ["ours", "ours", "upstream"]);
   assert.equal((await versionsOf(first)).etcdcluster, "3.0.0");
   assert.equal(await hasClearPassword(first), false);
   await startLate();
@@ -67,21 +67,21 @@ test("an upstream member that starts late can apply the log, which has no passwo
   await late.client.ask(AuthEnable, AuthEnableRequest.create());
   assert.equal(await logsIn(first, password), true);
   assert.equal(await logsIn(late, ""), false);
-  assert.equal(await logsIn(late, password), officialMinor() > 4);
+  assert.equal(await logsIn(late, password), upstreamMinor() > 4);
 });
 
 test("a password is in the clear only if a running member of 3.4 needs it", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  const { members, first } = await startWithoutLast(t, ["ours", "official", "ours"]);
+  if (requireUpstream(t, "etcd") === undefined) return;
+  const { members, first } = await startWithoutLast(t, ["ours", "upstream", "ours"]);
   const upstream = members[1]!;
-  assert.equal(await hasClearPassword(first), officialMinor() === 4);
+  assert.equal(await hasClearPassword(first), upstreamMinor() === 4);
   await upstream.client.ask(AuthEnable, AuthEnableRequest.create());
   assert.equal(await logsIn(upstream, password), true);
 });
 
 test("v2 keys that are written before the version is decided are the same on a running upstream member", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined || officialMinor() > 5) return;
-  const { members, first } = await startWithoutLast(t, ["ours", "official", "ours"], ["--enable-v2"]);
+  if (requireUpstream(t, "etcd") === undefined || upstreamMinor() > 5) return;
+  const { members, first } = await startWithoutLast(t, ["ours", "upstream", "ours"], ["--enable-v2"]);
   await askV2(first.endpoint, { method: "PUT", path: "/v2/keys/a", body: "value=1" });
   assert.deepEqual(await v2StateOf(members[1]!.endpoint), await v2StateOf(first.endpoint));
 });

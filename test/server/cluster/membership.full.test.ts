@@ -9,7 +9,7 @@ import { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import type { ClusterMember, MemberKind } from "../../support/cluster/member.ts";
 import { agreement, statusOf } from "../../support/cluster/observe.ts";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 
 /** A learner and voters that are added and never started. */
 const nowhere = (port: number): string => `http://127.0.0.1:${port}`;
@@ -149,7 +149,7 @@ async function changeAnnounced(
   tour.nameId("voter", voter);
   await tour.step("member list", first);
   // A quorum of the larger cluster is connected. Members of 3.4 require all voters.
-  if (officialMinor() > 4) {
+  if (upstreamMinor() > 4) {
     const other = await ask(`member add other --peer-urls ${nowhere(4)}`);
     tour.lines.push(`another voter: exit ${other.exit}`);
     await ask(`member remove ${/Member +([0-9a-f]+) added/.exec(other.stdout)?.[1]}`);
@@ -201,12 +201,12 @@ function tourOf(kinds: readonly MemberKind[]): Promise<readonly string[]> {
   });
 }
 
-let official: Promise<readonly string[]> | undefined;
+let upstream: Promise<readonly string[]> | undefined;
 
 async function compare(t: TestContext, kinds: readonly MemberKind[]): Promise<void> {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  official ??= tourOf(["official", "official", "official"]);
-  const expected = await official;
+  if (requireUpstream(t, "etcd") === undefined) return;
+  upstream ??= tourOf(["upstream", "upstream", "upstream"]);
+  const expected = await upstream;
   assert.deepEqual(await tourOf(kinds), expected);
 }
 
@@ -215,16 +215,16 @@ test("changes of three members of the appliance look like those of three upstrea
 });
 
 test("a member of the appliance leads two upstream members through the same changes", async (t) => {
-  await compare(t, ["ours", "official", "official"]);
+  await compare(t, ["ours", "upstream", "upstream"]);
 });
 
 test("an upstream member leads two of the appliance through the same changes", async (t) => {
-  await compare(t, ["official", "ours", "ours"]);
+  await compare(t, ["upstream", "ours", "ours"]);
 });
 
 test("members of both kinds find a member that moved to another address", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  const members = [{ kind: "ours" }, { kind: "official" }, { kind: "ours" }] as const;
+  if (requireUpstream(t, "etcd") === undefined) return;
+  const members = [{ kind: "ours" }, { kind: "upstream" }, { kind: "ours" }] as const;
   await Cluster.with({ members }, async (cluster) => {
     const [, , moving] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];
     const url = `http://${await freeAddress()}`;

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import type { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
-import { type ClusterMember, type MemberKind, runsOfficial } from "../../support/cluster/member.ts";
+import { type ClusterMember, type MemberKind, runsUpstream } from "../../support/cluster/member.ts";
 import { agreement, revisionOf, statusOf } from "../../support/cluster/observe.ts";
 import {
   compact,
@@ -16,7 +16,7 @@ import {
   keepAlive,
   leaseFacts,
   put,
-  putRefusal,
+  putRejection,
   raiseNoSpace,
   remove,
   swap,
@@ -46,7 +46,7 @@ const spaceValueBytes = 500_000;
 export const mixedArgs = ["--snapshot-count", String(snapshotCount)] as const;
 
 export function settingsOf(kind: MemberKind): readonly string[] {
-  return runsOfficial(kind) ? [] : ["--snapshot-catchup-entries", `${keptEntries.appliance}`];
+  return runsUpstream(kind) ? [] : ["--snapshot-catchup-entries", `${keptEntries.appliance}`];
 }
 
 export async function writesThroughEveryMember(cluster: Cluster): Promise<void> {
@@ -112,7 +112,7 @@ export async function alarmsOfEveryMember(cluster: Cluster): Promise<void> {
     const { alarms } = await agreement(cluster.members);
     assert.deepEqual(alarms, [`${member.id.toString(16)} 1`]);
     for (const asked of cluster.members) {
-      const { code, details } = await putRefusal(asked, "alarm");
+      const { code, details } = await putRejection(asked, "alarm");
       assert.equal(code, resourceExhausted);
       assert.equal(details, "etcdserver: mvcc: database space exceeded");
     }
@@ -137,7 +137,7 @@ export async function spaceRunsOut(cluster: Cluster, small: ClusterMember): Prom
     return held.alarms.length > 0 ? held : undefined;
   });
   assert.deepEqual(alarms, [`${small.id.toString(16)} 1`]);
-  assert.equal((await putRefusal(other!, "space")).code, resourceExhausted);
+  assert.equal((await putRejection(other!, "space")).code, resourceExhausted);
   assert.equal(await remove(other!, "space"), 1);
   await compact(other!, await revisionOf(other!));
   await eventually(`${small.name} has space again`, async () => {
@@ -169,7 +169,7 @@ export async function awayUntilSnapshot(cluster: Cluster, away: ClusterMember): 
   // On a busy machine another may lead meanwhile, which keeps more entries.
   for (let filled: ClusterMember | undefined; filled !== leader; leader = await cluster.leader()) {
     filled = leader;
-    const kept = keptEntries[leader.isOfficial ? "upstream" : "appliance"];
+    const kept = keptEntries[leader.isUpstream ? "upstream" : "appliance"];
     await fill(leader, { puts: kept + 3 * snapshotCount, prefix: "away/" });
   }
   const revision = await put(leader, [`lease/away/${away.name}`, "x"], { lease });

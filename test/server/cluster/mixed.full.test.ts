@@ -2,7 +2,7 @@
 import { type TestContext, test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberKind } from "../../support/cluster/member.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import {
   alarmsOfEveryMember,
   awayUntilSnapshot,
@@ -37,12 +37,12 @@ async function step(
 }
 
 async function everything(t: TestContext, kinds: readonly MemberKind[]): Promise<void> {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const members = kinds.map((kind) => ({ kind, args: settingsOf(kind) }));
   await Cluster.with({ members, args }, async (cluster) => {
     for (const [leading, other] of [
-      ["official", "ours"],
-      ["ours", "official"],
+      ["upstream", "ours"],
+      ["ours", "upstream"],
     ] as const) {
       const run = async (name: string, scenario: () => Promise<void>): Promise<void> => {
         await withLeaderOf(cluster, leading);
@@ -59,16 +59,16 @@ async function everything(t: TestContext, kinds: readonly MemberKind[]): Promise
 }
 
 test("two upstream members and one of the appliance are one cluster", async (t) => {
-  await everything(t, ["official", "official", "ours"]);
+  await everything(t, ["upstream", "upstream", "ours"]);
 });
 
 test("one upstream member and two of the appliance are one cluster", async (t) => {
-  await everything(t, ["official", "ours", "ours"]);
+  await everything(t, ["upstream", "ours", "ours"]);
 });
 
 test("a member of the appliance that was away gets the files of a leader of the appliance", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  const kinds = ["ours", "ours", "official"] as const;
+  if (requireUpstream(t, "etcd") === undefined) return;
+  const kinds = ["ours", "ours", "upstream"] as const;
   const members = kinds.map((kind) => ({ kind, args: settingsOf(kind) }));
   await Cluster.with({ members, args }, async (cluster) => {
     await withLeaderOf(cluster, "ours");
@@ -79,16 +79,16 @@ test("a member of the appliance that was away gets the files of a leader of the 
 });
 
 async function spaceRunsOutOn(t: TestContext, kind: MemberKind): Promise<void> {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const small = { kind, args: ["--quota-backend-bytes", String(smallQuotaBytes)] };
-  const members = [{ kind: "official" }, { kind: "ours" }, small] as const;
+  const members = [{ kind: "upstream" }, { kind: "ours" }, small] as const;
   await Cluster.with({ members }, async (cluster) => {
     await spaceRunsOut(cluster, cluster.members[2]!);
   });
 }
 
 test("an upstream member without space stops writes on all members until the alarm is disarmed", async (t) => {
-  await spaceRunsOutOn(t, "official");
+  await spaceRunsOutOn(t, "upstream");
 });
 
 test("a member of the appliance without space stops writes on all members until the alarm is disarmed", async (t) => {

@@ -5,7 +5,7 @@ import { byTier, testSeed as seed } from "../../../src/platform/base/testing/tes
 import { Cluster, quickElections } from "../../support/cluster/cluster.ts";
 import { Load } from "../../support/cluster/load.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 
 /** CLUSTER_ROUNDS and TEST_SEED repeat a run, though its timing also depends on the machine. */
 const rounds = Number(process.env.CLUSTER_ROUNDS ?? byTier({ gate: 3, full: 8 }));
@@ -44,10 +44,10 @@ function snapshotsTaken(cluster: Cluster): number {
 }
 
 test(`members of both kinds survive ${rounds} failures under load, and need snapshots`, async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const random = new SeededRandom(seed);
   const pick = <T>(list: readonly T[]): T => list[random.below(list.length)]!;
-  const members = [{ kind: "official" }, forgetful, forgetful] as const;
+  const members = [{ kind: "upstream" }, forgetful, forgetful] as const;
   const done: string[] = [];
   try {
     await Cluster.with({ members, args }, async (cluster) => {

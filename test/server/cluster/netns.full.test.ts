@@ -4,10 +4,10 @@ import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
 import {
+  type Deps,
   delayMs,
   slowElections,
   slowLoad,
-  type World,
   withNetwork,
 } from "../../support/cluster/network/with-network.ts";
 import { agreedLeader, statusOf } from "../../support/cluster/observe.ts";
@@ -18,15 +18,15 @@ const { Put, Range } = services["etcdserverpb.KV"];
 
 const unavailable = 14;
 /** The load's clients write below "load/": this key is never written, as the writes to it are refused. */
-const refusedKey = Buffer.from("refused");
+const rejectedKey = Buffer.from("refused");
 const lostShare = 0.1;
 /**
  * What a member could not even propose, or ask its peers, is refused with the code of its context: 2 in 3.4, 4 in later
  * versions.
  */
-const refusal = /^([24] context deadline exceeded$|14 etcdserver: request timed out)/;
+const rejection = /^([24] context deadline exceeded$|14 etcdserver: request timed out)/;
 /** The member's number in the network. */
-function numberOf({ cluster }: World, member: ClusterMember): number {
+function numberOf({ cluster }: Deps, member: ClusterMember): number {
   return cluster.members.indexOf(member) + 1;
 }
 
@@ -39,10 +39,10 @@ async function knowsItsPlace(member: ClusterMember): Promise<void> {
   await eventually(`${member.name} has no leader`, async () => {
     return (await statusOf(member)).leader === 0n;
   });
-  const put = (options: CallOptions) => member.client.call(Put, PutRequest.create({ key: refusedKey }), options);
+  const put = (options: CallOptions) => member.client.call(Put, PutRequest.create({ key: rejectedKey }), options);
   const range = (options: CallOptions & { readonly serializable?: boolean }) => {
     const { serializable = false } = options;
-    return member.client.call(Range, RangeRequest.create({ key: refusedKey, serializable }), options);
+    return member.client.call(Range, RangeRequest.create({ key: rejectedKey, serializable }), options);
   };
   const metadata = { hasleader: "true" };
   const patient: CallOptions = { withinMs: 15_000 };
@@ -53,16 +53,16 @@ async function knowsItsPlace(member: ClusterMember): Promise<void> {
     range({ ...patient, metadata }),
     range({ ...patient, serializable: true }),
   ]);
-  assert.match(textOf(written), refusal);
-  assert.match(textOf(read), refusal);
+  assert.match(textOf(written), rejection);
+  assert.match(textOf(read), rejection);
   assert.equal(textOf(writtenToLeader), `${unavailable} etcdserver: no leader`);
   assert.equal(textOf(readOfLeader), `${unavailable} etcdserver: no leader`);
   assert.equal(local.kind, "answered");
 }
 
-async function isolate(world: World, member: ClusterMember): Promise<void> {
-  const { network, cluster, load } = world;
-  await network.isolate(numberOf(world, member));
+async function isolate(deps: Deps, member: ClusterMember): Promise<void> {
+  const { network, cluster, load } = deps;
+  await network.isolate(numberOf(deps, member));
   const others = cluster.members.filter((other) => other !== member);
   await eventually("the others have a leader", () => agreedLeader(others));
   await load.goesOn();
@@ -73,21 +73,21 @@ async function isolate(world: World, member: ClusterMember): Promise<void> {
   await load.goesOn();
 }
 
-async function isolateLeader(world: World): Promise<void> {
-  await isolate(world, await world.cluster.leader());
+async function isolateLeader(deps: Deps): Promise<void> {
+  await isolate(deps, await deps.cluster.leader());
 }
 
-async function isolateFollower(world: World): Promise<void> {
-  await isolate(world, (await world.cluster.followers())[0]!);
+async function isolateFollower(deps: Deps): Promise<void> {
+  await isolate(deps, (await deps.cluster.followers())[0]!);
 }
 
 /** Nobody hears the leader, but it hears everybody. */
-async function muteLeader(world: World): Promise<void> {
-  const { network, cluster, load } = world;
+async function muteLeader(deps: Deps): Promise<void> {
+  const { network, cluster, load } = deps;
   const leader = await cluster.leader();
   const others = cluster.members.filter((member) => member !== leader);
   for (const other of others) {
-    await network.oneWay(numberOf(world, leader), numberOf(world, other), { loss: 1 });
+    await network.oneWay(numberOf(deps, leader), numberOf(deps, other), { loss: 1 });
   }
   await eventually("the others have a leader", () => agreedLeader(others));
   await load.goesOn();
@@ -97,13 +97,13 @@ async function muteLeader(world: World): Promise<void> {
 }
 
 /** A follower hears the leader, but not vice versa; then the other way round. */
-async function halfDeafFollower(world: World): Promise<void> {
-  const { network, cluster, load } = world;
+async function halfDeafFollower(deps: Deps): Promise<void> {
+  const { network, cluster, load } = deps;
   for (const direction of ["to the leader", "from the leader"] as const) {
     const leader = await cluster.leader();
     const [follower] = await cluster.followers();
     const [from, to] = direction === "to the leader" ? [follower!, leader] : [leader, follower!];
-    await network.oneWay(numberOf(world, from), numberOf(world, to), { loss: 1 });
+    await network.oneWay(numberOf(deps, from), numberOf(deps, to), { loss: 1 });
     await load.goesOn(300);
     await network.heal();
     await cluster.leader();
@@ -111,7 +111,7 @@ async function halfDeafFollower(world: World): Promise<void> {
   }
 }
 
-async function lossEverywhere({ network, cluster, load }: World): Promise<void> {
+async function lossEverywhere({ network, cluster, load }: Deps): Promise<void> {
   await network.everywhere({ loss: lostShare });
   await load.goesOn(500, 60_000);
   await network.heal();
@@ -119,15 +119,15 @@ async function lossEverywhere({ network, cluster, load }: World): Promise<void> 
   await load.goesOn();
 }
 
-async function everyScenario(world: World): Promise<void> {
+async function everyScenario(deps: Deps): Promise<void> {
   for (const scenario of [isolateLeader, isolateFollower, muteLeader, halfDeafFollower, lossEverywhere]) {
     const startMs = performance.now();
     try {
-      await scenario(world);
+      await scenario(deps);
     } catch (error) {
       throw new Error(`${scenario.name}: ${error instanceof Error ? error.message : error}`, { cause: error });
     }
-    world.t.diagnostic(`${scenario.name}: ${Math.round(performance.now() - startMs)} ms`);
+    deps.t.diagnostic(`${scenario.name}: ${Math.round(performance.now() - startMs)} ms`);
   }
 }
 
@@ -136,11 +136,11 @@ test("three members of the appliance survive partitions, one-way loss and 10 % p
 });
 
 test("one upstream member and two of the appliance survive partitions, one-way loss and 10 % packet loss", async (t) => {
-  await withNetwork(t, { kinds: ["official", "ours", "ours"], args: [] }, everyScenario);
+  await withNetwork(t, { kinds: ["upstream", "ours", "ours"], args: [] }, everyScenario);
 });
 
 test("members 200 ms apart agree and elect another leader", async (t) => {
-  const kinds = ["official", "ours", "ours"] as const;
+  const kinds = ["upstream", "ours", "ours"] as const;
   const options = { kinds, args: slowElections, load: slowLoad };
   await withNetwork(t, options, async ({ network, cluster, load }) => {
     await network.everywhere({ delayMs });

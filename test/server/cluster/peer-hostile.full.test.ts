@@ -13,7 +13,7 @@ import { ClusterMember } from "../../support/cluster/member.ts";
 import { agreement, statusOf } from "../../support/cluster/observe.ts";
 import { put } from "../../support/cluster/requests.ts";
 import { type Poison, StreamAttacker } from "../../support/cluster/stream-attacker.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 
 const { Message, MessageType } = raftpb;
 
@@ -248,7 +248,7 @@ const poisons: readonly (Poison & { readonly name: string; readonly log: RegExp 
 ];
 
 test("nothing but traffic of healthy members changes anything through the peer port", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const kind = "ours";
   const args = ["--strict-reconfig-check=false"];
   await Cluster.with({ members: [{ kind }, { kind }, { kind }], args }, async (cluster) => {
@@ -301,7 +301,7 @@ async function localMessages(cluster: Cluster, clusterId: bigint): Promise<void>
 
 /** It was started with the addresses of this cluster, but another token. */
 async function foreignMember(cluster: Cluster): Promise<void> {
-  const foreigner = await ClusterMember.create({ kind: "official", name: "foreigner" });
+  const foreigner = await ClusterMember.create({ kind: "upstream", name: "foreigner" });
   const ends = cluster.members.map(({ logEnd }) => logEnd);
   try {
     await unharmed(cluster, async () => {

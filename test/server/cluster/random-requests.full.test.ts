@@ -18,7 +18,7 @@ import { Cluster } from "../../support/cluster/cluster.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
 import { agreement } from "../../support/cluster/observe.ts";
 import { allSay } from "../../support/cluster/versions.ts";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 
 const { Compact, DeleteRange, Put, Range, Txn } = services["etcdserverpb.KV"];
 const { LeaseGrant, LeaseRevoke } = services["etcdserverpb.Lease"];
@@ -47,7 +47,7 @@ async function send(member: ClusterMember, { fields, depth }: RandomRequest): Pr
   if (compaction) return call(Compact, compaction);
   if (alarm) return call(Alarm, alarm);
   // An upstream member's response may be nested too deeply for the client.
-  const decode = member.isOfficial ? () => etcdserverpb.TxnResponse.create() : Txn.response.decode;
+  const decode = member.isUpstream ? () => etcdserverpb.TxnResponse.create() : Txn.response.decode;
   const method = {
     ...Txn,
     request: { ...Txn.request, encode: () => nestTxn(txn!, depth).txn },
@@ -61,22 +61,22 @@ async function send(member: ClusterMember, { fields, depth }: RandomRequest): Pr
  * revision-checks.ts.
  */
 function splitsUpstream({ fields: { txn }, depth }: RandomRequest): boolean {
-  if (txn === undefined || depth > 0 || officialMinor() > 6) return false;
+  if (txn === undefined || depth > 0 || upstreamMinor() > 6) return false;
   return [...txn.success, ...txn.failure].some(({ requestRange }) => requestRange?.revision);
 }
 
 test(`an upstream member and appliances apply random requests as the model does (seed ${seed})`, async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const members = [
-    { kind: "official", args: ["--max-txn-ops", `${4 * operationsMax}`] },
+    { kind: "upstream", args: ["--max-txn-ops", `${4 * operationsMax}`] },
     { kind: "ours" },
     { kind: "ours" },
   ] as const;
   await Cluster.with({ members }, async (cluster) => {
     const [upstream, , restarted] = cluster.members;
-    await allSay(cluster, `3.${officialMinor()}.0`);
+    await allSay(cluster, `3.${upstreamMinor()}.0`);
     const random = new SeededRandom(seed);
-    const model = new Model(officialMinor() === 4);
+    const model = new Model(upstreamMinor() === 4);
     const requests = new RandomRequests(random, { model, ttls: [6_000n] });
     for (let n = 1; n <= requestCount; n++) {
       const request = requests.next();
@@ -97,7 +97,7 @@ test(`an upstream member and appliances apply random requests as the model does 
       const outcome = await send(member, request);
       const what = `request ${n} to ${member.name}: ${JSON.stringify([outcome, expected]).slice(0, 500)}`;
       // Upstream's versions differ in the order of their checks, and in details of responses.
-      if (member.isOfficial) assert.equal("error" in outcome, "error" in expected, what);
+      if (member.isUpstream) assert.equal("error" in outcome, "error" in expected, what);
       else assert.deepEqual(outcome, expected, what);
       if (n % 200 !== 150) continue;
       await restarted!.stop();

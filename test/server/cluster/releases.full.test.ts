@@ -6,16 +6,16 @@ import { buildRelease, releases } from "../../../scripts/official/build-release.
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { agreement } from "../../support/cluster/observe.ts";
 import { allSay } from "../../support/cluster/versions.ts";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { leasesThroughEveryMember, writesThroughEveryMember } from "./mixed-scenarios.ts";
 
-type Kind = "earlier" | "ours" | "official";
+type Kind = "earlier" | "ours" | "upstream";
 
 async function inTurn(t: TestContext, release: (typeof releases)[number], kinds: readonly Kind[]) {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const earlier = await buildRelease(release.commit);
   const members = kinds.map((kind) => (kind === "earlier" ? ({ kind: "ours", program: earlier } as const) : { kind }));
-  const minors = kinds.includes("official") ? [release.minor, officialMinor()] : [release.minor];
+  const minors = kinds.includes("upstream") ? [release.minor, upstreamMinor()] : [release.minor];
   await Cluster.with({ members }, async (cluster) => {
     for (const member of cluster.members) {
       await cluster.moveLeader(member);
@@ -34,7 +34,7 @@ async function inTurn(t: TestContext, release: (typeof releases)[number], kinds:
 
 for (const release of releases) {
   test(`release ${release.commit}, this one and an upstream member are one cluster, whoever leads`, (t) =>
-    inTurn(t, release, ["earlier", "ours", "official"]));
+    inTurn(t, release, ["earlier", "ours", "upstream"]));
 
   test(`release ${release.commit} and this one are one cluster, whoever leads`, (t) =>
     inTurn(t, release, ["earlier", "ours", "ours"]));

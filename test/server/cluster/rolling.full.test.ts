@@ -1,9 +1,9 @@
 // @mixed-versions
 import { test } from "node:test";
 import { replaceAndRevert } from "../../support/cluster/rolling-replacement.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 
 test("an upstream cluster is replaced by the appliance and back, member by member, under load", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   await replaceAndRevert(t);
 });

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { electionTimeoutMs, replaceAndRevert } from "../../support/cluster/rolling-replacement.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 
 test("a replacement of all members stalls writes for less than two election timeouts", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const stalledMs = await replaceAndRevert(t);
   assert.ok(stalledMs < 2 * electionTimeoutMs, `writes stalled for ${stalledMs} ms in all`);
 });

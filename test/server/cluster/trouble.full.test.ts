@@ -7,14 +7,14 @@ import { Cluster, quickElections } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import type { ClusterMember, MemberKind } from "../../support/cluster/member.ts";
 import { statusOf } from "../../support/cluster/observe.ts";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 
 const KV = services["etcdserverpb.KV"];
 const Lease = services["etcdserverpb.Lease"];
 const Members = services["etcdserverpb.Cluster"];
 const Maintenance = services["etcdserverpb.Maintenance"];
 const key = Buffer.from("key");
-const answerWithinMs = 30_000;
+const responseWithinMs = 30_000;
 
 const {
   AlarmAction,
@@ -57,7 +57,7 @@ function ask<Request, Response>(what: string, method: MethodDescriptor<Request, 
   return {
     what,
     async run({ client }) {
-      const outcome = await client.call(method, request, { withinMs: answerWithinMs });
+      const outcome = await client.call(method, request, { withinMs: responseWithinMs });
       if (outcome.kind === "answered") return "answered";
       const { code, details } = outcome.error;
       return details.includes("eadline exceeded") ? outOfTime : `${code} ${details}`;
@@ -108,15 +108,15 @@ function withoutLeader(kind: MemberKind): Promise<Record<string, string>> {
     const [last, ...others] = cluster.members as [ClusterMember, ...ClusterMember[]];
     await Promise.all(others.map((member) => member.kill()));
     await eventually("nobody leads", async () => (await statusOf(last)).leader === 0n);
-    const answers = await Promise.all(asks.map(async (one) => [one.what, await one.run(last)] as const));
-    return Object.fromEntries(answers);
+    const responses = await Promise.all(asks.map(async (one) => [one.what, await one.run(last)] as const));
+    return Object.fromEntries(responses);
   });
 }
 
 test("without a leader each call fails as upstream's does", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  const [upstream, own] = [await withoutLeader("official"), await withoutLeader("ours")];
+  if (requireUpstream(t, "etcd") === undefined) return;
+  const [upstream, own] = [await withoutLeader("upstream"), await withoutLeader("ours")];
   // Before 3.5 lists of members were never linearizable.
-  if (officialMinor() === 4) upstream.members = own.members!;
+  if (upstreamMinor() === 4) upstream.members = own.members!;
   assert.deepEqual(own, upstream);
 });

@@ -8,7 +8,7 @@ import { Cluster } from "../../support/cluster/cluster.ts";
 import type { ClusterMember, MemberKind } from "../../support/cluster/member.ts";
 import { agreement, statusOf } from "../../support/cluster/observe.ts";
 import { allSay, makeRoomFor, ourMinor } from "../../support/cluster/versions.ts";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 
 const { DowngradeAction, DowngradeRequest, PutRequest } = etcdserverpb;
 const { Downgrade } = services["etcdserverpb.Maintenance"];
@@ -28,19 +28,19 @@ async function put({ client }: ClusterMember, key: string): Promise<void> {
   await client.ask(Put, PutRequest.create({ key: Buffer.from(key), value: Buffer.from("value") }));
 }
 
-async function withOfficial(t: TestContext, work: () => Promise<void>): Promise<void> {
-  if (requireOfficial(t, "etcd") !== undefined) await work();
+async function withUpstream(t: TestContext, work: () => Promise<void>): Promise<void> {
+  if (requireUpstream(t, "etcd") !== undefined) await work();
 }
 
-const minor = officialMinor();
+const minor = upstreamMinor();
 const ourVersion = `3.${ourMinor}.0`;
-const officialCluster = `3.${minor}.0`;
+const upstreamCluster = `3.${minor}.0`;
 const ours = { kind: "ours" } as const;
-const official = { kind: "official" } as const;
+const upstream = { kind: "upstream" } as const;
 
 test("the cluster's version is that of its oldest member, whoever leads", async (t) => {
-  await withOfficial(t, () =>
-    Cluster.with({ members: [ours, ours, official] }, async (cluster) => {
+  await withUpstream(t, () =>
+    Cluster.with({ members: [ours, ours, upstream] }, async (cluster) => {
       const oldest = `3.${Math.min(minor, ourMinor)}.0`;
       await allSay(cluster, oldest);
       for (const member of cluster.members) await cluster.moveLeader(member);
@@ -48,7 +48,7 @@ test("the cluster's version is that of its oldest member, whoever leads", async 
       const [one] = cluster.members;
       assert.match(await downgrade(one!, "VALIDATE", "3.12"), /invalid downgrade target version/);
       assert.match(await downgrade(one!, "ENABLE", "3.3"), /not capable|invalid downgrade target/);
-      await cluster.replace(cluster.of("official")[0]!, "ours");
+      await cluster.replace(cluster.of("upstream")[0]!, "ours");
       await allSay(cluster, ourVersion);
       await agreement(cluster.running);
     }),
@@ -83,34 +83,34 @@ async function makesRoom(): Promise<void> {
     await makeRoomFor(cluster, minor);
     const { storageVersion, downgradeInfo } = await statusOf(two);
     assert.equal(storageVersion, `3.${Math.max(minor, 5)}.0`);
-    assert.deepEqual([downgradeInfo?.enabled, downgradeInfo?.targetVersion], [true, officialCluster]);
+    assert.deepEqual([downgradeInfo?.enabled, downgradeInfo?.targetVersion], [true, upstreamCluster]);
     await two.stop();
     two.start();
     await cluster.ready();
-    await wayBack(cluster, "official");
-    await allSay(cluster, officialCluster);
+    await wayBack(cluster, "upstream");
+    await allSay(cluster, upstreamCluster);
   });
 }
 
 /** Upstream members are replaced by the appliance directly, and the appliance by upstream members after a downgrade. */
 async function thereAndBack(): Promise<void> {
-  await Cluster.with({ members: [official, official, official] }, async (cluster) => {
-    await allSay(cluster, officialCluster);
+  await Cluster.with({ members: [upstream, upstream, upstream] }, async (cluster) => {
+    await allSay(cluster, upstreamCluster);
     await put(cluster.members[0]!, "before");
     await wayBack(cluster, "ours");
     await allSay(cluster, ourVersion);
     await makeRoomFor(cluster, minor);
-    await wayBack(cluster, "official");
-    await allSay(cluster, officialCluster);
+    await wayBack(cluster, "upstream");
+    await allSay(cluster, upstreamCluster);
   });
 }
 
 test("a cluster of upstream members accepts the appliance, is upgraded by it, and becomes upstream again", async (t) => {
-  await withOfficial(t, thereAndBack);
+  await withUpstream(t, thereAndBack);
 });
 
 if (minor < ourMinor) {
   test("a cluster of the appliance with a downgrade enabled accepts older members, and can cancel it", async (t) => {
-    await withOfficial(t, makesRoom);
+    await withUpstream(t, makesRoom);
   });
 }

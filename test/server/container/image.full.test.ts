@@ -16,7 +16,7 @@ import { eventually } from "../../support/cluster/eventually.ts";
 import { requireNamespaces } from "../../support/cluster/network/ip.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
 import { makeHosts } from "../../support/hosts.ts";
-import { requireOfficial, startOfficialEtcd } from "../../support/official.ts";
+import { requireUpstream, startUpstreamEtcd } from "../../support/official.ts";
 import { skipOutsideCi } from "../../support/skip.ts";
 import { Container, type ContainerSpec, type Image } from "./support/container.ts";
 import { missingPodman, Podman } from "./support/podman.ts";
@@ -95,9 +95,9 @@ const isHealthy = (container: Container, command: readonly string[]): Promise<tr
 
 /** A folder that belongs to root, as Docker makes one for a volume. */
 async function volume(name: string): Promise<string> {
-  const folder = join(work, "volumes", name);
-  await mkdir(folder, { recursive: true });
-  return folder;
+  const directory = join(work, "volumes", name);
+  await mkdir(directory, { recursive: true });
+  return directory;
 }
 
 test("the same sources give the same image, and other tools read it", (t) => {
@@ -184,20 +184,20 @@ test("podman loads the image and runs the cluster of compose.yaml", async (t) =>
 });
 
 test("the command of upstream's tutorial works, with a folder of somebody else and upstream's data in it", async (t) => {
-  if (!canRun(t) || requireOfficial(t, "etcd") === undefined) return;
+  if (!canRun(t) || requireUpstream(t, "etcd") === undefined) return;
   const start = machines(t, ["s1"]);
-  const upstream = await startOfficialEtcd(t);
+  const upstream = await startUpstreamEtcd(t);
   const client = new EtcdClient(new URL(upstream.clientUrl).host);
   const greeting = { key: Buffer.from("greeting"), value: Buffer.from("from upstream") };
   await client.ask(services["etcdserverpb.KV"].Put, etcdserverpb.PutRequest.create(greeting));
   client.close();
   upstream.child.kill("SIGTERM");
   await once(upstream.child, "exit");
-  const folder = upstream.dataDir;
-  await chown(folder, 1000, 1000);
+  const directory = upstream.dataDir;
+  await chown(directory, 1000, 1000);
   const asTyped = {
     env: { ETCD_CONSOLE: "true" },
-    volumes: { [folder]: "/etcd-data" },
+    volumes: { [directory]: "/etcd-data" },
     command: [
       "/usr/local/bin/etcd",
       "--name",
@@ -235,16 +235,16 @@ test("the command of upstream's tutorial works, with a folder of somebody else a
   assert.equal(await member.stop(), 0);
 
   // With a file that is not etcd's, the folder and that file keep their owners.
-  await chown(folder, 1000, 1000);
+  await chown(directory, 1000, 1000);
   const again = await start("s1", asTyped);
   await isHealthy(again, ["etcdctl", "endpoint", "health"]);
   assert.match(again.log.text, /running as root, since user etcd could not start/);
-  assert.deepEqual([statSync(folder).uid, statSync(join(folder, "first.db")).uid], [1000, 0]);
+  assert.deepEqual([statSync(directory).uid, statSync(join(directory, "first.db")).uid], [1000, 0]);
   assert.equal(await again.stop(), 0);
 
   const restored = await start("s1", {
     env: { ALLOW_NONE_AUTHENTICATION: "yes", ETCD_START_FROM_SNAPSHOT: "yes", ETCD_INIT_SNAPSHOT_FILENAME: "first.db" },
-    volumes: { [folder]: "/init-snapshot", [await volume("restored")]: "/bitnami/etcd/data" },
+    volumes: { [directory]: "/init-snapshot", [await volume("restored")]: "/bitnami/etcd/data" },
   });
   await isHealthy(restored, ["/opt/bitnami/scripts/etcd/healthcheck.sh"]);
   assert.equal(await etcdctl(restored, "get", "greeting", "--print-value-only"), "from upstream");

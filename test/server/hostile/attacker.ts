@@ -5,7 +5,7 @@ import { RawClient } from "../../../src/wire/http2/testing/raw-client.ts";
 
 export { Flag, FrameType, frame, uint32Bytes } from "../../../src/wire/http2/testing/raw-client.ts";
 
-const answerWithinMs = 60_000;
+const responseWithinMs = 60_000;
 
 export class Attacker {
   /** Sends what is written here to the server, and keeps the server's responses. */
@@ -59,7 +59,7 @@ export class Attacker {
   }
 }
 
-async function within<T>(promise: Promise<T>, otherwise: string, limitMs = answerWithinMs): Promise<T> {
+async function within<T>(promise: Promise<T>, otherwise: string, limitMs = responseWithinMs): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
     timer = setTimeout(() => reject(new Error(`${otherwise} after ${limitMs} ms`)), limitMs);

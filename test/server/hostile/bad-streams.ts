@@ -72,12 +72,12 @@ export const badStreams: readonly StreamCase[] = [
 export async function playStream(client: GrpcClient, played: StreamCase): Promise<Answer[]> {
   const stream = client.stream({ ...(played.method as typeof Watch), request: rawCodec });
   try {
-    const answers: Answer[] = [];
+    const responses: Answer[] = [];
     for (const [message, count] of played.steps) {
       stream.send(message);
-      for (let n = 0; n < count; n++) answers.push(await stream.next());
+      for (let n = 0; n < count; n++) responses.push(await stream.next());
     }
-    return answers;
+    return responses;
   } finally {
     stream.close();
   }

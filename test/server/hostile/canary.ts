@@ -57,9 +57,9 @@ export class Canary {
     }
   }
 
-  async #timed(answer: Promise<Answer>): Promise<Answer> {
+  async #timed(response: Promise<Answer>): Promise<Answer> {
     const startMs = performance.now();
-    const got = await answer;
+    const got = await response;
     this.#worstMs = Math.max(this.#worstMs, performance.now() - startMs);
     assert.ok("message" in got, `the canary is refused: ${JSON.stringify(got)}`);
     return got;

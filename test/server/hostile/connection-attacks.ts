@@ -62,8 +62,8 @@ class Target {
         const key = Buffer.from(`key/${batch}/${n}`);
         return RequestOp.create({ requestPut: PutRequest.create({ key, value: Buffer.alloc(256, n) }) });
       });
-      const answer = await this.client.call(Txn, Txn.request.create({ success }));
-      assert.ok("message" in answer);
+      const response = await this.client.call(Txn, Txn.request.create({ success }));
+      assert.ok("message" in response);
     }
   }
 
@@ -91,18 +91,18 @@ class Target {
   }
 
   async data(): Promise<unknown> {
-    const answer = await this.client.call(Range, RangeRequest.create(allKeys));
-    assert.ok("message" in answer);
-    return answer.message.kvs;
+    const response = await this.client.call(Range, RangeRequest.create(allKeys));
+    assert.ok("message" in response);
+    return response.message.kvs;
   }
 
   /** Resolves when there is a large response again, as those still pending for others were given up. */
   async isFree(): Promise<void> {
-    const answer = await eventually("responses to disconnected clients are released", async () => {
+    const response = await eventually("responses to disconnected clients are released", async () => {
       const got = await this.client.call(Range, RangeRequest.create(allKeys));
       return ("message" in got || got.details !== "etcdserver: too many requests") && got;
     });
-    if (!("message" in answer)) assert.fail(answer.details);
+    if (!("message" in response)) assert.fail(response.details);
   }
 
   /** Runs the attack from many connections, repeatedly for a while. */
@@ -165,8 +165,8 @@ const scenarios: Record<string, (target: Target, t: TestContext) => Promise<void
     for (const [what, run] of Object.entries(largeHeaders)) {
       await target.repeat(async (attacker) => {
         run(attacker);
-        const answer = await attacker.http2.frameOf(FrameType.headers, 1);
-        assert.deepEqual(attacker.http2.fieldsOf(answer), [":status: 431"], what);
+        const response = await attacker.http2.frameOf(FrameType.headers, 1);
+        assert.deepEqual(attacker.http2.fieldsOf(response), [":status: 431"], what);
         await attacker.http2.settled();
       });
     }

@@ -13,37 +13,37 @@ const { HashKV } = services["etcdserverpb.Maintenance"];
 
 const zero = Buffer.alloc(1);
 
-export interface BothAnswers {
+export interface BothResponses {
   readonly ours: Answer;
-  readonly official: Answer;
+  readonly upstream: Answer;
 }
 
 export class HostilePair {
   readonly ours: GrpcClient;
-  readonly official: GrpcClient;
+  readonly upstream: GrpcClient;
   readonly #pair: ServerPair;
 
   private constructor(pair: ServerPair) {
     this.#pair = pair;
     this.ours = new GrpcClient(pair.subject.endpoint);
-    this.official = new GrpcClient(pair.official.endpoint);
+    this.upstream = new GrpcClient(pair.upstream.endpoint);
   }
 
   static async start(): Promise<HostilePair> {
     const both = new HostilePair(await startPair());
-    await Promise.all([prepare(both.ours), prepare(both.official)]);
+    await Promise.all([prepare(both.ours), prepare(both.upstream)]);
     return both;
   }
 
   async stop(): Promise<void> {
     this.ours.close();
-    this.official.close();
+    this.upstream.close();
     await stopPair(this.#pair);
   }
 
-  async send(request: RequestCase): Promise<BothAnswers> {
-    const [ours, official] = await Promise.all([sendRaw(this.ours, request), sendRaw(this.official, request)]);
-    return { ours, official };
+  async send(request: RequestCase): Promise<BothResponses> {
+    const [ours, upstream] = await Promise.all([sendRaw(this.ours, request), sendRaw(this.upstream, request)]);
+    return { ours, upstream };
   }
 
   /** Both processes are running, with the same keys, leases and history. */
@@ -51,8 +51,8 @@ export class HostilePair {
     await onBoth(this.#pair, async (server) => {
       assert.ok(!server.hasExited, `the ${server.kind} server lives:\n${server.logTail}`);
     });
-    const [ours, official] = await Promise.all([stateOf(this.ours), stateOf(this.official)]);
-    assert.deepEqual(ours, official);
+    const [ours, upstream] = await Promise.all([stateOf(this.ours), stateOf(this.upstream)]);
+    assert.deepEqual(ours, upstream);
   }
 }
 

@@ -45,17 +45,17 @@ test("the keys of a lease are sent and read in parts", async (t) => {
   const clock = new RealClock();
   const items = Array.from({ length: many }, (_, n) => `key/${String(n).padStart(8, "0")}`);
   const rest = LeaseTimeToLiveResponse.create({ id: 7n, ttl: 9n });
-  const answer = await freely(t, "encoding", () =>
+  const response = await freely(t, "encoding", () =>
     new LongLists(clock).answer(LeaseTimeToLiveResponse, {
       items,
       rest,
       fields: (some) => ({ keys: some.map((key) => Buffer.from(key, "latin1")) }),
     }),
   );
-  assert.ok(answer instanceof LargeMessage);
+  assert.ok(response instanceof LargeMessage);
   const pieces: Buffer[] = [];
-  for (let left = answer.source.length; left > 0; left -= pieces.at(-1)!.length) {
-    pieces.push(answer.source.pull(16_384)!);
+  for (let left = response.source.length; left > 0; left -= pieces.at(-1)!.length) {
+    pieces.push(response.source.pull(16_384)!);
   }
   const encoded = Buffer.concat(pieces);
   let read = 0;

@@ -53,8 +53,8 @@ async function repeat(count: number, ask: (n: number) => Promise<unknown>): Prom
   await Promise.all(Array.from({ length: requestsAtOnce }, asker));
 }
 
-async function must(answer: Promise<Answer>): Promise<Answer> {
-  const got = await answer;
+async function must(response: Promise<Answer>): Promise<Answer> {
+  const got = await response;
   if (!("message" in got)) throw new Error(`refused with ${got.code}: ${got.details}`);
   return got;
 }
@@ -98,9 +98,9 @@ async function watchAll(client: GrpcClient, watchers: number, events: number): P
     stream.send(WatchRequest.create({ createRequest }));
   }
   while (left > 0) {
-    const answer = await stream.next();
-    if (!("message" in answer)) throw new Error(answer.details);
-    left -= ((answer.message.events as unknown[]) ?? []).length;
+    const response = await stream.next();
+    if (!("message" in response)) throw new Error(response.details);
+    left -= ((response.message.events as unknown[]) ?? []).length;
   }
   stream.close();
 }
@@ -209,8 +209,8 @@ export function longRequests(keys: number): readonly LongRequest[] {
     {
       what: "compaction of everything",
       run: async (client) => {
-        const answer = await range({ limit: 1n })(client);
-        const { header } = (answer as { message: { header: { revision: string } } }).message;
+        const response = await range({ limit: 1n })(client);
+        const { header } = (response as { message: { header: { revision: string } } }).message;
         const revision = BigInt(header.revision);
         await must(client.call(Compact, Compact.request.create({ revision, physical: true })));
       },

@@ -5,7 +5,7 @@ import { type TestContext, test } from "node:test";
 import { services } from "../../../src/wire/protobuf/index.ts";
 import { hideKnownDifferences } from "../../conformance/known-differences.ts";
 import type { Answer } from "../../support/grpc-client.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { badRequests, unnamedNumbers } from "./bad-requests.ts";
 import { badStreams, playStream } from "./bad-streams.ts";
 import { brokenMessages, overflowingLengths } from "./broken-messages.ts";
@@ -16,29 +16,29 @@ import { ask, type RequestCase, sendRaw } from "./request-case.ts";
 const { Put, Range } = services["etcdserverpb.KV"];
 const unimplemented = 12;
 
-function shown({ method }: RequestCase, answer: Answer): Answer {
+function shown({ method }: RequestCase, response: Answer): Answer {
   const { path } = method as { readonly path: string };
-  return "message" in answer ? { message: hideKnownDifferences(path, answer.message) } : answer;
+  return "message" in response ? { message: hideKnownDifferences(path, response.message) } : response;
 }
 
 /** A method that this version does not support is refused by its name, so there is nothing to compare. */
-function isLeftOut(answer: Answer): boolean {
-  return "code" in answer && answer.code === unimplemented;
+function isLeftOut(response: Answer): boolean {
+  return "code" in response && response.code === unimplemented;
 }
 
 async function compare(both: HostilePair, request: RequestCase): Promise<void> {
-  const { ours, official } = await both.send(request);
+  const { ours, upstream } = await both.send(request);
   if (isLeftOut(ours)) return;
-  const sight = { ours: shown(request, ours), official: shown(request, official) };
+  const sight = { ours: shown(request, ours), upstream: shown(request, upstream) };
   if (knownDifferences[request.what] !== undefined) {
-    assert.notDeepEqual(sight.ours, sight.official, `${request.what}: no difference any more`);
+    assert.notDeepEqual(sight.ours, sight.upstream, `${request.what}: no difference any more`);
     return;
   }
-  assert.deepEqual(sight.ours, sight.official, request.what);
+  assert.deepEqual(sight.ours, sight.upstream, request.what);
 }
 
 async function startBoth(t: TestContext): Promise<HostilePair | undefined> {
-  if (requireOfficial(t, "etcd") === undefined) return undefined;
+  if (requireUpstream(t, "etcd") === undefined) return undefined;
   const both = await HostilePair.start();
   t.after(() => both.stop());
   return both;
@@ -59,11 +59,11 @@ test("bad requests on streams are answered as by upstream etcd", async (t) => {
   const both = await startBoth(t);
   if (both === undefined) return;
   for (const played of badStreams) {
-    const [ours, official]: readonly Answer[][] = await Promise.all([
+    const [ours, upstream]: readonly Answer[][] = await Promise.all([
       playStream(both.ours, played),
-      playStream(both.official, played),
+      playStream(both.upstream, played),
     ]);
-    assert.deepEqual(ours, official, played.what);
+    assert.deepEqual(ours, upstream, played.what);
   }
   await both.checkState();
 });
@@ -98,7 +98,7 @@ function filling(key: Buffer, bytes: number): Buffer {
   return Buffer.alloc(bytes - overheadBytes);
 }
 
-const refusals: Readonly<Record<string, string>> = {
+const rejections: Readonly<Record<string, string>> = {
   "alarm action without name": "",
   "a length of 2^63 - 1": "grpc: error unmarshalling request: unexpected EOF",
 };
@@ -107,9 +107,9 @@ test("requests that crash upstream etcd are refused or ignored", async (t) => {
   const both = await startBoth(t);
   if (both === undefined) return;
   for (const request of [...unnamedNumbers, ...overflowingLengths]) {
-    const answer = await sendRaw(both.ours, request);
-    const expected = refusals[request.what] ?? "etcdserver: invalid sort option";
-    assert.equal("details" in answer ? answer.details : "", expected, request.what);
+    const response = await sendRaw(both.ours, request);
+    const expected = rejections[request.what] ?? "etcdserver: invalid sort option";
+    assert.equal("details" in response ? response.details : "", expected, request.what);
   }
   await both.checkState();
 });

@@ -5,19 +5,19 @@ import { test } from "node:test";
 import { routes } from "../../../src/wire/http/gateway/routes.ts";
 import { conversation } from "./conversation.ts";
 import { holdConversation } from "./hold-conversation.ts";
-import type { JsonAnswer } from "./json-client.ts";
-import { recordedAnswers } from "./recorded-answers.ts";
+import type { JsonResponse } from "./json-client.ts";
+import { recordedResponses } from "./recorded-answers.ts";
 
 /** Each answer behind its request, so that a difference says which it is. */
-function shown(answers: readonly JsonAnswer[]): readonly unknown[] {
-  return answers.map((answer, index) => {
+function shown(responses: readonly JsonResponse[]): readonly unknown[] {
+  return responses.map((response, index) => {
     const { path, body } = conversation[index]!;
-    return { request: `${path} ${String(body).slice(0, 200)}`, answer };
+    return { request: `${path} ${String(body).slice(0, 200)}`, answer: response };
   });
 }
 
 test("every route and every mistake is answered as by upstream etcd 3.7", async () => {
-  assert.deepEqual(shown(await holdConversation("ours")), shown(recordedAnswers()));
+  assert.deepEqual(shown(await holdConversation("ours")), shown(recordedResponses()));
 });
 
 test("the conversation leaves no route out but streams without an end", () => {

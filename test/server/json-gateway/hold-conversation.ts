@@ -1,6 +1,6 @@
 import { type ServerKind, TestServer } from "../../support/server.ts";
 import { conversation } from "./conversation.ts";
-import { askJson, type JsonAnswer, withoutWhims } from "./json-client.ts";
+import { askJson, type JsonResponse, withoutWhims } from "./json-client.ts";
 
 /** What chance, the clock or the disk decides, and not the request. */
 const masks: readonly (readonly [RegExp, string])[] = [
@@ -15,7 +15,7 @@ const masks: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Sends every request to a new member. */
-export async function holdConversation(kind: ServerKind): Promise<readonly JsonAnswer[]> {
+export async function holdConversation(kind: ServerKind): Promise<readonly JsonResponse[]> {
   const server = await TestServer.start(kind);
   try {
     return await sendRequests(server.endpoint);
@@ -24,17 +24,17 @@ export async function holdConversation(kind: ServerKind): Promise<readonly JsonA
   }
 }
 
-async function sendRequests(endpoint: string): Promise<readonly JsonAnswer[]> {
-  const answers: JsonAnswer[] = [];
+async function sendRequests(endpoint: string): Promise<readonly JsonResponse[]> {
+  const responses: JsonResponse[] = [];
   let token = "";
   for (const request of conversation) {
     const headers = Object.fromEntries(
       Object.entries(request.headers ?? {}).map(([name, sent]) => [name, sent.replace("TOKEN", token)]),
     );
-    const answer = withoutWhims(await askJson(endpoint, { ...request, headers }));
-    token = /"token":"([^"]*)"/.exec(answer.body)?.[1] ?? token;
-    const body = masks.reduce((text, [pattern, shown]) => text.replace(pattern, shown), answer.body);
-    answers.push({ ...answer, body });
+    const response = withoutWhims(await askJson(endpoint, { ...request, headers }));
+    token = /"token":"([^"]*)"/.exec(response.body)?.[1] ?? token;
+    const body = masks.reduce((text, [pattern, shown]) => text.replace(pattern, shown), response.body);
+    responses.push({ ...response, body });
   }
-  return answers;
+  return responses;
 }

@@ -1,7 +1,7 @@
 // Requests to the JSON gateway of either server, as text.
 
 /** Status, body, and of the headers what the gateway itself sets. */
-export interface JsonAnswer {
+export interface JsonResponse {
   readonly status: number;
   readonly type: string | null;
   readonly body: string;
@@ -14,25 +14,25 @@ export interface JsonRequest {
   readonly method?: string;
 }
 
-const answerWithinMs = 20_000;
+const responseWithinMs = 20_000;
 
 export async function askJson(
   endpoint: string,
   { path, body, headers = {}, method = "POST" }: JsonRequest,
-): Promise<JsonAnswer> {
-  const answer = await fetch(`http://${endpoint}${path}`, {
+): Promise<JsonResponse> {
+  const response = await fetch(`http://${endpoint}${path}`, {
     method,
     headers: { "Content-Type": "application/x-www-form-urlencoded", ...headers },
     ...(method === "POST" && { body: typeof body === "string" ? body : new Uint8Array(body) }),
-    signal: AbortSignal.timeout(answerWithinMs),
+    signal: AbortSignal.timeout(responseWithinMs),
   });
-  return { status: answer.status, type: answer.headers.get("Content-Type"), body: await answer.text() };
+  return { status: response.status, type: response.headers.get("Content-Type"), body: await response.text() };
 }
 
 /**
  * protojson writes a blank behind commas or none, and after "proto:" one or another: each build of a program as it
  * likes.
  */
-export function withoutWhims({ status, type, body }: JsonAnswer): JsonAnswer {
+export function withoutWhims({ status, type, body }: JsonResponse): JsonResponse {
   return { status, type, body: body.replaceAll(/, (?=["{[\d])/g, ",").replaceAll("proto:\u00a0", "proto: ") };
 }

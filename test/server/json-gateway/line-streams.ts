@@ -54,11 +54,11 @@ class Lines {
 /** Over HTTP/1.1, both ways in chunks. */
 export function chunkedStream(endpoint: string, path: string): LineStream {
   const lines = new Lines();
-  const sending: ClientRequest = request(`http://${endpoint}${path}`, { method: "POST" }, (answer) => {
-    answer.setEncoding("utf8");
-    answer.on("data", (text: string) => lines.add(text));
-    answer.once("close", () => lines.end());
-    answer.on("error", () => undefined);
+  const sending: ClientRequest = request(`http://${endpoint}${path}`, { method: "POST" }, (response) => {
+    response.setEncoding("utf8");
+    response.on("data", (text: string) => lines.add(text));
+    response.once("close", () => lines.end());
+    response.on("error", () => undefined);
   });
   sending.on("error", () => lines.end());
   return {

@@ -10,7 +10,7 @@ export interface RandomJson {
   /** Of the method, for what is known to differ. */
   readonly rpc: string;
   readonly isBroken: boolean;
-  build(world: random.World): string;
+  build(deps: random.Deps): string;
 }
 
 const KV = services["etcdserverpb.KV"];
@@ -69,9 +69,9 @@ function request<Request, Response>(
       path: `/v3/${path}`,
       rpc,
       isBroken,
-      build(world) {
+      build(deps) {
         const dice = new Dice(faces);
-        const text = respelled(jsonOf(codec, build(world)), dice);
+        const text = respelled(jsonOf(codec, build(deps)), dice);
         return isBroken ? broken(text, dice) : text;
       },
     };

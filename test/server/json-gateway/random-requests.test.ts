@@ -10,10 +10,10 @@ import { type TestContext, test } from "node:test";
 import { fc } from "../../../src/platform/base/testing/fast-check.ts";
 import { byTier, testSeed } from "../../../src/platform/base/testing/test-run.ts";
 import { hideKnownDifferences } from "../../conformance/known-differences.ts";
-import type { World } from "../../conformance/random-requests.ts";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import type { Deps } from "../../conformance/random-requests.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { onBoth, startPair, stopPair } from "../../support/pair.ts";
-import { askJson, type JsonAnswer, withoutWhims } from "./json-client.ts";
+import { askJson, type JsonResponse, withoutWhims } from "./json-client.ts";
 import { type RandomJson, randomJson } from "./random-json.ts";
 
 const scale = Number(process.env.ETCD_DIFFERENTIAL_SCALE ?? 1);
@@ -21,22 +21,22 @@ const path = process.env.ETCD_DIFFERENTIAL_PATH;
 const sequenceCount = byTier({ gate: 12, full: 100 }) * scale;
 
 /** grpc-gateway 1 adds `error`, and has its own status for two codes. */
-function asToday(answer: JsonAnswer): JsonAnswer {
-  const { error, code, message } = JSON.parse(answer.body.split("\n")[0]!);
-  if (typeof error !== "string") return answer;
-  const status = answer.status === 412 ? 400 : answer.status === 408 ? 499 : answer.status;
-  return { ...answer, status, body: JSON.stringify({ code, message }) };
+function asToday(response: JsonResponse): JsonResponse {
+  const { error, code, message } = JSON.parse(response.body.split("\n")[0]!);
+  if (typeof error !== "string") return response;
+  const status = response.status === 412 ? 400 : response.status === 408 ? 499 : response.status;
+  return { ...response, status, body: JSON.stringify({ code, message }) };
 }
 
 /** Where the methods themselves, not their JSON, are known to differ from those of 3.7. */
-function withoutLaterChanges(answer: JsonAnswer, rpc: string, request: string): JsonAnswer {
+function withoutLaterChanges(response: JsonResponse, rpc: string, request: string): JsonResponse {
   // Which of several mistakes in a transaction is named.
-  if (rpc.endsWith("/Txn") && answer.status !== 200 && answer.body.includes("etcdserver: ")) {
-    return { ...answer, status: 0, body: "refused" };
+  if (rpc.endsWith("/Txn") && response.status !== 200 && response.body.includes("etcdserver: ")) {
+    return { ...response, status: 0, body: "refused" };
   }
   // Ranges of keys without values leave out leases.
-  if (!/keys_?only/i.test(request)) return answer;
-  return { ...answer, body: answer.body.replace(/,"lease":"\d+"/g, "") };
+  if (!/keys_?only/i.test(request)) return response;
+  return { ...response, body: response.body.replace(/,"lease":"\d+"/g, "") };
 }
 
 /** What a server calls a lease that has no ID in the request. */
@@ -47,9 +47,9 @@ interface Asked {
   readonly body: string;
 }
 
-function comparable(answer: JsonAnswer, { rpc, body }: Asked): JsonAnswer {
-  const isOld = officialMinor() < 6;
-  const whole = withoutWhims(isOld ? asToday(answer) : withoutLaterChanges(answer, rpc, body));
+function comparable(response: JsonResponse, { rpc, body }: Asked): JsonResponse {
+  const isOld = upstreamMinor() < 6;
+  const whole = withoutWhims(isOld ? asToday(response) : withoutLaterChanges(response, rpc, body));
   const same = { ...whole, body: whole.body.replace(chosenId, '"ID":"<random>"') };
   if (!isOld && !rpc.endsWith("LeaseTimeToLive")) return same;
   const lines = same.body.trimEnd().split("\n");
@@ -61,22 +61,22 @@ async function compareRequests(
   t: TestContext,
   run: { readonly seed: number; readonly numRuns: number; readonly path?: string },
 ): Promise<void> {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const pair = await startPair();
   t.after(() => stopPair(pair));
-  const world: World = { revision: 1, compacted: 0 };
+  const deps: Deps = { revision: 1, compacted: 0 };
   let asked = 0;
   const ask = async ({ path, rpc, isBroken, build }: RandomJson): Promise<void> => {
-    if (isBroken && officialMinor() < 6) return;
+    if (isBroken && upstreamMinor() < 6) return;
     asked += 1;
-    const body = build(world);
-    const answers = await onBoth(pair, ({ endpoint }) => askJson(endpoint, { path, body }));
-    const [ours, official] = [answers.subject, answers.official].map((one) => comparable(one, { rpc, body }));
-    assert.deepEqual(ours, official, `${path} ${body}`);
-    const revision = /"revision":"(\d+)"/.exec(official!.body)?.[1];
-    world.revision = Math.max(world.revision, Number(revision ?? 0));
-    if (path.endsWith("compaction") && official!.status === 200) {
-      world.compacted = Number(/"revision"\s*:\s*"?(\d+)/.exec(body)?.[1] ?? world.compacted);
+    const body = build(deps);
+    const responses = await onBoth(pair, ({ endpoint }) => askJson(endpoint, { path, body }));
+    const [ours, upstream] = [responses.subject, responses.upstream].map((one) => comparable(one, { rpc, body }));
+    assert.deepEqual(ours, upstream, `${path} ${body}`);
+    const revision = /"revision":"(\d+)"/.exec(upstream!.body)?.[1];
+    deps.revision = Math.max(deps.revision, Number(revision ?? 0));
+    if (path.endsWith("compaction") && upstream!.status === 200) {
+      deps.compacted = Number(/"revision"\s*:\s*"?(\d+)/.exec(body)?.[1] ?? deps.compacted);
     }
   };
   t.diagnostic(`seed ${run.seed}`);

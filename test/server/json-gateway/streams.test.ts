@@ -5,7 +5,7 @@ import { createHash } from "node:crypto";
 import { connect } from "node:http2";
 import { text } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { onBoth, type ServerPair, startPair, stopPair } from "../../support/pair.ts";
 import { TestServer } from "../../support/server.ts";
 import { askJson } from "./json-client.ts";
@@ -92,7 +92,7 @@ async function observe(endpoint: string, open: Open): Promise<readonly Line[]> {
 }
 
 async function pairFor(t: TestContext): Promise<ServerPair | undefined> {
-  if (requireOfficial(t, "etcd") === undefined) return undefined;
+  if (requireUpstream(t, "etcd") === undefined) return undefined;
   const pair = await startPair();
   t.after(() => stopPair(pair));
   return pair;
@@ -104,11 +104,11 @@ test("streams over HTTP/1.1 and websockets are those of upstream etcd", async (t
   for (const [way, open] of Object.entries(ways)) {
     for (const talk of [watch, keepAlive, observe]) {
       // Since 3.6 a method with one request waits for the end of the websocket.
-      if (talk === observe && open === websocketStream && officialMinor() > 5) continue;
-      const lines: Record<"subject" | "official", readonly Line[]> = await onBoth(pair, ({ endpoint }) =>
+      if (talk === observe && open === websocketStream && upstreamMinor() > 5) continue;
+      const lines: Record<"subject" | "upstream", readonly Line[]> = await onBoth(pair, ({ endpoint }) =>
         talk(endpoint, open),
       );
-      assert.deepEqual(lines.subject, lines.official, `${talk.name} over ${way}`);
+      assert.deepEqual(lines.subject, lines.upstream, `${talk.name} over ${way}`);
       assert.ok(lines.subject.every((line) => line?.startsWith('{"result":{')));
     }
   }
@@ -118,11 +118,11 @@ test("requests may follow while answers come", async (t) => {
   const pair = await pairFor(t);
   if (pair === undefined) return;
   // Go's HTTP/1.1 server reads a request to its end before it answers, so only websockets have this there.
-  const { subject, official } = await onBoth(pair, ({ endpoint }) => watchOn(endpoint, websocketStream));
-  assert.deepEqual(subject, official);
+  const { subject, upstream } = await onBoth(pair, ({ endpoint }) => watchOn(endpoint, websocketStream));
+  assert.deepEqual(subject, upstream);
   const server = await TestServer.start("ours");
   t.after(() => server.stop());
-  assert.deepEqual(await watchOn(server.endpoint, chunkedStream), official);
+  assert.deepEqual(await watchOn(server.endpoint, chunkedStream), upstream);
 });
 
 test("a snapshot comes as lines, and is whole", async (t) => {
@@ -160,9 +160,9 @@ test("a websocket shows its token as a protocol or a cookie", async (t) => {
     }
     return lines;
   };
-  const { subject, official } = await onBoth(pair, talk);
+  const { subject, upstream } = await onBoth(pair, talk);
   // 3.4 does not know the word "Bearer".
-  if (officialMinor() > 4) assert.deepEqual(subject, official);
+  if (upstreamMinor() > 4) assert.deepEqual(subject, upstream);
   assert.match(String(subject[0]), /"created":true\}\}$/);
   assert.match(String(subject[1]), /invalid auth token/);
 });

@@ -3,12 +3,12 @@ import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { type IssuedFiles, TestAuthority } from "../../../src/platform/tls/testing/test-authority.ts";
+import { type IssuedFiles, TestCa } from "../../../src/platform/tls/testing/test-authority.ts";
 import { revocationList } from "../../../src/platform/tls/testing/test-revocations.ts";
 import { freeAddress, loopbackHost } from "../../support/addresses.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { getText } from "../../support/get-text.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { isServed } from "./is-served.ts";
 
 /** For members that connect from 127.0.0.1. */
@@ -25,20 +25,20 @@ const memberHosts: readonly (readonly string[])[] = [
 const clientHosts = [["ok.test"], ["*.test"], ["a.ok.test"], ["other.test", "ok.test"], []];
 
 test("names and revocations admit the same clients and members as at upstream etcd", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  const authority = await TestAuthority.create(t);
-  const { caFile, folder } = authority;
+  if (requireUpstream(t, "etcd") === undefined) return;
+  const ca = await TestCa.create(t);
+  const { caFile, directory } = ca;
   const hosts = [loopbackHost, "127.0.0.1", "localhost", "ok.test"];
-  const tls = { caFile, ...(await authority.issue("member", { hosts })) };
-  const revoked = await authority.issue("revoked", { hosts });
-  const list = join(folder, "revoked.crl");
-  await writeFile(list, revocationList(authority, [revoked.certificate.serialNumber]));
+  const tls = { caFile, ...(await ca.issue("member", { hosts })) };
+  const revoked = await ca.issue("revoked", { hosts });
+  const list = join(directory, "revoked.crl");
+  await writeFile(list, revocationList(ca, [revoked.certificate.serialNumber]));
   const args = ["--client-cert-allowed-hostname=ok.test", `--client-crl-file=${list}`, `--peer-crl-file=${list}`];
   const issueAll = (side: string, all: readonly (readonly string[])[]) =>
-    Promise.all(all.map((some, n) => authority.issue(`${side}-${n}`, { hosts: some })));
+    Promise.all(all.map((some, n) => ca.issue(`${side}-${n}`, { hosts: some })));
   const clients = [...(await issueAll("client", clientHosts)), revoked];
   const members = [...(await issueAll("member", memberHosts)), revoked];
-  const outcomes = (kind: "ours" | "official") =>
+  const outcomes = (kind: "ours" | "upstream") =>
     Cluster.with({ members: [{ kind, tls }], args }, async ({ members: [member] }) => {
       const ca = await readFile(caFile);
       const ask = async (url: string, all: readonly IssuedFiles[]) => {
@@ -52,20 +52,20 @@ test("names and revocations admit the same clients and members as at upstream et
       };
       return { clients: await ask(member!.clientUrl, clients), members: await ask(member!.peerUrl, members) };
     });
-  const [ours, official] = await Promise.all([outcomes("ours"), outcomes("official")]);
-  assert.deepEqual(ours, official);
-  assert.deepEqual([official.clients.at(-1), official.members.at(-1)], [false, false]);
-  assert.ok(official.clients[0] && official.members[0]);
+  const [ours, upstream] = await Promise.all([outcomes("ours"), outcomes("upstream")]);
+  assert.deepEqual(ours, upstream);
+  assert.deepEqual([upstream.clients.at(-1), upstream.members.at(-1)], [false, false]);
+  assert.ok(upstream.clients[0] && upstream.members[0]);
 });
 
 test("a revoked certificate is refused by every listener (GHSA-3wh4-j44w-pg92)", async (t) => {
-  const authority = await TestAuthority.create(t);
-  const { caFile, folder } = authority;
+  const ca = await TestCa.create(t);
+  const { caFile, directory } = ca;
   const hosts = [loopbackHost, "127.0.0.1", "localhost"];
-  const tls = { caFile, ...(await authority.issue("member", { hosts })) };
-  const revoked = { caFile, ...(await authority.issue("revoked", { hosts })) };
-  const list = join(folder, "revoked.crl");
-  await writeFile(list, revocationList(authority, [revoked.certificate.serialNumber]));
+  const tls = { caFile, ...(await ca.issue("member", { hosts })) };
+  const revoked = { caFile, ...(await ca.issue("revoked", { hosts })) };
+  const list = join(directory, "revoked.crl");
+  await writeFile(list, revocationList(ca, [revoked.certificate.serialNumber]));
   const [http, metrics] = [`https://${await freeAddress()}`, `https://${await freeAddress()}`];
   const args = [
     `--listen-client-http-urls=${http}`,

@@ -7,13 +7,13 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { issueCertificate } from "../../../src/platform/tls/index.ts";
-import { TestAuthority } from "../../../src/platform/tls/testing/test-authority.ts";
+import { TestCa } from "../../../src/platform/tls/testing/test-authority.ts";
 import { heard, openKeeper, openTlsPort } from "../../../src/platform/tls/testing/tls-port.ts";
 import { loopbackHost } from "../../support/addresses.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { isServed } from "./is-served.ts";
-import { type MadeFiles, OpensslAuthority, openssl, type Profile } from "./openssl-authority.ts";
+import { type MadeFiles, OpensslCa, openssl, type Profile } from "./openssl-authority.ts";
 
 const names = "subjectAltName=DNS:localhost,IP:127.0.0.1";
 const members = `${names},IP:${loopbackHost}`;
@@ -41,8 +41,8 @@ const clients: Readonly<Record<string, Profile>> = {
 const known = { "any usage": false };
 
 test("client certificates of all kinds are accepted or refused as by upstream etcd", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  const authority = await OpensslAuthority.create(t);
+  if (requireUpstream(t, "etcd") === undefined) return;
+  const authority = await OpensslCa.create(t);
   const extensions = ["extendedKeyUsage=serverAuth,clientAuth", members];
   const tls = { caFile: authority.caFile, ...(await authority.issue("member", { extensions })) };
   const below = await authority.intermediate("below");
@@ -51,15 +51,15 @@ test("client certificates of all kinds are accepted or refused as by upstream et
     return [name, files] as const;
   });
   const lower = await below.issue("lower", { extensions: clientOnly });
-  const chain = join(authority.folder, "chain.crt");
+  const chain = join(authority.directory, "chain.crt");
   await writeFile(chain, (await readFile(lower.cert, "utf8")) + (await readFile(below.caFile)));
   const all: (readonly [string, MadeFiles])[] = [
     ...(await Promise.all(shown)),
     ["of an authority below, with it", { cert: chain, key: lower.key }],
     ["of an authority below, without it", lower],
-    ["of somebody else", await (await OpensslAuthority.create(t, "other")).issue("x")],
+    ["of somebody else", await (await OpensslCa.create(t, "other")).issue("x")],
   ];
-  const outcomes = async (kind: "ours" | "official") =>
+  const outcomes = async (kind: "ours" | "upstream") =>
     Cluster.with({ members: [{ kind, tls }] }, async ({ members: [member] }) => {
       const [host, port] = member!.endpoint.split(":");
       const found: Record<string, boolean> = {};
@@ -70,24 +70,24 @@ test("client certificates of all kinds are accepted or refused as by upstream et
       }
       return found;
     });
-  const [ours, official] = await Promise.all([outcomes("ours"), outcomes("official")]);
-  assert.deepEqual(ours, { ...official, ...known });
-  assert.equal(official["kubeadm: client only"], true);
-  assert.equal(official["a server's"], false);
+  const [ours, upstream] = await Promise.all([outcomes("ours"), outcomes("upstream")]);
+  assert.deepEqual(ours, { ...upstream, ...known });
+  assert.equal(upstream["kubeadm: client only"], true);
+  assert.equal(upstream["a server's"], false);
 });
 
 test("an expired authority beside its successor does no harm, and a client may change its keys", async (t) => {
-  const authority = await TestAuthority.create(t);
-  const { subject, privateKey } = authority.issuer;
+  const ca = await TestCa.create(t);
+  const { subject, privateKey } = ca.issuer;
   const [from, to] = [new Date(Date.now() - 7_200_000), new Date(Date.now() - 3_600_000)];
   const publicKey = createPublicKey(privateKey);
-  const expired = await issueCertificate({ from, to, subject, publicKey, isAuthority: true }, authority.issuer);
-  const caFile = join(authority.folder, "bundle.pem");
-  await writeFile(caFile, `${expired}# its successor, twice\n${authority.certificate}${authority.certificate}`);
+  const expired = await issueCertificate({ from, to, subject, publicKey, isCa: true }, ca.issuer);
+  const caFile = join(ca.directory, "bundle.pem");
+  await writeFile(caFile, `${expired}# its successor, twice\n${ca.certificate}${ca.certificate}`);
   const hosts = [loopbackHost, "localhost"];
-  const tls = { caFile, ...(await authority.issue("member", { hosts })) };
+  const tls = { caFile, ...(await ca.issue("member", { hosts })) };
   await Cluster.with({ members: [{ kind: "ours", tls }] }, async ({ members: [member] }) => {
-    const files = ["-cert", tls.cert, "-key", tls.key, "-CAfile", authority.caFile];
+    const files = ["-cert", tls.cert, "-key", tls.key, "-CAfile", ca.caFile];
     const client = spawn("openssl", ["s_client", "-connect", member!.endpoint, ...files]);
     t.after(() => client.kill());
     const ask = (): void => {
@@ -111,12 +111,12 @@ test("an expired authority beside its successor does no harm, and a client may c
 });
 
 test("files with certificates and keys of all forms are read", async (t) => {
-  const authority = await OpensslAuthority.create(t);
-  const { folder } = authority;
+  const authority = await OpensslCa.create(t);
+  const { directory } = authority;
   const ca = await readFile(authority.caFile);
   const file = async (name: string, content: string | Buffer) => {
-    await writeFile(join(folder, name), content);
-    return join(folder, name);
+    await writeFile(join(directory, name), content);
+    return join(directory, name);
   };
   const [rsa, ecdsa, ed25519] = await Promise.all(
     (["rsa", "ecdsa", "ed25519"] as const).map((keyKind) => authority.issue(keyKind, { keyKind, extensions: [names] })),
@@ -142,10 +142,10 @@ test("files with certificates and keys of all forms are read", async (t) => {
       cert: await file("text.crt", `Bag Attributes\n    friendlyName: x\n${ca}# mine\n${described}`),
       key: rsa!.key,
     },
-    "certificate and key in one file": { cert: await file("both.pem", rsaKey + pem), key: join(folder, "both.pem") },
+    "certificate and key in one file": { cert: await file("both.pem", rsaKey + pem), key: join(directory, "both.pem") },
   };
   for (const [name, files] of Object.entries(forms)) {
-    const keeper = await openKeeper(t, { ...files, authorities: authority.caFile });
+    const keeper = await openKeeper(t, { ...files, caBundle: authority.caFile });
     const { port } = await openTlsPort(t, keeper);
     assert.equal(await heard(port, { ca }), "hello", name);
   }

@@ -22,15 +22,15 @@ const names = ["m1", "m2", "m3"];
 const carrying = /^ {2}tar -cC (\S+) (.+) \| ssh root@(\S+) tar -xC \S+$/gm;
 
 class Machines {
-  readonly #folder: string;
+  readonly #directory: string;
 
-  constructor(folder: string) {
-    this.#folder = folder;
+  constructor(directory: string) {
+    this.#directory = directory;
   }
 
   /** A path on a machine. The authority is on the first one. */
   at(name: string, ...path: readonly string[]): string {
-    return join(this.#folder, name, ...path);
+    return join(this.#directory, name, ...path);
   }
 
   tls(name: string): ClientTls {
@@ -70,8 +70,8 @@ class Machines {
   }
 
   /** Copies a client's current files, as for another machine. */
-  async clientFiles(name: string, folder: string): Promise<ClientTls> {
-    const [from, to] = [this.at("m1", "ca", "clients", name), this.at("clients", folder)];
+  async clientFiles(name: string, directory: string): Promise<ClientTls> {
+    const [from, to] = [this.at("m1", "ca", "clients", name), this.at("clients", directory)];
     await cp(from, `${to}.new`, { recursive: true });
     await rename(`${to}.new`, to);
     const [caFile, cert, key] = ["ca.crt", `${name}.crt`, `${name}.key`].map((file) => join(to, file));

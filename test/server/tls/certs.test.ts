@@ -10,24 +10,24 @@ import { runCommand } from "../../support/command.ts";
 import type { ClientTls } from "../../support/etcd-client.ts";
 import { EtcdProcess } from "../../support/etcd-process.ts";
 import { getText } from "../../support/get-text.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { initialize, readAgain, revokeClient } from "./certs-cluster.ts";
 import { newConnections } from "./new-connections.ts";
 
 test("certificates and the authority of a new cluster are replaced under load, and a revoked client is disconnected", async (t) => {
-  const etcdctl = requireOfficial(t, "etcdctl");
+  const etcdctl = requireUpstream(t, "etcdctl");
   if (etcdctl === undefined) return;
   const { machines, printed, members } = await initialize(t);
   await Cluster.with({ members }, async (cluster) => {
     const credentials = /export (ETCDCTL_CACERT=.*)/.exec(printed)![1]!;
     const env = Object.fromEntries(credentials.split(" ").map((pair) => pair.split("=")));
     const endpoints = ["--endpoints", cluster.members[0]!.clientUrl];
-    const official = (...args: string[]) =>
+    const upstream = (...args: string[]) =>
       runCommand(etcdctl, [...args, ...endpoints], { env: { ...env, ETCDCTL_API: "3" } });
-    const health = await official("endpoint", "health", "--cluster");
+    const health = await upstream("endpoint", "health", "--cluster");
     assert.equal((health.stdout + health.stderr).match(/is healthy/g)?.length, 3);
-    assert.equal((await official("put", "a", "1")).stdout, "OK\n");
+    assert.equal((await upstream("put", "a", "1")).stdout, "OK\n");
 
     const load = await Load.start(cluster, longTimeouts);
     const change = async (command: string) => {
@@ -60,15 +60,15 @@ test("certificates and the authority of a new cluster are replaced under load, a
     member!.secure(machines.tls("m1"));
     member!.start();
     await member!.ready();
-    assert.equal((await official("get", "a")).stdout, "a\n1\n");
+    assert.equal((await upstream("get", "a")).stdout, "a\n1\n");
     const old = await machines.clientFiles("app", "latest");
     const stale = { ...old, ...pairOf(machines.at("clients", "app-0")) };
     assert.equal(await getText(`${clientUrl}/version`, { tls: stale }), undefined);
   });
 });
 
-function pairOf(folder: string): Pick<ClientTls, "cert" | "key"> {
-  return { cert: join(folder, "app.crt"), key: join(folder, "app.key") };
+function pairOf(directory: string): Pick<ClientTls, "cert" | "key"> {
+  return { cert: join(directory, "app.crt"), key: join(directory, "app.key") };
 }
 
 test("a new authority does not sign before all members trust it", async (t) => {
@@ -110,8 +110,8 @@ test("another machine joins with its certificate", async (t) => {
     const joined = new EtcdProcess([program, ...own, "--config-file", conf]);
     try {
       await eventually("the new member answers", async () => {
-        const answer = await getText(`${printed.match(/https:\S+/g)!.at(-1)}/health`, { tls: machines.tls("m2") });
-        return answer?.status === 200;
+        const response = await getText(`${printed.match(/https:\S+/g)!.at(-1)}/health`, { tls: machines.tls("m2") });
+        return response?.status === 200;
       });
     } finally {
       await joined.kill();
@@ -120,14 +120,14 @@ test("another machine joins with its certificate", async (t) => {
 });
 
 test("members of upstream etcd can use the same files", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const { machines, members } = await initialize(t);
   const others = members.map((member) => {
     if (member.name === "m1") return member;
     const list = machines.at(member.name, "pki", "revoked.crl");
     const lists = ["--client-crl-file", list, "--peer-crl-file", list];
     const args = [...lists, "--peer-cert-allowed-hostname", "etcd-member"];
-    return { ...member, kind: "official" as const, args };
+    return { ...member, kind: "upstream" as const, args };
   });
   await Cluster.with({ members: others }, async (cluster) => {
     await machines.ctl("certs", "issue", "client", "alice", "bob");

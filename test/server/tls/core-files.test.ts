@@ -6,7 +6,7 @@ import { spawnSync } from "node:child_process";
 import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { TestAuthority } from "../../../src/platform/tls/testing/test-authority.ts";
+import { TestCa } from "../../../src/platform/tls/testing/test-authority.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { loopbackHost } from "../../support/addresses.ts";
 import { ClusterMember, loopbackPlace } from "../../support/cluster/member.ts";
@@ -22,14 +22,14 @@ const user = "Sesame-and-so-on".repeat(5).slice(0, 70);
 const isWrittenInPlace = !/^\||\//.test(await readFile("/proc/sys/kernel/core_pattern", "latin1"));
 
 test("a core file has no password, token or private key", async (t) => {
-  const authority = await TestAuthority.create(t);
-  const files = await authority.issue("m1", { hosts: [loopbackHost, "localhost"] });
-  const folder = await temporaryDirectory(t);
+  const ca = await TestCa.create(t);
+  const files = await ca.issue("m1", { hosts: [loopbackHost, "localhost"] });
+  const directory = await temporaryDirectory(t);
   const member = await ClusterMember.create({
     kind: "ours",
     name: "m1",
-    place: { ...(await loopbackPlace()), launcher: ["env", `--chdir=${folder}`] },
-    tls: { caFile: authority.caFile, ...files },
+    place: { ...(await loopbackPlace()), launcher: ["env", `--chdir=${directory}`] },
+    tls: { caFile: ca.caFile, ...files },
   });
   t.after(() => member.dispose());
   const privateKey = Buffer.from(files.privateKey.export({ format: "jwk" }).d!, "base64url");
@@ -42,9 +42,9 @@ test("a core file has no password, token or private key", async (t) => {
     const filter = await readFile(`/proc/${pid}/coredump_filter`, "latin1");
     process.kill(member.pid!, signal);
     assert.equal((await member.exited).signal, signal);
-    const names = await readdir(folder);
-    const left = await Promise.all(names.map((name) => readFile(join(folder, name))));
-    await Promise.all(names.map((name) => rm(join(folder, name))));
+    const names = await readdir(directory);
+    const left = await Promise.all(names.map((name) => readFile(join(directory, name))));
+    await Promise.all(names.map((name) => rm(join(directory, name))));
     const found = [user, token, privateKey].filter((secret) => left.some((bytes) => bytes.includes(secret)));
     return { filter: Number.parseInt(filter, 16), files: left.length, found };
   }

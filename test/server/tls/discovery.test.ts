@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TestAuthority } from "../../../src/platform/tls/testing/test-authority.ts";
+import { TestCa } from "../../../src/platform/tls/testing/test-authority.ts";
 import { loopbackHost } from "../../support/addresses.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { ClusterMember } from "../../support/cluster/member.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 
 test("a new member finds its cluster through an upstream etcd that requires a certificate and a password", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  const authority = await TestAuthority.create(t);
+  if (requireUpstream(t, "etcd") === undefined) return;
+  const ca = await TestCa.create(t);
   const hosts = [loopbackHost, "localhost"];
-  const tls = { caFile: authority.caFile, ...(await authority.issue("discovery", { hosts })) };
-  await Cluster.with({ members: [{ kind: "official", tls }] }, async (cluster) => {
+  const tls = { caFile: ca.caFile, ...(await ca.issue("discovery", { hosts })) };
+  await Cluster.with({ members: [{ kind: "upstream", tls }] }, async (cluster) => {
     const run = async (...args: string[]) => {
       const { exit, stderr } = await cluster.etcdctl(args);
       assert.equal(exit, 0, stderr);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { LightClient } from "../../../src/client/light/index.ts";
-import { TestAuthority } from "../../../src/platform/tls/testing/test-authority.ts";
+import { TestCa } from "../../../src/platform/tls/testing/test-authority.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { freeAddress, loopbackHost } from "../../support/addresses.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
@@ -14,12 +14,12 @@ const { Put } = services["etcdserverpb.KV"];
 const hosts = [loopbackHost, "127.0.0.1", "localhost"];
 
 test("three members that started in plain text become a TLS cluster one by one, without a failed write", async (t) => {
-  const authority = await TestAuthority.create(t);
-  const { cert, key } = await authority.issue("member", { hosts });
+  const ca = await TestCa.create(t);
+  const { cert, key } = await ca.issue("member", { hosts });
   const files = ["", "peer-"].flatMap((side) => [
     `--${side}cert-file=${cert}`,
     `--${side}key-file=${key}`,
-    `--${side}trusted-ca-file=${authority.caFile}`,
+    `--${side}trusted-ca-file=${ca.caFile}`,
     `--${side}client-cert-auth`,
   ]);
   const members = [1, 2, 3].map(() => ({ kind: "ours" as const }));
@@ -55,7 +55,7 @@ test("three members that started in plain text become a TLS cluster one by one, 
         `--advertise-client-urls=${clientUrls[n]}`,
       ]);
     }
-    const tls = { caFile: authority.caFile, certFile: cert, keyFile: key };
+    const tls = { caFile: ca.caFile, certFile: cert, keyFile: key };
     const client = new LightClient({ endpoints: clientUrls, tls });
     const list = await client.unary(MemberList, MemberListRequest.create({}));
     client.close();

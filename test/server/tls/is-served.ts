@@ -14,8 +14,8 @@ export function isServed(visit: Visit): Promise<boolean> {
     const socket = connect({ ...visit, ALPNProtocols: ["http/1.1"] });
     socket.on("error", () => resolve(false));
     socket.on("close", () => resolve(false));
-    socket.on("data", (answer) => {
-      resolve(answer.includes("etcdserver"));
+    socket.on("data", (response) => {
+      resolve(response.includes("etcdserver"));
       socket.destroy();
     });
     socket.write("GET /version HTTP/1.1\r\nHost: localhost\r\n\r\n");

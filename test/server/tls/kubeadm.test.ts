@@ -5,22 +5,22 @@ import { eventually } from "../../support/cluster/eventually.ts";
 import { ClusterMember } from "../../support/cluster/member.ts";
 import { runCommand } from "../../support/command.ts";
 import { getText } from "../../support/get-text.ts";
-import { requireOfficial } from "../../support/official.ts";
-import { OpensslAuthority } from "./openssl-authority.ts";
+import { requireUpstream } from "../../support/official.ts";
+import { OpensslCa } from "./openssl-authority.ts";
 
 test("the flags of a kubeadm manifest start a member that etcdctl uses with kubeadm's certificates", async (t) => {
-  const etcdctl = requireOfficial(t, "etcdctl");
+  const etcdctl = requireUpstream(t, "etcdctl");
   if (etcdctl === undefined) return;
-  const authority = await OpensslAuthority.create(t);
+  const ca = await OpensslCa.create(t);
   const usage = "keyUsage=critical,digitalSignature,keyEncipherment";
   const extensions = [
     usage,
     "extendedKeyUsage=serverAuth,clientAuth",
     `subjectAltName=DNS:cp-1,DNS:localhost,IP:${loopbackHost},IP:127.0.0.1,IP:::1`,
   ];
-  const server = await authority.issue("server", { subject: ["CN=cp-1"], extensions });
-  const peer = await authority.issue("peer", { subject: ["CN=cp-1"], extensions });
-  const healthcheck = await authority.issue("healthcheck-client", {
+  const server = await ca.issue("server", { subject: ["CN=cp-1"], extensions });
+  const peer = await ca.issue("peer", { subject: ["CN=cp-1"], extensions });
+  const healthcheck = await ca.issue("healthcheck-client", {
     subject: ["CN=kube-etcd-healthcheck-client"],
     extensions: [usage, "extendedKeyUsage=clientAuth"],
   });
@@ -43,16 +43,16 @@ test("the flags of a kubeadm manifest start a member that etcdctl uses with kube
     `--peer-cert-file=${peer.cert}`,
     "--peer-client-cert-auth=true",
     `--peer-key-file=${peer.key}`,
-    `--peer-trusted-ca-file=${authority.caFile}`,
+    `--peer-trusted-ca-file=${ca.caFile}`,
     "--snapshot-count=10000",
-    `--trusted-ca-file=${authority.caFile}`,
+    `--trusted-ca-file=${ca.caFile}`,
     "--watch-progress-notify-interval=5s",
   ]);
   await eventually("the kubelet's probe succeeds", async () => {
     if (!member.isRunning) throw new Error(member.logTail);
     return (await getText(`${metrics}/readyz`, { withinMs: 1_000 }))?.status === 200;
   });
-  const flags = [`--endpoints=${client}`, `--cacert=${authority.caFile}`];
+  const flags = [`--endpoints=${client}`, `--cacert=${ca.caFile}`];
   const own = [`--cert=${healthcheck.cert}`, `--key=${healthcheck.key}`];
   const run = (...args: string[]) => runCommand(etcdctl, [...args, ...flags], { env: { ETCDCTL_API: "3" } });
   assert.equal((await run("put", "a", "1", ...own)).stdout, "OK\n");

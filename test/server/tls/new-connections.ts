@@ -9,9 +9,9 @@ export function newConnections(cluster: Cluster, tls: ClientTls) {
   const running = (async () => {
     while (!isOver) {
       for (const { name, clientUrl } of cluster.members) {
-        const answer = await getText(`${clientUrl}/version`, { tls: current, withinMs: 30_000 });
+        const response = await getText(`${clientUrl}/version`, { tls: current, withinMs: 30_000 });
         made++;
-        if (answer?.status !== 200) failures.push(`${name} as ${current.cert}`);
+        if (response?.status !== 200) failures.push(`${name} as ${current.cert}`);
       }
       await new Promise((resolve) => setImmediate(resolve));
     }

@@ -31,34 +31,34 @@ export async function openssl(...args: readonly string[]): Promise<string> {
   return (await execute("openssl", args)).stdout;
 }
 
-export class OpensslAuthority {
-  readonly folder: string;
+export class OpensslCa {
+  readonly directory: string;
   readonly caFile: string;
   readonly #own: MadeFiles;
 
-  private constructor(folder: string, own: MadeFiles) {
-    this.folder = folder;
+  private constructor(directory: string, own: MadeFiles) {
+    this.directory = directory;
     this.caFile = own.cert;
     this.#own = own;
   }
 
-  static async create(t: TestContext, commonName = "etcd-ca"): Promise<OpensslAuthority> {
-    const folder = await temporaryDirectory(t);
+  static async create(t: TestContext, commonName = "etcd-ca"): Promise<OpensslCa> {
+    const directory = await temporaryDirectory(t);
     const extensions = ["basicConstraints=critical,CA:true", "keyUsage=critical,keyCertSign"];
     const profile = { subject: [`CN=${commonName}`], extensions };
-    return new OpensslAuthority(folder, await make(join(folder, "ca"), profile));
+    return new OpensslCa(directory, await make(join(directory, "ca"), profile));
   }
 
   /** An authority below this one, whose file has only its own certificate. */
-  async intermediate(commonName: string): Promise<OpensslAuthority> {
+  async intermediate(commonName: string): Promise<OpensslCa> {
     const extensions = ["basicConstraints=critical,CA:true", "keyUsage=critical,keyCertSign"];
     const made = await this.issue(commonName, { subject: [`CN=${commonName}`], extensions });
-    return new OpensslAuthority(this.folder, made);
+    return new OpensslCa(this.directory, made);
   }
 
   /** In `<name>.crt` and `<name>.key`. */
   issue(name: string, profile: Profile = {}): Promise<MadeFiles> {
-    return make(join(this.folder, name), { subject: [`CN=${name}`], ...profile }, this.#own);
+    return make(join(this.directory, name), { subject: [`CN=${name}`], ...profile }, this.#own);
   }
 }
 

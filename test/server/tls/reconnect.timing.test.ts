@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 import { connect, createSecureContext, type TLSSocket } from "node:tls";
 import { fileURLToPath } from "node:url";
-import { TestAuthority } from "../../../src/platform/tls/testing/test-authority.ts";
+import { TestCa } from "../../../src/platform/tls/testing/test-authority.ts";
 import { loopbackHost } from "../../support/addresses.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
@@ -68,9 +68,9 @@ class Crowd {
 }
 
 test("5,000 clients come back at once after a restart", async (t) => {
-  const authority = await TestAuthority.create(t);
+  const ca = await TestCa.create(t);
   const hosts = [loopbackHost, "localhost"];
-  const tls = { caFile: authority.caFile, ...(await authority.issue("member", { hosts })) };
+  const tls = { caFile: ca.caFile, ...(await ca.issue("member", { hosts })) };
   const members = [1, 2, 3].map(() => ({ kind: "ours", tls, nodeArgs: ["--import", monitor] }) as const);
   // etcd's default, as the test is about its heartbeats.
   await Cluster.with({ members, args: ["--election-timeout", "1000"] }, async (cluster) => {

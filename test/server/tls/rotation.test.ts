@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { copyFile, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { TestAuthority } from "../../../src/platform/tls/testing/test-authority.ts";
+import { TestCa } from "../../../src/platform/tls/testing/test-authority.ts";
 import { loopbackHost } from "../../support/addresses.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { Load, longTimeouts } from "../../support/cluster/load.ts";
@@ -18,13 +18,13 @@ async function replace(path: string, content: string | Buffer): Promise<void> {
 }
 
 test("certificates and authorities are replaced under load with no failed request", async (t) => {
-  const old = await TestAuthority.create(t, "old");
-  const next = await TestAuthority.createIn(old.folder, "next");
+  const old = await TestCa.create(t, "old");
+  const next = await TestCa.createIn(old.directory, "next");
   const [first, second] = [await old.issue("first", { hosts }), await next.issue("second", { hosts })];
   const tls: ClientTls = {
-    caFile: join(old.folder, "trusted.pem"),
-    cert: join(old.folder, "member.crt"),
-    key: join(old.folder, "member.key"),
+    caFile: join(old.directory, "trusted.pem"),
+    cert: join(old.directory, "member.crt"),
+    key: join(old.directory, "member.key"),
   };
   await copyFile(old.caFile, tls.caFile);
   await copyFile(first.cert, tls.cert);
@@ -32,7 +32,7 @@ test("certificates and authorities are replaced under load with no failed reques
   const members = [1, 2, 3].map(() => ({ kind: "ours" as const, tls }));
   await Cluster.with({ members }, async (cluster) => {
     const load = await Load.start(cluster, longTimeouts);
-    const everybody = join(old.folder, "both.pem");
+    const everybody = join(old.directory, "both.pem");
     await writeFile(everybody, `${old.certificate}${next.certificate}`);
     const fresh = newConnections(cluster, { ...first, caFile: everybody });
     /** Both sides of each member have read them. */

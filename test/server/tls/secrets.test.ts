@@ -9,7 +9,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { checkSettings, effectiveSettingsFields, usedVariables } from "../../../src/platform/config/index.ts";
-import { TestAuthority } from "../../../src/platform/tls/testing/test-authority.ts";
+import { TestCa } from "../../../src/platform/tls/testing/test-authority.ts";
 import { ProxyProcess } from "../../proxy/reverse/support/proxy-process.ts";
 import { freeAddress, loopbackHost } from "../../support/addresses.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
@@ -59,8 +59,8 @@ class Seen {
   }
 
   /** All files but the store and the log, which have the users' hashes and values. */
-  async addFiles(place: string, folder: string): Promise<void> {
-    const entries = await readdir(folder, { recursive: true, withFileTypes: true });
+  async addFiles(place: string, directory: string): Promise<void> {
+    const entries = await readdir(directory, { recursive: true, withFileTypes: true });
     for (const { name, parentPath } of entries.filter((entry) => entry.isFile())) {
       const path = join(parentPath, name);
       if (/\/member\/(?:store|wal|snap)\//.test(path)) continue;
@@ -105,9 +105,9 @@ const served = [
 ];
 
 async function bodyOf(url: string, tls: ClientTls): Promise<string> {
-  const answer = await getText(url, { tls });
-  assert.ok(answer !== undefined, url);
-  return `${answer.status} ${answer.body}`;
+  const response = await getText(url, { tls });
+  assert.ok(response !== undefined, url);
+  return `${response.status} ${response.body}`;
 }
 
 /** A discovery service for a cluster of one, for those who give the password in its URL. */
@@ -135,17 +135,17 @@ async function serveDiscovery(t: TestContext): Promise<string> {
 
 test("no secret is printed, logged, served or shown among the processes", async (t) => {
   const seen = new Seen();
-  const folder = await temporaryDirectory(t);
-  const authority = await TestAuthority.create(t);
-  const files = await authority.issue("m1", { hosts: [loopbackHost, "localhost"] });
+  const directory = await temporaryDirectory(t);
+  const ca = await TestCa.create(t);
+  const files = await ca.issue("m1", { hosts: [loopbackHost, "localhost"] });
   await seen.isSecret(files.key);
-  const tls = { caFile: authority.caFile, ...files };
+  const tls = { caFile: ca.caFile, ...files };
   const file = async (name: string, text: string): Promise<string> => {
-    await writeFile(join(folder, name), text, { mode: 0o600 });
-    return join(folder, name);
+    await writeFile(join(directory, name), text, { mode: 0o600 });
+    return join(directory, name);
   };
   const jwtKey = await file("jwt", secrets.jwt);
-  const auditLog = join(folder, "audit");
+  const auditLog = join(directory, "audit");
 
   const discovery = ["--discovery-user", `root:${secrets.discovery}`];
   const member = await ClusterMember.create({
@@ -228,13 +228,13 @@ test("no secret is printed, logged, served or shown among the processes", async 
 
 test("no secret is in a message about a mistake", async (t) => {
   const seen = new Seen();
-  const folder = await temporaryDirectory(t);
-  const authority = await TestAuthority.create(t);
-  const { key, cert } = await authority.issue("m1");
+  const directory = await temporaryDirectory(t);
+  const ca = await TestCa.create(t);
+  const { key, cert } = await ca.issue("m1");
   await seen.isSecret(key);
   const file = async (name: string, text: string): Promise<string> => {
-    await writeFile(join(folder, name), text, { mode: 0o600 });
-    return join(folder, name);
+    await writeFile(join(directory, name), text, { mode: 0o600 });
+    return join(directory, name);
   };
   const nowhere = await freeAddress();
   const url = `http://${inUrl}${nowhere}`;
@@ -254,7 +254,7 @@ test("no secret is in a message about a mistake", async (t) => {
     "log-outputs": url,
     "config-file": key,
   };
-  const data = `--data-dir=${join(folder, "data")}`;
+  const data = `--data-dir=${join(directory, "data")}`;
   for (const [flag, value] of Object.entries(settings)) {
     const variable = `ETCD_${flag.toUpperCase().replaceAll("-", "_")}`;
     const fromFile = (text: string) => ({ argv: ["--config-file=f"], env: {}, text });
@@ -307,22 +307,21 @@ test("no secret is in a message about a mistake", async (t) => {
   ];
   for (const path of credentials) {
     const to = [`--copy-to=${url}/bucket/${secrets.bucket.slice(0, 3)}`];
-    const backup = ["backup", "--directory", join(folder, "backups"), ...to];
+    const backup = ["backup", "--directory", join(directory, "backups"), ...to];
     await ctl([...backup, "--copy-credentials", path, "--endpoints", nowhere]);
   }
 
-  const conf = join(folder, "etcd.conf");
-  const authorityDir = join(folder, "ca");
-  const certs = (...args: string[]) =>
-    seen.run("etcdctl", ["certs", ...args, "--file", conf, "--ca-dir", authorityDir]);
+  const conf = join(directory, "etcd.conf");
+  const caDir = join(directory, "ca");
+  const certs = (...args: string[]) => seen.run("etcdctl", ["certs", ...args, "--file", conf, "--ca-dir", caDir]);
   await certs("init");
   await certs("issue", "member", `m1=${loopbackHost}`);
   await certs("issue", "client", "backup");
   await certs("show");
-  const names = await readdir(authorityDir, { recursive: true });
+  const names = await readdir(caDir, { recursive: true });
   const withKeys = names.filter((name) => /\.key$|^authority\.json$/.test(name));
   assert.ok(withKeys.length > 2);
-  for (const name of withKeys) await seen.isSecret(join(authorityDir, name));
+  for (const name of withKeys) await seen.isSecret(join(caDir, name));
   await certs("issue", "client", "backup", "--force");
   assert.deepEqual(seen.found(), []);
 });

@@ -7,32 +7,32 @@ import { test } from "node:test";
 import { freeAddress } from "../../support/addresses.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { Load } from "../../support/cluster/load.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 
 test("members with self-signed certificates are one cluster with upstream ones", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const clientUrl = `https://${await freeAddress()}`;
   const socket = `unixs://${await temporaryDirectory(t)}/client`;
   const own = ["--auto-tls", `--listen-client-http-urls=${clientUrl},${socket}`];
   const members = [
     { kind: "ours", args: ["--peer-auto-tls", ...own] },
-    { kind: "official", args: ["--peer-auto-tls"] },
+    { kind: "upstream", args: ["--peer-auto-tls"] },
     { kind: "ours", args: ["--peer-auto-tls"] },
   ] as const;
   await Cluster.with({ members: members.map((member) => ({ ...member, peerScheme: "https" })) }, async (cluster) => {
     const load = await Load.start(cluster, { clients: 2, watchers: 1 });
-    for (const kind of ["official", "ours"] as const) {
+    for (const kind of ["upstream", "ours"] as const) {
       await cluster.moveLeader(cluster.of(kind)[0]!);
       await load.goesOn();
     }
     await load.finish();
     const [member] = cluster.of("ours");
     for (const side of ["client", "peer"]) {
-      const folder = join(member!.dataDir, "fixtures", side);
-      const { mode } = await stat(join(folder, "key.pem"));
+      const directory = join(member!.dataDir, "fixtures", side);
+      const { mode } = await stat(join(directory, "key.pem"));
       assert.equal(mode & 0o777, 0o600);
-      const certificate = new X509Certificate(await readFile(join(folder, "cert.pem")));
+      const certificate = new X509Certificate(await readFile(join(directory, "cert.pem")));
       assert.equal(certificate.subject, "O=etcd");
     }
     const args = ["put", "a", "1", "--insecure-skip-tls-verify", "--insecure-transport=false"];

@@ -2,17 +2,17 @@ import assert from "node:assert/strict";
 import { copyFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { type IssuedFiles, TestAuthority } from "../../../src/platform/tls/testing/test-authority.ts";
+import { type IssuedFiles, TestCa } from "../../../src/platform/tls/testing/test-authority.ts";
 import { ClusterMember } from "../../support/cluster/member.ts";
 import { openssl } from "./openssl-authority.ts";
 
 test("unusable files stop the start, and the last line says which and why", async (t) => {
-  const authority = await TestAuthority.create(t);
-  const [good, other] = [await authority.issue("good"), await authority.issue("other")];
-  const encrypted = join(authority.folder, "encrypted.key");
+  const ca = await TestCa.create(t);
+  const [good, other] = [await ca.issue("good"), await ca.issue("other")];
+  const encrypted = join(ca.directory, "encrypted.key");
   const cipher = ["-aes256", "-passout", "pass:x"];
   await openssl("pkey", "-in", good.key, ...cipher, "-out", encrypted);
-  const junk = join(authority.folder, "junk.crt");
+  const junk = join(ca.directory, "junk.crt");
   await writeFile(junk, "-----BEGIN CERTIFICATE-----\nhello\n-----END CERTIFICATE-----\n");
   const mistakes: readonly (readonly [Pick<IssuedFiles, "cert" | "key">, RegExp])[] = [
     [{ cert: good.cert, key: encrypted }, /encrypted\.key \(--key-file\): the key is encrypted/],
@@ -35,10 +35,10 @@ test("unusable files stop the start, and the last line says which and why", asyn
 });
 
 test("what others will refuse is logged at the start, and SIGHUP reads the files again", async (t) => {
-  const authority = await TestAuthority.create(t);
+  const ca = await TestCa.create(t);
   const [from, to] = [new Date(Date.now() - 7_200_000), new Date(Date.now() - 3_600_000)];
-  const old = await authority.issue("old", { from, to, usages: ["clientAuth"] });
-  const next = await authority.issue("next");
+  const old = await ca.issue("old", { from, to, usages: ["clientAuth"] });
+  const next = await ca.issue("next");
   const args = [`--cert-file=${old.cert}`, `--key-file=${old.key}`];
   const member = await ClusterMember.create({ kind: "ours", name: "m1", args });
   t.after(() => member.dispose());
@@ -59,9 +59,9 @@ test("what others will refuse is logged at the start, and SIGHUP reads the files
 });
 
 test("a member whose clock is an hour behind starts, and says what it makes of that", async (t) => {
-  const authority = await TestAuthority.create(t);
+  const ca = await TestCa.create(t);
   const [from, to] = [new Date(Date.now() + 3_600_000), new Date(Date.now() + 7_200_000)];
-  const coming = await authority.issue("m1", { from, to });
+  const coming = await ca.issue("m1", { from, to });
   const args = [`--cert-file=${coming.cert}`, `--key-file=${coming.key}`];
   const member = await ClusterMember.create({ kind: "ours", name: "m1", args });
   t.after(() => member.dispose());

@@ -4,7 +4,7 @@ import { type TestContext, test } from "node:test";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { freeAddress } from "../../support/addresses.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
 import { Collector, type ReceivedSpan } from "./collector.ts";
 
@@ -17,7 +17,7 @@ const unrecorded = { metadata: { traceparent: `00-${trace}-${span}-00` } };
 
 /** Upstream 3.5 has only the names with a prefix, and 3.7 only those without. */
 const flags = (address: string, samplesPerMillion: number, kind: ServerKind = "ours") => {
-  const prefix = kind === "official" && officialMinor() < 6 ? "experimental-" : "";
+  const prefix = kind === "upstream" && upstreamMinor() < 6 ? "experimental-" : "";
   return [
     `--${prefix}enable-distributed-tracing`,
     `--${prefix}distributed-tracing-address`,
@@ -63,16 +63,16 @@ test("calls are traced, as part of their clients' traces", async (t) => {
 });
 
 test("spans have all attributes of upstream's", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   // Debian's does not trace.
-  if (officialMinor() < 5) return;
+  if (upstreamMinor() < 5) return;
   const own = await traced(t, "ours");
-  const official = await traced(t, "official");
-  assert.deepEqual(own.map(shown), official.map(shown));
-  for (const [n, { attributes }] of official.entries()) {
+  const upstream = await traced(t, "upstream");
+  assert.deepEqual(own.map(shown), upstream.map(shown));
+  for (const [n, { attributes }] of upstream.entries()) {
     for (const [name, value] of Object.entries(attributes)) {
       // The method's short name until 3.6. Ports and addresses differ anyway.
-      if (name === "rpc.method" && officialMinor() < 7) continue;
+      if (name === "rpc.method" && upstreamMinor() < 7) continue;
       const found = own[n]!.attributes[name];
       assert.ok(found !== undefined, name);
       if (!/\.(port|address|addr)$/.test(name)) assert.equal(found, value);

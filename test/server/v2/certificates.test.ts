@@ -2,9 +2,9 @@
 // certificates on both servers.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TestAuthority } from "../../../src/client/core/testing/certificates.ts";
+import { TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { runCommand } from "../../support/command.ts";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import type { ServerKind } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startTlsServer } from "../../support/tls-server.ts";
@@ -34,29 +34,29 @@ const requests: readonly (readonly [name: string, path: string, ...flags: string
 ];
 
 test("a certificate names the v2 user", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined || officialMinor() !== 4) return;
-  const folder = await temporaryDirectory(t);
-  const authority = new TestAuthority(folder);
-  await authority.writeCa();
-  const server = await authority.issue("server", { dns: ["localhost"], ip: ["127.0.0.1"] });
+  if (requireUpstream(t, "etcd") === undefined || upstreamMinor() !== 4) return;
+  const directory = await temporaryDirectory(t);
+  const ca = new TestCa(directory);
+  await ca.writeCa();
+  const server = await ca.issue("server", { dns: ["localhost"], ip: ["127.0.0.1"] });
   const names = ["root", "ann", "stranger"];
-  const issued = await Promise.all(names.map((name) => authority.issue(name, {})));
-  const answersOf = async (kind: ServerKind): Promise<readonly string[]> => {
-    const identity = { authority, server, client: issued[0]!, folder };
+  const issued = await Promise.all(names.map((name) => ca.issue(name, {})));
+  const responsesOf = async (kind: ServerKind): Promise<readonly string[]> => {
+    const identity = { ca, server, client: issued[0]!, directory };
     const { endpoint, stop } = await startTlsServer(kind, identity, ["--enable-v2"]);
     t.after(stop);
-    const answers: string[] = [];
+    const responses: string[] = [];
     for (const [name, path, ...flags] of requests) {
       const { cert, key } = issued[names.indexOf(name)]!;
-      const tls = ["--cacert", authority.caFile, "--cert", cert, "--key", key];
+      const tls = ["--cacert", ca.caFile, "--cert", cert, "--key", key];
       const url = `https://${endpoint}/v2/${path}`;
       const args = ["-s", "-w", " %{http_code}", ...tls, ...flags, url];
       const { stdout } = await runCommand("curl", args);
-      answers.push(`${name} ${path}: ${stdout.replace(/"(modifiedI|createdI|i)ndex":\d+/g, "")}`);
+      responses.push(`${name} ${path}: ${stdout.replace(/"(modifiedI|createdI|i)ndex":\d+/g, "")}`);
     }
-    return answers;
+    return responses;
   };
-  const [ours, official] = await Promise.all([answersOf("ours"), answersOf("official")]);
-  assert.deepEqual(ours, official);
+  const [ours, upstream] = await Promise.all([responsesOf("ours"), responsesOf("upstream")]);
+  assert.deepEqual(ours, upstream);
   assert.equal(ours.filter((line) => line.endsWith(" 401")).length, 5);
 });

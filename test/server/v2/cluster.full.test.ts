@@ -8,7 +8,7 @@ import { testSeed as seed } from "../../../src/platform/base/testing/test-run.ts
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import type { MemberKind } from "../../support/cluster/member.ts";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { awayUntilSnapshot, mixedArgs, settingsOf } from "../cluster/mixed-scenarios.ts";
 import { askV2 } from "./v2-client.ts";
 import { v2StateOf, writeV2 } from "./v2-data.ts";
@@ -27,8 +27,8 @@ async function expire(cluster: Cluster): Promise<void> {
     askV2(endpoint, { method, path, ...(body !== undefined && { body }) });
   await Promise.all(cluster.members.map(({ endpoint }, n) => ask(endpoint, "PUT", keys[n]!, "value=x&ttl=1")));
   await eventually("the keys have expired on all members", async () => {
-    const answers = cluster.members.flatMap(({ endpoint }) => keys.map((key) => ask(endpoint, "GET", key)));
-    return (await Promise.all(answers)).every(({ status }) => status === 404);
+    const responses = cluster.members.flatMap(({ endpoint }) => keys.map((key) => ask(endpoint, "GET", key)));
+    return (await Promise.all(responses)).every(({ status }) => status === 404);
   });
 }
 
@@ -61,32 +61,32 @@ async function holdsTogether(t: TestContext, kinds: readonly MemberKind[]): Prom
 test("appliances agree on v2 keys", (t) => holdsTogether(t, ["ours", "ours", "ours"]));
 
 test("two appliances and an upstream member agree on v2 keys", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined || officialMinor() > 5) return;
-  await holdsTogether(t, ["ours", "official", "ours"]);
+  if (requireUpstream(t, "etcd") === undefined || upstreamMinor() > 5) return;
+  await holdsTogether(t, ["ours", "upstream", "ours"]);
 });
 
 test("two upstream members and an appliance agree on v2 keys", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined || officialMinor() > 5) return;
-  await holdsTogether(t, ["official", "ours", "official"]);
+  if (requireUpstream(t, "etcd") === undefined || upstreamMinor() > 5) return;
+  await holdsTogether(t, ["upstream", "ours", "upstream"]);
 });
 
 test("v2 keys stay on appliances while upstream members without a v2 store lead", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined || officialMinor() < 6) return;
+  if (requireUpstream(t, "etcd") === undefined || upstreamMinor() < 6) return;
   t.diagnostic(`TEST_SEED=${seed}`);
   const random = new SeededRandom(seed);
   const members = [
     { kind: "ours", args: ["--enable-v2", ...settingsOf("ours")] },
-    { kind: "official" },
+    { kind: "upstream" },
     { kind: "ours", args: ["--enable-v2", ...settingsOf("ours")] },
   ] as const;
   await Cluster.with({ members, args: mixedArgs }, async (cluster) => {
     const ours = cluster.of("ours");
     for (const { endpoint } of ours) await writeV2(endpoint, random, 100);
-    await cluster.moveLeader(cluster.of("official")[0]!);
+    await cluster.moveLeader(cluster.of("upstream")[0]!);
     await writeV2(ours[0]!.endpoint, random, 100);
     await awayUntilSnapshot(cluster, ours[1]!);
     const [one, other] = await Promise.all(ours.map(({ endpoint }) => v2StateOf(endpoint)));
     assert.deepEqual(one, other);
-    await cluster.add({ kind: "official" });
+    await cluster.add({ kind: "upstream" });
   });
 });

@@ -1,4 +1,4 @@
-import { askV2, type V2Answer, type V2Request } from "./v2-client.ts";
+import { askV2, type V2Request, type V2Response } from "./v2-client.ts";
 
 interface JsonNode {
   readonly key?: string;
@@ -15,7 +15,7 @@ function sortNodes({ nodes = [] }: JsonNode): void {
  * Replaces times, and the cluster's ID. A leader of 3.4 writes an entry every 500 ms while there are TTLs, so raft
  * indexes differ.
  */
-export function comparable({ status, headers, body }: V2Answer, { path }: V2Request): V2Answer {
+export function comparable({ status, headers, body }: V2Response, { path }: V2Request): V2Response {
   let shown = body.replace(/"expiration":"[^"]*"/g, '"expiration":"<time>"');
   shown = shown.replace(/"ttl":\d+/g, '"ttl":<seconds>');
   if (body.includes('"nodes"') && !/sorted=(true|1|T)\b/.test(path)) {

@@ -2,11 +2,11 @@
 // appliance.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { startPair, stopPair } from "../../support/pair.ts";
 import type { TestServer } from "../../support/server.ts";
 import { comparable, levelIndexes } from "./comparable.ts";
-import { askV2, type V2Answer, type V2Request } from "./v2-client.ts";
+import { askV2, type V2Request, type V2Response } from "./v2-client.ts";
 
 const json = { "Content-Type": "application/json" };
 const as = (user: string, password = user) => ({
@@ -133,8 +133,8 @@ const members: readonly V2Request[] = [
 ];
 
 /** IDs and addresses are each server's own. */
-function masked(answer: V2Answer, request: V2Request, { endpoint }: TestServer): V2Answer {
-  const { status, headers, body } = comparable(answer, request);
+function masked(response: V2Response, request: V2Request, { endpoint }: TestServer): V2Response {
+  const { status, headers, body } = comparable(response, request);
   const shown = body
     .replaceAll(endpoint, "<endpoint>")
     .replace(/"id":"[0-9a-f]+"/g, '"id":"<id>"')
@@ -143,27 +143,27 @@ function masked(answer: V2Answer, request: V2Request, { endpoint }: TestServer):
 }
 
 test("users, roles, members and mistakes are answered as by upstream etcd", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined || officialMinor() !== 4) return;
+  if (requireUpstream(t, "etcd") === undefined || upstreamMinor() !== 4) return;
   const pair = await startPair(["--enable-v2"]);
   t.after(() => stopPair(pair));
-  const { subject, official } = pair;
-  await levelIndexes([subject, official]);
+  const { subject, upstream } = pair;
+  await levelIndexes([subject, upstream]);
   for (const request of [...users, ...members]) {
-    const answers = await Promise.all(
-      [subject, official].map(async (server) => masked(await askV2(server.endpoint, request), request, server)),
+    const responses = await Promise.all(
+      [subject, upstream].map(async (server) => masked(await askV2(server.endpoint, request), request, server)),
     );
     const { method, path, body = "" } = request;
-    assert.deepEqual(answers[0], answers[1], `${method} ${path} ${body}`);
+    assert.deepEqual(responses[0], responses[1], `${method} ${path} ${body}`);
   }
 });
 
 test("statistics have the fields of upstream etcd", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined || officialMinor() !== 4) return;
+  if (requireUpstream(t, "etcd") === undefined || upstreamMinor() !== 4) return;
   const pair = await startPair(["--enable-v2"]);
   t.after(() => stopPair(pair));
   for (const name of ["self", "leader", "store"]) {
     const shapes = await Promise.all(
-      [pair.subject, pair.official].map(async ({ endpoint }) => {
+      [pair.subject, pair.upstream].map(async ({ endpoint }) => {
         const { status, headers, body } = await askV2(endpoint, get(`/v2/stats/${name}`));
         return { status, headers, shape: shapeOf(JSON.parse(body)) };
       }),
@@ -179,7 +179,7 @@ function shapeOf(value: unknown): unknown {
 }
 
 test("metrics count requests as upstream etcd does", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined || officialMinor() !== 4) return;
+  if (requireUpstream(t, "etcd") === undefined || upstreamMinor() !== 4) return;
   const pair = await startPair(["--enable-v2"]);
   t.after(() => stopPair(pair));
   const asked = [
@@ -190,7 +190,7 @@ test("metrics count requests as upstream etcd does", async (t) => {
     get("/v2/keys/a?wait=true&waitIndex=4"),
   ];
   const counted = await Promise.all(
-    [pair.subject, pair.official].map(async ({ endpoint }) => {
+    [pair.subject, pair.upstream].map(async ({ endpoint }) => {
       for (const request of asked) await askV2(endpoint, request);
       const text = await (await fetch(`http://${endpoint}/metrics`)).text();
       return text

@@ -4,7 +4,7 @@ import { type TestContext, test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { ClusterMember, MemberKind } from "../../support/cluster/member.ts";
 import { type CommandResult, Conversation, runCommand } from "../../support/command.ts";
-import { officialEtcdctl, officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamEtcdctl, upstreamMinor } from "../../support/official.ts";
 import { levelIndexes } from "./comparable.ts";
 
 const session: readonly string[] = [
@@ -77,7 +77,7 @@ async function start(t: TestContext, kind: MemberKind): Promise<ClusterMember> {
 
 async function say(server: ClusterMember, line: string): Promise<CommandResult> {
   const env = { ETCDCTL_API: "2", ETCDCTL_ENDPOINTS: `http://${server.endpoint}` };
-  const said = await runCommand(officialEtcdctl, line.split(" "), { env });
+  const said = await runCommand(upstreamEtcdctl, line.split(" "), { env });
   const masked = (text: string): string =>
     text
       .replaceAll(server.endpoint, "<endpoint>")
@@ -92,22 +92,22 @@ async function say(server: ClusterMember, line: string): Promise<CommandResult> 
 }
 
 test("etcdctl for the v2 API works as with upstream etcd", async (t) => {
-  if (requireOfficial(t, "etcdctl") === undefined || officialMinor() !== 4) return;
-  const [ours, theirs] = await Promise.all([start(t, "ours"), start(t, "official")]);
+  if (requireUpstream(t, "etcdctl") === undefined || upstreamMinor() !== 4) return;
+  const [ours, theirs] = await Promise.all([start(t, "ours"), start(t, "upstream")]);
   await levelIndexes([ours, theirs]);
   for (const line of session) {
-    const [subject, official] = await Promise.all([say(ours, line), say(theirs, line)]);
-    assert.doesNotMatch(official.stderr, /unavailable/, line);
-    assert.deepEqual(subject, official, line);
+    const [subject, upstream] = await Promise.all([say(ours, line), say(theirs, line)]);
+    assert.doesNotMatch(upstream.stderr, /unavailable/, line);
+    assert.deepEqual(subject, upstream, line);
   }
 });
 
 test("etcdctl exec-watch runs a program for each change", async (t) => {
-  if (requireOfficial(t, "etcdctl") === undefined || officialMinor() !== 4) return;
+  if (requireUpstream(t, "etcdctl") === undefined || upstreamMinor() !== 4) return;
   const server = await start(t, "ours");
   const env = { ETCDCTL_API: "2", ETCDCTL_ENDPOINTS: `http://${server.endpoint}` };
   const args = ["exec-watch", "--recursive", "/watched", "--", "env"];
-  const watching = new Conversation(officialEtcdctl, args, { env });
+  const watching = new Conversation(upstreamEtcdctl, args, { env });
   t.after(() => watching.kill("SIGKILL"));
   // It does not say when it begins to wait.
   while (!watching.stdout.includes("ETCD_WATCH_ACTION=set")) await say(server, "set /watched 1");

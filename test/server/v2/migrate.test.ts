@@ -6,7 +6,7 @@ import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.t
 import { testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
 import { startOn } from "../../bin/etcdutl/etcdutl.ts";
 import { runCommand } from "../../support/command.ts";
-import { officialEtcdctl, officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamEtcdctl, upstreamMinor } from "../../support/official.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import type { ServerKind } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
@@ -17,12 +17,12 @@ const env = { ETCDCTL_API: "3" };
 
 async function v3KeysOf(endpoint: string): Promise<unknown> {
   const args = ["--endpoints", endpoint, "get", "", "--prefix", "-w", "json"];
-  const { stdout } = await runCommand(officialEtcdctl, args, { env });
+  const { stdout } = await runCommand(upstreamEtcdctl, args, { env });
   return JSON.parse(stdout).kvs;
 }
 
 async function migrate(kind: ServerKind, dataDir: string): Promise<string> {
-  const [program, ...args] = kind === "ours" ? ownCommand("etcdctl") : [officialEtcdctl];
+  const [program, ...args] = kind === "ours" ? ownCommand("etcdctl") : [upstreamEtcdctl];
   const command = [...args, "migrate", "--data-dir", dataDir];
   const { exit, stdout, stderr } = await runCommand(program!, command, { env });
   assert.equal(exit, 0, stderr);
@@ -31,9 +31,9 @@ async function migrate(kind: ServerKind, dataDir: string): Promise<string> {
 }
 
 test("v2 keys become the same v3 keys as with upstream etcdctl", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined || officialMinor() !== 4) return;
+  if (requireUpstream(t, "etcd") === undefined || upstreamMinor() !== 4) return;
   t.diagnostic(`TEST_SEED=${seed}`);
-  const kinds = ["ours", "official"] as const;
+  const kinds = ["ours", "upstream"] as const;
   const dirs = [await temporaryDirectory(t), await temporaryDirectory(t)];
   const before = await Promise.all(kinds.map((kind, n) => startOn(t, kind, dirs[n]!, ["--enable-v2"])));
   await levelIndexes(before.map(({ server }) => server));

@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
 import { etcdutl, saidBy, startOn } from "../../bin/etcdutl/etcdutl.ts";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { v2StateOf, writeV2 } from "./v2-data.ts";
 
@@ -32,12 +32,12 @@ test("v2 keys survive kills at any moment", async (t) => {
 });
 
 test("v2 keys move to the appliance and back", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined || officialMinor() > 5) return;
+  if (requireUpstream(t, "etcd") === undefined || upstreamMinor() > 5) return;
   t.diagnostic(`TEST_SEED=${seed}`);
   const random = new SeededRandom(seed);
   const dir = await temporaryDirectory(t);
-  const [theirs, ours, again] = ["official", "ours", "again"].map((name) => join(dir, name));
-  const first = await startOn(t, "official", theirs!, flags);
+  const [theirs, ours, again] = ["upstream", "ours", "again"].map((name) => join(dir, name));
+  const first = await startOn(t, "upstream", theirs!, flags);
   await writeV2(first.server.endpoint, random, requests);
   const before = await v2StateOf(first.server.endpoint);
   await first.server.kill();
@@ -50,9 +50,9 @@ test("v2 keys move to the appliance and back", async (t) => {
   const later = await v2StateOf(second.server.endpoint);
   await second.server.stop();
 
-  const target = ["--target-version", `3.${officialMinor()}`];
+  const target = ["--target-version", `3.${upstreamMinor()}`];
   await saidBy("export", ours!, "--data-dir", again!, ...target);
-  const third = await startOn(t, "official", again!, flags);
+  const third = await startOn(t, "upstream", again!, flags);
   assert.deepEqual(withoutIndex(await v2StateOf(third.server.endpoint)), withoutIndex(later));
 });
 

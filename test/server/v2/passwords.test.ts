@@ -22,14 +22,14 @@ test("too many waiting passwords are refused, and those of clients that leave ar
   assert.equal((await askV2(endpoint, { method: "PUT", path: "/v2/auth/enable" })).status, 200);
   const path = "/v2/auth/users";
   const clients = Array.from({ length: crowd }, () => new AbortController());
-  const refusal = await Promise.any(
+  const rejection = await Promise.any(
     clients.map(async ({ signal }) => {
-      const answer = await fetch(`http://${endpoint}${path}`, { headers, signal });
-      assert.equal(answer.status, 503);
-      return answer.json();
+      const response = await fetch(`http://${endpoint}${path}`, { headers, signal });
+      assert.equal(response.status, 503);
+      return response.json();
     }),
   );
-  assert.deepEqual(refusal, { message: "etcdserver: too many requests" });
+  assert.deepEqual(rejection, { message: "etcdserver: too many requests" });
   for (const client of clients) client.abort();
   // To check them all would take a minute, and this request would time out.
   await eventually("root is served", async () => {

@@ -7,17 +7,17 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../../../src/platform/base/testing/fast-check.ts";
 import { byTier, testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { onBoth, startPair, stopPair } from "../../support/pair.ts";
 import { comparable, levelIndexes } from "./comparable.ts";
 import { type BuildV2, randomV2 } from "./random-v2.ts";
-import { askV2, openV2, readV2, type V2Answer, type V2Request } from "./v2-client.ts";
+import { askV2, openV2, readV2, type V2Request, type V2Response } from "./v2-client.ts";
 
 const scale = Number(process.env.ETCD_DIFFERENTIAL_SCALE ?? 1);
 const path = process.env.ETCD_DIFFERENTIAL_PATH;
 const sequenceCount = byTier({ gate: 15, full: 100 }) * scale;
 
-async function answerTo(endpoint: string, request: V2Request): Promise<V2Answer> {
+async function responseTo(endpoint: string, request: V2Request): Promise<V2Response> {
   if (!request.path.includes("wait=true")) return askV2(endpoint, request);
   const waiting = await openV2(endpoint, request);
   await askV2(endpoint, { method: "PUT", path: "/v2/keys/end", body: "value=" });
@@ -25,19 +25,19 @@ async function answerTo(endpoint: string, request: V2Request): Promise<V2Answer>
 }
 
 test("random requests to /v2/keys get the answers of upstream etcd", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined || officialMinor() !== 4) return;
+  if (requireUpstream(t, "etcd") === undefined || upstreamMinor() !== 4) return;
   const pair = await startPair(["--enable-v2"]);
   t.after(() => stopPair(pair));
-  let index = await levelIndexes([pair.subject, pair.official]);
+  let index = await levelIndexes([pair.subject, pair.upstream]);
   let asked = 0;
   const ask = async (build: BuildV2): Promise<void> => {
     asked += 1;
     const request = build(index);
-    const answers = await onBoth(pair, ({ endpoint }) => answerTo(endpoint, request));
-    const subject = comparable(answers.subject, request);
-    const official = comparable(answers.official, request);
-    assert.deepEqual(subject, official, JSON.stringify(request));
-    index = Math.max(index, Number(official.headers["x-etcd-index"] ?? 0));
+    const responses = await onBoth(pair, ({ endpoint }) => responseTo(endpoint, request));
+    const subject = comparable(responses.subject, request);
+    const upstream = comparable(responses.upstream, request);
+    assert.deepEqual(subject, upstream, JSON.stringify(request));
+    index = Math.max(index, Number(upstream.headers["x-etcd-index"] ?? 0));
   };
   t.diagnostic(`seed ${seed}`);
   const result = await fc.check(

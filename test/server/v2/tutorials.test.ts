@@ -68,8 +68,8 @@ test("--cors counts here too", async (t) => {
   const guarded = await TestServer.start("ours", ["--enable-v2", "--cors=http://app.example"]);
   t.after(() => guarded.stop());
   const headers = { Origin: "http://app.example" };
-  const answer = await fetch(`http://${guarded.endpoint}/v2/keys`, { headers });
-  assert.equal(answer.headers.get("Access-Control-Allow-Origin"), "http://app.example");
+  const response = await fetch(`http://${guarded.endpoint}/v2/keys`, { headers });
+  assert.equal(response.headers.get("Access-Control-Allow-Origin"), "http://app.example");
   const other = await fetch(`http://${guarded.endpoint}/v2/keys`);
   assert.equal(other.headers.get("Access-Control-Allow-Origin"), null);
 });

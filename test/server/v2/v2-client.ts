@@ -10,14 +10,14 @@ export interface V2Request {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-export interface V2Answer {
+export interface V2Response {
   readonly status: number;
   /** Those that the v2 API sets. */
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
 }
 
-const answerWithinMs = 20_000;
+const responseWithinMs = 20_000;
 const agent = new Agent({ keepAlive: true });
 const comparedHeaders = new Set([
   "content-type",
@@ -38,23 +38,23 @@ export function openV2(endpoint: string, { method, path, body, headers }: V2Requ
     const sent = { ...(body !== undefined && formHeaders), ...headers };
     const request = httpRequest({ host, port, method, path, headers: sent, agent }, resolve);
     request.on("error", reject);
-    request.setTimeout(answerWithinMs, () => request.destroy(new Error(`no answer to ${path}`)));
+    request.setTimeout(responseWithinMs, () => request.destroy(new Error(`no answer to ${path}`)));
     request.end(body);
   });
 }
 
-export function headersOf({ headers }: IncomingMessage): V2Answer["headers"] {
+export function headersOf({ headers }: IncomingMessage): V2Response["headers"] {
   const compared = Object.entries(headers).filter(([name]) => comparedHeaders.has(name));
   return Object.fromEntries(compared.map(([name, value]) => [name, String(value)]).sort());
 }
 
-export async function askV2(endpoint: string, request: V2Request): Promise<V2Answer> {
+export async function askV2(endpoint: string, request: V2Request): Promise<V2Response> {
   return readV2(await openV2(endpoint, request));
 }
 
-export async function readV2(answer: IncomingMessage): Promise<V2Answer> {
+export async function readV2(response: IncomingMessage): Promise<V2Response> {
   let body = "";
-  answer.setEncoding("utf8");
-  for await (const chunk of answer) body += chunk;
-  return { status: answer.statusCode!, headers: headersOf(answer), body };
+  response.setEncoding("utf8");
+  for await (const chunk of response) body += chunk;
+  return { status: response.statusCode!, headers: headersOf(response), body };
 }

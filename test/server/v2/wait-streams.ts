@@ -9,13 +9,13 @@ function withoutTimes(line: string): string {
 }
 
 /** Lines up to one that contains the text, or the end. */
-export async function linesUntil(answer: IncomingMessage, text: string): Promise<readonly string[]> {
+export async function linesUntil(response: IncomingMessage, text: string): Promise<readonly string[]> {
   const lines: string[] = [];
-  for await (const line of createInterface({ input: answer })) {
+  for await (const line of createInterface({ input: response })) {
     lines.push(withoutTimes(line));
     if (line.includes(text)) break;
   }
-  answer.destroy();
+  response.destroy();
   return lines;
 }
 
@@ -25,10 +25,10 @@ export async function linesUntil(answer: IncomingMessage, text: string): Promise
  */
 export async function watchExpiry(endpoint: string): Promise<number> {
   const path = "/v2/keys/short?wait=true&stream=true";
-  const answer = await openV2(endpoint, { method: "GET", path });
+  const response = await openV2(endpoint, { method: "GET", path });
   const startMs = performance.now();
   await askV2(endpoint, { method: "PUT", path: "/v2/keys/short", body: "value=x&ttl=1" });
-  const lines = await linesUntil(answer, '"expire"');
+  const lines = await linesUntil(response, '"expire"');
   const tookMs = performance.now() - startMs;
   assert.deepEqual(
     lines.map((line) => JSON.parse(line).action),
@@ -43,8 +43,8 @@ export async function watchExpiry(endpoint: string): Promise<number> {
 export async function overflowStream(endpoint: string): Promise<{ writtenBytes: number; grownBytes: number }> {
   const residentBytes = () => readMetric(endpoint, "process_resident_memory_bytes");
   const path = "/v2/keys/stuck?wait=true&stream=true";
-  const answer = await openV2(endpoint, { method: "GET", path });
-  answer.pause();
+  const response = await openV2(endpoint, { method: "GET", path });
+  response.pause();
   const stats = async (): Promise<number> => {
     const { body } = await askV2(endpoint, { method: "GET", path: "/v2/stats/store" });
     return JSON.parse(body).watchers;
@@ -58,6 +58,6 @@ export async function overflowStream(endpoint: string): Promise<{ writtenBytes: 
     await askV2(endpoint, { method: "PUT", path: "/v2/keys/stuck", body: `value=${large}` });
   }
   const grownBytes = (await residentBytes()) - before;
-  answer.destroy();
+  response.destroy();
   return { writtenBytes: writes * large.length, grownBytes };
 }

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { fc } from "../../../src/platform/base/testing/fast-check.ts";
 import { testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { onBoth, type ServerPair, startPair, stopPair } from "../../support/pair.ts";
 import { TestServer } from "../../support/server.ts";
 import { levelIndexes } from "./comparable.ts";
@@ -13,7 +13,7 @@ import { askV2, headersOf, openV2 } from "./v2-client.ts";
 import { linesUntil, overflowStream, watchExpiry } from "./wait-streams.ts";
 
 const rounds = 12;
-const isComparable = officialMinor() === 4;
+const isComparable = upstreamMinor() === 4;
 
 interface Wait {
   /** Below /v2/keys, with at least one part. */
@@ -41,11 +41,11 @@ after(async () => {
 });
 
 test("waiting clients are told the same as by upstream etcd", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined || !isComparable) return;
+  if (requireUpstream(t, "etcd") === undefined || !isComparable) return;
   t.diagnostic(`seed ${seed}`);
   const both = await startPair(["--enable-v2"]);
   pair = both;
-  const index = await levelIndexes([both.subject, both.official]);
+  const index = await levelIndexes([both.subject, both.upstream]);
   const cases = fc.sample(
     fc.record({
       waits: fc.array(wait, { minLength: 8, maxLength: 8 }),
@@ -55,8 +55,8 @@ test("waiting clients are told the same as by upstream etcd", async (t) => {
   );
   for (const { waits, writes } of cases) {
     const heard = await onBoth(both, async ({ endpoint }) => {
-      const answers = await Promise.all(waits.map((one) => openV2(endpoint, requestOf(one))));
-      const told = answers.map((answer, n) => linesUntil(answer, `"end ${n}"`));
+      const responses = await Promise.all(waits.map((one) => openV2(endpoint, requestOf(one))));
+      const told = responses.map((response, n) => linesUntil(response, `"end ${n}"`));
       for (const write of writes) await askV2(endpoint, write(index));
       for (const [n, { path }] of waits.entries()) {
         const top = `/v2/keys/${path.split("/")[1]}`;
@@ -67,7 +67,7 @@ test("waiting clients are told the same as by upstream etcd", async (t) => {
       return Promise.all(told);
     });
     for (const [n, one] of waits.entries()) {
-      assert.deepEqual(heard.subject[n], heard.official[n], JSON.stringify(one));
+      assert.deepEqual(heard.subject[n], heard.upstream[n], JSON.stringify(one));
     }
   }
 });
@@ -83,20 +83,20 @@ async function put(path: string, body: string): Promise<number> {
 }
 
 test("the headers come before the event", async () => {
-  const answer = await openV2(server.endpoint, { method: "GET", path: "/v2/keys/early?wait=true" });
-  const { "x-etcd-index": index, "content-type": type } = headersOf(answer);
+  const response = await openV2(server.endpoint, { method: "GET", path: "/v2/keys/early?wait=true" });
+  const { "x-etcd-index": index, "content-type": type } = headersOf(response);
   assert.equal(type, "application/json");
   assert.equal(await put("/early", "value=1"), Number(index) + 1);
-  assert.match((await linesUntil(answer, "never"))[0]!, /"value":"1"/);
+  assert.match((await linesUntil(response, "never"))[0]!, /"value":"1"/);
 });
 
 test("a stream that begins in the past goes on with what comes", async () => {
   const since = await put("/past", "value=1");
   await put("/past", "value=2");
   const path = `/v2/keys/past?wait=true&stream=true&waitIndex=${since}`;
-  const answer = await openV2(server.endpoint, { method: "GET", path });
+  const response = await openV2(server.endpoint, { method: "GET", path });
   await put("/past", "value=3");
-  const lines = await linesUntil(answer, '"value":"3"');
+  const lines = await linesUntil(response, '"value":"3"');
   const values = lines.map((line) => JSON.parse(line).node.value);
   assert.deepEqual(values, ["1", "2", "3"]);
 });

@@ -15,7 +15,7 @@ const kinds: readonly AccountChange["kind"][] = [
   ...(["grant permission", "grant permission", "revoke permission"] as const),
 ];
 /** What the model decides. After any other error, the change may still take effect at some time. */
-const answers: ReadonlySet<EtcdErrorKind> = new Set<EtcdErrorKind>([
+const responses: ReadonlySet<EtcdErrorKind> = new Set<EtcdErrorKind>([
   ...(["UserAlreadyExist", "UserNotFound", "RoleAlreadyExist", "RoleNotFound"] as const),
   ...(["RoleNotGranted", "PermissionNotGranted"] as const),
 ]);
@@ -60,13 +60,13 @@ export class AccountClient {
   async #change(change: AccountChange): Promise<void> {
     const { kind } = change;
     const touched = this.#model.touched(change);
-    const answer = await this.#client.call((member) => perform(member, change));
-    if (answer.kind === "refused") {
+    const response = await this.#client.call((member) => perform(member, change));
+    if (response.kind === "refused") {
       this.#client.changeMember();
       return;
     }
-    const error = answer.kind === "error" ? answer.error.kind : undefined;
-    if (answer.kind === "lost" || (error !== undefined && !answers.has(error))) {
+    const error = response.kind === "error" ? response.error.kind : undefined;
+    if (response.kind === "lost" || (error !== undefined && !responses.has(error))) {
       this.#forget(touched);
       this.#client.changeMember();
       return;
@@ -108,12 +108,12 @@ export class AccountClient {
     wanted: readonly string[] | undefined,
     ask: (member: Member) => Promise<readonly string[]>,
   ): Promise<void> {
-    const answer = await this.#client.call(ask);
-    if (answer.kind === "answered") {
-      if (String(answer.result) === String(wanted)) return;
-      this.#fail(`${name} has ${answer.result}, not ${wanted}`);
+    const response = await this.#client.call(ask);
+    if (response.kind === "answered") {
+      if (String(response.result) === String(wanted)) return;
+      this.#fail(`${name} has ${response.result}, not ${wanted}`);
     }
-    const isMissing = answer.kind === "error" && answers.has(answer.error.kind);
+    const isMissing = response.kind === "error" && responses.has(response.error.kind);
     if (!isMissing) this.#client.changeMember();
     else if (wanted !== undefined) this.#fail(`${name} is missing`);
   }

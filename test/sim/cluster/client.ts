@@ -6,13 +6,13 @@ import type { Outcome, Request } from "../../support/history/records.ts";
 import { pick } from "../world/dice.ts";
 import type { Machine } from "../world/machine.ts";
 import type { VirtualLoop } from "../world/virtual-loop.ts";
-import { type Answer, Connection } from "./connection.ts";
+import { Connection, type Response } from "./connection.ts";
 import type { HistoryRecorder } from "./history-recorder.ts";
 
 const { CompactionRequest, LeaseGrantRequest } = etcdserverpb;
 
 /** Errors that guarantee that the request has no effect. */
-const refusals: ReadonlySet<EtcdErrorKind> = new Set<EtcdErrorKind>([
+const rejections: ReadonlySet<EtcdErrorKind> = new Set<EtcdErrorKind>([
   "Compacted",
   "FutureRev",
   "LeaseNotFound",
@@ -21,7 +21,7 @@ const refusals: ReadonlySet<EtcdErrorKind> = new Set<EtcdErrorKind>([
   "RequestTooLarge",
 ]);
 
-export interface ClientModules {
+export interface ClientDeps {
   readonly loop: VirtualLoop;
   readonly random: Random;
   readonly machines: readonly Machine[];
@@ -33,20 +33,20 @@ export interface ClientModules {
 /** A client that stays with one member until a failure, and records its requests and their results. */
 export class Client {
   readonly name: string;
-  readonly #modules: ClientModules;
+  readonly #deps: ClientDeps;
   readonly #connection: Connection;
   #machine: Machine;
   #values = 0;
 
-  constructor(name: string, modules: ClientModules) {
+  constructor(name: string, deps: ClientDeps) {
     this.name = name;
-    this.#modules = modules;
-    this.#connection = new Connection(modules.loop, modules.random);
-    this.#machine = pick(modules.random, modules.machines);
+    this.#deps = deps;
+    this.#connection = new Connection(deps.loop, deps.random);
+    this.#machine = pick(deps.random, deps.machines);
   }
 
   get random(): Random {
-    return this.#modules.random;
+    return this.#deps.random;
   }
 
   get machine(): Machine {
@@ -55,11 +55,11 @@ export class Client {
 
   /** A value that was never written before. */
   freshValue(): string {
-    return `${this.name}.${++this.#values}`.padEnd(this.#modules.valueBytesMin, ".");
+    return `${this.name}.${++this.#values}`.padEnd(this.#deps.valueBytesMin, ".");
   }
 
   changeMember(): void {
-    this.#machine = pick(this.random, this.#modules.machines);
+    this.#machine = pick(this.random, this.#deps.machines);
   }
 
   goTo(machine: Machine): void {
@@ -67,37 +67,37 @@ export class Client {
   }
 
   sleep(delayMs: number): Promise<void> {
-    return this.#modules.loop.sleep(delayMs);
+    return this.#deps.loop.sleep(delayMs);
   }
 
   perform(request: Request): Promise<Outcome> {
-    const { recorder } = this.#modules;
+    const { recorder } = this.#deps;
     return recorder.record(this.name, request, async () => {
-      const answer = await this.#connection.call(this.#machine, (member) => ask(member, request));
-      const outcome = outcomeOf(answer);
-      if (answer.kind !== "answered" && outcome.kind !== "refused") this.changeMember();
-      if (answer.kind === "refused") this.changeMember();
+      const response = await this.#connection.call(this.#machine, (member) => ask(member, request));
+      const outcome = outcomeOf(response);
+      if (response.kind !== "answered" && outcome.kind !== "refused") this.changeMember();
+      if (response.kind === "refused") this.changeMember();
       return outcome;
     });
   }
 
   /** Runs a request that is not part of the history. */
-  call<Result>(work: (member: Member) => Result | Promise<Result>): Promise<Answer<Result>> {
+  call<Result>(work: (member: Member) => Result | Promise<Result>): Promise<Response<Result>> {
     return this.#connection.call(this.#machine, work);
   }
 }
 
-function outcomeOf(answer: Answer<Outcome>): Outcome {
-  switch (answer.kind) {
+function outcomeOf(response: Response<Outcome>): Outcome {
+  switch (response.kind) {
     case "answered":
-      return answer.result;
+      return response.result;
     case "refused":
       return { kind: "refused", error: "connection refused" };
     case "lost":
       return { kind: "unknown", error: "no answer" };
     case "error": {
-      const { kind, message } = answer.error;
-      return { kind: refusals.has(kind) ? "refused" : "unknown", error: message };
+      const { kind, message } = response.error;
+      return { kind: rejections.has(kind) ? "refused" : "unknown", error: message };
     }
   }
 }

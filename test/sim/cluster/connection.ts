@@ -4,7 +4,7 @@ import { between } from "../world/dice.ts";
 import type { Machine } from "../world/machine.ts";
 import type { VirtualLoop } from "../world/virtual-loop.ts";
 
-export type Answer<Result> =
+export type Response<Result> =
   | { readonly kind: "answered"; readonly result: Result }
   /** The member refused the request. */
   | { readonly kind: "error"; readonly error: EtcdError }
@@ -30,7 +30,7 @@ export class Connection {
   }
 
   /** Errors other than `EtcdError` are rethrown: members must never return one to a client. */
-  async call<Result>(machine: Machine, work: (member: Member) => Result | Promise<Result>): Promise<Answer<Result>> {
+  async call<Result>(machine: Machine, work: (member: Member) => Result | Promise<Result>): Promise<Response<Result>> {
     const loop = this.#loop;
     await loop.sleep(between(this.#random, delayMs));
     const { running } = machine;

@@ -9,7 +9,7 @@ import type { HistoryRecorder } from "./history-recorder.ts";
 import { electionTimeoutMs, type Plan } from "./plan.ts";
 import type { StateWatch } from "./state-watch.ts";
 
-export interface FinalChecksModules {
+export interface FinalChecksDeps {
   readonly loop: VirtualLoop;
   readonly plan: Plan;
   readonly machines: readonly Machine[];
@@ -32,15 +32,15 @@ const everything = { key: "\0", end: "\0" };
 
 /** Checks after all faults have ended. All of these throw a `SimulationFailure`. */
 export class FinalChecks {
-  readonly #modules: FinalChecksModules;
+  readonly #deps: FinalChecksDeps;
 
-  constructor(modules: FinalChecksModules) {
-    this.#modules = modules;
+  constructor(deps: FinalChecksDeps) {
+    this.#deps = deps;
   }
 
   /** All members soon serve writes and linearizable reads. */
   async comesBack(): Promise<void> {
-    const { loop, makeWell } = this.#modules;
+    const { loop, makeWell } = this.#deps;
     const untilMs = loop.nowMs + recoveryMsMax;
     for (;;) {
       const isWell = await makeWell();
@@ -52,13 +52,13 @@ export class FinalChecks {
   }
 
   async #serves(): Promise<boolean> {
-    const calls = this.#modules.machines.map((machine) => this.#isServedBy(machine));
+    const calls = this.#deps.machines.map((machine) => this.#isServedBy(machine));
     return (await Promise.all(calls)).every((isServed) => isServed);
   }
 
   async #isServedBy(machine: Machine): Promise<boolean> {
     if (machine.running === undefined) return false;
-    const { loop, client: newClient } = this.#modules;
+    const { loop, client: newClient } = this.#deps;
     const client = newClient(`final ${machine.name}`);
     const value = `${loop.nowMs} ${machine.name}`;
     client.goTo(machine);
@@ -72,7 +72,7 @@ export class FinalChecks {
   /** All members have applied the same, and have the same configuration. */
   async membersAgree(): Promise<void> {
     await this.#settle();
-    const { machines, state } = this.#modules;
+    const { machines, state } = this.#deps;
     const configurations = machines.map((machine) => configurationOf(machine));
     requireOne("configurations", configurations);
     const compacted = await Promise.all(machines.map((machine) => hashOf(machine, state)));
@@ -82,7 +82,7 @@ export class FinalChecks {
   }
 
   async #settle(): Promise<void> {
-    const { loop, machines, state } = this.#modules;
+    const { loop, machines, state } = this.#deps;
     const untilMs = loop.nowMs + settleMsMax;
     const isBehind = ({ running }: Machine) => running?.member.header().revision !== state.lastRevision;
     while (machines.some(isBehind)) {
@@ -95,7 +95,7 @@ export class FinalChecks {
   }
 
   historyIsPossible(): void {
-    const { plan, recorder, state } = this.#modules;
+    const { plan, recorder, state } = this.#deps;
     const tolerance = { share: 2 * plan.clockDrift, ms: electionTimeoutMs };
     const violations = checkHistory(recorder.history(state.revisions, tolerance));
     const first = violations[0];
@@ -105,7 +105,7 @@ export class FinalChecks {
   }
 
   #describeMembers(): string {
-    const lines = this.#modules.machines.map(({ name, running }) => {
+    const lines = this.#deps.machines.map(({ name, running }) => {
       if (running === undefined) return `${name} does not run`;
       const { revision } = running.member.header();
       const { term, leader, committedIndex, appliedIndex, lastIndex } = running.member.raft;

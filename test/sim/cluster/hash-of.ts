@@ -7,10 +7,10 @@ export async function hashOf({ name, running }: Machine, state: StateWatch): Pro
   if (running === undefined) return undefined;
   const { member, life } = running;
   try {
-    const answer = await member.hashKv(0n);
+    const response = await member.hashKv(0n);
     if (life.isOver) return undefined;
-    state.hashed(name, answer);
-    return answer.compactRevision;
+    state.hashed(name, response);
+    return response.compactRevision;
   } catch (error) {
     if (life.isOver || error instanceof EtcdError) return undefined;
     throw error;

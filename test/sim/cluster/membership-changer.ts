@@ -4,10 +4,10 @@ import { between, chance, pick } from "../world/dice.ts";
 import type { Machine } from "../world/machine.ts";
 import type { Trace } from "../world/trace.ts";
 import type { VirtualLoop } from "../world/virtual-loop.ts";
-import { type Answer, Connection } from "./connection.ts";
+import { Connection, type Response } from "./connection.ts";
 import { numberOf, peerUrlOf } from "./plan.ts";
 
-export interface MembershipChangerModules {
+export interface MembershipChangerDeps {
   readonly loop: VirtualLoop;
   readonly random: Random;
   readonly trace: Trace;
@@ -26,18 +26,18 @@ const surplusMax = 2;
 
 /** An operator that adds, promotes and removes members, and creates and retires the machines for them. */
 export class MembershipChanger {
-  readonly #modules: MembershipChangerModules;
+  readonly #deps: MembershipChangerDeps;
   readonly #connection: Connection;
   #nextNumber: number;
 
-  constructor(modules: MembershipChangerModules) {
-    this.#modules = modules;
-    this.#connection = new Connection(modules.loop, modules.random);
-    this.#nextNumber = modules.machines.length + 1;
+  constructor(deps: MembershipChangerDeps) {
+    this.#deps = deps;
+    this.#connection = new Connection(deps.loop, deps.random);
+    this.#nextNumber = deps.machines.length + 1;
   }
 
   async run(isOver: () => boolean): Promise<void> {
-    const { loop, random } = this.#modules;
+    const { loop, random } = this.#deps;
     while (!isOver()) {
       await loop.sleep(between(random, pauseMs));
       const members = isOver() ? undefined : await this.#members();
@@ -56,7 +56,7 @@ export class MembershipChanger {
   }
 
   async #change(members: Members): Promise<void> {
-    const { random, votersMin, machines } = this.#modules;
+    const { random, votersMin, machines } = this.#deps;
     const voters = members.filter(({ isLearner }) => !isLearner);
     const learner = members.find(({ isLearner }) => isLearner);
     if (learner !== undefined && chance(random, 600)) {
@@ -75,19 +75,19 @@ export class MembershipChanger {
 
   /** The members; when it resolves there are machines for all of them, and no others. */
   async #members(): Promise<Members | undefined> {
-    const answer = await this.#ask(undefined, async (member) => ({
+    const response = await this.#ask(undefined, async (member) => ({
       clusterId: member.clusterId,
       members: await member.members.list({ linearizable: true }),
     }));
-    if (answer?.kind !== "answered") return undefined;
-    const { clusterId, members } = answer.result;
+    if (response?.kind !== "answered") return undefined;
+    const { clusterId, members } = response.result;
     this.#setUp(members, clusterId);
     this.#scrap(members);
     return members;
   }
 
   #setUp(members: Members, clusterId: bigint): void {
-    const { machines, createMachine } = this.#modules;
+    const { machines, createMachine } = this.#deps;
     for (const { id: memberId, peerUrls } of members) {
       const number = numberOf(peerUrls[0]!);
       const name = `m${number}`;
@@ -99,7 +99,7 @@ export class MembershipChanger {
   }
 
   #scrap(members: Members): void {
-    const { machines } = this.#modules;
+    const { machines } = this.#deps;
     const isMember = ({ name }: Machine): boolean =>
       members.some(({ peerUrls }) => `m${numberOf(peerUrls[0]!)}` === name);
     for (const machine of machines.filter((one) => !isMember(one))) {
@@ -111,14 +111,14 @@ export class MembershipChanger {
   async #ask<Result>(
     what: string | undefined,
     work: (member: Member) => Promise<Result>,
-  ): Promise<Answer<Result> | undefined> {
-    const { machines, random, trace, count } = this.#modules;
+  ): Promise<Response<Result> | undefined> {
+    const { machines, random, trace, count } = this.#deps;
     const machine = pick(random, machines);
-    const answer = await this.#connection.call(machine, work);
-    if (what === undefined) return answer;
-    const outcome = answer.kind === "error" ? answer.error.message : answer.kind;
+    const response = await this.#connection.call(machine, work);
+    if (what === undefined) return response;
+    const outcome = response.kind === "error" ? response.error.message : response.kind;
     trace.add(`operator: ${what} at ${machine.name}: ${outcome}`);
-    if (answer.kind === "answered") count(what);
-    return answer;
+    if (response.kind === "answered") count(what);
+    return response;
   }
 }

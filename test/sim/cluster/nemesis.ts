@@ -6,7 +6,7 @@ import { calmWeather, type LinkWeather, type Network } from "../world/network.ts
 import type { Trace } from "../world/trace.ts";
 import type { VirtualLoop } from "../world/virtual-loop.ts";
 
-export interface NemesisModules {
+export interface NemesisDeps {
   readonly loop: VirtualLoop;
   readonly random: Random;
   readonly trace: Trace;
@@ -43,17 +43,17 @@ const weights = faults.reduce((sum, [weight]) => sum + weight, 0);
 
 /** Causes faults. All of them end, by themselves or with `makeWell`. */
 export class Nemesis {
-  readonly #modules: NemesisModules;
+  readonly #deps: NemesisDeps;
   #isWell = false;
   /** Until when the first snapshot after the end of the faults may stall. */
   #lastStallUntilMs = 0;
 
-  constructor(modules: NemesisModules) {
-    this.#modules = modules;
+  constructor(deps: NemesisDeps) {
+    this.#deps = deps;
   }
 
   async run(isOver: () => boolean): Promise<void> {
-    const { loop, random, faultIntervalMs } = this.#modules;
+    const { loop, random, faultIntervalMs } = this.#deps;
     while (!isOver()) {
       await loop.sleep(between(random, [0, 2 * faultIntervalMs]));
       if (isOver()) return;
@@ -68,7 +68,7 @@ export class Nemesis {
 
   /** Ends all faults. */
   makeWell(): void {
-    const { loop, network, machines } = this.#modules;
+    const { loop, network, machines } = this.#deps;
     if (!this.#isWell) this.#lastStallUntilMs = loop.nowMs + 3_000;
     this.#isWell = true;
     network.setWeather(calmWeather);
@@ -79,7 +79,7 @@ export class Nemesis {
   }
 
   partition(): void {
-    const { machines, random } = this.#modules;
+    const { machines, random } = this.#deps;
     const side = pickSome(random, machines, 1 + random.below(machines.length - 1));
     this.#separate(side, { bothWays: true });
     this.#note("partition", side);
@@ -93,14 +93,14 @@ export class Nemesis {
   }
 
   cutOneWay(): void {
-    const { machines, random } = this.#modules;
+    const { machines, random } = this.#deps;
     const side = pickSome(random, machines, 1 + random.below(machines.length - 1));
     this.#separate(side, { bothWays: false });
     this.#note("one-way partition", side);
   }
 
   storm(): void {
-    const { random, network } = this.#modules;
+    const { random, network } = this.#deps;
     const weather: LinkWeather = {
       isCut: false,
       lostPerMille: random.below(300),
@@ -113,12 +113,12 @@ export class Nemesis {
   }
 
   heal(): void {
-    this.#modules.network.setWeather(calmWeather);
+    this.#deps.network.setWeather(calmWeather);
     this.#note("network heals", []);
   }
 
   crashOne(): void {
-    const { machines, random } = this.#modules;
+    const { machines, random } = this.#deps;
     this.#crash([pick(random, machines)]);
   }
 
@@ -128,11 +128,11 @@ export class Nemesis {
   }
 
   crashAll(): void {
-    this.#crash(this.#modules.machines);
+    this.#crash(this.#deps.machines);
   }
 
   stopOne(): void {
-    const { machines, random } = this.#modules;
+    const { machines, random } = this.#deps;
     const machine = pick(random, machines);
     if (machine.running === undefined) return;
     this.#note("stop", [machine]);
@@ -142,7 +142,7 @@ export class Nemesis {
 
   /** The process is paused: a suspended machine, or a blocked event loop. */
   holdOne(): void {
-    const { machines, random } = this.#modules;
+    const { machines, random } = this.#deps;
     const leader = this.#leader();
     const machine = leader !== undefined && chance(random, 500) ? leader : pick(random, machines);
     machine.hold(between(random, [100, 6_000]));
@@ -150,7 +150,7 @@ export class Nemesis {
   }
 
   slowDisk(): void {
-    const { machines, random, loop } = this.#modules;
+    const { machines, random, loop } = this.#deps;
     const machine = pick(random, machines);
     const syncMs = [1, between(random, [10, 2_000])] as const;
     machine.disks.setWeather({ ...calmDisk, syncMs });
@@ -159,7 +159,7 @@ export class Nemesis {
   }
 
   fullDisk(): void {
-    const { machines, random, loop } = this.#modules;
+    const { machines, random, loop } = this.#deps;
     const machine = pick(random, machines);
     machine.disks.setWeather({ ...calmDisk, capacityBytes: machine.disks.files.usedBytes });
     loop.after(between(random, [500, 5_000]), () => machine.disks.setWeather(calmDisk));
@@ -167,14 +167,14 @@ export class Nemesis {
   }
 
   failDisk(): void {
-    const { machines, random } = this.#modules;
+    const { machines, random } = this.#deps;
     const machine = pick(random, machines);
     machine.failDisk();
     this.#note("disk error", [machine]);
   }
 
   moveLeader(): void {
-    const { machines, random } = this.#modules;
+    const { machines, random } = this.#deps;
     const leader = this.#leader()?.running;
     const target = pick(random, machines).id;
     if (leader === undefined || target === undefined) return;
@@ -185,7 +185,7 @@ export class Nemesis {
 
   /** Some members wrongly consider the leader gone: its streams broke, and something in between refuses connections. */
   falseAlarm(): void {
-    const { machines, network, random } = this.#modules;
+    const { machines, network, random } = this.#deps;
     const leader = this.#leader();
     const gone = leader?.id;
     if (leader === undefined || gone === undefined) return;
@@ -200,7 +200,7 @@ export class Nemesis {
 
   /** For a while, every new leader is hit at once, in the middle of its first actions. */
   hound(): void {
-    const { loop, random } = this.#modules;
+    const { loop, random } = this.#deps;
     const untilMs = loop.nowMs + between(random, [3_000, 15_000]);
     this.#note("every new leader is hit", []);
     // Isolated one after the other, each comes back to what the next one has left (raft paper, figure 8).
@@ -226,7 +226,7 @@ export class Nemesis {
    * other one is isolated: what two members have acknowledged must be on the disks of two.
    */
   pinch(): void {
-    const { machines, random, loop, network } = this.#modules;
+    const { machines, random, loop, network } = this.#deps;
     const leader = this.#leader();
     if (leader === undefined) return;
     const others = machines.filter((machine) => machine !== leader);
@@ -249,7 +249,7 @@ export class Nemesis {
 
   /** A stalled upload matters most if nothing else happens after it, as no change of the leader ends it then. */
   stallsSnapshot(): boolean {
-    const { loop, random } = this.#modules;
+    const { loop, random } = this.#deps;
     if (!this.#isWell) return chance(random, 20);
     const isLast = loop.nowMs < this.#lastStallUntilMs;
     this.#lastStallUntilMs = 0;
@@ -258,7 +258,7 @@ export class Nemesis {
 
   /** The power fails while a new member creates its files, or soon after. */
   firstStart(machine: Machine): void {
-    const perMille = this.#modules.firstStartCutPerMille;
+    const perMille = this.#deps.firstStartCutPerMille;
     const fault = "power cut in a first start";
     this.#cutSoon(machine, { perMille, withinMs: [10, 30, 300], fault });
   }
@@ -279,7 +279,7 @@ export class Nemesis {
     machine: Machine,
     cut: { readonly perMille: number; readonly withinMs: readonly number[]; readonly fault: string },
   ): void {
-    const { random, loop } = this.#modules;
+    const { random, loop } = this.#deps;
     if (this.#isWell || !chance(random, cut.perMille)) return;
     loop.after(between(random, [0, pick(random, cut.withinMs)]), () => {
       if (this.#isWell) return;
@@ -290,7 +290,7 @@ export class Nemesis {
   }
 
   #strike(leader: Machine, cutPerMille: number): void {
-    const { machines, random, loop, network } = this.#modules;
+    const { machines, random, loop, network } = this.#deps;
     network.setWeather({ ...calmWeather, delayMs: [0.1, between(random, [1, 20])] });
     if (chance(random, cutPerMille)) {
       this.#separate([leader], { bothWays: chance(random, 700) });
@@ -307,7 +307,7 @@ export class Nemesis {
   }
 
   #crash(machines: readonly Machine[]): void {
-    const { random } = this.#modules;
+    const { random } = this.#deps;
     this.#note(machines.length > 1 ? "all crash" : "crash", machines);
     for (const machine of machines) {
       machine.crash(chance(random, 500) ? "machine" : "process");
@@ -316,12 +316,12 @@ export class Nemesis {
   }
 
   #switchOnLater(machine: Machine): void {
-    const { loop, random } = this.#modules;
+    const { loop, random } = this.#deps;
     loop.after(between(random, chance(random, 700) ? [50, 2_000] : [2_000, 15_000]), () => machine.switchOn());
   }
 
   #separate(side: readonly Machine[], { bothWays }: { readonly bothWays: boolean }): void {
-    const { machines, network } = this.#modules;
+    const { machines, network } = this.#deps;
     const cut = { ...network.weather, isCut: true };
     const others = machines.filter((machine) => !side.includes(machine));
     for (const { id: one } of side) {
@@ -335,14 +335,14 @@ export class Nemesis {
 
   /** The leader with the highest term, if several members believe to lead. */
   #leader(): Machine | undefined {
-    const leaders = this.#modules.machines.filter(({ running }) => running?.member.raft.isLeader);
+    const leaders = this.#deps.machines.filter(({ running }) => running?.member.raft.isLeader);
     const term = (machine: Machine): number => machine.running!.member.raft.term;
     return leaders.sort((a, b) => term(b) - term(a))[0];
   }
 
   #note(fault: string, machines: readonly Machine[]): void {
-    this.#modules.count(fault);
+    this.#deps.count(fault);
     const names = machines.map(({ name }) => name).join(" ");
-    this.#modules.trace.add(`fault: ${fault} ${names}`);
+    this.#deps.trace.add(`fault: ${fault} ${names}`);
   }
 }

@@ -219,13 +219,13 @@ export class SimulatedCluster {
   }
 
   #client(name: string): Client {
-    const modules = { loop: this.#loop, machines: this.#machines, recorder: this.#recorder };
+    const deps = { loop: this.#loop, machines: this.#machines, recorder: this.#recorder };
     const { valueBytesMin } = this.#plan;
-    return new Client(name, { ...modules, valueBytesMin, random: this.#branch() });
+    return new Client(name, { ...deps, valueBytesMin, random: this.#branch() });
   }
 
   #createMachine(number: number, join?: JoinedCluster): Machine {
-    const modules = {
+    const deps = {
       loop: this.#loop,
       random: this.#branch(),
       network: this.#network,
@@ -245,7 +245,7 @@ export class SimulatedCluster {
     const takesFiles = chance(this.#random, this.#plan.takesFilesPerMille);
     const options = optionsOf(number, this.#plan, join);
     const { storeHabits } = this.#plan;
-    return new Machine(modules, { options, clockFaults, takesFiles, storeHabits });
+    return new Machine(deps, { options, clockFaults, takesFiles, storeHabits });
   }
 
   #started(machine: Machine, { member, life }: Running): void {

@@ -72,9 +72,9 @@ export class StateWatch {
 
   hashed(
     who: string,
-    answer: { readonly hash: number; readonly hashRevision: number; readonly compactRevision: number },
+    response: { readonly hash: number; readonly hashRevision: number; readonly compactRevision: number },
   ): void {
-    const { hash, hashRevision, compactRevision } = answer;
+    const { hash, hashRevision, compactRevision } = response;
     const name = `revision ${hashRevision}, compacted ${compactRevision}`;
     const known = this.#hashes.get(name);
     if (known === undefined) this.#hashes.set(name, { hash, who });

@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const acknowledgesBeforeSync: Mistake = {
+export const acknowledgesBeforeSync: Mutant = {
   name: "a follower acknowledges entries before they are durable",
   file: "src/server/core/consensus/raft-loop.ts",
   find: "      this.#writing = this.#write(ready);",

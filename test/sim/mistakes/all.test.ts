@@ -3,22 +3,22 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { allMistakes } from "./all.ts";
-import { piecesOf, plant } from "./mistake.ts";
+import { allMutants } from "./all.ts";
+import { mutate, piecesOf } from "./mistake.ts";
 
-for (const mistake of allMistakes) {
-  test(`this mistake can be planted: ${mistake.name}`, () => {
-    const pieces = piecesOf(mistake);
+for (const mutant of allMutants) {
+  test(`this mistake can be planted: ${mutant.name}`, () => {
+    const pieces = piecesOf(mutant);
     assert.equal(new Set(pieces.map(({ file }) => file)).size, pieces.length, "one replacement per file");
     for (const piece of pieces) {
       const source = readFileSync(new URL(`../../../${piece.file}`, import.meta.url), "utf8");
-      assert.notEqual(plant(piece, source), source);
+      assert.notEqual(mutate(piece, source), source);
     }
   });
 }
 
 test("a mistake whose source text no longer exists is an error", () => {
   const piece = { file: "f.ts", find: "old", replace: "new" };
-  assert.throws(() => plant(piece, "other"), /0 times, want once/);
-  assert.throws(() => plant(piece, "old old"), /2 times, want once/);
+  assert.throws(() => mutate(piece, "other"), /0 times, want once/);
+  assert.throws(() => mutate(piece, "old old"), /2 times, want once/);
 });

@@ -13,7 +13,7 @@ import { halfADeleteWatched } from "./half-a-delete-watched.ts";
 import { leaderCountsItselfEarly } from "./leader-counts-itself-early.ts";
 import { leaseEndsWithLeader } from "./lease-ends-with-leader.ts";
 import { losesVote } from "./loses-vote.ts";
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 import { namesOfParents } from "./names-of-parents.ts";
 import { ownSnapshotWithoutConfiguration } from "./own-snapshot-without-configuration.ts";
 import { predictsPages } from "./predicts-pages.ts";
@@ -38,7 +38,7 @@ import { watchGap } from "./watch-gap.ts";
 import { watchGapBySnapshot } from "./watch-gap-by-snapshot.ts";
 
 /** Mistakes that the simulation must find. */
-export const allMistakes: readonly Mistake[] = [
+export const allMutants: readonly Mutant[] = [
   commitsEarlierTerm,
   acknowledgesBeforeSync,
   losesVote,

@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const appendsWithoutLook: Mistake = {
+export const appendsWithoutLook: Mutant = {
   name: "entries are appended without checking the previous one",
   file: "src/raft/log.ts",
   find: "if (!this.matches(prev.index, prev.term)) return undefined;",

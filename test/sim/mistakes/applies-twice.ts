@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const appliesTwice: Mistake = {
+export const appliesTwice: Mutant = {
   name: "after a crash entries are applied that are already in the store",
   file: "src/server/core/state-machine/entry-applier.ts",
   find: "this.#skipUntil = modules.consistentIndex;",

@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const believesBehindGap: Mistake = {
+export const believesBehindGap: Mutant = {
   name: "data after a gap in the store's log are accepted",
   file: "src/store/backend/recovery/mend-database.ts",
   find: "const end: number = isBroken ? 0 : unbroken.read(bytes);",

@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const commitsEarlierTerm: Mistake = {
+export const commitsEarlierTerm: Mutant = {
   name: "an entry of an earlier term is committed by counting replicas",
   file: "src/raft/replication.ts",
   find: "if (!core.log.matches(index, core.term)) return false;",

@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const compactsDifferently: Mistake = {
+export const compactsDifferently: Mutant = {
   name: "one member compacts at another revision than the others",
   file: "src/store/apply/requests.ts",
   find: "({ store }: ReplicatedState, request: etcdserverpb.CompactionRequest) =>\n      store.compact(clampToNumber(request.revision)),",

@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const configurationAtAppend: Mistake = {
+export const configurationAtAppend: Mutant = {
   name: "a configuration change takes effect when it is appended",
   file: "src/raft/raft-node.ts",
   find: "    return proposeHere(this.#core, { type, data: encoded, isLeaveJoint });",

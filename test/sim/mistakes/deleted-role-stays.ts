@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const deletedRoleStays: Mistake = {
+export const deletedRoleStays: Mutant = {
   name: "users keep a role that was deleted",
   file: "src/store/auth/accounts.ts",
   find: "if (changed !== user) this.putUser(changed);",

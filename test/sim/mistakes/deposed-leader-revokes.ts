@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const deposedLeaderRevokes: Mistake = {
+export const deposedLeaderRevokes: Mutant = {
   name: "a deposed leader revokes leases that it considers expired",
   file: "src/server/core/leases/member-leases.ts",
   find: "await proposer.requestAsLeader({ leaseRevoke }, state.auth.itself);",

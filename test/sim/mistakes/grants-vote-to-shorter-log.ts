@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const grantsVoteToShorterLog: Mistake = {
+export const grantsVoteToShorterLog: Mutant = {
   name: "a vote is given without comparing logs",
   file: "src/raft/step.ts",
   find: "const granted = free && core.log.isUpToDate(message.index, message.logTerm);",

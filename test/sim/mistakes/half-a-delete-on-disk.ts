@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const halfADeleteOnDisk: Mistake = {
+export const halfADeleteOnDisk: Mutant = {
   name: "a commit contains half of a delete",
   file: "src/server/core/state-machine/entry-applier.ts",
   find: "const release = state.backend.hold();",

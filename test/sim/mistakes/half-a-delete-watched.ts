@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const halfADeleteWatched: Mistake = {
+export const halfADeleteWatched: Mutant = {
   name: "watchers that catch up see a half-finished delete",
   file: "src/store/mvcc/changes.ts",
   find: "if (main > view.currentRevision) return",

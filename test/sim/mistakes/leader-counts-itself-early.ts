@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const leaderCountsItselfEarly: Mistake = {
+export const leaderCountsItselfEarly: Mutant = {
   name: "a leader counts its own log before it is durable",
   file: "src/raft/raft-node.ts",
   find: "if (own?.maybeUpdate(log.durable)) maybeCommit(this.#core, role);",

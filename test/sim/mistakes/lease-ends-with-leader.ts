@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const leaseEndsWithLeader: Mistake = {
+export const leaseEndsWithLeader: Mutant = {
   name: "a new leader does not extend leases",
   file: "src/server/core/leadership/leadership.ts",
   find: "lessor.promote(this.#options.electionTimeoutMs);",

@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const losesVote: Mistake = {
+export const losesVote: Mutant = {
   name: "the vote is lost at a restart",
   file: "src/raft/core.ts",
   find: "this.vote = from.hardState.vote;",

@@ -8,7 +8,7 @@ export interface Piece {
 }
 
 /** A known mistake. */
-export interface Mistake extends Piece {
+export interface Mutant extends Piece {
   /** Describes the mistake in one sentence. */
   readonly name: string;
   /** Other code that would compensate for the mistake, and is removed too. */
@@ -19,12 +19,12 @@ export interface Mistake extends Piece {
   readonly seeds: number;
 }
 
-export function piecesOf(mistake: Mistake): readonly Piece[] {
-  return [mistake, ...(mistake.also ?? [])];
+export function piecesOf(mutant: Mutant): readonly Piece[] {
+  return [mutant, ...(mutant.also ?? [])];
 }
 
 /** @throws {Error} If the text does not occur exactly once: then the mistake must be rewritten. */
-export function plant({ file, find, replace }: Piece, source: string): string {
+export function mutate({ file, find, replace }: Piece, source: string): string {
   const places = source.split(find).length - 1;
   if (places === 1) return source.replace(find, () => replace);
   throw new Error(`Cannot plant ${JSON.stringify(find)}: it is in ${file} ${places} times, want once`);

@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const namesOfParents: Mistake = {
+export const namesOfParents: Mutant = {
   name: "the directories created by a first start are not synced",
   file: "src/server/core/start/open-log.ts",
   find: `await makeNamesDurable(disk, dirs.wal);

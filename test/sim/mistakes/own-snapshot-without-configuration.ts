@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const ownSnapshotWithoutConfiguration: Mistake = {
+export const ownSnapshotWithoutConfiguration: Mutant = {
   name: "a member's own snapshot lacks the configuration",
   file: "src/server/core/snapshots/raft-snapshots.ts",
   find: "const snapshot = { data, metadata: { index, term, confState } };",

@@ -1,15 +1,15 @@
 // Loaded before a simulation (`node --import`): plants the mistake named by MISTAKE into the source as it is loaded.
 import { readFileSync } from "node:fs";
 import { registerHooks } from "node:module";
-import { allMistakes } from "./all.ts";
-import { piecesOf, plant } from "./mistake.ts";
+import { allMutants } from "./all.ts";
+import { mutate, piecesOf } from "./mistake.ts";
 
-const mistake = allMistakes.find(({ name }) => name === process.env.MISTAKE);
-if (mistake === undefined) throw new Error(`There is no mistake "${process.env.MISTAKE}"`);
+const mutant = allMutants.find(({ name }) => name === process.env.MISTAKE);
+if (mutant === undefined) throw new Error(`There is no mistake "${process.env.MISTAKE}"`);
 const planted = new Map(
-  piecesOf(mistake).map((piece) => {
+  piecesOf(mutant).map((piece) => {
     const url = new URL(`../../../${piece.file}`, import.meta.url);
-    return [url.href, plant(piece, readFileSync(url, "utf8"))];
+    return [url.href, mutate(piece, readFileSync(url, "utf8"))];
   }),
 );
 

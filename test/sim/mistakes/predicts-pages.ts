@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const predictsPages: Mistake = {
+export const predictsPages: Mutant = {
   name: "the pages for a transaction's ranges are predicted before it runs",
   file: "src/store/apply/txn.ts",
   find: "  return yield* runPath(keyTxn, path);",

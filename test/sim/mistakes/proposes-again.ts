@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const proposesAgain: Mistake = {
+export const proposesAgain: Mutant = {
   name: "a forwarded request is proposed again after a leader change",
   file: "src/server/core/consensus/proposals.ts",
   find: "    this.#byId.add(proposal.id, proposal);\n    this.#add(proposal);",

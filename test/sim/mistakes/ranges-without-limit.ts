@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const rangesWithoutLimit: Mistake = {
+export const rangesWithoutLimit: Mutant = {
   name: "the ranges of a transaction collect any number of key-values",
   file: "src/store/apply/key-txn.ts",
   find: "    budget.keep(result.payloads);",
@@ -9,7 +9,7 @@ export const rangesWithoutLimit: Mistake = {
   seeds: 20,
 };
 
-export const rangesWithoutClient: Mistake = {
+export const rangesWithoutClient: Mutant = {
   name: "the ranges of a transaction run on every member, and during replay",
   file: "src/server/core/state-machine/entry-applier.ts",
   find: "hasClient: proposal !== undefined",

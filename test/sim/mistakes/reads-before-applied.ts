@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const readsBeforeApplied: Mistake = {
+export const readsBeforeApplied: Mutant = {
   name: "a read is answered before the member has applied the read index",
   file: "src/server/core/consensus/read-barrier.ts",
   find: "if (index > this.#applied) this.#confirmed.push({ index, waiters });",

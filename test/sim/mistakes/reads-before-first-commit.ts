@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const readsBeforeFirstCommit: Mistake = {
+export const readsBeforeFirstCommit: Mutant = {
   name: "a new leader answers reads before its first commit",
   file: "src/raft/reads.ts",
   find: "if (!core.log.matches(core.log.committed, core.term)) {",

@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const readsWithoutQuorum: Mistake = {
+export const readsWithoutQuorum: Mutant = {
   name: "a leader answers reads without a quorum",
   file: "src/raft/reads.ts",
   find: "  if (alone) {",

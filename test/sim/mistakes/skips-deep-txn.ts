@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const skipsDeepTxn: Mistake = {
+export const skipsDeepTxn: Mutant = {
   name: "members skip a transaction that is nested too deeply for their decoder",
   file: "src/server/core/state-machine/entry-applier.ts",
   find: "    return decodeEntry(entry.data);",

@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const snapshotBeforeCommitIndex: Mistake = {
+export const snapshotBeforeCommitIndex: Mutant = {
   name: "a received snapshot is used before the commit index is durable",
   file: "src/server/core/consensus/raft-loop.ts",
   find: "await wal.sync();",

@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const snapshotBeforeStore: Mistake = {
+export const snapshotBeforeStore: Mutant = {
   name: "the log is shortened before the store is durable",
   file: "src/server/core/snapshots/raft-snapshots.ts",
   find: "await state.backend.commit({ sync: true });",

@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const snapshotLeavesUsers: Mistake = {
+export const snapshotLeavesUsers: Mutant = {
   name: "a snapshot from the leader leaves the old users and roles",
   file: "src/server/core/state-machine/live-state.ts",
   find: "    this.auth = loaded.auth;\n    loaded.v2.replace(this.v2);",

@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const snapshotNeverSentAgain: Mistake = {
+export const snapshotNeverSentAgain: Mutant = {
   name: "a lost snapshot is not sent again",
   file: "src/raft/leader.ts",
   find: "else progress.snapshotFailed();",

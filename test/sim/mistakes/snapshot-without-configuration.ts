@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const snapshotWithoutConfiguration: Mistake = {
+export const snapshotWithoutConfiguration: Mutant = {
   name: "a snapshot lacks the configuration",
   file: "src/raft/follower.ts",
   find: "core.membership = membershipFrom(confState);",

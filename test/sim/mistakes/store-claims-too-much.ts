@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const storeClaimsTooMuch: Mistake = {
+export const storeClaimsTooMuch: Mutant = {
   name: "the store records an index that is too high",
   file: "src/server/core/state-machine/entry-applier.ts",
   find: "backend.setConsistentIndex({ index: this.#applied, term: this.#appliedTerm });",

@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const syncsLastLog: Mistake = {
+export const syncsLastLog: Mutant = {
   name: "a durable commit syncs only LevelDB's current log",
   file: "src/store/backend/batch-writer.ts",
   find: "if (sync) await this.#makeDurable();",

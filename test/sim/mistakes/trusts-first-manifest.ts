@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const trustsFirstManifest: Mistake = {
+export const trustsFirstManifest: Mutant = {
   name: "an unfinished new database is not replaced",
   file: "src/store/backend/recovery/mend-database.ts",
   find: "if (names.length > 0) await removeUnbegun(disk, path, names);",

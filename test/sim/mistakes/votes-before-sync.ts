@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const votesBeforeSync: Mistake = {
+export const votesBeforeSync: Mutant = {
   name: "votes and acknowledgements are sent before the log is synced",
   file: "src/raft/outbox.ts",
   find: "(free ? this.#beforeSync : this.#afterSync).push(message);",

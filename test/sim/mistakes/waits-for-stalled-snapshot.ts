@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const waitsForStalledSnapshot: Mistake = {
+export const waitsForStalledSnapshot: Mutant = {
   name: "a leader waits two minutes for the response to a stalled snapshot",
   file: "src/server/peer/limits.ts",
   find: "return snapshotSilenceMaxMs + bodyBytes",

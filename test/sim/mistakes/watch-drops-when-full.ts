@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const watchDropsWhenFull: Mistake = {
+export const watchDropsWhenFull: Mutant = {
   name: "a watcher with a slow client loses events",
   file: "src/store/watch/hub.ts",
   find: "if (fields === undefined || stream.isFull) this.#roster.lag(watcher, this.#revision);",

@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const watchGapBySnapshot: Mistake = {
+export const watchGapBySnapshot: Mutant = {
   name: "watchers miss the events of a snapshot from the leader",
   file: "src/store/watch/hub.ts",
   find: "if (fromRevision <= this.#revision) this.#roster.lag(watcher, fromRevision);",

@@ -1,6 +1,6 @@
-import type { Mistake } from "./mistake.ts";
+import type { Mutant } from "./mistake.ts";
 
-export const watchGap: Mistake = {
+export const watchGap: Mutant = {
   name: "a watcher that reconnects does not get the events it missed",
   file: "src/store/watch/hub.ts",
   find: "else this.#roster.lag(watcher, state.fromRevision);",

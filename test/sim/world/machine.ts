@@ -12,7 +12,7 @@ import { SimulatedTransport } from "./simulated-transport.ts";
 import type { Trace } from "./trace.ts";
 import type { VirtualLoop } from "./virtual-loop.ts";
 
-export interface MachineModules {
+export interface MachineDeps {
   readonly loop: VirtualLoop;
   readonly random: Random;
   readonly network: Network;
@@ -54,7 +54,7 @@ const dirs = { wal: "/data/member/wal", snap: "/data/member/snap", store: "/data
 export class Machine {
   readonly name: string;
   readonly disks: MachineDisks;
-  readonly #modules: MachineModules;
+  readonly #deps: MachineDeps;
   readonly #clockFaults: ClockFaults;
   readonly #takesFiles: boolean;
   readonly #random: Random;
@@ -66,7 +66,7 @@ export class Machine {
   #mayFail = false;
 
   constructor(
-    modules: MachineModules,
+    deps: MachineDeps,
     {
       options,
       clockFaults,
@@ -81,12 +81,12 @@ export class Machine {
     },
   ) {
     this.name = options.name;
-    this.#modules = modules;
+    this.#deps = deps;
     this.#options = options;
     this.#clockFaults = clockFaults;
     this.#takesFiles = takesFiles;
-    this.#random = modules.random;
-    const random = new SeededRandom(modules.random.below(1 << 30));
+    this.#random = deps.random;
+    const random = new SeededRandom(deps.random.below(1 << 30));
     this.disks = new MachineDisks(random, storeHabits);
   }
 
@@ -105,11 +105,11 @@ export class Machine {
 
   switchOn(): void {
     if (this.#state.kind !== "off") return;
-    const { loop, trace } = this.#modules;
+    const { loop, trace } = this.#deps;
     const life = new Life(loop);
     this.#state = { kind: "starting", life };
     trace.add(`${this.name} starts`);
-    if (!this.#hasRun) this.#modules.firstStart(this);
+    if (!this.#hasRun) this.#deps.firstStart(this);
     this.#start(life).catch((error: unknown) => this.#ended(life, error));
   }
 
@@ -117,7 +117,7 @@ export class Machine {
   crash(kind: "process" | "machine"): void {
     const state = this.#state;
     if (state.kind === "off" || state.kind === "retired") return;
-    const { loop, trace } = this.#modules;
+    const { loop, trace } = this.#deps;
     state.life.end();
     if (kind === "process") this.#left();
     this.disks.interrupt();
@@ -134,7 +134,7 @@ export class Machine {
   /** It is never switched on again. */
   retire(): void {
     if (this.isRetired) return;
-    this.#modules.trace.add(`${this.name} retires`);
+    this.#deps.trace.add(`${this.name} retires`);
     if ("life" in this.#state) {
       this.#state.life.end();
       this.#left();
@@ -148,7 +148,7 @@ export class Machine {
     if (this.#state.kind !== "running") return;
     const { life, stop } = this.#state;
     this.#state = { kind: "stopping", life };
-    const { trace, loop } = this.#modules;
+    const { trace, loop } = this.#deps;
     trace.add(`${this.name} stops`);
     const done = (): void => {
       if (life.isOver) return;
@@ -165,7 +165,7 @@ export class Machine {
   }
 
   #left(): void {
-    if (this.#id !== undefined) this.#modules.network.processEnded(this.#id);
+    if (this.#id !== undefined) this.#deps.network.processEnded(this.#id);
   }
 
   /** The whole process is paused for this long. */
@@ -179,7 +179,7 @@ export class Machine {
   }
 
   async #start(life: Life): Promise<void> {
-    const { loop, trace, network, snapshotCutPerMille, snapshotStalls, count } = this.#modules;
+    const { loop, trace, network, snapshotCutPerMille, snapshotStalls, count } = this.#deps;
     const random = new SeededRandom(this.#random.below(1 << 30));
     const clock = new MachineClock({ loop, life, random }, this.#clockFaults);
     const { disk, backend } = await this.disks.mount(life, clock, dirs.store);
@@ -213,7 +213,7 @@ export class Machine {
             life,
             takesFiles: this.#takesFiles,
             meet: (from) => transport.meet(from),
-            takesSnapshot: () => this.#modules.takesSnapshot(this),
+            takesSnapshot: () => this.#deps.takesSnapshot(this),
           });
           return transport;
         },
@@ -238,12 +238,12 @@ export class Machine {
       () => life.after(0, () => this.retire()),
       () => undefined,
     );
-    this.#modules.started(this, state);
+    this.#deps.started(this, state);
   }
 
   #ended(life: Life, error: unknown): void {
     if (life.isOver) return;
-    const { trace, count, failed } = this.#modules;
+    const { trace, count, failed } = this.#deps;
     trace.add(`${this.name} ended: ${String(error)}`);
     // If the cluster has not removed it, final checks will notice.
     if (String(error).includes("permanently removed")) {
@@ -258,11 +258,11 @@ export class Machine {
       return;
     }
     count("member ended by a disk error");
-    this.#modules.loop.after(restartMs, () => this.switchOn());
+    this.#deps.loop.after(restartMs, () => this.switchOn());
   }
 
   #logger(): Logger {
-    const { trace } = this.#modules;
+    const { trace } = this.#deps;
     const log = (level: LogLevel) => (msg: string, fields?: LogFields) =>
       trace.add(`${this.name} ${level}: ${msg}${fields === undefined ? "" : ` ${inLine(fields)}`}`);
     const nothing = (): void => undefined;

@@ -54,7 +54,7 @@ interface Link {
   openSinceMs: number;
 }
 
-export interface NetworkModules {
+export interface NetworkDeps {
   readonly loop: VirtualLoop;
   readonly random: Random;
   readonly trace: Trace;
@@ -67,13 +67,13 @@ export interface NetworkModules {
 
 /** The network between machines. It knows members by their identifiers. */
 export class Network {
-  readonly #modules: NetworkModules;
+  readonly #deps: NetworkDeps;
   readonly #endpoints = new Map<bigint, Endpoint>();
   readonly #links = new Map<string, Link>();
   #general: LinkWeather = calmWeather;
 
-  constructor(modules: NetworkModules) {
-    this.#modules = modules;
+  constructor(deps: NetworkDeps) {
+    this.#deps = deps;
   }
 
   /** A process replaces the member's last one. */
@@ -114,8 +114,8 @@ export class Network {
 
   /** Delivers a message, or not. `lost` is called if the sender could notice. */
   send(message: Message, lost: () => void): void {
-    const { random, trace, count, encodes } = this.#modules;
-    this.#modules.observe(message);
+    const { random, trace, count, encodes } = this.#deps;
+    this.#deps.observe(message);
     const { from, to } = message;
     const link = this.#link(from, to);
     const { weather } = link;
@@ -144,7 +144,7 @@ export class Network {
    * three messages.
    */
   processEnded(id: bigint): void {
-    const { random, count } = this.#modules;
+    const { random, count } = this.#deps;
     for (const [other, { life, handler }] of this.#endpoints) {
       if (other === id || life.isOver || this.isCut(id, other) || this.isCut(other, id)) continue;
       if (chance(random, deathNotToldPerMille)) continue;
@@ -160,12 +160,12 @@ export class Network {
   delayMs(from: bigint, to: bigint): number | undefined {
     const { weather } = this.#link(from, to);
     if (weather.isCut || this.endpoint(to) === undefined) return undefined;
-    if (chance(this.#modules.random, weather.lostPerMille)) return undefined;
-    return between(this.#modules.random, weather.delayMs);
+    if (chance(this.#deps.random, weather.lostPerMille)) return undefined;
+    return between(this.#deps.random, weather.delayMs);
   }
 
   #carry({ from, to }: Message, { link, receive }: { readonly link: Link; receive(): ReceivedMessage }): void {
-    const { loop, random, count } = this.#modules;
+    const { loop, random, count } = this.#deps;
     const { weather } = link;
     const arrivalMs = loop.nowMs + between(random, weather.delayMs);
     const overtakes = chance(random, weather.overtakingPerMille);
@@ -193,14 +193,14 @@ export class Network {
     const name = `${from}>${to}`;
     let link = this.#links.get(name);
     if (link === undefined) {
-      link = { weather: this.#general, busyUntilMs: 0, openSinceMs: this.#modules.loop.nowMs };
+      link = { weather: this.#general, busyUntilMs: 0, openSinceMs: this.#deps.loop.nowMs };
       this.#links.set(name, link);
     }
     return link;
   }
 
   #change(link: Link, weather: LinkWeather): void {
-    if (link.weather.isCut && !weather.isCut) link.openSinceMs = this.#modules.loop.nowMs;
+    if (link.weather.isCut && !weather.isCut) link.openSinceMs = this.#deps.loop.nowMs;
     link.weather = weather;
   }
 }

@@ -8,7 +8,7 @@ import type { Life } from "./life.ts";
 import type { Endpoint, Network } from "./network.ts";
 import type { Trace } from "./trace.ts";
 
-interface TransportModules {
+interface TransportDeps {
   readonly id: bigint;
   readonly handler: PeerHandler;
   readonly life: Life;
@@ -28,7 +28,7 @@ const queryTimeoutMs = 2_000;
 
 /** One process's connection to the other members: replaces rafthttp. */
 export class SimulatedTransport implements PeerTransport {
-  readonly #modules: TransportModules;
+  readonly #deps: TransportDeps;
   readonly #known = new Set<bigint>();
   readonly #strangers = new Set<bigint>();
   #isStopped = false;
@@ -43,12 +43,12 @@ export class SimulatedTransport implements PeerTransport {
     hashKv: (id, revision) => this.#ask(id, (other) => other.hashKv(revision)),
   };
 
-  constructor(modules: TransportModules) {
-    this.#modules = modules;
+  constructor(deps: TransportDeps) {
+    this.#deps = deps;
   }
 
   send(messages: readonly Message[]): void {
-    const { network, handler, life } = this.#modules;
+    const { network, handler, life } = this.#deps;
     if (this.#isOver) return;
     for (const message of messages) {
       const { to } = message;
@@ -58,11 +58,11 @@ export class SimulatedTransport implements PeerTransport {
   }
 
   sendSnapshot(message: Message, body: SnapshotBody): void {
-    const { handler, life } = this.#modules;
+    const { handler, life } = this.#deps;
     void this.#transfer(message, body).then(
       (ok) => life.after(0, () => handler.snapshotSent(message.to, ok)),
       (error: unknown) => {
-        this.#modules.trace.add(`snapshot to ${message.to.toString(16)} failed: ${String(error)}`);
+        this.#deps.trace.add(`snapshot to ${message.to.toString(16)} failed: ${String(error)}`);
         life.after(0, () => handler.snapshotSent(message.to, false));
       },
     );
@@ -74,7 +74,7 @@ export class SimulatedTransport implements PeerTransport {
   }
 
   setMember(id: bigint, _peerUrls: readonly string[]): void {
-    if (id !== this.#modules.id) this.#known.add(id);
+    if (id !== this.#deps.id) this.#known.add(id);
   }
 
   removeMember(id: bigint): void {
@@ -83,12 +83,12 @@ export class SimulatedTransport implements PeerTransport {
   }
 
   takesFiles(id: bigint): boolean {
-    return this.#modules.network.endpoint(id)?.takesFiles ?? false;
+    return this.#deps.network.endpoint(id)?.takesFiles ?? false;
   }
 
   activeSinceMs(id: bigint): MonotonicMs | undefined {
-    const { network, clock } = this.#modules;
-    const sinceMs = network.openSinceMs(this.#modules.id, id);
+    const { network, clock } = this.#deps;
+    const sinceMs = network.openSinceMs(this.#deps.id, id);
     return sinceMs === undefined || !this.#known.has(id) ? undefined : Math.min(clock.monotonicMs(), sinceMs);
   }
 
@@ -97,11 +97,11 @@ export class SimulatedTransport implements PeerTransport {
   }
 
   get #isOver(): boolean {
-    return this.#isStopped || this.#modules.life.isOver;
+    return this.#isStopped || this.#deps.life.isOver;
   }
 
   async #transfer(message: Message, body: SnapshotBody): Promise<boolean> {
-    const { network, life, trace, snapshotStalls, count } = this.#modules;
+    const { network, life, trace, snapshotStalls, count } = this.#deps;
     try {
       const endpoint = this.#isOver ? undefined : network.endpoint(message.to);
       const delayMs = network.delayMs(message.from, message.to);
@@ -137,7 +137,7 @@ export class SimulatedTransport implements PeerTransport {
     message: ReceivedMessage,
     { body, endpoint }: { readonly body: SnapshotBody; readonly endpoint: Endpoint },
   ): Promise<void> {
-    const { life, random, count } = this.#modules;
+    const { life, random, count } = this.#deps;
     count("snapshot stalled");
     if (chance(random, 500)) {
       const next = async (): Promise<never> => {
@@ -157,7 +157,7 @@ export class SimulatedTransport implements PeerTransport {
     message: Message,
     { body, endpoint }: { readonly body: SnapshotBody; readonly endpoint: Endpoint },
   ): AsyncGenerator<Buffer> {
-    const { network, life, random, snapshotCutPerMille, count } = this.#modules;
+    const { network, life, random, snapshotCutPerMille, count } = this.#deps;
     for await (const piece of this.#whileAlive(body.chunks(), endpoint)) {
       const delayMs = network.delayMs(message.from, message.to);
       const isCut = delayMs === undefined || life.isOver || chance(random, snapshotCutPerMille());
@@ -172,7 +172,7 @@ export class SimulatedTransport implements PeerTransport {
 
   /** As seen by a receiver: some time after this process dies the connection breaks, even between two chunks. */
   async *#whileAlive(pieces: AsyncIterable<Buffer>, { life: receiver }: Endpoint): AsyncGenerator<Buffer> {
-    const { life } = this.#modules;
+    const { life } = this.#deps;
     const iterator = pieces[Symbol.asyncIterator]();
     try {
       for (;;) {
@@ -187,8 +187,8 @@ export class SimulatedTransport implements PeerTransport {
   }
 
   /** Sends a request to the other process, which may die before it answers. */
-  async #ask<Answer>(id: bigint, question: (other: PeerHandler) => Promise<Answer>): Promise<Answer> {
-    const { network, life, id: own } = this.#modules;
+  async #ask<Response>(id: bigint, question: (other: PeerHandler) => Promise<Response>): Promise<Response> {
+    const { network, life, id: own } = this.#deps;
     const unreachable = () => new Error(`member ${id.toString(16)} cannot be reached`);
     const thereMs = network.delayMs(own, id);
     const endpoint = network.endpoint(id);
@@ -197,26 +197,26 @@ export class SimulatedTransport implements PeerTransport {
       throw unreachable();
     }
     await life.sleep(thereMs);
-    const answer = await this.#onThe(endpoint, question(endpoint.handler));
+    const response = await this.#onThe(endpoint, question(endpoint.handler));
     const backMs = network.delayMs(id, own);
     if (backMs === undefined) {
       await life.sleep(queryTimeoutMs);
       throw unreachable();
     }
     await life.sleep(backMs);
-    return answer;
+    return response;
   }
 
-  #onThe<Answer>({ life: other }: Endpoint, work: Promise<Answer>): Promise<Answer> {
-    return unlessDead(work, { worker: other, waiter: this.#modules.life });
+  #onThe<Response>({ life: other }: Endpoint, work: Promise<Response>): Promise<Response> {
+    return unlessDead(work, { worker: other, waiter: this.#deps.life });
   }
 }
 
 /** The result of a request to another process, or an error some time after it has died. */
-function unlessDead<Answer>(
-  work: Promise<Answer>,
+function unlessDead<Response>(
+  work: Promise<Response>,
   { worker, waiter }: { readonly worker: Life; readonly waiter: Life },
-): Promise<Answer> {
+): Promise<Response> {
   return new Promise((resolve, reject) => {
     work.then(resolve, reject);
     const look = (): void => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, type TestContext, test } from "node:test";
 import { byTier, testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
-import { requireOfficial } from "../../support/official.ts";
+import { requireUpstream } from "../../support/official.ts";
 import { skipOutsideCi } from "../../support/skip.ts";
 import { type Laboratory, openLaboratory } from "./laboratory.ts";
 import { hasCompiler } from "./recorder/recorder.ts";
@@ -42,7 +42,7 @@ test("after any power cut, members start with every acknowledged write", (t) =>
   ));
 
 test("after any power cut, an import from upstream etcd is complete or recognisably unfinished", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   await checkAll(
     t,
     workloads.filter(({ needsUpstream }) => needsUpstream),

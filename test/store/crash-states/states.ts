@@ -45,7 +45,7 @@ export async function checkStates(
     for (const replay of replays) replay.goTo(cutMs);
     const disks = replays.map(() => modes[random.below(modes.length)]!);
     const seed = random.below(2 ** 31);
-    const writeTo = (folder: string): string[] => writeDisks(replays, { disks, seed, folder });
+    const writeTo = (directory: string): string[] => writeDisks(replays, { disks, seed, directory });
     const found = join(scratch, "found");
     const complaints = await recording.check(writeTo(found), cutMs);
     if (complaints.length === 0) {
@@ -85,12 +85,12 @@ function cutsOf(
 /** The same seed gives the same result. */
 function writeDisks(
   replays: readonly Replay[],
-  { disks, seed, folder }: { disks: readonly Mode[]; seed: number; folder: string },
+  { disks, seed, directory }: { disks: readonly Mode[]; seed: number; directory: string },
 ): string[] {
   const random = new SeededRandom(seed);
-  mkdirSync(folder, { recursive: true });
+  mkdirSync(directory, { recursive: true });
   return replays.map((replay, place) => {
-    const path = join(folder, `${place}`);
+    const path = join(directory, `${place}`);
     writeTree(replay.afterCut(disks[place]!, random), path);
     return path;
   });

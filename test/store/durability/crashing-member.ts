@@ -152,8 +152,8 @@ export class CrashingMember {
 
   /** Hash of everything up to the current revision. No writer may be running. */
   async hash(): Promise<{ revision: number; hash: number; compactRevision: number }> {
-    const answer = await this.#client!.ask(HashKV, HashKVRequest.create());
-    const { header, hash, compactRevision } = answer;
+    const response = await this.#client!.ask(HashKV, HashKVRequest.create());
+    const { header, hash, compactRevision } = response;
     return { revision: header!.revision, hash, compactRevision };
   }
 

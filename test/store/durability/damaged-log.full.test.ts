@@ -7,7 +7,7 @@ import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.t
 import { testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
 import { raftpb, snappb } from "../../../src/wire/protobuf/index.ts";
 import { digestOfLog, type LogRecord, recordsOf, segmentsOf } from "./log-records.ts";
-import { copyOf, refusalOf, restartTwice, type StoppedMember, stoppedMember } from "./stopped-member.ts";
+import { copyOf, rejectionOf, restartTwice, type StoppedMember, stoppedMember } from "./stopped-member.ts";
 
 const random = new SeededRandom(seed);
 console.log(`# TEST_SEED=${seed}`);
@@ -127,8 +127,8 @@ test("a log with a flipped bit before its end is refused with file and offset, a
   const record = records[between(3, records.length - 2)]!;
   await flipBit(path, between(record.offset, record.end));
   const before = await digestOfLog(dataDir);
-  const refusal = await refusalOf(dataDir);
-  assert.ok(refusal.startsWith(`Cannot read ${path} at byte ${record.offset} (`), refusal);
+  const rejection = await rejectionOf(dataDir);
+  assert.ok(rejection.startsWith(`Cannot read ${path} at byte ${record.offset} (`), rejection);
   assert.deepEqual(await digestOfLog(dataDir), before);
 });
 
@@ -141,8 +141,8 @@ test("a log with missing bytes before its end is refused with file and offset, a
   const from = between(record.offset + 1, record.end);
   await writeFile(path, Buffer.concat([bytes.subarray(0, from), bytes.subarray(record.end)]));
   const before = await digestOfLog(dataDir);
-  const refusal = await refusalOf(dataDir);
-  assert.ok(refusal.startsWith(`Cannot read ${path} at byte ${record.offset} (`), refusal);
+  const rejection = await rejectionOf(dataDir);
+  assert.ok(rejection.startsWith(`Cannot read ${path} at byte ${record.offset} (`), rejection);
   assert.deepEqual(await digestOfLog(dataDir), before);
 });
 
@@ -153,10 +153,10 @@ test("a log whose earlier segment is damaged or missing is refused", async () =>
     assert.ok(second !== undefined, "70 MB take two segments");
     const record = (await recordsOf(first!)).at(-1)!;
     await flipBit(first!, between(record.offset, record.end));
-    const damaged = await refusalOf(stopped.dataDir);
+    const damaged = await rejectionOf(stopped.dataDir);
     assert.ok(damaged.startsWith(`Cannot read ${first} at byte ${record.offset} (`), damaged);
     await rm(first!);
-    const missing = await refusalOf(stopped.dataDir);
+    const missing = await rejectionOf(stopped.dataDir);
     assert.match(missing, new RegExp(`^Cannot read .*${basename(second)} .*segment-missing`));
   } finally {
     await stopped.remove();
@@ -175,8 +175,8 @@ test("a lost store is refused when the log begins at a snapshot", async () => {
   const store = join(dataDir, "member", "store");
   await rm(store, { recursive: true });
   for (let start = 0; start < 2; start++) {
-    const refusal = await refusalOf(dataDir, snapshotArgs);
-    assert.match(refusal, new RegExp(`^Cannot start: the store at ${store} ends at .* index 0,`));
+    const rejection = await rejectionOf(dataDir, snapshotArgs);
+    assert.match(rejection, new RegExp(`^Cannot start: the store at ${store} ends at .* index 0,`));
   }
 });
 
@@ -185,8 +185,8 @@ test("a lost log is refused when there is a store", async () => {
   const wal = join(dataDir, "member", "wal");
   await rm(wal, { recursive: true });
   for (let start = 0; start < 2; start++) {
-    const refusal = await refusalOf(dataDir);
-    assert.match(refusal, new RegExp(`^Cannot start: ${wal} holds no log, but the store`));
+    const rejection = await rejectionOf(dataDir);
+    assert.match(rejection, new RegExp(`^Cannot start: ${wal} holds no log, but the store`));
   }
 });
 
@@ -214,8 +214,8 @@ test("a snapshot file of another cluster is refused", async () => {
   const data = raftpb.Snapshot.encode(raftpb.Snapshot.create({ ...snapshot, metadata }));
   const crc = crc32c(0, data, 0, data.length);
   await writeFile(path, snappb.Snapshot.encode(snappb.Snapshot.create({ crc, data })));
-  const refusal = await refusalOf(dataDir, snapshotArgs);
-  assert.ok(refusal.startsWith(`Cannot read ${path} at byte 0 (snapshot-mark-mismatch)`), refusal);
+  const rejection = await rejectionOf(dataDir, snapshotArgs);
+  assert.ok(rejection.startsWith(`Cannot read ${path} at byte 0 (snapshot-mark-mismatch)`), rejection);
 });
 
 test("a snapshot file without a record in the log is not used", async () => {

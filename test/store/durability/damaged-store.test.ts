@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { copyOf, refusalOf, restartTwice, type StoppedMember, stoppedMember } from "./stopped-member.ts";
+import { copyOf, rejectionOf, restartTwice, type StoppedMember, stoppedMember } from "./stopped-member.ts";
 
 const writes = 40;
 const storeDir = "member/store";
@@ -51,7 +51,7 @@ test("without other members, a damaged store with data that the log lacks is kep
   const dataDir = copyOf(withSnapshots, "alone");
   await withoutManifest(dataDir);
   for (let start = 0; start < 2; start++) {
-    assert.match(await refusalOf(dataDir), /the log begins behind index \d+; put the store back/);
+    assert.match(await rejectionOf(dataDir), /the log begins behind index \d+; put the store back/);
     assert.ok((await readdir(join(dataDir, "member"))).includes("store.damaged"));
   }
 });

@@ -19,14 +19,14 @@ const isAlive = (life: Life | Death): life is Life => "member" in life;
 /** Resolves with whether it was acknowledged; false if the member dies. */
 async function put(life: Life, key: string): Promise<boolean> {
   const request = PutRequest.create({ key: Buffer.from(key), value: Buffer.alloc(100, key) });
-  const answer = life.member.put(request).then(
+  const response = life.member.put(request).then(
     () => true,
     (error: unknown) => {
       assert.ok(error instanceof EtcdError, String(error));
       return false;
     },
   );
-  return passTimeUntil(life.clock, Promise.race([answer, life.death.then(() => false)]));
+  return passTimeUntil(life.clock, Promise.race([response, life.death.then(() => false)]));
 }
 
 async function putMany(life: Life, prefix: string): Promise<string[]> {

@@ -62,7 +62,7 @@ export async function onSmallDisk(
 }
 
 /** No write was acknowledged, and clients get upstream etcd's errors. */
-function checkRefusals(failures: readonly CallError[]): void {
+function checkRejections(failures: readonly CallError[]): void {
   for (const failure of failures) {
     const expected = failure.code === noSpace.code ? noSpace : timedOut;
     assert.deepEqual(failure, expected);
@@ -75,7 +75,7 @@ export async function fillWhileWriting(member: CrashingMember, disk: SmallDisk):
   member.beginWriting();
   await pause(writingMs);
   disk.fill();
-  checkRefusals(await member.writingFailed());
+  checkRejections(await member.writingFailed());
 }
 
 export async function becomesHealthy(member: CrashingMember, patience?: Patience): Promise<void> {

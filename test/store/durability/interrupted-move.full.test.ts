@@ -13,7 +13,7 @@ import { etcdutl, saidBy, startOn, storeOf } from "../../bin/etcdutl/etcdutl.ts"
 import type { FoundHash } from "../../bin/etcdutl/filling.ts";
 import { type CommandResult, runCommand } from "../../support/command.ts";
 import { filesOf } from "../../support/files-of.ts";
-import { officialMinor, requireOfficial } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { TestServer } from "../../support/server.ts";
 import { skipOutsideCi } from "../../support/skip.ts";
@@ -52,23 +52,23 @@ function chosenSteps(count: number, random: SeededRandom): readonly number[] {
 interface Sources {
   readonly dir: string;
   /** A stopped upstream member. */
-  readonly official: string;
+  readonly upstream: string;
   readonly ours: string;
   readonly snapshot: string;
   readonly hash: FoundHash;
 }
 
 async function sources(t: TestContext): Promise<Sources | undefined> {
-  if (requireOfficial(t, "etcd") === undefined) return undefined;
+  if (requireUpstream(t, "etcd") === undefined) return undefined;
   const dir = await temporaryDirectory(t);
-  const [official, ours] = ["official", "ours"].map((name) => join(dir, "from", name));
-  const { server, client } = await startOn(t, "official", official!);
+  const [upstream, ours] = ["upstream", "ours"].map((name) => join(dir, "from", name));
+  const { server, client } = await startOn(t, "upstream", upstream!);
   await client.fill(new SeededRandom(5), { keys: 300, leases: [7n] });
   const hash = await client.hash();
   await server.stop();
-  await saidBy("import", official!, "--data-dir", ours!);
-  const snapshot = await storeOf(official!, join(dir, "from", "official.db"));
-  return { dir, official: official!, ours: ours!, snapshot, hash };
+  await saidBy("import", upstream!, "--data-dir", ours!);
+  const snapshot = await storeOf(upstream!, join(dir, "from", "official.db"));
+  return { dir, upstream: upstream!, ours: ours!, snapshot, hash };
 }
 
 const commands: Readonly<Record<string, (from: Sources) => readonly string[]>> = {
@@ -81,8 +81,8 @@ const commands: Readonly<Record<string, (from: Sources) => readonly string[]>> =
     "--wal-dir",
     join(dir, "to", "wal"),
   ],
-  import: ({ official }) => ["import", official],
-  export: ({ ours }) => ["export", ours, ...(officialMinor() < 5 ? ["--target-version", `3.${officialMinor()}`] : [])],
+  import: ({ upstream }) => ["import", upstream],
+  export: ({ ours }) => ["export", ours, ...(upstreamMinor() < 5 ? ["--target-version", `3.${upstreamMinor()}`] : [])],
 };
 
 for (const [name, argsOf] of Object.entries(commands)) {
@@ -169,7 +169,7 @@ for (const elsewhere of [false, true]) {
     const flags = elsewhere ? ["--wal-dir", wal] : [];
     const prepare = async (): Promise<void> => {
       for (const dir of [to, wal]) await rm(dir, { recursive: true, force: true });
-      await cp(from.official, to, { recursive: true });
+      await cp(from.upstream, to, { recursive: true });
       if (!elsewhere) return;
       await cp(join(to, "member", "wal"), wal, { recursive: true });
       await rm(join(to, "member", "wal"), { recursive: true });
@@ -200,7 +200,7 @@ for (const elsewhere of [false, true]) {
         const others = (await readdir(wal)).filter((name) => !name.endsWith(".wal"));
         assert.equal(others.length, 1, `${what}: ${others}`);
         const kept = (await readdir(join(wal, others[0]!))).filter((name) => name.endsWith(".wal"));
-        const original: readonly string[] = await readdir(join(from.official, "member", "wal"));
+        const original: readonly string[] = await readdir(join(from.upstream, "member", "wal"));
         assert.deepEqual(
           kept,
           original.filter((name) => name.endsWith(".wal")),

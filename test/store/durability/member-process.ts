@@ -5,14 +5,14 @@ import { join } from "node:path";
 import { freeAddress } from "../../support/addresses.ts";
 import { EtcdProcess, loneMemberFlags } from "../../support/etcd-process.ts";
 import { getText } from "../../support/get-text.ts";
-import { officialEtcd } from "../../support/official.ts";
+import { upstreamEtcd } from "../../support/official.ts";
 import { ownCommand } from "../../support/own-command.ts";
 
 const readyWithinMs = 30_000;
 const readyPollMs = 5;
 
 /** ETCD_TEST_SUBJECT=official checks the tests themselves: upstream etcd must pass those that only need durability. */
-const command: readonly string[] = process.env.ETCD_TEST_SUBJECT === "official" ? [officialEtcd] : ownCommand("etcd");
+const command: readonly string[] = process.env.ETCD_TEST_SUBJECT === "upstream" ? [upstreamEtcd] : ownCommand("etcd");
 
 export class MemberProcess extends EtcdProcess {
   /** `<host>:<port>` of the client listener. */

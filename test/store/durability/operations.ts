@@ -96,12 +96,12 @@ export function stateAfter(operation: Operation, state: State, revision: number)
   return { pairs, leases };
 }
 
-interface Answer {
+interface Response {
   readonly header: etcdserverpb.ResponseHeader | undefined;
 }
 
 /** @throws {Error} If a transaction finds other data than its writer left. */
-export async function send(client: EtcdClient, operation: Operation): Promise<CallOutcome<Answer>> {
+export async function send(client: EtcdClient, operation: Operation): Promise<CallOutcome<Response>> {
   switch (operation.kind) {
     case "put":
       return client.call(Put, putRequest(operation.key, operation));

@@ -30,8 +30,8 @@ class Writer {
   async run(client: GrpcClient, progress: () => void): Promise<void> {
     for (;;) {
       const key = this.keyOf(this.acknowledged);
-      const answer = await client.call(Put, PutRequest.create({ key, value: Buffer.alloc(256) }));
-      if ("code" in answer) return;
+      const response = await client.call(Put, PutRequest.create({ key, value: Buffer.alloc(256) }));
+      if ("code" in response) return;
       this.acknowledged++;
       progress();
     }
@@ -79,8 +79,8 @@ async function checkAll(dataDir: string, all: readonly Writer[]): Promise<void> 
   const client = new GrpcClient(member.endpoint);
   for (const writer of all) {
     for (let n = 0; n < writer.acknowledged; n++) {
-      const answer: Answer = await client.call(Range, RangeRequest.create({ key: writer.keyOf(n) }));
-      assert.ok("message" in answer && answer.message.count !== undefined, `${writer.keyOf(n)} is there`);
+      const response: Answer = await client.call(Range, RangeRequest.create({ key: writer.keyOf(n) }));
+      assert.ok("message" in response && response.message.count !== undefined, `${writer.keyOf(n)} is there`);
     }
   }
   client.close();

@@ -9,7 +9,7 @@ import { MemberProcess, temporaryDirectory } from "./member-process.ts";
 const { PutRequest, RangeRequest } = etcdserverpb;
 const { Put, Range } = services["etcdserverpb.KV"];
 
-const refusedWithinMs = 20_000;
+const rejectedWithinMs = 20_000;
 
 export interface StoppedMember {
   readonly dataDir: string;
@@ -120,9 +120,9 @@ function sorted(pairs: ReadonlyMap<string, string>): [string, string][] {
 }
 
 /** Starts a member that must refuse its data; returns its last log line's error. */
-export async function refusalOf(dataDir: string, args: readonly string[] = []): Promise<string> {
+export async function rejectionOf(dataDir: string, args: readonly string[] = []): Promise<string> {
   const member = await MemberProcess.spawn(dataDir, args);
-  const timer = setTimeout(() => void member.kill(), refusedWithinMs);
+  const timer = setTimeout(() => void member.kill(), rejectedWithinMs);
   const { code, signal } = await member.exited;
   clearTimeout(timer);
   assert.deepEqual({ code, signal }, { code: 1, signal: null }, member.log.tail);

@@ -3,7 +3,7 @@
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { type CommandResult, runCommand } from "../command.ts";
 import type { EtcdClient } from "../etcd-client.ts";
-import { officialEtcdctl } from "../official.ts";
+import { upstreamEtcdctl } from "../official.ts";
 import { eventually } from "./eventually.ts";
 import { ClusterMember, type MemberKind, type MemberSpec } from "./member.ts";
 import { agreedLeader, statusOf } from "./observe.ts";
@@ -17,7 +17,7 @@ const { Alarm, MoveLeader } = services["etcdserverpb.Maintenance"];
  * Temporary refusals: members connected for less than five seconds, a leader that was just elected or is just leaving,
  * a learner that has not caught up.
  */
-const passingRefusal =
+const passingRejection =
   /unhealthy cluster|not enough started members|in sync with leader|leader changed|timed out|no leader|stopped/;
 
 /**
@@ -159,7 +159,7 @@ export class Cluster {
     );
     const { raftAppliedIndex: target } = await statusOf(other);
     await eventually(`member ${member.name} has applied index ${target}`, async () => {
-      if (member.isOfficial) await stirLog(other);
+      if (member.isUpstream) await stirLog(other);
       return !member.isRunning || (await statusOf(member)).raftAppliedIndex >= target;
     });
     if (!member.isRunning) throw new Error(`member ${member.name} ended before it caught up`);
@@ -207,7 +207,7 @@ export class Cluster {
       ETCDCTL_ENDPOINTS: endpoints.join(","),
       ...(tls && { ETCDCTL_CACERT: tls.caFile, ETCDCTL_CERT: tls.cert, ETCDCTL_KEY: tls.key }),
     };
-    return runCommand(officialEtcdctl, args, { env });
+    return runCommand(upstreamEtcdctl, args, { env });
   }
 
   /** Something to end before the members, however the test ends. */
@@ -275,9 +275,9 @@ export class Cluster {
       if (member === undefined) throw new Error("no member to ask");
       try {
         return { answer: await ask(member.client) };
-      } catch (refusal) {
-        if (!passingRefusal.test(String(refusal))) return { refusal };
-        throw refusal;
+      } catch (rejection) {
+        if (!passingRejection.test(String(rejection))) return { refusal: rejection };
+        throw rejection;
       }
     });
     if ("refusal" in outcome) throw outcome.refusal;

@@ -23,7 +23,7 @@ export async function eventually<T>(
   const deadline = performance.now() + withinMs;
   for (;;) {
     const outcome = await probe().then(
-      (answer) => ({ answer }),
+      (response) => ({ answer: response }),
       (error: unknown) => ({ error }),
     );
     if ("answer" in outcome && outcome.answer !== undefined && outcome.answer !== false) {

@@ -8,7 +8,7 @@ export type Targets = () => readonly Target[];
 export interface Target {
   readonly client: EtcdClient;
   /** Whether the member is upstream etcd. */
-  readonly isOfficial: boolean;
+  readonly isUpstream: boolean;
 }
 
 /** Pause after a failure, so that an unavailable cluster is not called continuously. */

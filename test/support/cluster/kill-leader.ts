@@ -26,7 +26,7 @@ export async function killLeader(cluster: Cluster): Promise<number> {
   );
   const tookMs = performance.now() - killedMs;
   for (const [place, member] of others.entries()) {
-    if (!member.isOfficial) await member.logShows(/the leader is gone/, logEnds[place]!);
+    if (!member.isUpstream) await member.logShows(/the leader is gone/, logEnds[place]!);
   }
   return tookMs;
 }

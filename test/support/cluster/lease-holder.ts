@@ -14,20 +14,20 @@ const lease = 0x1ea5en;
 /** Longer than the cluster may be without a leader, shorter than the test. */
 const ttlSeconds = 8;
 const renewEveryMs = 1_000;
-const answerWithinMsDefault = 2_000;
+const responseWithinMsDefault = 2_000;
 
 interface LeaseHolderOptions {
   readonly onRecord: (record: OperationRecord) => void;
-  readonly answerWithinMs: number | undefined;
+  readonly responseWithinMs: number | undefined;
 }
 
 export class LeaseHolder {
   readonly #client: FailoverClient;
   readonly #onRecord: (record: OperationRecord) => void;
-  readonly #answerWithinMs: number;
+  readonly #responseWithinMs: number;
 
-  constructor(targets: Targets, { onRecord, answerWithinMs = answerWithinMsDefault }: LeaseHolderOptions) {
-    this.#answerWithinMs = answerWithinMs;
+  constructor(targets: Targets, { onRecord, responseWithinMs = responseWithinMsDefault }: LeaseHolderOptions) {
+    this.#responseWithinMs = responseWithinMs;
     this.#client = new FailoverClient(targets, 0);
     this.#onRecord = onRecord;
   }
@@ -53,7 +53,7 @@ export class LeaseHolder {
     const request: LeaseRequest = { kind: "keepAlive", lease };
     const outcome = await this.#record(request, async () => {
       const message = LeaseKeepAliveRequest.create({ id: lease });
-      const options = { withinMs: this.#answerWithinMs };
+      const options = { withinMs: this.#responseWithinMs };
       const renewed = await this.#client.exchange(LeaseKeepAlive, message, options);
       if (renewed.kind === "failed") return failureOf(renewed.error);
       const { header, ttl } = renewed.response;
@@ -64,7 +64,7 @@ export class LeaseHolder {
   }
 
   async #ask<Asked, Answered>(call: RecordedCall<Asked, Answered>): Promise<Outcome> {
-    const options = { withinMs: this.#answerWithinMs };
+    const options = { withinMs: this.#responseWithinMs };
     const outcome = await this.#client.call(call.method, call.message, options);
     return outcome.kind === "failed" ? failureOf(outcome.error) : call.outcome(outcome.response);
   }

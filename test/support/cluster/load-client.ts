@@ -11,7 +11,7 @@ const keys = Array.from({ length: 12 }, (_, number) => `${loadPrefix}${number}`)
 /** Pause between two requests: short enough to measure stalls, long enough to leave the machine to the members. */
 const pauseMs = 15;
 /** A member that does not respond for this long is replaced with another. */
-const answerWithinMsDefault = 1_000;
+const responseWithinMsDefault = 1_000;
 
 export interface LoadClientOptions {
   /** Identifies clients and distributes them over the members. */
@@ -19,7 +19,7 @@ export interface LoadClientOptions {
   readonly targets: Targets;
   readonly random: Random;
   /** @default 1000 */
-  readonly answerWithinMs?: number | undefined;
+  readonly responseWithinMs?: number | undefined;
   onRecord(record: OperationRecord): void;
 }
 
@@ -27,17 +27,17 @@ export class LoadClient {
   readonly #name: string;
   readonly #client: FailoverClient;
   readonly #random: Random;
-  readonly #answerWithinMs: number;
+  readonly #responseWithinMs: number;
   readonly #onRecord: (record: OperationRecord) => void;
   #values = 0;
   /** Where this client last found a key, for comparisons. */
   readonly #modRevisions = new Map<string, number>();
 
-  constructor({ number, targets, random, answerWithinMs, onRecord }: LoadClientOptions) {
+  constructor({ number, targets, random, responseWithinMs, onRecord }: LoadClientOptions) {
     this.#name = `client ${number}`;
     this.#client = new FailoverClient(targets, number);
     this.#random = random;
-    this.#answerWithinMs = answerWithinMs ?? answerWithinMsDefault;
+    this.#responseWithinMs = responseWithinMs ?? responseWithinMsDefault;
     this.#onRecord = onRecord;
   }
 
@@ -57,7 +57,7 @@ export class LoadClient {
   }
 
   async #ask<Asked, Answered>(call: RecordedCall<Asked, Answered>): Promise<Outcome> {
-    const options = { withinMs: this.#answerWithinMs };
+    const options = { withinMs: this.#responseWithinMs };
     const outcome = await this.#client.call(call.method, call.message, options);
     return outcome.kind === "failed" ? failureOf(outcome.error) : call.outcome(outcome.response);
   }

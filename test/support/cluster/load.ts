@@ -24,7 +24,7 @@ const stallFromMs = 250;
 const violationsShownMax = 20;
 
 /** For tests in which no operation may fail: a slow one does not time out. */
-export const longTimeouts: LoadOptions = { answerWithinMs: 30_000, leaseAnswerWithinMs: 30_000 };
+export const longTimeouts: LoadOptions = { responseWithinMs: 30_000, leaseResponseWithinMs: 30_000 };
 
 export interface LoadOptions {
   /** @default 4 */
@@ -34,9 +34,9 @@ export interface LoadOptions {
   /** @default true */
   readonly lease?: boolean;
   /** Timeout for a member's response. @default 1000 */
-  readonly answerWithinMs?: number;
+  readonly responseWithinMs?: number;
   /** The same for the lease holder. @default 2000 */
-  readonly leaseAnswerWithinMs?: number;
+  readonly leaseResponseWithinMs?: number;
   readonly seed?: number;
   /** What the clients use. @default the running members */
   readonly targets?: Targets;
@@ -81,17 +81,17 @@ export class Load {
     const { clients = clientsDefault, watchers = watchersDefault } = options;
     const random = new SeededRandom(options.seed ?? 1);
     const onRecord = (record: OperationRecord) => this.#took(record);
-    const { answerWithinMs } = options;
+    const { responseWithinMs } = options;
     this.#watchers = Array.from(
       { length: watchers },
       (_, number) => new WatchLog(targets, { number, startRevision: start.revision + 1 }),
     );
     const until = this.#stop.signal;
     const running = Array.from({ length: clients }, (_, number) =>
-      new LoadClient({ number, targets, random, answerWithinMs, onRecord }).run(until),
+      new LoadClient({ number, targets, random, responseWithinMs, onRecord }).run(until),
     );
     if (options.lease ?? true) {
-      const holder = new LeaseHolder(targets, { onRecord, answerWithinMs: options.leaseAnswerWithinMs });
+      const holder = new LeaseHolder(targets, { onRecord, responseWithinMs: options.leaseResponseWithinMs });
       running.push(holder.run(until));
     }
     this.#clients = running;

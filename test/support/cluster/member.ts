@@ -6,20 +6,20 @@ import { freeAddress } from "../addresses.ts";
 import { type ClientTls, EtcdClient } from "../etcd-client.ts";
 import { EtcdProcess, fastDataParent, type ProcessExit, withQuickPasswords } from "../etcd-process.ts";
 import { getText } from "../get-text.ts";
-import { officialEtcd } from "../official.ts";
+import { upstreamEtcd } from "../official.ts";
 import { ownCommand } from "../own-command.ts";
 import { ServerLog } from "../server-log.ts";
 import { eventually, type Patience } from "./eventually.ts";
 
-export type MemberKind = "official" | "ours";
+export type MemberKind = "upstream" | "ours";
 
 const stopWithinMs = 30_000;
 
-const officialProgram: readonly string[] = [officialEtcd, "--logger=zap"];
+const upstreamProgram: readonly string[] = [upstreamEtcd, "--logger=zap"];
 
 /** ETCD_TEST_SUBJECT=official tests the tests, which must pass with upstream members only. */
-export function runsOfficial(kind: MemberKind): boolean {
-  return kind === "official" || process.env.ETCD_TEST_SUBJECT === "official";
+export function runsUpstream(kind: MemberKind): boolean {
+  return kind === "upstream" || process.env.ETCD_TEST_SUBJECT === "upstream";
 }
 
 export interface MemberSpec {
@@ -130,8 +130,8 @@ export class ClusterMember {
   }
 
   /** Whether it is upstream etcd. */
-  get isOfficial(): boolean {
-    return runsOfficial(this.kind);
+  get isUpstream(): boolean {
+    return runsUpstream(this.kind);
   }
 
   get log(): string {
@@ -163,7 +163,7 @@ export class ClusterMember {
   start(clusterArgs: readonly string[] = this.#clusterArgs): void {
     this.#clusterArgs = clusterArgs;
     const url = this.clientUrl;
-    const program = [...this.#launcher, ...(this.isOfficial ? officialProgram : this.#program)];
+    const program = [...this.#launcher, ...(this.isUpstream ? upstreamProgram : this.#program)];
     const flags = [
       "--name",
       this.name,

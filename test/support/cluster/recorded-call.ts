@@ -11,7 +11,7 @@ const Lease = services["etcdserverpb.Lease"];
 export interface RecordedCall<Asked, Answered> {
   readonly method: MethodDescriptor<Asked, Answered>;
   readonly message: Asked;
-  outcome(answer: Answered): Outcome & { readonly kind: "ok" };
+  outcome(response: Answered): Outcome & { readonly kind: "ok" };
 }
 
 /** Receives a call with its types. */
@@ -88,7 +88,7 @@ function asLeaseCall<Result>(
 }
 
 /** gRPC codes of invalid requests; with all others the outcome is unknown. */
-const refusals: ReadonlySet<number> = new Set([
+const rejections: ReadonlySet<number> = new Set([
   3, // invalid argument
   5, // not found
   6, // already exists
@@ -97,11 +97,11 @@ const refusals: ReadonlySet<number> = new Set([
 ]);
 
 export function failureOf({ code, details }: CallError): Outcome {
-  return { kind: refusals.has(code) ? "refused" : "unknown", error: `code ${code}: ${details}` };
+  return { kind: rejections.has(code) ? "refused" : "unknown", error: `code ${code}: ${details}` };
 }
 
-function txnOutcome(answer: etcdserverpb.TxnResponse): Outcome & { readonly kind: "ok" } {
-  const { header, succeeded, responses } = answer;
+function txnOutcome(response: etcdserverpb.TxnResponse): Outcome & { readonly kind: "ok" } {
+  const { header, succeeded, responses } = response;
   const deletions = responses.flatMap(({ responseDeleteRange }) => responseDeleteRange ?? []);
   const ranges = responses.flatMap(({ responseRange }) => responseRange ?? []);
   return {

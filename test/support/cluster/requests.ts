@@ -34,7 +34,7 @@ export async function put(
 }
 
 /** The error of a refused put. */
-export async function putRefusal(member: ClusterMember, key: string): Promise<CallError> {
+export async function putRejection(member: ClusterMember, key: string): Promise<CallError> {
   const request = etcdserverpb.PutRequest.create({ key: Buffer.from(key) });
   const outcome = await member.client.call(KV.Put, request);
   if (outcome.kind === "answered") assert.fail(`member ${member.name} took a put`);
@@ -102,8 +102,8 @@ export interface LeaseFacts {
 
 export async function leaseFacts(member: ClusterMember, lease: bigint): Promise<LeaseFacts> {
   const request = etcdserverpb.LeaseTimeToLiveRequest.create({ id: lease, keys: true });
-  const answer = await member.client.ask(Lease.LeaseTimeToLive, request);
-  return { ttl: Number(answer.ttl), grantedTtl: Number(answer.grantedTtl), keys: answer.keys.map(String).sort() };
+  const response = await member.client.ask(Lease.LeaseTimeToLive, request);
+  return { ttl: Number(response.ttl), grantedTtl: Number(response.grantedTtl), keys: response.keys.map(String).sort() };
 }
 
 /** Resolves when the member's own copy of the key space has no such key. */

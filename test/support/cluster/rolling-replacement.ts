@@ -1,5 +1,5 @@
 import type { TestContext } from "node:test";
-import { officialMinor } from "../official.ts";
+import { upstreamMinor } from "../official.ts";
 import { Cluster } from "./cluster.ts";
 import { Load } from "./load.ts";
 import type { MemberKind } from "./member.ts";
@@ -20,15 +20,15 @@ export const electionTimeoutMs = 1_000;
  * @returns how long writes stalled in all, in milliseconds
  */
 export async function replaceAndRevert(t: TestContext): Promise<number> {
-  const kind: MemberKind = "official";
+  const kind: MemberKind = "upstream";
   const args = ["--election-timeout", `${electionTimeoutMs}`];
   return Cluster.with({ members: [{ kind }, { kind }, { kind }], args }, async (cluster) => {
     const load = await Load.start(cluster);
     await load.goesOn();
     await makeRoomFor(cluster, ourMinor);
     await replaceAll(cluster, "ours", load);
-    await makeRoomFor(cluster, officialMinor());
-    await replaceAll(cluster, "official", load);
+    await makeRoomFor(cluster, upstreamMinor());
+    await replaceAll(cluster, "upstream", load);
     const { writes, unknown, stalls } = await load.finish();
     const stalledMs = Math.round(stalls.totalMs);
     t.diagnostic(

@@ -19,9 +19,9 @@ interface Versions {
 }
 
 export async function versionsOf(member: ClusterMember): Promise<Versions> {
-  const answer = await member.get("/version");
-  if (answer === undefined) throw new Error(`member ${member.name} does not tell its version`);
-  return JSON.parse(answer.body);
+  const response = await member.get("/version");
+  if (response === undefined) throw new Error(`member ${member.name} does not tell its version`);
+  return JSON.parse(response.body);
 }
 
 /** Resolves when every member gives this as the cluster's version. */

@@ -75,7 +75,7 @@ export class WatchLog {
       void this.#goOn(attempt);
       return;
     }
-    this.#repeats = target.isOfficial;
+    this.#repeats = target.isUpstream;
     this.#cancel = target.client.watch(
       {
         key: Buffer.from(everything.key),

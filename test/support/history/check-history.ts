@@ -3,7 +3,7 @@
 // state at that place in the order, and that the order respects real time. Cost: about linear.
 import { checkLeases } from "./check-leases.ts";
 import { checkWatches } from "./check-watches.ts";
-import { explainAnswers, leasesOf, misfit, Suspects } from "./explain-revisions.ts";
+import { explainResponses, leasesOf, misfit, Suspects } from "./explain-revisions.ts";
 import { isSameChanges, KeySpace } from "./key-space.ts";
 import { SeenRevisions } from "./real-time.ts";
 import type { ClusterHistory, KeySpaceRecord, OperationRecord, RevisionRecord } from "./records.ts";
@@ -50,7 +50,7 @@ interface Findings {
 /** Replays the revisions and compares every operation with the state at its place. */
 function replay(history: ClusterHistory, { seen, violations }: Findings) {
   const { start = emptyKeySpace, revisions, operations } = history;
-  const { answered, disputed } = explainAnswers(operations);
+  const { answered, disputed } = explainResponses(operations);
   for (const [one, other] of disputed) {
     const detail = `${describe(one)} and ${describe(other)} have the same revision`;
     violations.push({ rule: "one write has one revision", detail });
@@ -157,7 +157,7 @@ function checkRealTime(operations: readonly OperationRecord[], { seen, violation
 const ordered: ReadonlySet<string> = new Set(["put", "delete", "txn", "range"]);
 
 function operationHasOwnRevision(operation: OperationRecord): boolean {
-  return explainAnswers([operation]).answered.size > 0;
+  return explainResponses([operation]).answered.size > 0;
 }
 
 /** A linearizable range below a previously acknowledged compaction is refused. */

@@ -24,7 +24,7 @@ function hasWritten({ request, outcome }: OperationRecord): boolean {
   return branch.some(({ kind }) => kind === "put");
 }
 
-export function explainAnswers(operations: readonly OperationRecord[]): Explanation {
+export function explainResponses(operations: readonly OperationRecord[]): Explanation {
   const answered = new Map<number, OperationRecord>();
   const disputed: [OperationRecord, OperationRecord][] = [];
   for (const operation of operations) {

@@ -2,7 +2,7 @@ import { backupFlags, followFlag } from "../../../admin/backup/settings.ts";
 import type { Command, Flag } from "../../../platform/cli/index.ts";
 import { snapshotRestore } from "../../etcdutl/index.ts";
 import { clusterFlag, consistencyFlag, globalFlags } from "../global-flags.ts";
-import { authorityFlag, stepFlags } from "./operations.ts";
+import { caFlag, stepFlags } from "./operations.ts";
 
 export const member: Command = {
   name: "member",
@@ -275,7 +275,7 @@ Without --single, --cluster, --join or --proxy it asks at the terminal. --force 
 `,
   flags: [
     { name: "tls", kind: "bool", help: "with TLS: creates certificates for members and clients, see etcdctl certs" },
-    authorityFlag,
+    caFlag,
     { name: "single", kind: "bool", help: "a single member" },
     {
       name: "cluster",

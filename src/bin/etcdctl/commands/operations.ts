@@ -11,13 +11,13 @@ export const stepFlags: readonly Flag[] = [
 
 const daysFlag: Flag = { name: "days", kind: "int", initial: "365", help: "how long new certificates are valid" };
 
-export const authorityFlag: Flag = {
+export const caFlag: Flag = {
   name: "ca-dir",
   kind: "string",
   help: "directory of the certificate authority (default: ca, next to the settings file)",
 };
 
-const modules = {
+const deps = {
   certs: () => import("../../../admin/certs/certs.ts"),
   show: () => import("../../../admin/certs/show.ts"),
 };
@@ -32,13 +32,13 @@ printed. Commands can be repeated. Files of other authorities are never replaced
 `,
   sharedFlags: [
     { name: "file", kind: "string", initial: "/etc/etcd/etcd.conf", help: "settings file of this machine's member" },
-    authorityFlag,
+    caFlag,
   ],
   commands: [
     {
       name: "init",
       short: "Creates the certificate authority of the cluster",
-      load: async () => (await modules.certs()).makeAuthority,
+      load: async () => (await deps.certs()).makeCa,
     },
     {
       name: "issue",
@@ -51,18 +51,18 @@ printed. Commands can be repeated. Files of other authorities are never replaced
           operands: "[NAME=ADDRESS,...]...",
           short: "Issues certificates for members, by default for all in the settings file",
           long: "A certificate is valid for all addresses and names of the member in the settings.\n",
-          load: async () => (await modules.certs()).issueMembers,
+          load: async () => (await deps.certs()).issueMembers,
         },
         {
           name: "client",
           operands: "<name>...",
           short: "Issues certificates for clients; with authentication, the name is that of the user",
-          load: async () => (await modules.certs()).issueClients,
+          load: async () => (await deps.certs()).issueClients,
         },
         {
           name: "prometheus",
           short: "Issues a certificate for Prometheus, and prints how to use it",
-          load: async () => (await modules.certs()).issuePrometheus,
+          load: async () => (await deps.certs()).issuePrometheus,
         },
       ],
     },
@@ -71,13 +71,13 @@ printed. Commands can be repeated. Files of other authorities are never replaced
       operands: "[name]...",
       short: "Renews certificates, by default those with less than a third of their lifetime left",
       flags: [daysFlag, { name: "all", kind: "bool", help: "renews all of them" }],
-      load: async () => (await modules.certs()).renew,
+      load: async () => (await deps.certs()).renew,
     },
     {
       name: "revoke",
       operands: "<name>...",
       short: "Revokes all certificates of a member or client",
-      load: async () => (await modules.certs()).revoke,
+      load: async () => (await deps.certs()).revoke,
     },
     {
       name: "rotate-ca",
@@ -87,12 +87,12 @@ the old authority. After each call, copy the files to all machines and clients. 
 them.
 `,
       flags: [daysFlag, { name: "force", kind: "bool", help: "does not check whether the members are ready" }],
-      load: async () => (await modules.certs()).rotateAuthority,
+      load: async () => (await deps.certs()).rotateCa,
     },
     {
       name: "show",
       short: "Shows all certificates, how long they are valid, and problems",
-      load: async () => (await modules.show()).show,
+      load: async () => (await deps.show()).show,
     },
   ],
 };
@@ -162,7 +162,7 @@ empty one if it loses its data. With the authority of "etcdctl certs" on this ma
 `,
       flags: [
         settingsFlag,
-        authorityFlag,
+        caFlag,
         ...machineFlags,
         {
           name: "address",
@@ -184,7 +184,7 @@ a file for "etcdctl init --from", which moves its old data aside. The lost membe
 `,
       flags: [
         settingsFlag,
-        authorityFlag,
+        caFlag,
         ...machineFlags.filter(({ name }) => !name.endsWith("-port")),
         { name: "without", kind: "strings", help: "names of survivors to give up without a comparison" },
         restartCommandFlag,
@@ -206,7 +206,7 @@ the others; or run the same command on each.
       flags: [
         { name: "offline", kind: "bool", help: "all machines have moved, and the members cannot reach each other" },
         settingsFlag,
-        authorityFlag,
+        caFlag,
         ...machineFlags.filter(({ name }) => name === "out"),
         restartCommandFlag,
         { ...waitFlag, initial: "1h" },
@@ -338,7 +338,7 @@ With --user, --cert, --audit-log, or --listen for other machines, only those may
       initial: "/etc/etcd/etcd.conf",
       help: "settings file of this machine's member, whose certificates are shown",
     },
-    authorityFlag,
+    caFlag,
     { name: "audit-log", kind: "strings", help: "audit logs of the members, to show who changed a key" },
   ],
   load: async () => (await import("../console/console.ts")).serveConsole,

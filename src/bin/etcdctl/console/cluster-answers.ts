@@ -30,7 +30,7 @@ import type { Setting } from "../connection.ts";
 const { Range } = services["etcdserverpb.KV"];
 const { UserList } = services["etcdserverpb.Auth"];
 
-interface AnswersModules {
+interface AnswersDeps {
   readonly invocation: CliInvocation;
   readonly setting: Setting;
   readonly gateway: ClusterGateway;
@@ -44,16 +44,16 @@ const withoutLog = "etcdctl console --audit-log FILE";
 const userLookMs = 3_000;
 
 export class ClusterAnswers implements ConsoleAnswers {
-  readonly #modules: AnswersModules;
+  readonly #deps: AnswersDeps;
   readonly #members: Members;
 
-  constructor(modules: AnswersModules) {
-    this.#modules = modules;
-    this.#members = new Members(modules);
+  constructor(deps: AnswersDeps) {
+    this.#deps = deps;
+    this.#members = new Members(deps);
   }
 
   async host(): Promise<ConsoleHost> {
-    const { invocation, setting } = this.#modules;
+    const { invocation, setting } = this.#deps;
     const { credentials } = setting.clientOptions;
     return {
       servedBy: "etcdctl",
@@ -70,7 +70,7 @@ export class ClusterAnswers implements ConsoleAnswers {
   }
 
   async doctor({ token }: Visitor): Promise<ConsoleFindings> {
-    const { invocation } = this.#modules;
+    const { invocation } = this.#deps;
     const endpoints = await this.#endpoints(token);
     const setting = this.#settingFor(token);
     const isClusterOnly = !(await this.#maySeeMachine(token));
@@ -79,16 +79,16 @@ export class ClusterAnswers implements ConsoleAnswers {
 
   async certificates({ token }: Visitor): Promise<ConsoleCertificates> {
     const [endpoints, withIssued] = await Promise.all([this.#endpoints(token), this.#maySeeMachine(token)]);
-    return findCertificates({ ...this.#modules, endpoints, withIssued });
+    return findCertificates({ ...this.#deps, endpoints, withIssued });
   }
 
   async backups({ token }: Visitor): Promise<ConsoleBackups> {
     await this.#admitToMachine(token);
-    return backupsIn(this.#modules.invocation.flags.text("backup") || backupDirectoryDefault);
+    return backupsIn(this.#deps.invocation.flags.text("backup") || backupDirectoryDefault);
   }
 
   async writers({ token }: Visitor, request: ConsoleWritersRequest): Promise<ConsoleWriters> {
-    const files = this.#modules.invocation.flags.list("audit-log");
+    const files = this.#deps.invocation.flags.list("audit-log");
     if (files.length === 0) throw new StatusError(StatusCode.unimplemented, withoutLog);
     await this.#admitToMachine(token);
     return findWriters(files, request);
@@ -96,7 +96,7 @@ export class ClusterAnswers implements ConsoleAnswers {
 
   async member(id: bigint, { token }: Visitor): ReturnType<ConsoleAnswers["member"]> {
     const endpoints = await this.#members.endpointsOf(id, token);
-    if (endpoints !== undefined) return this.#modules.gateway.answer(endpoints);
+    if (endpoints !== undefined) return this.#deps.gateway.answer(endpoints);
     const text = `there is no started member ${id.toString(16)}`;
     throw new StatusError(StatusCode.notFound, text);
   }
@@ -108,7 +108,7 @@ export class ClusterAnswers implements ConsoleAnswers {
    * @throws {StatusError} the cluster's error, also if it cannot be reached
    */
   async #admitToMachine(token: string | undefined): Promise<void> {
-    const { gateway, hasPassword } = this.#modules;
+    const { gateway, hasPassword } = this.#deps;
     if (hasPassword) return;
     const request = etcdserverpb.AuthUserListRequest.create();
     await gateway.ask(UserList, request, { token, timeoutMs: userLookMs });
@@ -123,13 +123,13 @@ export class ClusterAnswers implements ConsoleAnswers {
 
   /** One endpoint per member. Falls back to the command line's endpoints while the cluster does not respond. */
   async #endpoints(token: string | undefined): Promise<readonly string[]> {
-    const { endpoints } = this.#modules.setting.clientOptions;
+    const { endpoints } = this.#deps.setting.clientOptions;
     return this.#members.endpoints(token).catch(() => endpoints);
   }
 
   /** The connection settings for a logged-in user. */
   #settingFor(token: string | undefined): Setting {
-    const { setting } = this.#modules;
+    const { setting } = this.#deps;
     if (token === undefined) return setting;
     const { credentials: _, ...clientOptions } = setting.clientOptions;
     const options = { ...setting.options, metadata: [["token", token] as const] };
@@ -141,7 +141,7 @@ export class ClusterAnswers implements ConsoleAnswers {
     const request = etcdserverpb.RangeRequest.create({ key: Buffer.from([0]), countOnly: true });
     const asking = { token: undefined, timeoutMs: userLookMs };
     try {
-      await this.#modules.gateway.ask(Range, request, asking);
+      await this.#deps.gateway.ask(Range, request, asking);
       return false;
     } catch (error) {
       return (error as Error).message === etcdErrors.UserEmpty.message;
@@ -185,7 +185,7 @@ const { Status } = services["etcdserverpb.Maintenance"];
 /** Status timeout. A member that exceeds it is shown without its state. */
 const statusMs = 3_000;
 
-interface MembersModules {
+interface MembersDeps {
   readonly setting: Setting;
   readonly gateway: ClusterGateway;
 }
@@ -195,10 +195,10 @@ interface Asked extends Omit<AskedMember, "member"> {
 }
 
 class Members {
-  readonly #modules: MembersModules;
+  readonly #deps: MembersDeps;
 
-  constructor(modules: MembersModules) {
-    this.#modules = modules;
+  constructor(deps: MembersDeps) {
+    this.#deps = deps;
   }
 
   /** @throws {StatusError} if the member list cannot be fetched */
@@ -218,7 +218,7 @@ class Members {
   }
 
   async #ask(token: string | undefined): Promise<(Asked & AskedMember)[]> {
-    const { gateway, setting } = this.#modules;
+    const { gateway, setting } = this.#deps;
     const { endpoints } = setting.clientOptions;
     const request = etcdserverpb.MemberListRequest.create();
     const [{ members }, asked] = await Promise.all([
@@ -241,7 +241,7 @@ class Members {
     const request = etcdserverpb.StatusRequest.create();
     const asking = { token, endpoints, timeoutMs: statusMs };
     try {
-      const status = await this.#modules.gateway.ask(Status, request, asking);
+      const status = await this.#deps.gateway.ask(Status, request, asking);
       return { endpoints, status };
     } catch (error) {
       return { endpoints, failure: (error as Error).message };
@@ -251,7 +251,7 @@ class Members {
 
 // The certificates that members present, and those that this machine's authority has issued.
 
-const answerMs = 3_000;
+const responseMs = 3_000;
 
 interface Looking {
   readonly invocation: CliInvocation;
@@ -268,11 +268,11 @@ async function findCertificates(looking: Looking): Promise<ConsoleCertificates> 
     return [];
   };
   const { invocation, endpoints, withIssued } = looking;
-  const { world } = invocation;
+  const { io } = invocation;
   const found = await Promise.all([
     ...endpoints.map((endpoint) => shownBy(endpoint, looking).catch(noting(endpoint))),
     (withIssued ? certificatesHere(invocation) : Promise.resolve([])).then(
-      (issued) => issued.map(({ name, ...one }) => shownCertificate({ ...one, holder: name }, world.date().getTime())),
+      (issued) => issued.map(({ name, ...one }) => shownCertificate({ ...one, holder: name }, io.date().getTime())),
       noting("this machine"),
     ),
   ]);
@@ -282,9 +282,9 @@ async function findCertificates(looking: Looking): Promise<ConsoleCertificates> 
 /** The certificate that a member presents; none without TLS. */
 async function shownBy(endpoint: string, { setting, invocation }: Looking): Promise<ConsoleCertificate[]> {
   const options = { ...setting.clientOptions, endpoints: [endpoint] };
-  const { certificate } = await askHttp(options, { path: "/version", timeoutMs: answerMs });
+  const { certificate } = await askHttp(options, { path: "/version", timeoutMs: responseMs });
   if (certificate === undefined) return [];
   const { end, hosts } = certificate;
   const facts = { holder: endpoint, kind: "server", hosts, end } as const;
-  return [shownCertificate(facts, invocation.world.date().getTime())];
+  return [shownCertificate(facts, invocation.io.date().getTime())];
 }

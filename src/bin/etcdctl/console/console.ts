@@ -16,13 +16,13 @@ const passwordCharsMin = 12;
 
 /** Serves the page until a signal ends the program. @throws {CliError} if it cannot start */
 export async function serveConsole(invocation: CliInvocation): Promise<void> {
-  const { args, flags, world } = invocation;
+  const { args, flags, io } = invocation;
   if (args.length > 0) throw badArguments("console command accepts no arguments");
   const setting = await settingOf(invocation);
   const door = await doorOf(flags, setting);
   await checkCredentials(setting);
   const clock = new RealClock();
-  const log = (message: string, fields = {}) => logWarning(world, message, fields);
+  const log = (message: string, fields = {}) => logWarning(io, message, fields);
   const logger = { debug() {}, info() {}, warn: log, error: log };
   const gateway = new ClusterGateway(setting.clientOptions, { clock, logger });
   // Connections wait for the server, which has to know the port.
@@ -40,9 +40,9 @@ export async function serveConsole(invocation: CliInvocation): Promise<void> {
   // Only a generated password is printed.
   const shown = flags.text("password-file") === "" ? password : undefined;
   const link = linkOf(listener.url, { password: shown, name: hostNames[0] });
-  const interrupted = world.interrupted();
-  world.stdout.write(`The console is at ${link}\nPress Ctrl-C to end it.\n`);
-  const cleanUp = flags.bool("open") ? await openBrowser(link, world) : undefined;
+  const interrupted = io.interrupted();
+  io.stdout.write(`The console is at ${link}\nPress Ctrl-C to end it.\n`);
+  const cleanUp = flags.bool("open") ? await openBrowser(link, io) : undefined;
   await interrupted;
   await cleanUp?.();
   await listener.close();

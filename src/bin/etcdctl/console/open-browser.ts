@@ -5,13 +5,13 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import type { CliWorld } from "../../../platform/cli/index.ts";
+import type { CliIo } from "../../../platform/cli/index.ts";
 
 /**
  * A failure is only reported, since the user still has the printed link.
  * @returns a function that removes the file with the link
  */
-export async function openBrowser(link: string, { stderr }: Pick<CliWorld, "stderr">): Promise<() => Promise<void>> {
+export async function openBrowser(link: string, { stderr }: Pick<CliIo, "stderr">): Promise<() => Promise<void>> {
   const report = ({ message }: Error): void => stderr.write(`cannot open a browser: ${message}\n`);
   const open = (url: string): void => {
     spawn("xdg-open", [url], { stdio: "ignore", detached: true }).on("error", report).unref();

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { type TestContext, test } from "node:test";
-import { officialEtcdctl, requireOfficial } from "../../../../test/support/official.ts";
+import { requireUpstream, upstreamEtcdctl } from "../../../../test/support/official.ts";
 import { TestServer } from "../../../../test/support/server.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import { ClientError, prefixEnd } from "../../light/index.ts";
@@ -22,8 +22,8 @@ interface Place {
   session(): Promise<Session>;
 }
 
-async function setUp(t: TestContext, kind: "ours" | "official"): Promise<Place | undefined> {
-  if (kind === "official" && requireOfficial(t, "etcd") === undefined) return undefined;
+async function setUp(t: TestContext, kind: "ours" | "upstream"): Promise<Place | undefined> {
+  if (kind === "upstream" && requireUpstream(t, "etcd") === undefined) return undefined;
   const server = await TestServer.start(kind);
   t.after(() => server.stop());
   const client = new Client({ endpoints: [server.endpoint] });
@@ -46,7 +46,7 @@ async function queued(client: Client, prefix: string, count: number): Promise<vo
   }
 }
 
-for (const kind of ["official", "ours"] as const) {
+for (const kind of ["upstream", "ours"] as const) {
   test(`sessions and their leases at the server "${kind}"`, async (t) => {
     const place = await setUp(t, kind);
     if (place === undefined) return;
@@ -154,12 +154,12 @@ for (const kind of ["official", "ours"] as const) {
 }
 
 test("the appliance and upstream etcdctl respect each other's locks", async (t) => {
-  const place = await setUp(t, "official");
-  if (place === undefined || requireOfficial(t, "etcdctl") === undefined) return;
+  const place = await setUp(t, "upstream");
+  if (place === undefined || requireUpstream(t, "etcdctl") === undefined) return;
   const { client, endpoint } = place;
   const mutex = new Mutex(await place.session(), "lock");
   await mutex.lock();
-  const child = spawn(officialEtcdctl, ["--endpoints", endpoint, "lock", "lock"], {
+  const child = spawn(upstreamEtcdctl, ["--endpoints", endpoint, "lock", "lock"], {
     env: { ...process.env, ETCDCTL_API: "3" },
     stdio: ["ignore", "pipe", "inherit"],
   });

@@ -106,9 +106,9 @@ export class Election {
   /** The leader's key and proclamation. @throws {ElectionError} if there is no leader @throws {ClientError} */
   async leader(time: CallTime = {}): Promise<etcdserverpb.RangeResponse> {
     const { session, prefix } = this.#place;
-    const answer = await session.client.unary(Range, oldestUnder(prefix), time);
-    if (answer.kvs.length === 0) throw new ElectionError("no leader");
-    return answer;
+    const response = await session.client.unary(Range, oldestUnder(prefix), time);
+    if (response.kvs.length === 0) throw new ElectionError("no leader");
+    return response;
   }
 
   /** The leader, now and after each change of leader or proclamation; until the signal aborts. @throws {ClientError} */
@@ -116,12 +116,12 @@ export class Election {
     const { prefix, session } = this.#place;
     try {
       for (;;) {
-        const answer = await session.client.unary(Range, oldestUnder(prefix), time);
-        const present = answer.kvs[0];
+        const response = await session.client.unary(Range, oldestUnder(prefix), time);
+        const present = response.kvs[0];
         const elected =
           present === undefined
-            ? await this.#firstElected(answer.header?.revision ?? 0, time)
-            : { key: present.key, revision: answer.header?.revision ?? 0, answer };
+            ? await this.#firstElected(response.header?.revision ?? 0, time)
+            : { key: present.key, revision: response.header?.revision ?? 0, answer: response };
         if (elected === undefined) return;
         yield elected.answer;
         yield* this.#proclamations(elected, time);

@@ -95,10 +95,10 @@ async function keep(
   leaseId: bigint,
   options: { readonly endsMs: number | undefined; readonly signal: AbortSignal },
 ): Promise<void> {
-  const answers = client.keepAlive(leaseId, options);
+  const responses = client.keepAlive(leaseId, options);
   let isOver = false;
   while (!isOver)
-    isOver = await answers.next().then(
+    isOver = await responses.next().then(
       ({ done }) => done === true,
       () => true,
     );

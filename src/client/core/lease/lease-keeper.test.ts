@@ -13,30 +13,30 @@ const { LeaseKeepAlive } = services["etcdserverpb.Lease"];
 const { LeaseKeepAliveResponse } = etcdserverpb;
 
 type Request = etcdserverpb.LeaseKeepAliveRequest;
-type Answer = etcdserverpb.LeaseKeepAliveResponse;
+type Response = etcdserverpb.LeaseKeepAliveResponse;
 
 async function setUp(t: TestContext) {
-  const streams = new ServedStreams<Request, Answer>();
+  const streams = new ServedStreams<Request, Response>();
   const server = await FakeServer.start(t, [streaming(LeaseKeepAlive, streams.serve)]);
   const clock = new ManualClock();
-  const world = Object.assign(clock, { fraction: () => 0.5 });
-  const client = new Client({ endpoints: [server.endpoint], world });
+  const deps = Object.assign(clock, { fraction: () => 0.5 });
+  const client = new Client({ endpoints: [server.endpoint], deps });
   t.after(() => client.close());
   return { client, clock, server, streams };
 }
 
-function answer(id: bigint, ttl: bigint): Answer {
+function answer(id: bigint, ttl: bigint): Response {
   return LeaseKeepAliveResponse.create({ id, ttl });
 }
 
 test("a lease is renewed at once, and whenever a third of its time has passed", async (t) => {
   const { client, clock, streams } = await setUp(t);
-  const answers = client.keepAlive(7n);
+  const responses = client.keepAlive(7n);
   const stream = await streams.next();
   for (const ttl of [3n, 9n, 3n]) {
     assert.equal((await stream.request()).id, 7n);
     stream.call.write(answer(7n, ttl));
-    assert.equal((await answers.next()).value.ttl, ttl);
+    assert.equal((await responses.next()).value.ttl, ttl);
     await clock.advance(Number(ttl) * 333 - 50);
     assert.equal(stream.pending, 0);
     await clock.advance(Number(ttl) + 50);
@@ -58,44 +58,44 @@ test("all leases share a stream, and all readers of a lease share its renewals",
 
 test("it ends when the server no longer has the lease", async (t) => {
   const { client, clock, streams } = await setUp(t);
-  const answers = client.keepAlive(7n);
+  const responses = client.keepAlive(7n);
   const stream = await streams.next();
   await stream.request();
   stream.call.write(answer(7n, 0n));
-  assert.deepEqual(await answers.next(), { done: true, value: undefined });
+  assert.deepEqual(await responses.next(), { done: true, value: undefined });
   assert.equal(clock.pendingTimers, 0);
 });
 
 test("it ends when the lease's time has passed without a response", async (t) => {
   const { client, clock, streams } = await setUp(t);
-  const answers = client.keepAlive(7n);
+  const responses = client.keepAlive(7n);
   const stream = await streams.next();
   await stream.request();
   stream.call.write(answer(7n, 6n));
-  await answers.next();
+  await responses.next();
   await clock.advance(5_999);
-  const end = answers.next();
+  const end = responses.next();
   await clock.advance(1);
   assert.deepEqual(await end, { done: true, value: undefined });
 });
 
 test("without a first response it ends after a while", async (t) => {
   const { client, clock, streams } = await setUp(t);
-  const answers = client.keepAlive(7n);
+  const responses = client.keepAlive(7n);
   await (await streams.next()).request();
   await clock.advance(streamLimits.firstKeepAliveMs);
-  assert.deepEqual(await answers.next(), { done: true, value: undefined });
+  assert.deepEqual(await responses.next(), { done: true, value: undefined });
 });
 
 test("a broken stream is reopened, and pending renewals are sent again", async (t) => {
   const { client, clock, streams } = await setUp(t);
-  const answers = client.keepAlive(7n);
+  const responses = client.keepAlive(7n);
   const first = await streams.next();
   await first.request();
   first.call.write(answer(7n, 60n));
-  await answers.next();
+  await responses.next();
   first.fail(Status.unavailable, "etcdserver: no leader");
-  const read = answers.next();
+  const read = responses.next();
   const second = streams.next();
   const opened = second.then(() => true);
   // The pause starts when the client learns of the end.
@@ -107,9 +107,9 @@ test("a broken stream is reopened, and pending renewals are sent again", async (
 
 test("an error that another stream would not avoid is reported", async (t) => {
   const { client, streams } = await setUp(t);
-  const answers = client.keepAlive(7n);
+  const responses = client.keepAlive(7n);
   (await streams.next()).fail(Status.unauthenticated, "etcdserver: no");
-  await assert.rejects(answers.next(), (error) => {
+  await assert.rejects(responses.next(), (error) => {
     assert.ok(error instanceof ClientError);
     assert.equal(error.message, "etcdserver: no");
     return true;
@@ -142,7 +142,7 @@ test("a slow reader loses the oldest responses", async (t) => {
   const slow = client.keepAlive(7n);
   const quick = client.keepAlive(7n);
   const stream = await streams.next();
-  const rounds = streamLimits.keepAliveAnswers + 2;
+  const rounds = streamLimits.keepAliveResponses + 2;
   for (let round = 1; round <= rounds; round += 1) {
     await stream.request();
     stream.call.write(answer(7n, BigInt(round)));
@@ -154,11 +154,11 @@ test("a slow reader loses the oldest responses", async (t) => {
 
 test("a renewal without an answer is sent again over another connection, in time", async (t) => {
   const { client, clock, server, streams } = await setUp(t);
-  const answers = client.keepAlive(7n, { endsMs: clock.monotonicMs() + 9_000 });
+  const responses = client.keepAlive(7n, { endsMs: clock.monotonicMs() + 9_000 });
   const first = await streams.next();
   await first.request();
   first.call.write(answer(7n, 9n));
-  await answers.next();
+  await responses.next();
   const left = new Promise((resolve) => first.call.once("cancelled", resolve));
   await clock.advance(3_000);
   await first.request();
@@ -168,19 +168,19 @@ test("a renewal without an answer is sent again over another connection, in time
   assert.equal((await second.request()).id, 7n);
   assert.notEqual(second.call.getPeer(), first.call.getPeer());
   second.call.write(answer(7n, 9n));
-  assert.equal((await answers.next()).value.ttl, 9n);
+  assert.equal((await responses.next()).value.ttl, 9n);
   assert.equal(server.callsOf(LeaseKeepAlive.path).length, 2);
 });
 
 test("the time of a lease counts from the request, not from the answer", async (t) => {
   const { client, clock, streams } = await setUp(t);
-  const answers = client.keepAlive(7n, { endsMs: clock.monotonicMs() + 6_000 });
+  const responses = client.keepAlive(7n, { endsMs: clock.monotonicMs() + 6_000 });
   const stream = await streams.next();
   await stream.request();
   await clock.advance(1_500);
   stream.call.write(answer(7n, 6n));
-  await answers.next();
-  const end = answers.next();
+  await responses.next();
+  const end = responses.next();
   await clock.advance(4_500);
   assert.deepEqual(await end, { done: true, value: undefined });
 });

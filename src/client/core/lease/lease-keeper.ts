@@ -3,7 +3,7 @@
 // time passes without an answer is given up.
 import type { Timer } from "../../../platform/base/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
-import { ClientError, type ClientWorld, Status } from "../../light/index.ts";
+import { type ClientDeps, ClientError, Status } from "../../light/index.ts";
 import type { ClientStream } from "../client-stream.ts";
 import { streamLimits } from "../limits.ts";
 import { isHalting, isLeaderless, StreamLoop } from "../stream-loop.ts";
@@ -11,12 +11,12 @@ import { isStaleToken } from "../watch/watch-failure.ts";
 import { type Renewal, RenewalReader } from "./renewal.ts";
 
 const { LeaseKeepAliveRequest } = etcdserverpb;
-type Answer = etcdserverpb.LeaseKeepAliveResponse;
-type RenewalStream = ClientStream<etcdserverpb.LeaseKeepAliveRequest, Answer>;
+type Response = etcdserverpb.LeaseKeepAliveResponse;
+type RenewalStream = ClientStream<etcdserverpb.LeaseKeepAliveRequest, Response>;
 
 /** How the keeper reaches a server. */
 interface LeaseServers {
-  readonly world: ClientWorld;
+  readonly deps: ClientDeps;
   /** Waits until a server is reached. @throws {ClientError} */
   openStream(signal: AbortSignal): Promise<RenewalStream>;
   /** Ends the stream, whose connection seems to be lost: the next one is opened over another. */
@@ -40,7 +40,7 @@ export class LeaseKeeper {
   constructor(servers: LeaseServers) {
     this.#servers = servers;
     this.#loop = new StreamLoop({
-      world: servers.world,
+      deps: servers.deps,
       openStream: (signal) => servers.openStream(signal),
       serve: (stream) => this.#serve(stream),
       pauseMsAfter: async (error) => {
@@ -59,7 +59,7 @@ export class LeaseKeeper {
   /** `endsMs`: when the lease ends unless it is renewed, on the client's clock; undefined if that is not known. */
   add(leaseId: bigint, endsMs?: number): RenewalReader {
     const reader = new RenewalReader();
-    const nowMs = this.#servers.world.monotonicMs();
+    const nowMs = this.#servers.deps.monotonicMs();
     const deadlineMs = endsMs ?? nowMs + streamLimits.firstKeepAliveMs;
     const renewal = this.#renewals.get(leaseId) ?? {
       leaseId,
@@ -90,41 +90,41 @@ export class LeaseKeeper {
   async #serve(stream: RenewalStream): Promise<void> {
     this.#stream = stream;
     try {
-      const nowMs = this.#servers.world.monotonicMs();
+      const nowMs = this.#servers.deps.monotonicMs();
       // Requests without a response on the last stream are sent again.
       for (const renewal of this.#renewals.values()) {
         renewal.dueMs = nowMs;
         renewal.sentMs = undefined;
       }
       this.#renewDue();
-      for await (const answer of stream.responses()) this.#onAnswer(answer);
+      for await (const response of stream.responses()) this.#onResponse(response);
     } finally {
       stream.cancel();
       if (this.#stream === stream) this.#stream = undefined;
     }
   }
 
-  #onAnswer(answer: Answer): void {
+  #onResponse(response: Response): void {
     this.#logins = 0;
-    const renewal = this.#renewals.get(answer.id);
+    const renewal = this.#renewals.get(response.id);
     if (renewal === undefined) return;
-    const ttlMs = Number(answer.ttl) * 1_000;
+    const ttlMs = Number(response.ttl) * 1_000;
     if (ttlMs <= 0) {
       this.#drop(renewal, undefined);
       return;
     }
-    const renewedMs = renewal.sentMs ?? this.#servers.world.monotonicMs();
+    const renewedMs = renewal.sentMs ?? this.#servers.deps.monotonicMs();
     renewal.sentMs = undefined;
     renewal.ttlMs = ttlMs;
     renewal.dueMs = renewedMs + ttlMs / 3;
     renewal.deadlineMs = renewedMs + ttlMs;
-    for (const reader of renewal.readers) reader.push(answer);
+    for (const reader of renewal.readers) reader.push(response);
     this.#schedule();
   }
 
   /** Sends due renewals, drops expired leases, and leaves a stream that does not answer. */
   #renewDue(): void {
-    const nowMs = this.#servers.world.monotonicMs();
+    const nowMs = this.#servers.deps.monotonicMs();
     for (const renewal of [...this.#renewals.values()]) {
       if (renewal.deadlineMs <= nowMs) this.#drop(renewal, undefined);
       else if (silentFromMs(renewal) <= nowMs && this.#stream !== undefined) {
@@ -151,9 +151,9 @@ export class LeaseKeeper {
       if (this.#stream !== undefined) nextMs = Math.min(nextMs, renewal.dueMs, silentFromMs(renewal));
     }
     if (nextMs === Number.POSITIVE_INFINITY) return;
-    const { world } = this.#servers;
-    const delayMs = Math.max(0, nextMs - world.monotonicMs());
-    this.#timer = world.after(delayMs, () => this.#renewDue());
+    const { deps } = this.#servers;
+    const delayMs = Math.max(0, nextMs - deps.monotonicMs());
+    this.#timer = deps.after(delayMs, () => this.#renewDue());
   }
 
   #drop(renewal: Renewal, error: Error | undefined): void {
@@ -173,7 +173,7 @@ const silence = "lease renewals have no answer";
 /** When the stream counts as lost if the answer has not come. */
 function silentFromMs({ sentMs, ttlMs }: Renewal): number {
   if (sentMs === undefined) return Number.POSITIVE_INFINITY;
-  return sentMs + Math.max(ttlMs / 3, streamLimits.keepAliveAnswerMsMin);
+  return sentMs + Math.max(ttlMs / 3, streamLimits.keepAliveResponseMsMin);
 }
 
 /** Without a leader nothing is renewed, but leases do not expire either: waiting makes sense. */

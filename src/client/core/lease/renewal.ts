@@ -2,19 +2,19 @@ import { assert } from "../../../platform/base/index.ts";
 import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { streamLimits } from "../limits.ts";
 
-type Answer = etcdserverpb.LeaseKeepAliveResponse;
+type Response = etcdserverpb.LeaseKeepAliveResponse;
 
 /**
  * The responses for one reader of a lease that is kept alive. A slow reader loses the oldest responses, not the lease.
  */
 export class RenewalReader {
-  readonly #answers: Answer[] = [];
+  readonly #responses: Response[] = [];
   #end: { readonly error: Error | undefined } | undefined;
   #wake: (() => void) | undefined;
 
-  push(answer: Answer): void {
-    if (this.#answers.length === streamLimits.keepAliveAnswers) this.#answers.shift();
-    this.#answers.push(answer);
+  push(response: Response): void {
+    if (this.#responses.length === streamLimits.keepAliveResponses) this.#responses.shift();
+    this.#responses.push(response);
     this.#wake?.();
   }
 
@@ -24,9 +24,9 @@ export class RenewalReader {
   }
 
   /** The next response; undefined when the lease is gone or the reader was ended. */
-  async next(): Promise<Answer | undefined> {
+  async next(): Promise<Response | undefined> {
     assert(this.#wake === undefined, "a lease's answers have one reader");
-    while (this.#answers.length === 0) {
+    while (this.#responses.length === 0) {
       if (this.#end?.error !== undefined) throw this.#end.error;
       if (this.#end !== undefined) return undefined;
       await new Promise<void>((resolve) => {
@@ -34,7 +34,7 @@ export class RenewalReader {
       });
       this.#wake = undefined;
     }
-    return this.#answers.shift();
+    return this.#responses.shift();
   }
 }
 

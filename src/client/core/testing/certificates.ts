@@ -24,16 +24,16 @@ interface IssuedNames {
 const aroundNow: Validity = { fromSeconds: -3_600, toSeconds: 3_600 };
 
 /** An authority for one test, with its certificates in a folder. */
-export class TestAuthority {
+export class TestCa {
   readonly caFile: string;
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #keys = newKeys();
   readonly #certificate: forge.pki.Certificate;
   #serial = 1;
 
-  constructor(folder: string, name = "ca") {
-    this.#folder = folder;
-    this.caFile = join(folder, `${name}.pem`);
+  constructor(directory: string, name = "ca") {
+    this.#directory = directory;
+    this.caFile = join(directory, `${name}.pem`);
     this.#certificate = this.#unsigned(name, this.#keys.public, aroundNow);
     this.#certificate.setIssuer(this.#certificate.subject.attributes);
     this.#certificate.setExtensions([{ name: "basicConstraints", cA: true }]);
@@ -55,7 +55,7 @@ export class TestAuthority {
       { name: "subjectAltName", altNames },
     ]);
     certificate.sign(this.#keys.private, forge.md.sha256.create());
-    const files = { cert: join(this.#folder, `${name}.crt`), key: join(this.#folder, `${name}.key`) };
+    const files = { cert: join(this.#directory, `${name}.crt`), key: join(this.#directory, `${name}.key`) };
     await writeFile(files.cert, forge.pki.certificateToPem(certificate));
     await writeFile(files.key, keys.pem);
     return files;

@@ -9,7 +9,7 @@ import {
 } from "@grpc/grpc-js";
 import type { MethodDescriptor } from "../../../wire/protobuf/index.ts";
 
-export class Refusal extends Error {
+export class Rejection extends Error {
   readonly code: number;
   constructor(code: number, message: string) {
     super(message);
@@ -53,7 +53,7 @@ export function answering<Q, A>(
       .then(() => answer(call.request, call.metadata))
       .then(
         (value) => done(null, value),
-        (error: Refusal) => done({ code: error.code, details: error.message }),
+        (error: Rejection) => done({ code: error.code, details: error.message }),
       );
   });
 }

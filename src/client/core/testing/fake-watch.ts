@@ -7,17 +7,17 @@ const { ResponseHeader, WatchResponse } = etcdserverpb;
 const { Event, KeyValue } = mvccpb;
 
 type Request = etcdserverpb.WatchRequest;
-type Answer = etcdserverpb.WatchResponse;
+type Response = etcdserverpb.WatchResponse;
 
 /** The server's side of a watch stream. */
 class ServedWatches {
-  readonly #stream: ServedStream<Request, Answer>;
+  readonly #stream: ServedStream<Request, Response>;
 
-  constructor(stream: ServedStream<Request, Answer>) {
+  constructor(stream: ServedStream<Request, Response>) {
     this.#stream = stream;
   }
 
-  get call(): ServerDuplexStream<Request, Answer> {
+  get call(): ServerDuplexStream<Request, Response> {
     return this.#stream.call;
   }
 
@@ -30,7 +30,7 @@ class ServedWatches {
     return (await this.request()).createRequest!;
   }
 
-  answer(fields: Partial<Answer> & { revision?: number }): void {
+  answer(fields: Partial<Response> & { revision?: number }): void {
     const header = ResponseHeader.create({ revision: fields.revision ?? 1 });
     this.call.write(WatchResponse.create({ header, ...fields }));
   }
@@ -58,7 +58,7 @@ export function putEvent(modRevision: number, value: Buffer): mvccpb.Event {
 }
 
 export class FakeWatches {
-  readonly #streams = new ServedStreams<Request, Answer>();
+  readonly #streams = new ServedStreams<Request, Response>();
   readonly method: FakeMethod = streaming(services["etcdserverpb.Watch"].Watch, this.#streams.serve);
 
   async next(): Promise<ServedWatches> {

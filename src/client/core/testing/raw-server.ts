@@ -31,7 +31,7 @@ export const okHeaders: readonly HeaderPair[] = [
 ];
 
 /** A complete response. */
-export function answerBytes(streamId: number, message: Buffer): Buffer {
+export function responseBytes(streamId: number, message: Buffer): Buffer {
   return Buffer.concat([
     headersFrame(streamId, okHeaders),
     dataFrame(streamId, message),
@@ -51,7 +51,7 @@ interface RawScript {
   /** @default sends SETTINGS */
   readonly onConnection?: (socket: Socket) => void;
   readonly onRequest?: (request: RawRequest) => void;
-  readonly onPing?: (socket: Socket, isAnswer: boolean) => void;
+  readonly onPing?: (socket: Socket, isResponse: boolean) => void;
 }
 
 /** A server that sends anything a test wants, valid or not, and counts the requests received. */

@@ -1,12 +1,12 @@
 import type { ServerDuplexStream } from "@grpc/grpc-js";
 
 /** The server's side of a stream: the requests, and how to respond. */
-export class ServedStream<Request, Answer> {
-  readonly call: ServerDuplexStream<Request, Answer>;
+export class ServedStream<Request, Response> {
+  readonly call: ServerDuplexStream<Request, Response>;
   readonly #requests: Request[] = [];
   #waiting: (() => void) | undefined;
 
-  constructor(call: ServerDuplexStream<Request, Answer>) {
+  constructor(call: ServerDuplexStream<Request, Response>) {
     this.call = call;
     call.on("data", (request: Request) => {
       this.#requests.push(request);
@@ -35,16 +35,16 @@ export class ServedStream<Request, Answer> {
 }
 
 /** The streams that clients open, in order. */
-export class ServedStreams<Request, Answer> {
-  readonly #streams: ServedStream<Request, Answer>[] = [];
+export class ServedStreams<Request, Response> {
+  readonly #streams: ServedStream<Request, Response>[] = [];
   #waiting: (() => void) | undefined;
 
-  readonly serve = (call: ServerDuplexStream<Request, Answer>): void => {
+  readonly serve = (call: ServerDuplexStream<Request, Response>): void => {
     this.#streams.push(new ServedStream(call));
     this.#waiting?.();
   };
 
-  async next(): Promise<ServedStream<Request, Answer>> {
+  async next(): Promise<ServedStream<Request, Response>> {
     while (this.#streams.length === 0) {
       await new Promise<void>((resolve) => {
         this.#waiting = resolve;

@@ -8,7 +8,7 @@ function kvBytes(kv: mvccpb.KeyValue | undefined): number {
 }
 
 /** Approximate memory use of a response. */
-export function answerBytes({ events }: etcdserverpb.WatchResponse): number {
+export function responseBytes({ events }: etcdserverpb.WatchResponse): number {
   let bytes = overheadBytes;
   for (const { kv, prevKv } of events) bytes += overheadBytes + kvBytes(kv) + kvBytes(prevKv);
   return bytes;

@@ -1,7 +1,7 @@
 // Watches at real servers whose connections are cut repeatedly: each event arrives once, in order.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { requireOfficial } from "../../../../test/support/official.ts";
+import { requireUpstream } from "../../../../test/support/official.ts";
 import { TestServer } from "../../../../test/support/server.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import { prefixEnd } from "../../light/index.ts";
@@ -12,9 +12,9 @@ const { Put } = services["etcdserverpb.KV"];
 const puts = 600;
 const soon = { timeoutMs: 10_000 };
 
-for (const kind of ["official", "ours"] as const) {
+for (const kind of ["upstream", "ours"] as const) {
   test(`no event is lost or duplicated at the server "${kind}"`, async (t) => {
-    if (kind === "official" && requireOfficial(t, "etcd") === undefined) return;
+    if (kind === "upstream" && requireUpstream(t, "etcd") === undefined) return;
     const server = await TestServer.start(kind);
     t.after(() => server.stop());
     const proxy = await CuttingProxy.start(t, server.endpoint);

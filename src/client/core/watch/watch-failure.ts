@@ -6,20 +6,20 @@ import { ClientError, type ClientErrorFacts, Status } from "../../light/index.ts
 export class WatchCanceled extends ClientError {
   readonly answer: etcdserverpb.WatchResponse;
 
-  constructor(answer: etcdserverpb.WatchResponse, facts: ClientErrorFacts) {
+  constructor(response: etcdserverpb.WatchResponse, facts: ClientErrorFacts) {
     super(facts);
-    this.answer = answer;
+    this.answer = response;
   }
 }
 
 /** Why the server ended a watch (etcd: WatchResponse.Err of client/v3). */
-export function failureOfWatch(answer: etcdserverpb.WatchResponse): WatchCanceled {
-  const { cancelReason, compactRevision } = answer;
+export function failureOfWatch(response: etcdserverpb.WatchResponse): WatchCanceled {
+  const { cancelReason, compactRevision } = response;
   if (compactRevision !== 0) {
-    return new WatchCanceled(answer, { ...etcdErrors.Compacted, compactRevision });
+    return new WatchCanceled(response, { ...etcdErrors.Compacted, compactRevision });
   }
-  if (cancelReason === "") return new WatchCanceled(answer, etcdErrors.FutureRev);
-  return new WatchCanceled(answer, { code: Status.failedPrecondition, message: cancelReason });
+  if (cancelReason === "") return new WatchCanceled(response, etcdErrors.FutureRev);
+  return new WatchCanceled(response, { code: Status.failedPrecondition, message: cancelReason });
 }
 
 /** Whether the server would accept the watch with a new token. */

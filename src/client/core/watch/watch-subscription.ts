@@ -1,7 +1,7 @@
 import { assert } from "../../../platform/base/index.ts";
 import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { streamLimits } from "../limits.ts";
-import { answerBytes } from "./answer-bytes.ts";
+import { responseBytes } from "./answer-bytes.ts";
 import type { WatchOptions } from "./watch-options.ts";
 
 type WatchResponse = etcdserverpb.WatchResponse;
@@ -41,34 +41,34 @@ export class WatchSubscription {
   }
 
   get isFull(): boolean {
-    const { watchQueueBytes, watchQueueAnswers } = streamLimits;
-    return this.#queueBytes > watchQueueBytes || this.#queue.length >= watchQueueAnswers;
+    const { watchQueueBytes, watchQueueResponses } = streamLimits;
+    return this.#queueBytes > watchQueueBytes || this.#queue.length >= watchQueueResponses;
   }
 
   /**
    * The server has created it. The revision in that response is the last one that does not concern a watch "from now
    * on".
    */
-  created(answer: WatchResponse): void {
-    this.state = { kind: "active", watchId: answer.watchId };
-    if (this.nextRevision === 0) this.nextRevision = (answer.header?.revision ?? 0) + 1;
-    if (!this.#wasCreated && this.options.createdNotify === true) this.#push(answer);
+  created(response: WatchResponse): void {
+    this.state = { kind: "active", watchId: response.watchId };
+    if (this.nextRevision === 0) this.nextRevision = (response.header?.revision ?? 0) + 1;
+    if (!this.#wasCreated && this.options.createdNotify === true) this.#push(response);
     this.#wasCreated = true;
   }
 
   /** A complete response for this watch: events, or the server's progress. */
-  deliver(answer: WatchResponse): void {
-    const last = answer.events.at(-1)?.kv?.modRevision ?? answer.header?.revision ?? 0;
+  deliver(response: WatchResponse): void {
+    const last = response.events.at(-1)?.kv?.modRevision ?? response.header?.revision ?? 0;
     this.nextRevision = Math.max(this.nextRevision, last + 1);
-    this.#push(answer);
+    this.#push(response);
   }
 
   /**
    * The response to a progress request. Changes no position: servers before 3.4.25 sent it before events that it claims
    * to cover.
    */
-  deliverProgress(answer: WatchResponse): void {
-    this.#push(answer);
+  deliverProgress(response: WatchResponse): void {
+    this.#push(response);
   }
 
   end(error: Error | undefined): void {
@@ -90,16 +90,16 @@ export class WatchSubscription {
       });
       this.#reader = undefined;
     }
-    const answer = this.#queue.shift()!;
-    this.#queueBytes -= answerBytes(answer);
+    const response = this.#queue.shift()!;
+    this.#queueBytes -= responseBytes(response);
     if (this.#queue.length === 0) this.#onDrained();
-    return answer;
+    return response;
   }
 
-  #push(answer: WatchResponse): void {
+  #push(response: WatchResponse): void {
     if (this.state.kind === "ended") return;
-    this.#queue.push(answer);
-    this.#queueBytes += answerBytes(answer);
+    this.#queue.push(response);
+    this.#queueBytes += responseBytes(response);
     this.#reader?.();
   }
 }

@@ -12,7 +12,7 @@ import type { WatchOptions } from "./watch-options.ts";
 const { Authenticate } = services["etcdserverpb.Auth"];
 const { AuthenticateResponse } = etcdserverpb;
 
-type Answers = AsyncGenerator<etcdserverpb.WatchResponse>;
+type Responses = AsyncGenerator<etcdserverpb.WatchResponse>;
 
 interface Setup {
   readonly client: Client;
@@ -34,13 +34,13 @@ async function setUp(t: TestContext, options: Partial<ClientOptions> = {}): Prom
 const key = { key: Buffer.from("k") };
 
 /** The revisions of the events in the next response. */
-async function revisionsOf(answers: Answers): Promise<number[]> {
-  const { value } = await answers.next();
+async function revisionsOf(responses: Responses): Promise<number[]> {
+  const { value } = await responses.next();
   return value.events.map((event: { kv: { modRevision: number } }) => event.kv.modRevision);
 }
 
-async function failureOf(answers: Answers): Promise<ClientError> {
-  const error = await answers.next().then(
+async function failureOf(responses: Responses): Promise<ClientError> {
+  const error = await responses.next().then(
     () => undefined,
     (reason: unknown) => reason,
   );
@@ -71,13 +71,13 @@ test("the request contains the options", async (t) => {
 
 test("all watches share a stream, and those that require a leader share another one", async (t) => {
   const { client, watches, server } = await setUp(t);
-  const answers = [client.watch(key), client.watch(key), client.watch(key)];
+  const responses = [client.watch(key), client.watch(key), client.watch(key)];
   const stream = await watches.next();
   for (const at of [0, 1, 2]) await stream.create(at, 10);
   stream.events(2, [12]);
   stream.events(0, [11]);
   stream.events(1, [13]);
-  assert.deepEqual(await Promise.all(answers.map(revisionsOf)), [[11], [13], [12]]);
+  assert.deepEqual(await Promise.all(responses.map(revisionsOf)), [[11], [13], [12]]);
   client.watch({ ...key, requiresLeader: true });
   await (await watches.next()).creation();
   assert.deepEqual(
@@ -88,19 +88,19 @@ test("all watches share a stream, and those that require a leader share another 
 
 test("after a broken stream a watch resumes after the last event delivered", async (t) => {
   const { client, watches } = await setUp(t);
-  const answers = client.watch(key);
+  const responses = client.watch(key);
   const first = await watches.next();
   assert.equal((await first.create(0, 10)).startRevision, 0n);
   first.events(0, [11, 12]);
-  assert.deepEqual(await revisionsOf(answers), [11, 12]);
+  assert.deepEqual(await revisionsOf(responses), [11, 12]);
   // Delivered to the client, but not yet read: it must not arrive twice either.
   first.events(0, [15]);
   first.fail(Status.unavailable, "gone");
   const second = await watches.next();
   assert.equal((await second.create(5, 20)).startRevision, 16n);
   second.events(5, [16, 21]);
-  assert.deepEqual(await revisionsOf(answers), [15]);
-  assert.deepEqual(await revisionsOf(answers), [16, 21]);
+  assert.deepEqual(await revisionsOf(responses), [15]);
+  assert.deepEqual(await revisionsOf(responses), [16, 21]);
 });
 
 test("a watch from now on without events resumes where it began", async (t) => {
@@ -117,33 +117,33 @@ test("a watch from now on without events resumes where it began", async (t) => {
 
 test("a progress notification moves the position of a watch; the response to a request does not", async (t) => {
   const { client, watches } = await setUp(t);
-  const answers = client.watch({ ...key, progressNotify: true });
+  const responses = client.watch({ ...key, progressNotify: true });
   const first = await watches.next();
   await first.create(0, 10);
   first.answer({ watchId: 0n, revision: 25 });
-  assert.equal((await answers.next()).value.header.revision, 25);
+  assert.equal((await responses.next()).value.header.revision, 25);
   client.requestProgress();
   assert.ok((await first.request()).progressRequest);
   first.answer({ watchId: -1n, revision: 40 });
-  assert.equal((await answers.next()).value.header.revision, 40);
+  assert.equal((await responses.next()).value.header.revision, 40);
   first.fail(Status.unavailable, "gone");
   assert.equal((await (await watches.next()).creation()).startRevision, 26n);
 });
 
 test("a progress request waits until there is a watch", async (t) => {
   const { client, watches } = await setUp(t);
-  const answers = client.watch(key);
+  const responses = client.watch(key);
   client.requestProgress();
   const stream = await watches.next();
   await stream.create(0, 10);
   assert.ok((await stream.request()).progressRequest);
   stream.answer({ watchId: -1n, revision: 12 });
-  assert.equal((await answers.next()).value.header.revision, 12);
+  assert.equal((await responses.next()).value.header.revision, 12);
 });
 
 test("fragments are joined, and dropped if the stream breaks between them", async (t) => {
   const { client, watches } = await setUp(t);
-  const answers = client.watch({ ...key, fragment: true });
+  const responses = client.watch({ ...key, fragment: true });
   const other = client.watch(key);
   const first = await watches.next();
   await first.create(0, 10);
@@ -153,7 +153,7 @@ test("fragments are joined, and dropped if the stream breaks between them", asyn
   first.events(0, [11], true);
   first.events(0, [11, 12]);
   assert.deepEqual(await revisionsOf(other), [11]);
-  assert.deepEqual(await revisionsOf(answers), [11, 11, 11, 12]);
+  assert.deepEqual(await revisionsOf(responses), [11, 11, 11, 12]);
   first.events(0, [13], true);
   first.fail(Status.unavailable, "gone");
   const second = await watches.next();
@@ -162,21 +162,21 @@ test("fragments are joined, and dropped if the stream breaks between them", asyn
 
 test("compaction ends a watch, and the error has the compact revision", async (t) => {
   const { client, watches } = await setUp(t);
-  const answers = client.watch({ ...key, startRevision: 3 });
+  const responses = client.watch({ ...key, startRevision: 3 });
   const stream = await watches.next();
   await stream.create(0, 10);
   stream.answer({ watchId: 0n, canceled: true, compactRevision: 8 });
-  const error = await failureOf(answers);
+  const error = await failureOf(responses);
   assert.equal(error.code, Status.outOfRange);
   assert.equal(error.message, "etcdserver: mvcc: required revision has been compacted");
   assert.equal(error.compactRevision, 8);
-  assert.deepEqual(await answers.next(), { done: true, value: undefined });
+  assert.deepEqual(await responses.next(), { done: true, value: undefined });
 });
 
 test("a refused watch reports the reason, and does not affect the others", async (t) => {
   const { client, watches } = await setUp(t);
   const refused = client.watch(key);
-  const answers = client.watch(key);
+  const responses = client.watch(key);
   const stream = await watches.next();
   await stream.creation();
   const cancelReason = "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
@@ -184,7 +184,7 @@ test("a refused watch reports the reason, and does not affect the others", async
   await stream.create(0, 10);
   stream.events(0, [11]);
   assert.equal((await failureOf(refused)).message, cancelReason);
-  assert.deepEqual(await revisionsOf(answers), [11]);
+  assert.deepEqual(await revisionsOf(responses), [11]);
 });
 
 test("an error that another stream would not avoid ends all watches", async (t) => {
@@ -193,9 +193,9 @@ test("an error that another stream would not avoid ends all watches", async (t) 
     [Status.unavailable, "etcdserver: no leader"],
   ] as const) {
     const { client, watches } = await setUp(t);
-    const answers = [client.watch(key), client.watch(key)];
+    const responses = [client.watch(key), client.watch(key)];
     (await watches.next()).fail(code, message);
-    for (const each of answers) assert.equal((await failureOf(each)).message, message);
+    for (const each of responses) assert.equal((await failureOf(each)).message, message);
     // The next watch starts anew.
     const again = client.watch(key);
     const stream = await watches.next();
@@ -209,20 +209,20 @@ test("a stale token is renewed once, and the watches resume", async (t) => {
   const credentials = { user: "u", password: "p" };
   const { client, watches, server } = await setUp(t, { credentials });
   const cancelReason = "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token";
-  const answers = client.watch({ ...key, startRevision: 5 });
+  const responses = client.watch({ ...key, startRevision: 5 });
   const first = await watches.next();
   await first.creation();
   first.answer({ watchId: -1n, created: true, canceled: true, cancelReason });
   const second = await watches.next();
   assert.equal((await second.create(0, 10)).startRevision, 5n);
   second.events(0, [6]);
-  assert.deepEqual(await revisionsOf(answers), [6]);
+  assert.deepEqual(await revisionsOf(responses), [6]);
   assert.equal(server.callsOf(Authenticate.path).length, 2);
   second.answer({ watchId: 0n, canceled: true, cancelReason });
   const third = await watches.next();
   await third.creation();
   third.answer({ watchId: -1n, created: true, canceled: true, cancelReason });
-  assert.equal((await failureOf(answers)).message, cancelReason);
+  assert.equal((await failureOf(responses)).message, cancelReason);
 });
 
 test("a watch is cancelled when its reader stops, and the last one ends the stream", async (t) => {
@@ -234,8 +234,8 @@ test("a watch is cancelled when its reader stops, and the last one ends the stre
   await stream.create(0, 10);
   await stream.create(1, 10);
   stream.events(0, [11]);
-  for await (const answer of first) {
-    assert.equal(answer.events.length, 1);
+  for await (const response of first) {
+    assert.equal(response.events.length, 1);
     break;
   }
   assert.equal((await stream.request()).cancelRequest?.watchId, 0n);
@@ -249,11 +249,11 @@ test("a watch is cancelled when its reader stops, and the last one ends the stre
 test("a watch created while the last one ends is not confused with it", async (t) => {
   const { client, watches } = await setUp(t);
   for (let round = 0; round < 5; round += 1) {
-    const answers = client.watch({ ...key, createdNotify: true });
+    const responses = client.watch({ ...key, createdNotify: true });
     const stream = await watches.next();
     await stream.create(0, 10);
-    assert.equal((await answers.next()).value.created, true);
-    await answers.return(undefined);
+    assert.equal((await responses.next()).value.created, true);
+    await responses.return(undefined);
   }
 });
 
@@ -261,7 +261,7 @@ test("a watch abandoned before it is created is cancelled once it is", async (t)
   const { client, watches } = await setUp(t);
   const abort = new AbortController();
   client.watch({ ...key, signal: abort.signal });
-  const answers = client.watch(key);
+  const responses = client.watch(key);
   const stream = await watches.next();
   await stream.creation();
   abort.abort();
@@ -270,7 +270,7 @@ test("a watch abandoned before it is created is cancelled once it is", async (t)
   assert.equal((await stream.request()).cancelRequest?.watchId, 0n);
   stream.events(0, [11]);
   stream.events(1, [12]);
-  assert.deepEqual(await revisionsOf(answers), [12]);
+  assert.deepEqual(await revisionsOf(responses), [12]);
 });
 
 test("a watch with a slow reader leaves the stream and later resumes after its last event", async (t) => {
@@ -298,21 +298,21 @@ test("a watch with a slow reader leaves the stream and later resumes after its l
 
 test("the created response is delivered once, if requested", async (t) => {
   const { client, watches } = await setUp(t);
-  const answers = client.watch({ ...key, createdNotify: true });
+  const responses = client.watch({ ...key, createdNotify: true });
   const first = await watches.next();
   await first.create(0, 10);
-  assert.equal((await answers.next()).value.created, true);
+  assert.equal((await responses.next()).value.created, true);
   first.fail(Status.unavailable, "gone");
   const second = await watches.next();
   await second.create(0, 20);
   second.events(0, [21]);
-  assert.deepEqual(await revisionsOf(answers), [21]);
+  assert.deepEqual(await revisionsOf(responses), [21]);
 });
 
 test("closing the client ends its watches", async (t) => {
   const { client, watches } = await setUp(t);
-  const answers = client.watch(key);
-  const read = failureOf(answers);
+  const responses = client.watch(key);
+  const read = failureOf(responses);
   await (await watches.next()).create(0, 10);
   client.close();
   assert.match((await read).message, /closing/);

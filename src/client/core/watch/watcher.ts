@@ -3,11 +3,11 @@
 // stream and returns in the same way, so that it does not delay the others.
 import { assert } from "../../../platform/base/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
-import { ClientError, type ClientWorld, Status } from "../../light/index.ts";
+import { type ClientDeps, ClientError, Status } from "../../light/index.ts";
 import type { ClientStream } from "../client-stream.ts";
 import { streamLimits } from "../limits.ts";
 import { isHalting, isLeaderless, StreamLoop } from "../stream-loop.ts";
-import { answerBytes } from "./answer-bytes.ts";
+import { responseBytes } from "./answer-bytes.ts";
 import { failureOfWatch, isStaleToken } from "./watch-failure.ts";
 import { createRequest, type WatchOptions } from "./watch-options.ts";
 import { WatchSubscription } from "./watch-subscription.ts";
@@ -18,7 +18,7 @@ type WatchStream = ClientStream<etcdserverpb.WatchRequest, WatchResponse>;
 
 /** How a watcher reaches a server. */
 interface WatchServers {
-  readonly world: ClientWorld;
+  readonly deps: ClientDeps;
   /** Waits until a server is reached. @throws {ClientError} if `signal` aborts, or none may be used */
   openStream(signal: AbortSignal): Promise<WatchStream>;
   /** A server without a leader is left, instead of ending the watches. */
@@ -49,7 +49,7 @@ export class Watcher {
   constructor(servers: WatchServers) {
     this.#servers = servers;
     this.#loop = new StreamLoop({
-      world: servers.world,
+      deps: servers.deps,
       openStream: (signal) => servers.openStream(signal),
       serve: (stream) => this.#serve(stream),
       pauseMsAfter: (error) => this.#pauseMsAfter(error),
@@ -118,7 +118,7 @@ export class Watcher {
     const open = this.#open;
     try {
       for (const subscription of this.#subscriptions) this.#create(subscription);
-      for await (const answer of stream.responses()) await this.#onAnswer(open, answer);
+      for await (const response of stream.responses()) await this.#onResponse(open, response);
     } finally {
       stream.cancel();
       if (this.#open === open) this.#open = undefined;
@@ -129,66 +129,66 @@ export class Watcher {
     }
   }
 
-  async #onAnswer(open: OpenStream, answer: WatchResponse): Promise<void> {
-    if (answer.created) await this.#onCreated(open, answer);
-    else if (answer.canceled) await this.#onCanceled(open, answer);
-    else if (answer.watchId === -1n) this.#onProgress(open, answer);
-    else this.#onEvents(open, answer);
+  async #onResponse(open: OpenStream, response: WatchResponse): Promise<void> {
+    if (response.created) await this.#onCreated(open, response);
+    else if (response.canceled) await this.#onCanceled(open, response);
+    else if (response.watchId === -1n) this.#onProgress(open, response);
+    else this.#onEvents(open, response);
   }
 
-  async #onCreated(open: OpenStream, answer: WatchResponse): Promise<void> {
+  async #onCreated(open: OpenStream, response: WatchResponse): Promise<void> {
     const subscription = open.creating.shift();
     if (subscription === undefined) return;
-    if (answer.canceled || answer.watchId < 0n) {
-      await this.#refused(open, { subscription, answer });
+    if (response.canceled || response.watchId < 0n) {
+      await this.#refused(open, { subscription, answer: response });
       return;
     }
     if (subscription.state.kind !== "creating") {
       // Its reader has stopped in the meantime.
-      cancelWatch(open, answer.watchId);
+      cancelWatch(open, response.watchId);
       return;
     }
-    open.active.set(answer.watchId, subscription);
-    subscription.created(answer);
+    open.active.set(response.watchId, subscription);
+    subscription.created(response);
     this.#isTokenNew = false;
     if (this.#isProgressDue) this.#sendProgressRequest();
   }
 
-  async #onCanceled(open: OpenStream, answer: WatchResponse): Promise<void> {
-    const subscription = open.active.get(answer.watchId);
-    open.active.delete(answer.watchId);
-    open.fragments.forget(answer.watchId);
-    if (subscription !== undefined) await this.#refused(open, { subscription, answer });
+  async #onCanceled(open: OpenStream, response: WatchResponse): Promise<void> {
+    const subscription = open.active.get(response.watchId);
+    open.active.delete(response.watchId);
+    open.fragments.forget(response.watchId);
+    if (subscription !== undefined) await this.#refused(open, { subscription, answer: response });
   }
 
   async #refused(
     open: OpenStream,
-    { subscription, answer }: { subscription: WatchSubscription; answer: WatchResponse },
+    { subscription, answer: response }: { subscription: WatchSubscription; answer: WatchResponse },
   ): Promise<void> {
     if (subscription.state.kind === "ended") return;
-    if (isStaleToken(answer.cancelReason) && this.#mayRenewToken()) {
+    if (isStaleToken(response.cancelReason) && this.#mayRenewToken()) {
       // The token belongs to the stream: all watches resume on a new one.
       subscription.state = { kind: "waiting" };
       await this.#servers.renewToken();
       open.stream.cancel();
       return;
     }
-    subscription.end(failureOfWatch(answer));
+    subscription.end(failureOfWatch(response));
     this.#drop(subscription);
   }
 
-  #onProgress(open: OpenStream, answer: WatchResponse): void {
+  #onProgress(open: OpenStream, response: WatchResponse): void {
     for (const subscription of open.active.values()) {
-      subscription.deliverProgress(answer);
+      subscription.deliverProgress(response);
       this.#pauseIfFull(subscription);
     }
   }
 
-  #onEvents(open: OpenStream, answer: WatchResponse): void {
-    const subscription = open.active.get(answer.watchId);
+  #onEvents(open: OpenStream, response: WatchResponse): void {
+    const subscription = open.active.get(response.watchId);
     // Late responses for a cancelled watch are ignored: if the events are still wanted, they are requested again.
     if (subscription === undefined) return;
-    const whole = open.fragments.join(answer);
+    const whole = open.fragments.join(response);
     if (whole === undefined) return;
     subscription.deliver(whole);
     this.#pauseIfFull(subscription);
@@ -255,22 +255,22 @@ class FragmentJoiner {
   readonly #open = new Map<bigint, Pieces>();
 
   /** The complete response, or undefined while more fragments follow. @throws {ClientError} if it grows too large */
-  join(answer: WatchResponse): WatchResponse | undefined {
-    const open = this.#open.get(answer.watchId);
-    if (!answer.fragment && open === undefined) return answer;
+  join(response: WatchResponse): WatchResponse | undefined {
+    const open = this.#open.get(response.watchId);
+    if (!response.fragment && open === undefined) return response;
     const { pieces, bytes } = open ?? { pieces: [], bytes: 0 };
-    const joined = { pieces, bytes: bytes + answerBytes(answer) };
+    const joined = { pieces, bytes: bytes + responseBytes(response) };
     if (joined.bytes > streamLimits.joinedBytes) {
-      this.#open.delete(answer.watchId);
+      this.#open.delete(response.watchId);
       const message = `fragments of one answer have more than ${streamLimits.joinedBytes} bytes`;
       throw new ClientError({ code: Status.resourceExhausted, message });
     }
-    pieces.push(answer);
-    this.#open.set(answer.watchId, joined);
-    if (answer.fragment) return undefined;
-    this.#open.delete(answer.watchId);
+    pieces.push(response);
+    this.#open.set(response.watchId, joined);
+    if (response.fragment) return undefined;
+    this.#open.delete(response.watchId);
     const events = pieces.flatMap((piece) => piece.events);
-    return etcdserverpb.WatchResponse.create({ ...answer, events });
+    return etcdserverpb.WatchResponse.create({ ...response, events });
   }
 
   forget(watchId: bigint): void {

@@ -5,7 +5,7 @@ import { LocalCalls } from "../../../wire/grpc/index.ts";
 import { type HttpHandler, jsonGateway } from "../../../wire/http/index.ts";
 import type { MethodDescriptor } from "../../../wire/protobuf/index.ts";
 
-interface GatewayModules {
+interface GatewayDeps {
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -32,13 +32,13 @@ interface Asking {
  */
 export class ClusterGateway {
   readonly #options: ClientOptions;
-  readonly #modules: GatewayModules;
+  readonly #deps: GatewayDeps;
   /** For the whole cluster and for each member. */
   readonly #connected = new Map<string, Connected>();
 
-  constructor(options: ClientOptions, modules: GatewayModules) {
+  constructor(options: ClientOptions, deps: GatewayDeps) {
     this.#options = { ...options, onFailedAttempt: () => {} };
-    this.#modules = modules;
+    this.#deps = deps;
   }
 
   /** @param endpoints - of one member; the whole cluster by default */
@@ -76,14 +76,14 @@ export class ClusterGateway {
     const known = this.#connected.get(id);
     if (known !== undefined) return known;
     const options = hasUser ? { ...anonymous, credentials } : anonymous;
-    const cluster = new Cluster({ ...options, endpoints }, { ...this.#modules, givesReasons: true });
+    const cluster = new Cluster({ ...options, endpoints }, { ...this.#deps, givesReasons: true });
     const connected = { cluster, handler: this.#gatewayTo(cluster) };
     this.#connected.set(id, connected);
     return connected;
   }
 
   #gatewayTo(cluster: Cluster): HttpHandler {
-    const { clock, logger } = this.#modules;
+    const { clock, logger } = this.#deps;
     const receiveBytesMax = this.#options.sendBytesMax ?? requestBytesDefault;
     const methods = plainMethods({ cluster, clock });
     const calls = new LocalCalls(methods, { clock, logger, maxReceiveBytes: receiveBytesMax });

@@ -1,7 +1,7 @@
 // The console of any cluster, as `etcdctl console` serves it: the page and, as the cluster may have none, the gateway.
 import type { Server } from "node:http";
 import type { Clock, Logger } from "../../../platform/base/index.ts";
-import { type HttpAnswer, type HttpHandler, http1Server, notFound } from "../../../wire/http/index.ts";
+import { type HttpHandler, type HttpResponse, http1Server, notFound } from "../../../wire/http/index.ts";
 import {
   type ConsoleAnswers,
   consoleHandler,
@@ -9,7 +9,7 @@ import {
   foreignWebsocket,
   isKnownHost,
   PageFiles,
-  pageFolder,
+  pageDirectory,
   refused,
   withoutMarkup,
 } from "../../index.ts";
@@ -28,12 +28,12 @@ interface ServeOptions {
   readonly logger: Logger;
 }
 
-const toTheConsole: HttpAnswer = { status: 307, headers: { Location: "console/" }, body: "" };
+const toTheConsole: HttpResponse = { status: 307, headers: { Location: "console/" }, body: "" };
 
 /** The server receives sockets through its "connection" event. @throws {Error} without the page */
 export async function serveCluster(options: ServeOptions): Promise<Server> {
   const { answers, gateway, hostNames, password, port, clock, logger } = options;
-  const files = await PageFiles.read(await pageFolder());
+  const files = await PageFiles.read(await pageDirectory());
   const console = consoleHandler({ files, answers });
   const visitors = password === undefined ? undefined : new Visitors({ password, port, clock });
   const cluster = gateway.answer();

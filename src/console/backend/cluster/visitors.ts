@@ -2,7 +2,7 @@
 // printed link.
 import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
 import type { Clock } from "../../../platform/base/index.ts";
-import type { HttpAnswer, HttpRequest } from "../../../wire/http/index.ts";
+import type { HttpRequest, HttpResponse } from "../../../wire/http/index.ts";
 import { type ConsoleError, pageHeaders } from "../../index.ts";
 
 /** Wrong passwords are answered one at a time after this delay, to slow down guessing. */
@@ -40,7 +40,7 @@ export class Visitors {
   }
 
   /** Handles unauthenticated visitors: `/console/?password=...` and the form at `/console/`. */
-  async receive(request: HttpRequest): Promise<HttpAnswer> {
+  async receive(request: HttpRequest): Promise<HttpResponse> {
     if (request.path !== "/console/") return unknownVisitor;
     const isForm = request.method === "POST";
     const given = isForm ? await formPassword(request) : request.query.get("password");
@@ -53,7 +53,7 @@ export class Visitors {
     return `etcd-console-${this.#options.port}`;
   }
 
-  #welcome({ isTls, query }: HttpRequest): HttpAnswer {
+  #welcome({ isTls, query }: HttpRequest): HttpResponse {
     const cookie = `${this.#cookie}=${this.#session}; Path=/; HttpOnly; SameSite=Strict`;
     const headers = { ...pageHeaders, "Set-Cookie": isTls ? `${cookie}; Secure` : cookie };
     if (!query.has("from-file")) {
@@ -94,7 +94,7 @@ async function formPassword({ body }: HttpRequest): Promise<string> {
   return new URLSearchParams(text).get("password") ?? "";
 }
 
-const unknownVisitor: HttpAnswer = {
+const unknownVisitor: HttpResponse = {
   status: 401,
   headers: { ...pageHeaders, "Cache-Control": "no-store", "Content-Type": "application/json" },
   body: JSON.stringify({
@@ -104,7 +104,7 @@ const unknownVisitor: HttpAnswer = {
   } satisfies ConsoleError),
 };
 
-function form(status: number, text: string): HttpAnswer {
+function form(status: number, text: string): HttpResponse {
   const policy = pageHeaders["Content-Security-Policy"].replace("form-action 'none'", "form-action 'self'");
   return {
     status,

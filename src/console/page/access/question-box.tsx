@@ -64,12 +64,12 @@ export function QuestionBox({ accounts }: { readonly accounts: Accounts }) {
           isCode
         />
       </div>
-      <div role="status">{isReady && <Answer verdict={judge({ user, access, range }, accounts)} />}</div>
+      <div role="status">{isReady && <Response verdict={judge({ user, access, range }, accounts)} />}</div>
     </section>
   );
 }
 
-function Answer({ verdict }: { readonly verdict: Verdict }) {
+function Response({ verdict }: { readonly verdict: Verdict }) {
   const { t } = useApp();
   switch (verdict.kind) {
     case "everybody":

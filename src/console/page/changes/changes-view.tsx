@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { type ByteText, noBytes, prefixEnd } from "../model/bytes.ts";
 import { parseBytes, showBytes } from "../model/escapes.ts";
 import { comparableText, formatsOf } from "../model/formats.ts";
-import type { RefusedError } from "../model/gateway.ts";
+import type { RejectedError } from "../model/gateway.ts";
 import { type KeyEvent, watch } from "../model/watch.ts";
 import { useApp } from "../ui/app.ts";
 import { DiffView } from "../ui/diff-view.tsx";
@@ -22,7 +22,7 @@ const eventsMax = 1000;
 function useEvents(prefix: ByteText, isPaused: boolean) {
   const { gateway } = useApp();
   const [events, setEvents] = useState<readonly SeenEvent[]>([]);
-  const [error, setError] = useState<RefusedError>();
+  const [error, setError] = useState<RejectedError>();
   const next = useRef<{ revision: bigint | undefined; id: number }>({ revision: undefined, id: 0 });
   useEffect(() => {
     next.current.revision = undefined;

@@ -7,13 +7,13 @@ import type {
   ConsoleFindings,
   ConsoleQuestion,
 } from "../../contract.ts";
-import { code, RefusedError } from "../model/gateway.ts";
+import { code, RejectedError } from "../model/gateway.ts";
 import { type App, type Loaded, useApp, useLoad } from "../ui/app.ts";
 import { Button, describeError, Failure, Note } from "../ui/widgets.tsx";
 
 /** "Not found" and "permission denied" are not cluster failures. */
 function missingBecause(app: App, error: unknown): string | undefined {
-  if (!(error instanceof RefusedError)) return undefined;
+  if (!(error instanceof RejectedError)) return undefined;
   if (error.code === code.notFound) return error.message;
   return error.code === code.denied ? describeError(app, error) : undefined;
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Gateway, RefusedError } from "./gateway.ts";
+import { Gateway, RejectedError } from "./gateway.ts";
 
 type Answer = (headers: Headers) => Response | Error;
 
@@ -16,7 +16,7 @@ function gatewayWith(answer: Answer, askForLogin: () => Promise<string | undefin
   });
 }
 
-const refusal = (status: number, code: number, message: string) => Response.json({ code, message }, { status });
+const rejection = (status: number, code: number, message: string) => Response.json({ code, message }, { status });
 
 test("a call without a valid token waits for the login, and goes on; two calls ask once", async () => {
   let logins = 0;
@@ -24,24 +24,24 @@ test("a call without a valid token waits for the login, and goes on; two calls a
     (headers) =>
       headers.get("Authorization") === "fresh"
         ? Response.json({ ok: true })
-        : refusal(401, 16, "etcdserver: invalid auth token"),
+        : rejection(401, 16, "etcdserver: invalid auth token"),
     async () => {
       logins++;
       return "fresh";
     },
   );
-  const answers = await Promise.all([gateway.call("kv/range", {}), gateway.call("kv/range", {})]);
-  assert.deepEqual(answers, [{ ok: true }, { ok: true }]);
+  const responses = await Promise.all([gateway.call("kv/range", {}), gateway.call("kv/range", {})]);
+  assert.deepEqual(responses, [{ ok: true }, { ok: true }]);
   assert.equal(logins, 1);
 });
 
 test("who does not want to log in gets the server's reason", async () => {
   const gateway = gatewayWith(
-    () => refusal(400, 3, "etcdserver: user name is empty"),
+    () => rejection(400, 3, "etcdserver: user name is empty"),
     async () => undefined,
   );
   await assert.rejects(gateway.call("kv/range", {}), (error) => {
-    assert.ok(error instanceof RefusedError);
+    assert.ok(error instanceof RejectedError);
     assert.equal(error.message, "user name is empty");
     return true;
   });
@@ -51,7 +51,7 @@ test("a lost connection is told once, and its return without another question", 
   t.mock.timers.enable({ apis: ["setTimeout"] });
   let isAway = true;
   const gateway = gatewayWith(
-    () => (isAway ? new TypeError("no route") : refusal(403, 7, "etcdserver: permission denied")),
+    () => (isAway ? new TypeError("no route") : rejection(403, 7, "etcdserver: permission denied")),
     async () => undefined,
   );
   const states: boolean[] = [];

@@ -14,7 +14,7 @@ export const code = {
 } as const;
 
 /** A refusal by the server. */
-export class RefusedError extends Error {
+export class RejectedError extends Error {
   readonly code: number;
   /** etcdctl wants its own password again. */
   readonly isVisitorUnknown: boolean;
@@ -44,23 +44,23 @@ export interface CallOptions {
 
 const retryPauseMs = 1000;
 
-function isLoginMissing(error: RefusedError): boolean {
+function isLoginMissing(error: RejectedError): boolean {
   if (error.isVisitorUnknown) return false;
   return error.code === code.unauthenticated || /user name is empty|revision of auth store is old/.test(error.message);
 }
 
-async function refusalOf(response: Response): Promise<RefusedError> {
+async function rejectionOf(response: Response): Promise<RejectedError> {
   const text = await response.text();
   try {
     const error = JSON.parse(text) as Partial<ConsoleError>;
     if (typeof error.message === "string") {
-      return new RefusedError({ code: 2, ...error, message: error.message });
+      return new RejectedError({ code: 2, ...error, message: error.message });
     }
   } catch {
     // Not an error of the API, such as a page of a proxy on the way.
   }
   const message = `${response.status} ${response.statusText || text.slice(0, 200)}`;
-  return new RefusedError({ code: response.status >= 502 ? code.unavailable : 2, message });
+  return new RejectedError({ code: response.status >= 502 ? code.unavailable : 2, message });
 }
 
 export class Gateway {
@@ -100,13 +100,13 @@ export class Gateway {
     return this.#ask(`../v3/${path}`, request, options);
   }
 
-  /** The token of a user. @throws {RefusedError} if the name or the password is wrong */
+  /** The token of a user. @throws {RejectedError} if the name or the password is wrong */
   async authenticate(name: string, password: string): Promise<string> {
     // A stale token would make the login fail.
     this.#token = undefined;
     const request = { name, password };
-    const answer = await this.#askOnce<{ token: string }>("../v3/auth/authenticate", request, {});
-    return answer.token;
+    const response = await this.#askOnce<{ token: string }>("../v3/auth/authenticate", request, {});
+    return response.token;
   }
 
   /** A request to the page's host. @param path below api/ */
@@ -125,7 +125,7 @@ export class Gateway {
     try {
       return await this.#askOnce<Answer>(path, request, options);
     } catch (error) {
-      if (!(error instanceof RefusedError) || !isLoginMissing(error)) throw error;
+      if (!(error instanceof RejectedError) || !isLoginMissing(error)) throw error;
       // Another call may have logged in since.
       if (this.#token === token && !(await this.#logIn())) throw error;
       return await this.#askOnce<Answer>(path, request, options);
@@ -152,9 +152,9 @@ export class Gateway {
         ...(request === undefined ? {} : { body: JSON.stringify(request) }),
         ...(signal === undefined ? {} : { signal }),
       });
-      if (!response.ok) throw await refusalOf(response);
+      if (!response.ok) throw await rejectionOf(response);
       const answer = (await response.json()) as Answer;
-      this.#noteAnswer();
+      this.#noteResponse();
       return answer;
     } catch (error) {
       throw signal?.aborted ? error : this.#noteFailure(error);
@@ -163,20 +163,20 @@ export class Gateway {
 
   /** Returns what the caller should throw. */
   #noteFailure(error: unknown): unknown {
-    if (error instanceof RefusedError && error.code !== code.unavailable) {
-      this.#noteAnswer();
+    if (error instanceof RejectedError && error.code !== code.unavailable) {
+      this.#noteResponse();
       return error;
     }
     const isNew = this.#lostBecause === undefined;
-    this.#lostBecause = error instanceof RefusedError ? error.message : "";
+    this.#lostBecause = error instanceof RejectedError ? error.message : "";
     if (isNew) {
       this.#tell();
       setTimeout(() => this.#tryAgain(), retryPauseMs);
     }
-    return error instanceof RefusedError ? error : new UnreachableError(String(error));
+    return error instanceof RejectedError ? error : new UnreachableError(String(error));
   }
 
-  #noteAnswer(): void {
+  #noteResponse(): void {
     if (this.#lostBecause === undefined) return;
     this.#lostBecause = undefined;
     this.#tell();

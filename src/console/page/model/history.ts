@@ -1,7 +1,7 @@
 // A key's retained versions, newest first. Each is found by reading the key just before the next version's revision.
 // This cannot cross a deletion, so earlier versions are found by scanning the changes since the last compaction.
 import type { ByteText } from "./bytes.ts";
-import { code, type Gateway, RefusedError } from "./gateway.ts";
+import { code, type Gateway, RejectedError } from "./gateway.ts";
 import { type Entry, type KeyRange, readKey } from "./kv.ts";
 import { type KeyEvent, watch } from "./watch.ts";
 
@@ -25,7 +25,7 @@ interface HistoryQuery {
 }
 
 function isCompacted(error: unknown): boolean {
-  return error instanceof RefusedError && error.code === code.outOfRange;
+  return error instanceof RejectedError && error.code === code.outOfRange;
 }
 
 export async function readVersions(
@@ -110,12 +110,12 @@ interface Replay extends KeyRange {
  * Upstream etcd 3.4.23 reports progress before it has sent all events, so wait for this many reports with no event in
  * between.
  */
-const quietAnswersWanted = 3;
+const quietResponsesWanted = 3;
 
 /** Goes through all changes since the last compaction. */
 function replay(gateway: Gateway, { add, signal, ...options }: Replay): Promise<void> {
   const { promise, resolve, reject } = Promise.withResolvers<void>();
-  let quietAnswers = 0;
+  let quietResponses = 0;
   const finish = () => {
     close();
     resolve();
@@ -124,11 +124,11 @@ function replay(gateway: Gateway, { add, signal, ...options }: Replay): Promise<
     ...options,
     from: 1n,
     onEvents: (events) => {
-      quietAnswers = 0;
+      quietResponses = 0;
       if (!events.every(add)) finish();
     },
     onProgress: () => {
-      if (++quietAnswers === quietAnswersWanted) finish();
+      if (++quietResponses === quietResponsesWanted) finish();
     },
     onRefused: reject,
   });

@@ -56,7 +56,7 @@ interface RangeQuery extends KeyRange, CallOptions {
   readonly revision?: bigint | undefined;
 }
 
-interface RangeAnswer {
+interface RangeResponse {
   readonly entries: readonly Entry[];
   /** The total number of keys in the range. */
   readonly count: number;
@@ -64,14 +64,14 @@ interface RangeAnswer {
   readonly revision: bigint;
 }
 
-interface JsonRangeAnswer {
+interface JsonRangeResponse {
   readonly header: JsonHeader;
   readonly kvs?: readonly JsonEntry[];
   readonly more?: boolean;
   readonly count?: string;
 }
 
-export async function readRange(gateway: Gateway, query: RangeQuery): Promise<RangeAnswer> {
+export async function readRange(gateway: Gateway, query: RangeQuery): Promise<RangeResponse> {
   const request = {
     ...toJsonRange(query),
     ...(query.limit === undefined ? {} : { limit: query.limit }),
@@ -79,12 +79,12 @@ export async function readRange(gateway: Gateway, query: RangeQuery): Promise<Ra
     ...(query.countOnly ? { count_only: true } : {}),
     ...(query.revision === undefined ? {} : { revision: String(query.revision) }),
   };
-  const answer = await gateway.call<JsonRangeAnswer>("kv/range", request, query);
+  const response = await gateway.call<JsonRangeResponse>("kv/range", request, query);
   return {
-    entries: (answer.kvs ?? []).map(toEntry),
-    count: Number(answer.count ?? 0),
-    hasMore: answer.more === true,
-    revision: BigInt(answer.header.revision ?? 0),
+    entries: (response.kvs ?? []).map(toEntry),
+    count: Number(response.count ?? 0),
+    hasMore: response.more === true,
+    revision: BigInt(response.header.revision ?? 0),
   };
 }
 
@@ -102,7 +102,7 @@ const pageKeysMax = 5000;
 const pageBytesWanted = 1024 * 1024;
 
 /** All entries of a range, in pages of about a mebibyte. */
-export async function* readPages(gateway: Gateway, query: RangeQuery): AsyncGenerator<RangeAnswer, void> {
+export async function* readPages(gateway: Gateway, query: RangeQuery): AsyncGenerator<RangeResponse, void> {
   let key = query.key;
   let limit = query.keysOnly ? pageKeysMax : 64;
   for (;;) {

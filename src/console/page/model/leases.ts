@@ -2,7 +2,7 @@
 // lease ID in hex. The oldest key under a prefix is the holder and the others wait, so all can be found from the leases
 // without a scan.
 import { type ByteText, fromBase64, fromText } from "./bytes.ts";
-import { code, type Gateway, RefusedError } from "./gateway.ts";
+import { code, type Gateway, RejectedError } from "./gateway.ts";
 import { type Entry, readRange } from "./kv.ts";
 
 export interface Lease {
@@ -27,17 +27,17 @@ export async function listLeases(gateway: Gateway): Promise<readonly string[]> {
 /** Undefined if the lease no longer exists. */
 export async function readLease(gateway: Gateway, id: string, signal?: AbortSignal): Promise<Lease | undefined> {
   try {
-    const answer = await gateway.call<{ TTL?: string; grantedTTL?: string; keys?: string[] }>(
+    const response = await gateway.call<{ TTL?: string; grantedTTL?: string; keys?: string[] }>(
       "lease/timetolive",
       { ID: id, keys: true },
       { signal },
     );
-    const secondsLeft = Number(answer.TTL ?? 0);
+    const secondsLeft = Number(response.TTL ?? 0);
     if (secondsLeft < 0) return undefined;
-    const keys = (answer.keys ?? []).map(fromBase64);
-    return { id, grantedSeconds: Number(answer.grantedTTL ?? 0), secondsLeft, keys };
+    const keys = (response.keys ?? []).map(fromBase64);
+    return { id, grantedSeconds: Number(response.grantedTTL ?? 0), secondsLeft, keys };
   } catch (error) {
-    if (error instanceof RefusedError && error.code === code.notFound) return undefined;
+    if (error instanceof RejectedError && error.code === code.notFound) return undefined;
     throw error;
   }
 }

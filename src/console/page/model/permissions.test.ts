@@ -27,15 +27,15 @@ function ask(question: AccessQuestion, isAuthEnabled = true) {
 }
 
 test("the ranges of several roles count together", () => {
-  const answer = ask({ user: "both", access: "read", range: range("/a/", "/a0") });
-  assert.equal(answer.kind, "allowed");
-  assert.deepEqual(answer.kind === "allowed" && answer.grants.map(({ role }) => role), ["lower", "upper"]);
+  const response = ask({ user: "both", access: "read", range: range("/a/", "/a0") });
+  assert.equal(response.kind, "allowed");
+  assert.deepEqual(response.kind === "allowed" && response.grants.map(({ role }) => role), ["lower", "upper"]);
 });
 
 test("a refusal names the first key that no role covers, and what covers a part", () => {
-  const answer = ask({ user: "one", access: "write", range: range("/a/", "/a0") });
-  assert.equal(answer.kind === "denied" && answer.firstDenied, "/a/m");
-  assert.equal(answer.kind === "denied" && answer.grants.length, 1);
+  const response = ask({ user: "one", access: "write", range: range("/a/", "/a0") });
+  assert.equal(response.kind === "denied" && response.firstDenied, "/a/m");
+  assert.equal(response.kind === "denied" && response.grants.length, 1);
   const other = ask({ user: "both", access: "write", range: range("/a/z") });
   assert.equal(other.kind === "denied" && other.firstDenied, "/a/z");
 });

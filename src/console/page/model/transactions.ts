@@ -20,7 +20,7 @@ type Outcome =
   /** Nothing was changed. */
   | { readonly kind: "conflict"; readonly current: ReadonlyMap<ByteText, Entry> };
 
-interface JsonTxnAnswer {
+interface JsonTxnResponse {
   readonly header: JsonHeader;
   readonly succeeded?: boolean;
   readonly responses?: readonly {
@@ -39,7 +39,7 @@ function toOperation(change: Change): object {
 
 /** Makes all changes, or none if any of the keys was changed since. */
 export async function change(gateway: Gateway, changes: readonly Change[]): Promise<Outcome> {
-  const answer = await gateway.call<JsonTxnAnswer>("kv/txn", {
+  const response = await gateway.call<JsonTxnResponse>("kv/txn", {
     compare: changes.map(({ key, seenRevision }) => ({
       key: toBase64(key),
       target: "MOD",
@@ -48,8 +48,8 @@ export async function change(gateway: Gateway, changes: readonly Change[]): Prom
     success: changes.map(toOperation),
     failure: changes.map(({ key }) => ({ request_range: { key: toBase64(key) } })),
   });
-  if (answer.succeeded) return { kind: "done", revision: BigInt(answer.header.revision ?? 0) };
-  const found = (answer.responses ?? []).flatMap((r) => r.response_range?.kvs ?? []).map(toEntry);
+  if (response.succeeded) return { kind: "done", revision: BigInt(response.header.revision ?? 0) };
+  const found = (response.responses ?? []).flatMap((r) => r.response_range?.kvs ?? []).map(toEntry);
   return { kind: "conflict", current: new Map(found.map((entry) => [entry.key, entry])) };
 }
 
@@ -62,14 +62,14 @@ type RangeOutcome =
 export async function deleteRange(gateway: Gateway, range: KeyRange, seenRevision: bigint): Promise<RangeOutcome> {
   const json = toJsonRange(range);
   const unchanged = { target: "MOD", result: "LESS", mod_revision: String(seenRevision + 1n) };
-  const answer = await gateway.call<JsonTxnAnswer>("kv/txn", {
+  const response = await gateway.call<JsonTxnResponse>("kv/txn", {
     compare: [{ ...json, ...unchanged }],
     success: [{ request_delete_range: json }],
   });
-  if (!answer.succeeded) return { kind: "conflict" };
+  if (!response.succeeded) return { kind: "conflict" };
   return {
     kind: "done",
-    revision: BigInt(answer.header.revision ?? 0),
-    deleted: Number(answer.responses?.[0]?.response_delete_range?.deleted ?? 0),
+    revision: BigInt(response.header.revision ?? 0),
+    deleted: Number(response.responses?.[0]?.response_delete_range?.deleted ?? 0),
   };
 }

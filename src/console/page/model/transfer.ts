@@ -68,12 +68,15 @@ interface CurrentEntries {
 }
 
 async function readCurrent(gateway: Gateway, keys: readonly ByteText[], signal?: AbortSignal): Promise<CurrentEntries> {
-  const answer = await gateway.call<{
+  const response = await gateway.call<{
     readonly header: JsonHeader;
     readonly responses?: readonly { response_range?: { kvs?: readonly JsonEntry[] } }[];
   }>("kv/txn", { success: keys.map((key) => ({ request_range: { key: toBase64(key) } })) }, { signal });
-  const found = (answer.responses ?? []).flatMap((r) => r.response_range?.kvs ?? []).map(toEntry);
-  return { revision: BigInt(answer.header.revision ?? 0), entries: new Map(found.map((entry) => [entry.key, entry])) };
+  const found = (response.responses ?? []).flatMap((r) => r.response_range?.kvs ?? []).map(toEntry);
+  return {
+    revision: BigInt(response.header.revision ?? 0),
+    entries: new Map(found.map((entry) => [entry.key, entry])),
+  };
 }
 
 /** Yields the preview so far after each part. */

@@ -1,6 +1,6 @@
 // The users and roles visible to the caller. Every user may see their own account and roles.
 import { fromBase64 } from "./bytes.ts";
-import { code, type Gateway, RefusedError } from "./gateway.ts";
+import { code, type Gateway, RejectedError } from "./gateway.ts";
 import type { Permission, Role, User } from "./permissions.ts";
 
 export interface Accounts {
@@ -44,7 +44,7 @@ async function readIsEnabled(gateway: Gateway): Promise<boolean> {
     const { enabled = false } = await gateway.call<{ enabled?: boolean }>("auth/status", {});
     return enabled;
   } catch (error) {
-    if (!(error instanceof RefusedError && error.code === code.unimplemented)) throw error;
+    if (!(error instanceof RejectedError && error.code === code.unimplemented)) throw error;
   }
   // Upstream etcd 3.4 reveals this only on a login attempt.
   const isOff = (error: Error) => error.message.includes("authentication is not enabled");
@@ -75,5 +75,5 @@ export async function readAccounts(gateway: Gateway, own: string | undefined): P
 }
 
 export function isDenied(error: unknown): boolean {
-  return error instanceof RefusedError && error.code === code.denied;
+  return error instanceof RejectedError && error.code === code.denied;
 }

@@ -1,5 +1,5 @@
 // Watches. A watch resumes after a reconnect without gaps or duplicates.
-import { type Gateway, RefusedError } from "./gateway.ts";
+import { type Gateway, RejectedError } from "./gateway.ts";
 import { type Entry, type JsonEntry, type JsonHeader, type KeyRange, readRange, toEntry, toJsonRange } from "./kv.ts";
 
 export interface KeyEvent {
@@ -22,10 +22,10 @@ interface WatchOptions extends KeyRange {
   /** History before this revision is compacted. The watch resumes there. */
   readonly onCompacted?: (revision: bigint) => void;
   /** The server refuses the watch, and it has ended. */
-  readonly onRefused?: (error: RefusedError) => void;
+  readonly onRefused?: (error: RejectedError) => void;
 }
 
-interface JsonWatchAnswer {
+interface JsonWatchResponse {
   readonly result?: {
     readonly header?: JsonHeader;
     readonly created?: boolean;
@@ -76,7 +76,7 @@ class RunningWatch {
       const request = { ...toJsonRange(this.#options), ...start, ...wanted };
       socket.send(JSON.stringify({ create_request: request }));
     };
-    socket.onmessage = ({ data }) => this.#take(JSON.parse(String(data)) as JsonWatchAnswer);
+    socket.onmessage = ({ data }) => this.#take(JSON.parse(String(data)) as JsonWatchResponse);
     socket.onclose = () => {
       if (socket === this.#socket) this.#comeBack();
     };
@@ -92,7 +92,7 @@ class RunningWatch {
     readRange(this.#gateway, { ...this.#options, limit: 1, keysOnly: true }).then(
       () => this.#later(retryPauseMs, () => this.#open()),
       (error: unknown) => {
-        if (error instanceof RefusedError && this.#gateway.lostBecause === undefined) {
+        if (error instanceof RejectedError && this.#gateway.lostBecause === undefined) {
           this.#refuse(error);
         } else {
           this.#later(retryPauseMs, () => this.#comeBack());
@@ -106,16 +106,16 @@ class RunningWatch {
     if (!this.#isClosed) this.#timer = setTimeout(action, pauseMs);
   }
 
-  #refuse(error: RefusedError): void {
+  #refuse(error: RejectedError): void {
     this.close();
     this.#options.onRefused?.(error);
   }
 
-  #take({ result, error }: JsonWatchAnswer): void {
+  #take({ result, error }: JsonWatchResponse): void {
     if (this.#isClosed) return;
     if (result === undefined) {
       // The socket closes after an error, and `#comeBack` finds the reason.
-      if (error?.code === 7) this.#refuse(new RefusedError({ code: 7, message: error.message ?? "" }));
+      if (error?.code === 7) this.#refuse(new RejectedError({ code: 7, message: error.message ?? "" }));
       return;
     }
     if (result.canceled) {
@@ -138,11 +138,11 @@ class RunningWatch {
     this.#options.onEvents(events.map(toEvent));
   }
 
-  #takeCancelled(result: NonNullable<JsonWatchAnswer["result"]>): void {
+  #takeCancelled(result: NonNullable<JsonWatchResponse["result"]>): void {
     const compacted = BigInt(result.compact_revision ?? 0);
     if (compacted === 0n) {
       const message = result.cancel_reason ?? "";
-      this.#refuse(new RefusedError({ code: /permission/.test(message) ? 7 : 2, message }));
+      this.#refuse(new RejectedError({ code: /permission/.test(message) ? 7 : 2, message }));
       return;
     }
     this.#next = compacted;

@@ -1,7 +1,7 @@
 // The small parts that all views share.
 import type { ComponentChildren } from "preact";
 import { useEffect, useId, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { code, RefusedError, UnreachableError } from "../model/gateway.ts";
+import { code, RejectedError, UnreachableError } from "../model/gateway.ts";
 import { type App, useApp } from "./app.ts";
 
 interface ButtonProps {
@@ -33,7 +33,7 @@ export function Button({ children, onClick, kind = "plain", type = "button", ...
 
 export function describeError({ t }: App, error: unknown): string {
   if (error instanceof UnreachableError) return t.errorUnreachable;
-  if (!(error instanceof RefusedError)) return String((error as Error)?.message ?? error);
+  if (!(error instanceof RejectedError)) return String((error as Error)?.message ?? error);
   if (error.isVisitorUnknown) return t.errorVisitor;
   if (error.code === code.denied) return t.errorDenied;
   return t.errorRefused(error.message);

@@ -1,8 +1,8 @@
 import { Readable } from "node:stream";
 import { LineReader } from "../line-reader.ts";
-import type { CliWorld } from "../world.ts";
+import type { CliIo } from "../world.ts";
 
-interface FakeWorldOptions {
+interface FakeIoOptions {
   readonly env?: Readonly<Record<string, string>>;
   readonly stdin?: string | Buffer;
   /** The answers typed at a terminal, in order. Without them there is no terminal. */
@@ -10,16 +10,16 @@ interface FakeWorldOptions {
 }
 
 /** A process that records its output. Texts are latin1, so that bytes can be compared. */
-interface FakeWorld extends CliWorld {
+interface FakeIo extends CliIo {
   readonly stdoutText: string;
   readonly stderrText: string;
   /** Ends waits for `interrupted`. */
   interrupt(): void;
 }
 
-export function fakeWorld({ env = {}, stdin = "", secrets }: FakeWorldOptions = {}): FakeWorld {
+export function fakeIo({ env = {}, stdin = "", secrets }: FakeIoOptions = {}): FakeIo {
   const input = Buffer.from(stdin);
-  const answers = [...(secrets ?? [])];
+  const responses = [...(secrets ?? [])];
   const stdout = recorder();
   const stderr = recorder();
   const lines = new LineReader(Readable.from([input]));
@@ -32,7 +32,7 @@ export function fakeWorld({ env = {}, stdin = "", secrets }: FakeWorldOptions = 
       readLine: () => lines.next(),
       async readSecret(prompt) {
         stdout.write(prompt);
-        const secret = answers.shift() ?? (await lines.next()) ?? "";
+        const secret = responses.shift() ?? (await lines.next()) ?? "";
         stdout.write("\n");
         return secret;
       },

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { refusalIn, runIn } from "../testing/resolve-in-test.ts";
+import { rejectionIn, runIn } from "../testing/resolve-in-test.ts";
 import { configFileBytesMax, configFileStyle } from "./config-file.ts";
 
 test("the first line that is not ambiguous determines the style", () => {
@@ -18,7 +18,7 @@ test("both styles are read, whatever the name of the file", async () => {
 });
 
 test("a file that cannot be read stops the start", async () => {
-  const error = await refusalIn({ env: { ETCD_CONFIG_FILE: "/none" } });
+  const error = await rejectionIn({ env: { ETCD_CONFIG_FILE: "/none" } });
   assert.match(error.message, /ENOENT/);
   assert.match(error.message, /value "\/none" from environment ETCD_CONFIG_FILE/);
 });
@@ -35,9 +35,9 @@ test("a file without settings causes a warning, as the program that wrote it may
 
 test("a file that is too large or not text stops the start", async () => {
   const large = { path: "f", text: "#".repeat(configFileBytesMax + 1) };
-  assert.match((await refusalIn({ argv: ["--config-file=f"], file: large })).message, /at most/);
+  assert.match((await rejectionIn({ argv: ["--config-file=f"], file: large })).message, /at most/);
   const latin1 = { path: "f", text: Buffer.from("name: caf\xe9\n", "latin1") };
-  assert.match((await refusalIn({ argv: ["--config-file=f"], file: latin1 })).message, /UTF-8/);
+  assert.match((await rejectionIn({ argv: ["--config-file=f"], file: latin1 })).message, /UTF-8/);
 });
 
 /** The name and the data directory from a file with these bytes. */
@@ -78,7 +78,7 @@ test("a comment may be in any encoding, and a value that is not UTF-8 is named w
     assert.deepEqual(await readAs(text, (t) => Buffer.concat([gbk, Buffer.from(t)])), ["m1", "/x"]);
   }
   const latin1 = { path: "f", text: Buffer.from("# é\nname: caf\xe9\n", "latin1") };
-  const { message } = await refusalIn({ argv: ["--config-file=f"], file: latin1 });
+  const { message } = await rejectionIn({ argv: ["--config-file=f"], file: latin1 });
   assert.match(message, /the value is not UTF-8: .* from file f:2 \(name\)/);
 });
 

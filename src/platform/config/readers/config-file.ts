@@ -30,7 +30,7 @@ export function configFileStyle(text: string): "yaml" | "environment" {
 export async function readConfigFile(named: Given, readFile: ReadFile): Promise<Reading> {
   const { text, isDamaged } = await readText(named, readFile);
   const reading = await readStyle(text, named.text);
-  if (isDamaged) refuseLostCharacters(reading.givens);
+  if (isDamaged) rejectLostCharacters(reading.givens);
   if (reading.givens.length > 0) return reading;
   const empty = { message: "the configuration file has no settings", fields: { file: named.text } };
   return { givens: [], warnings: [...reading.warnings, empty] };
@@ -46,7 +46,7 @@ async function readStyle(text: string, path: string): Promise<Reading> {
 }
 
 /** Invalid UTF-8 is tolerated in comments but refused in values, which would be misread. */
-function refuseLostCharacters(givens: readonly Given[]): void {
+function rejectLostCharacters(givens: readonly Given[]): void {
   const given = givens.find(({ text }) => text.includes(lostCharacter));
   if (given === undefined) return;
   throw new ConfigError({

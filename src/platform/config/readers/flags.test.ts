@@ -10,7 +10,7 @@ function givensOf(argv: string[]): [string, string][] {
   return commandLine.givens.map(({ flag, text }) => [flag, text]);
 }
 
-function refusalOf(argv: string[]): ConfigError {
+function rejectionOf(argv: string[]): ConfigError {
   try {
     readCommandLine(argv);
   } catch (error) {
@@ -57,7 +57,7 @@ test("help is requested in four ways, and the arguments after it are ignored", (
 });
 
 test("an unknown flag ends with code 2 and names the nearest one", () => {
-  const error = refusalOf(["--data-dri=/x"]);
+  const error = rejectionOf(["--data-dri=/x"]);
   assert.equal(error.exitCode, 2);
   assert.equal(
     error.message,
@@ -67,14 +67,14 @@ test("an unknown flag ends with code 2 and names the nearest one", () => {
 });
 
 test("a flag without its value ends with code 2", () => {
-  const error = refusalOf(["--name"]);
+  const error = rejectionOf(["--name"]);
   assert.equal(error.exitCode, 2);
   assert.match(error.message, /flag needs an argument: -name/);
 });
 
 test("invalid flag syntax ends with code 2", () => {
   for (const word of ["---name=x", "--=x", "-=x", "---"]) {
-    const error = refusalOf([word]);
+    const error = rejectionOf([word]);
     assert.equal(error.exitCode, 2);
     assert.match(error.message, /bad flag syntax/);
   }
@@ -82,7 +82,7 @@ test("invalid flag syntax ends with code 2", () => {
 
 test("an extra word ends with code 1", () => {
   for (const argv of [["--pre-vote", "false"], ["x"], ["-"], ["--", "--name=x"]]) {
-    const error = refusalOf(argv);
+    const error = rejectionOf(argv);
     assert.equal(error.exitCode, 1);
     assert.match(error.message, /'.*' is not a valid flag/);
   }

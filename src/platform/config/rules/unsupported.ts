@@ -11,7 +11,7 @@ import type { Resolved } from "./rule.ts";
 export function unsupported(resolved: Resolved, use: "start" | "discovery" = "start"): ConfigError[] {
   return settingNames.flatMap((name) => {
     if ((rowOf(name).later?.onlyFor ?? "start") !== use) return [];
-    const error = refusalOf(resolved, name);
+    const error = rejectionOf(resolved, name);
     return error === undefined ? [] : [error];
   });
 }
@@ -27,7 +27,7 @@ export function idleSettings({ settings, provenance }: Resolved): ConfigWarning[
   });
 }
 
-function refusalOf(resolved: Resolved, name: SettingName): ConfigError | undefined {
+function rejectionOf(resolved: Resolved, name: SettingName): ConfigError | undefined {
   const { later } = rowOf(name);
   if (later === undefined || !later.refuses(resolved.settings[name])) return undefined;
   const { source, flag, given } = resolved.provenance[name];

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { refusalIn, runIn } from "../testing/resolve-in-test.ts";
+import { rejectionIn, runIn } from "../testing/resolve-in-test.ts";
 
 /** Arguments, the setting that is named, and etcd's message. */
 const breaches: [string, string, string][] = [
@@ -172,7 +172,7 @@ const breaches: [string, string, string][] = [
 
 for (const [argv, setting, sentence] of breaches) {
   test(`${argv} stops the start`, async () => {
-    const error = await refusalIn({ argv: argv.split(" ") });
+    const error = await rejectionIn({ argv: argv.split(" ") });
     assert.equal(error.setting, setting);
     assert.ok(error.message.includes(sentence), error.message);
     assert.ok(error.message.includes(`from flag --${setting}`), error.message);
@@ -182,9 +182,9 @@ for (const [argv, setting, sentence] of breaches) {
 
 test("the same rules apply to variables and files", async () => {
   const env = { ETCD_ELECTION_TIMEOUT: "100" };
-  assert.match((await refusalIn({ env })).message, /from environment ETCD_ELECTION_TIMEOUT/);
+  assert.match((await rejectionIn({ env })).message, /from environment ETCD_ELECTION_TIMEOUT/);
   const file = { path: "f", text: "# x\nelection-timeout: 100\n" };
-  const error = await refusalIn({ argv: ["--config-file=f"], file });
+  const error = await rejectionIn({ argv: ["--config-file=f"], file });
   assert.match(error.message, /value "100" from file f:2 \(election-timeout\)/);
 });
 
@@ -193,8 +193,8 @@ test("a YAML file may set the client URLs without advertised ones, other sources
   const url = "http://127.0.0.1:1";
   await runIn({ argv, file: { path: "f", text: `listen-client-urls: ${url}\n` } });
   const text = `ETCD_LISTEN_CLIENT_URLS=${url}\n`;
-  assert.match((await refusalIn({ argv, file: { path: "f", text } })).message, /is required when/);
-  assert.match((await refusalIn({ env: { ETCD_LISTEN_CLIENT_URLS: url } })).message, /is required when/);
+  assert.match((await rejectionIn({ argv, file: { path: "f", text } })).message, /is required when/);
+  assert.match((await rejectionIn({ env: { ETCD_LISTEN_CLIENT_URLS: url } })).message, /is required when/);
 });
 
 test("addresses, localhost and sockets may be listened on", async () => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { ConfigError } from "../config-error.ts";
 import { type Resolution, type RunResolution, resolveSettings } from "../resolve.ts";
 
-export interface World {
+export interface Io {
   readonly argv?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
   /** The only file, named by its path as in `config-file`. */
@@ -10,30 +10,30 @@ export interface World {
   readonly defaultHost?: string;
 }
 
-export function resolveIn(world: World): Promise<Resolution> {
+export function resolveIn(io: Io): Promise<Resolution> {
   return resolveSettings({
-    argv: world.argv ?? [],
-    env: world.env ?? {},
+    argv: io.argv ?? [],
+    env: io.env ?? {},
     readFile: async (path) => {
-      if (world.file?.path !== path) throw new Error(`ENOENT: no such file, open '${path}'`);
-      const { text } = world.file;
+      if (io.file?.path !== path) throw new Error(`ENOENT: no such file, open '${path}'`);
+      const { text } = io.file;
       return typeof text === "string" ? Buffer.from(text) : text;
     },
-    defaultHost: () => world.defaultHost,
+    defaultHost: () => io.defaultHost,
   });
 }
 
 /** The settings of a start that must succeed. */
-export async function runIn(world: World): Promise<RunResolution> {
-  const resolution = await resolveIn(world);
+export async function runIn(io: Io): Promise<RunResolution> {
+  const resolution = await resolveIn(io);
   assert.ok(resolution.kind === "run");
   return resolution;
 }
 
 /** The error of a start that must fail. */
-export async function refusalIn(world: World): Promise<ConfigError> {
+export async function rejectionIn(io: Io): Promise<ConfigError> {
   try {
-    await resolveIn(world);
+    await resolveIn(io);
   } catch (error) {
     assert.ok(error instanceof ConfigError, String(error));
     assert.ok(!/[\r\n]/.test(error.message), "the message is one line");

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { requireOfficial, startOfficialEtcd } from "../../../../test/support/official.ts";
+import { requireUpstream, startUpstreamEtcd } from "../../../../test/support/official.ts";
 import { services } from "../../../wire/protobuf/index.ts";
 import { Metrics } from "./metrics.ts";
 
@@ -57,9 +57,9 @@ test("grpc_server_handling_seconds is on the extensive page only", async () => {
 });
 
 test("every family of upstream etcd exists with the same type, labels and buckets", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  const official = await startOfficialEtcd(t, ["--metrics", "extensive"]);
-  const theirs = parsePage(await (await fetch(`${official.clientUrl}/metrics`)).text());
+  if (requireUpstream(t, "etcd") === undefined) return;
+  const upstream = await startUpstreamEtcd(t, ["--metrics", "extensive"]);
+  const theirs = parsePage(await (await fetch(`${upstream.clientUrl}/metrics`)).text());
   const metrics = new Metrics({ extensive: true });
   for (const service of Object.values(services)) {
     for (const method of Object.values(service)) metrics.grpc.method(method);
@@ -80,8 +80,8 @@ test("every family of upstream etcd exists with the same type, labels and bucket
 });
 
 test("every RPC of upstream etcd has the same series at 0", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  const official = await startOfficialEtcd(t);
+  if (requireUpstream(t, "etcd") === undefined) return;
+  const upstream = await startUpstreamEtcd(t);
   const series = (text: string): Set<string> =>
     new Set(
       [...text.matchAll(/^(grpc_server_\w+)\{(.*)\} \d+$/gm)].map(
@@ -92,7 +92,7 @@ test("every RPC of upstream etcd has the same series at 0", async (t) => {
   for (const service of Object.values(services)) {
     for (const method of Object.values(service)) metrics.grpc.method(method);
   }
-  const theirs = series(await (await fetch(`${official.clientUrl}/metrics`)).text());
+  const theirs = series(await (await fetch(`${upstream.clientUrl}/metrics`)).text());
   const ours = series((await metrics.scrape()).text);
   const missing = [...theirs].filter((line) => !ours.has(line));
   assert.ok(theirs.size > 700);

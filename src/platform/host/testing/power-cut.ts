@@ -23,20 +23,20 @@ type Content = string | ReadonlyMap<string, Entry>;
 const changes = ["rename", "rm", "rmdir", "unlink", "mkdir", "link", "copyFile"] as const;
 
 export class PowerCut {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #durable = new Map<string, Content>();
   #onStep: () => void = () => undefined;
   #beforeSync: (path: string) => void = () => undefined;
 
-  private constructor(folder: string) {
-    this.#folder = folder;
-    this.#keepAll(folder);
+  private constructor(directory: string) {
+    this.#directory = directory;
+    this.#keepAll(directory);
   }
 
   /** Works until the test ends. Existing content of the folder counts as durable. */
-  static async watch(t: TestContext, folder: string): Promise<PowerCut> {
-    const power = new PowerCut(folder);
-    const handle = await promises.open(folder, "r");
+  static async watch(t: TestContext, directory: string): Promise<PowerCut> {
+    const power = new PowerCut(directory);
+    const handle = await promises.open(directory, "r");
     const handles = Object.getPrototypeOf(handle) as typeof handle;
     await handle.close();
     for (const name of ["sync", "datasync"] as const) {
@@ -45,7 +45,7 @@ export class PowerCut {
         const path = await promises.readlink(`/proc/self/fd/${this.fd}`);
         power.#beforeSync(path);
         await original.call(this);
-        if (path === folder || path.startsWith(`${folder}/`)) power.#keep(path);
+        if (path === directory || path.startsWith(`${directory}/`)) power.#keep(path);
         power.#onStep();
       });
     }
@@ -69,7 +69,7 @@ export class PowerCut {
   atEveryStep(look: (left: Left) => void): void {
     this.#onStep = () => {
       // The test's end removes the folder.
-      if (isThere(this.#folder)) look(this.left());
+      if (isThere(this.#directory)) look(this.left());
     };
   }
 
@@ -80,7 +80,7 @@ export class PowerCut {
 
   left(): Left {
     const left: Record<string, string> = {};
-    const places = placesIn(this.#folder);
+    const places = placesIn(this.#directory);
     const settled = this.#settled(places);
     const visit = (entry: Entry, path: string): void => {
       const content = this.#durable.get(entry.id);
@@ -97,7 +97,7 @@ export class PowerCut {
       if (kept.length === 0 && path !== "") left[`${path}/`] = "";
       for (const [name, inside] of kept) visit(inside, join(path, name));
     };
-    visit(entryAt(this.#folder), "");
+    visit(entryAt(this.#directory), "");
     return left;
   }
 
@@ -131,10 +131,10 @@ export class PowerCut {
 }
 
 /** Creates a folder with what remains, for the restarted machine. */
-export function writeLeft(left: Left, folder: string): void {
-  mkdirSync(folder, { recursive: true });
+export function writeLeft(left: Left, directory: string): void {
+  mkdirSync(directory, { recursive: true });
   for (const [name, text] of Object.entries(left)) {
-    const path = join(folder, name);
+    const path = join(directory, name);
     mkdirSync(name.endsWith("/") ? path : dirname(path), { recursive: true });
     if (!name.endsWith("/")) writeFileSync(path, text, "latin1");
   }
@@ -150,10 +150,10 @@ function isThere(path: string): boolean {
 }
 
 /** Everything in the folder with its current path. */
-function placesIn(folder: string): ReadonlyMap<string, string> {
-  const places = new Map([[entryAt(folder).id, folder]]);
-  for (const name of readdirSync(folder, { recursive: true, encoding: "utf8" })) {
-    const path = join(folder, name);
+function placesIn(directory: string): ReadonlyMap<string, string> {
+  const places = new Map([[entryAt(directory).id, directory]]);
+  for (const name of readdirSync(directory, { recursive: true, encoding: "utf8" })) {
+    const path = join(directory, name);
     if (isThere(path)) places.set(entryAt(path).id, path);
   }
   return places;

@@ -15,33 +15,33 @@ export interface IssuedFiles {
 
 const hourMs = 3_600_000;
 
-export class TestAuthority {
-  readonly folder: string;
+export class TestCa {
+  readonly directory: string;
   readonly caFile: string;
   readonly certificate: X509Certificate;
   readonly issuer: CertificateIssuer;
 
   /** In its own folder, which is removed after the test. */
-  static async create(t: TestContext, name = "test authority"): Promise<TestAuthority> {
-    const folder = await mkdtemp(join(tmpdir(), "tls-"));
-    t.after(() => rm(folder, { recursive: true, force: true }));
-    return TestAuthority.createIn(folder, name);
+  static async create(t: TestContext, name = "test authority"): Promise<TestCa> {
+    const directory = await mkdtemp(join(tmpdir(), "tls-"));
+    t.after(() => rm(directory, { recursive: true, force: true }));
+    return TestCa.createIn(directory, name);
   }
 
-  static async createIn(folder: string, name: string): Promise<TestAuthority> {
+  static async createIn(directory: string, name: string): Promise<TestCa> {
     const { publicKey, privateKey } = newKeys();
     const issuer: CertificateIssuer = { subject: [["CN", name]], privateKey };
-    const request = { ...aroundNow(), subject: issuer.subject, publicKey, isAuthority: true };
-    const authority = new TestAuthority(folder, issuer, await issueCertificate(request, issuer));
-    await writeFile(authority.caFile, authority.certificate.toString());
-    return authority;
+    const request = { ...aroundNow(), subject: issuer.subject, publicKey, isCa: true };
+    const ca = new TestCa(directory, issuer, await issueCertificate(request, issuer));
+    await writeFile(ca.caFile, ca.certificate.toString());
+    return ca;
   }
 
-  private constructor(folder: string, issuer: CertificateIssuer, certificate: X509Certificate) {
-    this.folder = folder;
+  private constructor(directory: string, issuer: CertificateIssuer, certificate: X509Certificate) {
+    this.directory = directory;
     this.issuer = issuer;
     this.certificate = certificate;
-    this.caFile = join(folder, `${issuer.subject[0]![1].replaceAll(" ", "-")}.pem`);
+    this.caFile = join(directory, `${issuer.subject[0]![1].replaceAll(" ", "-")}.pem`);
   }
 
   /** By default for localhost, as server and client; in `<name>.crt` and `<name>.key`. */
@@ -58,7 +58,7 @@ export class TestAuthority {
       },
       this.issuer,
     );
-    const files = { cert: join(this.folder, `${name}.crt`), key: join(this.folder, `${name}.key`) };
+    const files = { cert: join(this.directory, `${name}.crt`), key: join(this.directory, `${name}.key`) };
     await writeFile(files.cert, certificate.toString());
     await writeFile(files.key, privateKey.export({ type: "sec1", format: "pem" }), { mode: 0o600 });
     return { ...files, certificate, privateKey };

@@ -1,10 +1,10 @@
 import { issueRevocationList } from "../issue-revocation-list.ts";
-import { aroundNow, type TestAuthority } from "./test-authority.ts";
+import { aroundNow, type TestCa } from "./test-authority.ts";
 
 /** A certificate revocation list as DER, with these serial numbers in hexadecimal. */
-export function revocationList({ certificate, issuer }: TestAuthority, serialNumbers: readonly string[]): Buffer {
+export function revocationList({ certificate, issuer }: TestCa, serialNumbers: readonly string[]): Buffer {
   const { from, to: nextUpdate } = aroundNow();
   const revoked = serialNumbers.map((serialNumber) => ({ serialNumber, at: from }));
-  const authority = { certificate, privateKey: issuer.privateKey };
-  return issueRevocationList(authority, { revoked, number: 1, from, nextUpdate });
+  const ca = { certificate, privateKey: issuer.privateKey };
+  return issueRevocationList(ca, { revoked, number: 1, from, nextUpdate });
 }

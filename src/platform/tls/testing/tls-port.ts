@@ -82,7 +82,7 @@ export async function openTlsPort(
     side: "client",
     asksForCertificate: false,
     allowed: { commonNames: [], hostnames: [] },
-    authorities: "ca.pem (--trusted-ca-file)",
+    caBundle: "ca.pem (--trusted-ca-file)",
     protocols: ["h2", "http/1.1"],
     clock: new RealClock(),
     logger: log,

@@ -1,8 +1,8 @@
-import type { ClientWorld } from "../../../client/light/index.ts";
+import type { ClientDeps } from "../../../client/light/index.ts";
 import type { Clock } from "../../../platform/base/index.ts";
 
 /** For clients in a server, which keeps the process alive itself. */
-export function worldOf(clock: Clock): ClientWorld {
+export function depsOf(clock: Clock): ClientDeps {
   return {
     monotonicMs: () => clock.monotonicMs(),
     after: (delayMs, run) => clock.after(delayMs, run),

@@ -16,7 +16,7 @@ import { LatestHeader, revisionIn } from "./latest-header.ts";
 
 const { Range } = services["etcdserverpb.KV"];
 
-interface ClusterModules {
+interface ClusterDeps {
   readonly clock: Clock;
   readonly logger: Logger;
   /**
@@ -61,16 +61,16 @@ export interface Hold {
 /** The cluster behind the proxy. Every call carries the credentials of the client for whom it is made. */
 export class Cluster {
   readonly #options: Omit<ClientOptions, "endpoints">;
-  readonly #modules: ClusterModules;
+  readonly #deps: ClusterDeps;
   readonly #guard: RepeatGuard;
   readonly latest = new LatestHeader();
   #current: Connections;
 
   /** Does not connect yet. @throws {TypeError} for an invalid endpoint @throws {TlsFileError} */
-  constructor(options: ClientOptions, modules: ClusterModules) {
+  constructor(options: ClientOptions, deps: ClusterDeps) {
     this.#options = options;
-    this.#modules = modules;
-    this.#guard = new RepeatGuard(modules.clock);
+    this.#deps = deps;
+    this.#guard = new RepeatGuard(deps.clock);
     this.#current = this.#connect(options.endpoints);
   }
 
@@ -104,19 +104,19 @@ export class Cluster {
     const { light } = connections;
     connections.calls += 1;
     try {
-      const answer = await light.call(path, this.callOptions(options), async (connection, metadata, limit) => {
+      const response = await light.call(path, this.callOptions(options), async (connection, metadata, limit) => {
         const answered = connection.send({ path, message, metadata }, limit);
         if (slowMethods.has(path)) return answered;
         const avoid = () => light.avoid(connection);
-        const impatience = this.#modules.clock.after(proxyLimits.slowMemberMs, avoid);
+        const impatience = this.#deps.clock.after(proxyLimits.slowMemberMs, avoid);
         try {
           return await answered;
         } finally {
           impatience.cancel();
         }
       });
-      this.latest.noteRevision(revisionIn(answer));
-      return answer;
+      this.latest.noteRevision(revisionIn(response));
+      return response;
     } catch (error) {
       throw this.statusOf(error);
     } finally {
@@ -127,7 +127,7 @@ export class Cluster {
 
   /** The options to send with a call. Streams that are opened on a `Hold` must pass theirs through here. */
   callOptions(options: CallOptions): CallOptions {
-    if (this.#modules.hidesCertificate !== true) return options;
+    if (this.#deps.hidesCertificate !== true) return options;
     return { ...options, metadata: [...(options.metadata ?? []), certificateIsNoUser] };
   }
 
@@ -179,13 +179,13 @@ export class Cluster {
   statusOf(error: unknown): unknown {
     if (!(error instanceof ClientError)) return error;
     if (!error.isUnsent) return new StatusError(error.code as StatusCode, error.message);
-    if (this.#modules.givesReasons === true) {
+    if (this.#deps.givesReasons === true) {
       const text = `cannot reach ${this.endpoints.join(", ")}: ${reasonOf(error)}`;
       return new StatusError(StatusCode.unavailable, text);
     }
     const held = this.#guard.admit("unreachable");
     if (held !== undefined) {
-      this.#modules.logger.warn("cannot reach the cluster", {
+      this.#deps.logger.warn("cannot reach the cluster", {
         endpoints: this.endpoints,
         error: reasonOf(error),
         "held-back": held,

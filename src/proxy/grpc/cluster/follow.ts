@@ -11,13 +11,13 @@ import type { OwnCalls } from "./own-calls.ts";
 
 const { MemberList } = services["etcdserverpb.Cluster"];
 
-interface FollowModules {
+interface FollowDeps {
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
 /** Connects again when one of the TLS files has changed. */
-export function followFiles(cluster: Cluster, tls: TlsOptions | undefined, { clock, logger }: FollowModules): void {
+export function followFiles(cluster: Cluster, tls: TlsOptions | undefined, { clock, logger }: FollowDeps): void {
   const files = [tls?.caFile, tls?.certFile, tls?.keyFile].filter((file) => file !== undefined);
   if (files.length === 0) return;
   // A file is missing for a moment while it is replaced.
@@ -40,7 +40,7 @@ export function followFiles(cluster: Cluster, tls: TlsOptions | undefined, { clo
 /** Connects again with the current TLS files, or logs why not. @param certFile - empty if there is none */
 export async function reloadFiles(cluster: Cluster, certFile: string, logger: Logger): Promise<boolean> {
   try {
-    await refuseNamedCertificate(certFile);
+    await rejectNamedCertificate(certFile);
     cluster.reconnect();
     return true;
   } catch (error) {
@@ -57,7 +57,7 @@ export async function reloadFiles(cluster: Cluster, certFile: string, logger: Lo
 export function followMembers(
   cluster: Cluster,
   intervalMs: number,
-  { clock, logger, own }: FollowModules & { readonly own: OwnCalls },
+  { clock, logger, own }: FollowDeps & { readonly own: OwnCalls },
 ): void {
   if (intervalMs <= 0) return;
   const look = async (): Promise<void> => {
@@ -87,7 +87,7 @@ export function followMembers(
  * @throws {Error}
  * @param file - empty if there is none
  */
-export async function refuseNamedCertificate(file: string): Promise<void> {
+export async function rejectNamedCertificate(file: string): Promise<void> {
   if (file === "") return;
   const bytes = await readFile(file).catch((cause: Error) => {
     throw new Error(`Cannot read ${file} (--cert): ${cause.message}`, { cause });

@@ -8,10 +8,10 @@ const headerTag = (1 << 3) | 2;
 const revisionTag = 3 << 3;
 
 /** The revision in the header of an encoded answer, without reading the rest; 0 if there is none. */
-export function revisionIn(answer: Buffer): number {
-  if (answer[0] !== headerTag) return 0;
+export function revisionIn(response: Buffer): number {
+  if (response[0] !== headerTag) return 0;
   try {
-    const reader = new Reader(answer);
+    const reader = new Reader(response);
     reader.tag(where);
     reader.enter(where);
     while (reader.at < reader.end) {

@@ -1,4 +1,4 @@
-import type { ClientWorld } from "../../../client/light/index.ts";
+import type { ClientDeps } from "../../../client/light/index.ts";
 import type { Clock } from "../../../platform/base/index.ts";
 import type { Metrics } from "../../../platform/host/index.ts";
 import type { ServerMethod } from "../../../wire/grpc/index.ts";
@@ -31,11 +31,11 @@ export const servedMethods: readonly MethodDescriptor[] = [
   services["v3lockpb.Lock"],
 ].flatMap((service) => Object.values<MethodDescriptor>(service));
 
-interface ServiceModules {
+interface ServiceDeps {
   readonly cluster: Cluster;
   readonly namespace: Namespace;
   readonly clock: Clock;
-  readonly world: ClientWorld;
+  readonly deps: ClientDeps;
   readonly metrics: Metrics;
   readonly isOrdered: boolean;
   /** With --experimental-leasing-prefix. */
@@ -46,8 +46,8 @@ interface ServiceModules {
   readonly memberList: (forward: KeyValue["forward"]) => ServerMethod;
 }
 
-export function allMethods(modules: ServiceModules): ServerMethod[] {
-  const { cluster, clock, namespace, memberList, messages, metrics, leasing } = modules;
+export function allMethods(deps: ServiceDeps): ServerMethod[] {
+  const { cluster, clock, namespace, memberList, messages, metrics, leasing } = deps;
   const watchLog = messages?.of(Watch);
   const {
     etcd_grpc_proxy_cache_hits_total: hits,
@@ -57,11 +57,11 @@ export function allMethods(modules: ServiceModules): ServerMethod[] {
     etcd_grpc_proxy_events_coalescing_total: repeated,
   } = metrics.etcd;
   const keyValue = new KeyValue({
-    ...modules,
+    ...deps,
     metrics: { hit: () => hits.inc(), missed: () => misses.inc(), holds: (entries) => held.set(entries) },
   });
   const hubs = new WatchHubs({
-    ...modules,
+    ...deps,
     onEvents: (events) => keyValue.onEvents(events),
     metrics: { shared: (change) => shared.inc(change), repeated: (count) => repeated.inc(count) },
   });
@@ -70,9 +70,9 @@ export function allMethods(modules: ServiceModules): ServerMethod[] {
   const forward =
     leasing === undefined ? named : respectingOwners(leasing.prefix, { clock, forward: named, owned: leasing.owned });
   const special = new Map<string, ServerMethod>([
-    [LeaseKeepAlive.path, keepAliveMethod(new LeaseRenewals(modules), messages?.of(LeaseKeepAlive))],
+    [LeaseKeepAlive.path, keepAliveMethod(new LeaseRenewals(deps), messages?.of(LeaseKeepAlive))],
     [MemberList.path, memberList(keyValue.forward)],
-    [Watch.path, watchMethod({ ...modules, hubs, log: watchLog })],
+    [Watch.path, watchMethod({ ...deps, hubs, log: watchLog })],
   ]);
   return servedMethods.map((method) => {
     const own = special.get(method.path);

@@ -43,9 +43,9 @@ export function forwarded({ path }: MethodDescriptor, forward: Forward, log?: Me
   if (log === undefined) return unary(shape, (message, call) => forward(path, message, call));
   return unary(shape, async (message, call) => {
     log.request(message);
-    const answer = await forward(path, message, call);
-    log.answer(answer);
-    return answer;
+    const response = await forward(path, message, call);
+    log.answer(response);
+    return response;
   });
 }
 
@@ -75,9 +75,9 @@ export function relayed(
     const hold = cluster.hold();
     try {
       const options = cluster.callOptions(optionsOf(call, clock.monotonicMs()));
-      for await (const answer of hold.client.serverStream(opaque, sent, options)) {
+      for await (const response of hold.client.serverStream(opaque, sent, options)) {
         if (call.isCancelled) return;
-        const shown = conversion?.response(answer) ?? answer;
+        const shown = conversion?.response(response) ?? response;
         log?.answer(shown);
         if (call.send(shown)) continue;
         await new Promise<void>((resolve) => {

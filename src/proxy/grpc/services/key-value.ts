@@ -16,7 +16,7 @@ type TxnRequest = etcdserverpb.TxnRequest;
 
 const none = Buffer.alloc(0);
 
-interface KeyValueModules {
+interface KeyValueDeps {
   readonly cluster: Cluster;
   readonly clock: Clock;
   /** Serializable reads never go back to an earlier revision. */
@@ -31,12 +31,12 @@ interface CacheMetrics {
 }
 
 export class KeyValue {
-  readonly #modules: KeyValueModules;
+  readonly #deps: KeyValueDeps;
   readonly #cache: RangeCache;
 
-  constructor(modules: KeyValueModules) {
-    this.#modules = modules;
-    this.#cache = new RangeCache(modules.clock);
+  constructor(deps: KeyValueDeps) {
+    this.#deps = deps;
+    this.#cache = new RangeCache(deps.clock);
   }
 
   /** The cluster has reported changes. */
@@ -49,8 +49,8 @@ export class KeyValue {
   }
 
   readonly forward: Forward = async (path, message, call) => {
-    const options = optionsOf(call, this.#modules.clock.monotonicMs());
-    const send = () => this.#modules.cluster.forward(path, message, options);
+    const options = optionsOf(call, this.#deps.clock.monotonicMs());
+    const send = () => this.#deps.cluster.forward(path, message, options);
     if (path === Range.path) return this.#range(message, options);
     if (!changing.has(path)) return send();
     this.#changes(path, message);
@@ -62,37 +62,37 @@ export class KeyValue {
   };
 
   async #range(message: Buffer, options: CallOptions): Promise<Buffer> {
-    const send = () => this.#modules.cluster.forward(Range.path, message, options);
+    const send = () => this.#deps.cluster.forward(Range.path, message, options);
     const request = decoded(message, RangeRequest.decode);
     if (request === undefined) return send();
     if (!request.serializable) return send();
     // Members check read permissions, so responses to authenticated users are not cached.
     const id = options.metadata?.length === 0 ? message.toString("latin1") : undefined;
     const known = id === undefined ? undefined : this.#cache.get(id);
-    const { metrics } = this.#modules;
+    const { metrics } = this.#deps;
     if (known !== undefined && !this.#isOutdated(known)) {
       metrics.hit();
       return known;
     }
     const { changes } = this.#cache;
-    const answer = await send();
-    if (this.#isOutdated(answer)) return this.#newer(request, options);
+    const response = await send();
+    if (this.#isOutdated(response)) return this.#newer(request, options);
     if (id !== undefined) {
       metrics.missed();
-      this.#cache.add(id, { ...request, answer, changes });
+      this.#cache.add(id, { ...request, answer: response, changes });
       metrics.holds(this.#cache.size);
     }
-    return answer;
+    return response;
   }
 
   /** Retries as a linearizable read, because the member is behind a revision that was already seen. */
   #newer(request: etcdserverpb.RangeRequest, options: CallOptions): Promise<Buffer> {
     const message = RangeRequest.encode({ ...request, serializable: false });
-    return this.#modules.cluster.forward(Range.path, message, options);
+    return this.#deps.cluster.forward(Range.path, message, options);
   }
 
-  #isOutdated(answer: Buffer): boolean {
-    return this.#modules.isOrdered && revisionIn(answer) < this.#modules.cluster.latest.revision;
+  #isOutdated(response: Buffer): boolean {
+    return this.#deps.isOrdered && revisionIn(response) < this.#deps.cluster.latest.revision;
   }
 
   /** To be called before and after a request that changes keys, as a read may overlap it. */
@@ -102,7 +102,7 @@ export class KeyValue {
     const changed = changedBy(path, message);
     if (changed === "all") this.#cache.clear();
     else for (const keys of changed) this.#cache.changed(keys);
-    this.#modules.metrics.holds(this.#cache.size);
+    this.#deps.metrics.holds(this.#cache.size);
   }
 }
 

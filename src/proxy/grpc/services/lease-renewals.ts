@@ -11,7 +11,7 @@ import type { MethodLog } from "./message-log.ts";
 const { LeaseKeepAlive } = services["etcdserverpb.Lease"];
 const { LeaseKeepAliveRequest } = etcdserverpb;
 
-interface RenewalModules {
+interface RenewalDeps {
   readonly cluster: Cluster;
   readonly clock: Clock;
 }
@@ -30,11 +30,11 @@ interface Lease {
  * request, so a lease that has been revoked is never reported as alive.
  */
 export class LeaseRenewals {
-  readonly #modules: RenewalModules;
+  readonly #deps: RenewalDeps;
   readonly #leases = new Map<string, Lease>();
 
-  constructor(modules: RenewalModules) {
-    this.#modules = modules;
+  constructor(deps: RenewalDeps) {
+    this.#deps = deps;
   }
 
   /** The encoded answer. @throws {StatusError} */
@@ -51,7 +51,7 @@ export class LeaseRenewals {
   }
 
   #waitMs({ sentMs }: Lease): number {
-    return sentMs + proxyLimits.renewalIntervalMs - this.#modules.clock.monotonicMs();
+    return sentMs + proxyLimits.renewalIntervalMs - this.#deps.clock.monotonicMs();
   }
 
   async #turnOf(lease: Lease): Promise<void> {
@@ -59,7 +59,7 @@ export class LeaseRenewals {
     const waitMs = this.#waitMs(lease);
     if (waitMs <= 0) return;
     await new Promise<void>((resolve) => {
-      this.#modules.clock.after(waitMs, resolve);
+      this.#deps.clock.after(waitMs, resolve);
     });
   }
 
@@ -68,7 +68,7 @@ export class LeaseRenewals {
     lease: Lease,
     { leaseId, caller }: { readonly leaseId: bigint; readonly caller: Caller },
   ): Promise<Buffer> {
-    const { cluster, clock } = this.#modules;
+    const { cluster, clock } = this.#deps;
     lease.sentMs = clock.monotonicMs();
     lease.next = undefined;
     const message = LeaseKeepAliveRequest.encode(LeaseKeepAliveRequest.create({ id: leaseId }));
@@ -116,9 +116,9 @@ class KeepAliveStream {
       this.#pending += 1;
       if (this.#pending >= proxyLimits.renewalsPerStreamMax) call.pause();
       renewals.renew(id, caller).then(
-        (answer) => {
-          log?.answer(answer);
-          if (!call.send(answer)) {
+        (response) => {
+          log?.answer(response);
+          if (!call.send(response)) {
             this.#isFull = true;
             call.pause();
           }

@@ -19,7 +19,7 @@ interface Keys {
   readonly rangeEnd: Buffer;
 }
 
-interface LeasedKeysModules {
+interface LeasedKeysDeps {
   readonly clock: Clock;
   /** Forwards within the namespace, which also holds the ownership keys. */
   readonly forward: Forward;
@@ -27,9 +27,9 @@ interface LeasedKeysModules {
   readonly owned: OwnedKeys;
 }
 
-export function respectingOwners(prefix: string, modules: LeasedKeysModules): Forward {
+export function respectingOwners(prefix: string, deps: LeasedKeysDeps): Forward {
   const owners = new Namespace(prefix);
-  const { forward, owned } = modules;
+  const { forward, owned } = deps;
   return async (path, message, call) => {
     if (path === Range.path) {
       const request = decoded(message, Range.request.decode);
@@ -49,10 +49,10 @@ export function respectingOwners(prefix: string, modules: LeasedKeysModules): Fo
     );
     for (;;) {
       await Promise.all(written.map((keys) => owned.giveUp(keys)));
-      const answer = TxnResponse.decode(await forward(Txn.path, guarded, call));
-      if (answer.succeeded) return answerOf(answer);
-      const others = answer.responses.flatMap(({ responseRange }) => responseRange?.kvs ?? []);
-      await Promise.all(others.map((owner) => takeFrom(owner, modules, call)));
+      const response = TxnResponse.decode(await forward(Txn.path, guarded, call));
+      if (response.succeeded) return responseOf(response);
+      const others = response.responses.flatMap(({ responseRange }) => responseRange?.kvs ?? []);
+      await Promise.all(others.map((owner) => takeFrom(owner, deps, call)));
     }
   };
 }
@@ -84,7 +84,7 @@ function nobodyOwns(keys: Keys): etcdserverpb.Compare {
 }
 
 /** The answer to the client's own request, with the header of the transaction around it. */
-function answerOf({ header, responses }: etcdserverpb.TxnResponse): Buffer {
+function responseOf({ header, responses }: etcdserverpb.TxnResponse): Buffer {
   const { responsePut, responseDeleteRange, responseTxn } = responses[0]!;
   if (responsePut !== undefined) return Put.response.encode({ ...responsePut, header });
   if (responseDeleteRange !== undefined) {
@@ -96,7 +96,7 @@ function answerOf({ header, responses }: etcdserverpb.TxnResponse): Buffer {
 /** Resolves when the owner has released the key, or its lease has expired. */
 async function takeFrom(
   { key, createRevision }: mvccpb.KeyValue,
-  { clock, forward }: LeasedKeysModules,
+  { clock, forward }: LeasedKeysDeps,
   call: Call,
 ): Promise<void> {
   const isOwned = Compare.create({
@@ -107,8 +107,8 @@ async function takeFrom(
   });
   const requestPut = PutRequest.create({ key, value: revocation, ignoreLease: true });
   const request = TxnRequest.create({ compare: [isOwned], success: [RequestOp.create({ requestPut })] });
-  const answer = TxnResponse.decode(await forward(Txn.path, TxnRequest.encode(request), call));
-  if (!answer.succeeded) return;
+  const response = TxnResponse.decode(await forward(Txn.path, TxnRequest.encode(request), call));
+  if (!response.succeeded) return;
   const look = Range.request.encode(RangeRequest.create({ key }));
   while (!call.isCancelled) {
     const { kvs } = Range.response.decode(await forward(Range.path, look, call));

@@ -23,7 +23,7 @@ export interface ProxyGroup {
   readonly host: string;
 }
 
-interface MemberModules {
+interface MemberDeps {
   readonly own: OwnCalls;
   readonly namespace: Namespace;
   readonly clock: Clock;
@@ -33,7 +33,7 @@ interface MemberModules {
 /** Answers with the registered proxies, or else with this one. */
 export function memberListMethod(
   group: ProxyGroup,
-  { forward, ...modules }: MemberModules & { readonly forward: Forward },
+  { forward, ...deps }: MemberDeps & { readonly forward: Forward },
 ): ServerMethod {
   const { path, request, response } = MemberList;
   if (group.advertised === "") {
@@ -42,7 +42,7 @@ export function memberListMethod(
     );
   }
   return unary(MemberList, async () => {
-    const registered = group.prefix === "" ? [] : await registeredMembers(group, modules);
+    const registered = group.prefix === "" ? [] : await registeredMembers(group, deps);
     const own = memberOf(group.host, group.advertised);
     return MemberListResponse.create({ members: registered.length > 0 ? registered : [own] });
   });
@@ -54,7 +54,7 @@ function memberOf(name: string, address: string): etcdserverpb.Member {
 
 async function registeredMembers(
   { prefix }: ProxyGroup,
-  { own, namespace, logger }: MemberModules,
+  { own, namespace, logger }: MemberDeps,
 ): Promise<etcdserverpb.Member[]> {
   // "0" is the character after "/".
   const [key, rangeEnd] = [Buffer.from(`${prefix}/`), Buffer.from(`${prefix}0`)];
@@ -83,19 +83,19 @@ function registeredIn(value: string): etcdserverpb.Member[] {
 /** Keeps this proxy registered with a lease, so that its entry vanishes with it. */
 export class Registration {
   readonly #group: ProxyGroup;
-  readonly #modules: MemberModules;
+  readonly #deps: MemberDeps;
   #leaseId: bigint | undefined;
   #timer: Timer | undefined;
   #isStopped = false;
 
-  constructor(group: ProxyGroup, modules: MemberModules) {
+  constructor(group: ProxyGroup, deps: MemberDeps) {
     this.#group = group;
-    this.#modules = modules;
+    this.#deps = deps;
   }
 
   /** Resolves after the first attempt. Further attempts run in the background. */
   async start(): Promise<void> {
-    const { logger } = this.#modules;
+    const { logger } = this.#deps;
     const { advertised, ttlSeconds } = this.#group;
     try {
       this.#leaseId = await this.#register();
@@ -114,11 +114,11 @@ export class Registration {
     if (this.#leaseId === undefined) return;
     const request = LeaseRevokeRequest.create({ id: this.#leaseId });
     const options = { timeoutMs: proxyLimits.stopGraceMs };
-    await this.#modules.own.ask(LeaseRevoke, request, options).catch(() => {});
+    await this.#deps.own.ask(LeaseRevoke, request, options).catch(() => {});
   }
 
   async #register(): Promise<bigint> {
-    const { own, namespace } = this.#modules;
+    const { own, namespace } = this.#deps;
     const { advertised, host, prefix, ttlSeconds } = this.#group;
     const grant = LeaseGrantRequest.create({ ttl: BigInt(ttlSeconds) });
     const { id: lease } = await own.ask(LeaseGrant, grant);
@@ -135,7 +135,7 @@ export class Registration {
   }
 
   async #renew(): Promise<void> {
-    const { own, logger } = this.#modules;
+    const { own, logger } = this.#deps;
     const { ttlSeconds } = this.#group;
     try {
       const request = LeaseKeepAliveRequest.create({ id: this.#leaseId! });
@@ -151,7 +151,7 @@ export class Registration {
   }
 
   #later(delayMs: number, run: () => Promise<void>): void {
-    if (!this.#isStopped) this.#timer = this.#modules.clock.after(delayMs, () => void run());
+    if (!this.#isStopped) this.#timer = this.#deps.clock.after(delayMs, () => void run());
   }
 }
 

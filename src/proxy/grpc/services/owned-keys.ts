@@ -44,7 +44,7 @@ interface Session {
   validUntilMs: MonotonicMs;
 }
 
-interface OwnedKeysModules {
+interface OwnedKeysDeps {
   readonly cluster: Cluster;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -56,7 +56,7 @@ interface OwnedKeysModules {
 
 /** Keys that this proxy owns: those that its clients read. A write gives the key up. */
 export class OwnedKeys {
-  readonly #modules: OwnedKeysModules;
+  readonly #deps: OwnedKeysDeps;
   readonly #owners: Namespace;
   /** With one char per byte. */
   readonly #prefix: string;
@@ -69,15 +69,15 @@ export class OwnedKeys {
   #session: Session | undefined;
   #isStopped = false;
 
-  constructor(modules: OwnedKeysModules) {
-    this.#modules = modules;
-    this.#owners = new Namespace(modules.prefix);
-    this.#prefix = idOf(Buffer.from(modules.prefix));
+  constructor(deps: OwnedKeysDeps) {
+    this.#deps = deps;
+    this.#owners = new Namespace(deps.prefix);
+    this.#prefix = idOf(Buffer.from(deps.prefix));
   }
 
   /** Starts acquiring keys as they are read, provided the cluster allows anonymous reads. Retries automatically. */
   async start(): Promise<void> {
-    const { cluster, clock, logger } = this.#modules;
+    const { cluster, clock, logger } = this.#deps;
     const sentMs = clock.monotonicMs();
     try {
       await this.#checkAccess();
@@ -107,7 +107,7 @@ export class OwnedKeys {
 
   /** Serves a read; undefined if it must go to a member. */
   async answer(request: RangeRequest, call: Call): Promise<Buffer | undefined> {
-    const { clock, cluster } = this.#modules;
+    const { clock, cluster } = this.#deps;
     const session = this.#session;
     if (session === undefined || clock.monotonicMs() >= session.validUntilMs) return undefined;
     // Members check what a user may read.
@@ -116,11 +116,11 @@ export class OwnedKeys {
     const owned = this.#keys.get(id);
     if (owned !== undefined) {
       if (owned.kvs === undefined) return undefined;
-      this.#modules.onHit();
+      this.#deps.onHit();
       return answerWith(cluster.latest.header, owned.kvs);
     }
-    const isRefused = request.serializable || this.#taking.has(id) || this.#wasFreed(id);
-    return isRefused ? undefined : this.#take(request.key, session, call);
+    const isRejected = request.serializable || this.#taking.has(id) || this.#wasFreed(id);
+    return isRejected ? undefined : this.#take(request.key, session, call);
   }
 
   /** To be called before keys are written. */
@@ -137,7 +137,7 @@ export class OwnedKeys {
   }
 
   async #take(key: Buffer, session: Session, call: Call): Promise<Buffer | undefined> {
-    const { clock, cluster } = this.#modules;
+    const { clock, cluster } = this.#deps;
     const id = idOf(key);
     this.#taking.set(id, false);
     try {
@@ -165,7 +165,7 @@ export class OwnedKeys {
    */
   #takeRequest(clientKey: Buffer, { leaseId: lease }: Session): etcdserverpb.TxnRequest {
     const place = this.#placeOf(idOf(clientKey));
-    const key = this.#modules.namespace.key(clientKey);
+    const key = this.#deps.namespace.key(clientKey);
     const read = RequestOp.create({ requestRange: RangeRequest.create({ key }) });
     const { GREATER: result } = CompareResult;
     return TxnRequest.create({
@@ -194,7 +194,7 @@ export class OwnedKeys {
 
   /** Resolves when others may write the key. */
   async #free(id: string, revision: number): Promise<void> {
-    const { cluster, clock } = this.#modules;
+    const { cluster, clock } = this.#deps;
     this.#keys.delete(id);
     this.#noteFreed(id);
     if (this.#taking.has(id)) this.#taking.set(id, true);
@@ -219,7 +219,7 @@ export class OwnedKeys {
 
   /** Frees keys that others want to write. */
   async #listen(session: Session, startRevision: number): Promise<void> {
-    const { logger, namespace } = this.#modules;
+    const { logger, namespace } = this.#deps;
     const everything = this.#owners.watched({ key: none, rangeEnd: openEnd });
     const options = { ...namespace.watched(everything), startRevision, noDelete: true };
     const { signal } = session.ended;
@@ -239,7 +239,7 @@ export class OwnedKeys {
 
   async #renew(session: Session): Promise<void> {
     if (this.#session !== session) return;
-    const { cluster, clock } = this.#modules;
+    const { cluster, clock } = this.#deps;
     const sentMs = clock.monotonicMs();
     try {
       await this.#checkAccess();
@@ -255,7 +255,7 @@ export class OwnedKeys {
 
   async #end(session: Session): Promise<void> {
     if (this.#session !== session) return;
-    const { cluster, clock } = this.#modules;
+    const { cluster, clock } = this.#deps;
     this.#session = undefined;
     this.#keys.clear();
     session.ended.abort();
@@ -269,16 +269,16 @@ export class OwnedKeys {
   /** @throws {StatusError} once authentication is enabled: only members know what each user may read */
   async #checkAccess(): Promise<void> {
     const request = RangeRequest.create({ key: this.#placeOf(""), countOnly: true });
-    await this.#modules.cluster.ask(Range, request, { timeoutMs: ownedMs });
+    await this.#deps.cluster.ask(Range, request, { timeoutMs: ownedMs });
   }
 
   /** The owner's key. */
   #placeOf(id: string): Buffer {
-    return this.#modules.namespace.key(Buffer.from(`${this.#prefix}${id}`, "latin1"));
+    return this.#deps.namespace.key(Buffer.from(`${this.#prefix}${id}`, "latin1"));
   }
 
   #noteFreed(id: string): void {
-    const nowMs = this.#modules.clock.monotonicMs();
+    const nowMs = this.#deps.clock.monotonicMs();
     this.#freedAtMs.delete(id);
     this.#freedAtMs.set(id, nowMs);
     for (const [other, atMs] of this.#freedAtMs) {
@@ -289,7 +289,7 @@ export class OwnedKeys {
 
   #wasFreed(id: string): boolean {
     const atMs = this.#freedAtMs.get(id) ?? Number.NEGATIVE_INFINITY;
-    return this.#modules.clock.monotonicMs() - atMs < proxyLimits.freedKeyMs;
+    return this.#deps.clock.monotonicMs() - atMs < proxyLimits.freedKeyMs;
   }
 }
 
@@ -310,6 +310,6 @@ function isCreatedAt(key: Buffer, revision: number): etcdserverpb.Compare {
 }
 
 function answerWith(header: etcdserverpb.ResponseHeader | undefined, kvs: readonly KeyValue[]): Buffer {
-  const answer = { header, kvs: [...kvs], count: kvs.length };
-  return RangeResponse.encode(RangeResponse.create(answer));
+  const response = { header, kvs: [...kvs], count: kvs.length };
+  return RangeResponse.encode(RangeResponse.create(response));
 }

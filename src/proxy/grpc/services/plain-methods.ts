@@ -1,7 +1,7 @@
 import type { Clock } from "../../../platform/base/index.ts";
 import type { ServerMethod } from "../../../wire/grpc/index.ts";
 import { services } from "../../../wire/protobuf/index.ts";
-import { worldOf } from "../cluster/client-world.ts";
+import { depsOf } from "../cluster/client-world.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { optionsOf } from "../cluster/credentials.ts";
 import { Namespace } from "../namespace/namespace.ts";
@@ -14,7 +14,7 @@ import { watchMethod } from "./watch-method.ts";
 const { Watch } = services["etcdserverpb.Watch"];
 const { LeaseKeepAlive } = services["etcdserverpb.Lease"];
 
-interface PlainModules {
+interface PlainDeps {
   readonly cluster: Cluster;
   readonly clock: Clock;
 }
@@ -22,16 +22,16 @@ interface PlainModules {
 /**
  * The services of a cluster without a cache, a namespace or metrics: for programs that show them in another protocol.
  */
-export function plainMethods(modules: PlainModules): ServerMethod[] {
-  const { cluster, clock } = modules;
+export function plainMethods(deps: PlainDeps): ServerMethod[] {
+  const { cluster, clock } = deps;
   const forward: Forward = (path, message, call) =>
     cluster.forward(path, message, optionsOf(call, clock.monotonicMs()));
   const namespace = new Namespace("");
   const metrics = { shared() {}, repeated() {} };
-  const hubs = new WatchHubs({ cluster, clock, namespace, metrics, world: worldOf(clock), onEvents() {} });
+  const hubs = new WatchHubs({ cluster, clock, namespace, metrics, deps: depsOf(clock), onEvents() {} });
   return servedMethods.map((method) => {
     if (method.path === Watch.path) return watchMethod({ cluster, namespace, hubs, log: undefined });
-    if (method.path === LeaseKeepAlive.path) return keepAliveMethod(new LeaseRenewals(modules));
+    if (method.path === LeaseKeepAlive.path) return keepAliveMethod(new LeaseRenewals(deps));
     if (!method.responseStream) return forwarded(method, forward);
     return relayed(method, { cluster, clock, conversion: undefined, log: undefined });
   });

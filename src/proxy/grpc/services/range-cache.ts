@@ -56,8 +56,8 @@ export class RangeCache {
   }
 
   add(id: string, read: Keys & { readonly answer: Buffer; readonly changes: number }): void {
-    const { answer, changes, key, rangeEnd } = read;
-    if (changes !== this.#changes || answer.length > proxyLimits.cachedAnswerBytesMax) return;
+    const { answer: response, changes, key, rangeEnd } = read;
+    if (changes !== this.#changes || response.length > proxyLimits.cachedResponseBytesMax) return;
     const known = this.#entries.get(id);
     if (known !== undefined) this.#drop(known);
     const entry: Entry = {
@@ -65,11 +65,11 @@ export class RangeCache {
       key: key.toString("latin1"),
       end: rangeEnd.length === 0 ? undefined : rangeEnd.toString("latin1"),
       // The answer may be a small part of a large buffer.
-      answer: Buffer.from(answer),
+      answer: Buffer.from(response),
       atMs: this.#clock.monotonicMs(),
     };
     this.#entries.set(id, entry);
-    this.#bytes += answer.length;
+    this.#bytes += response.length;
     if (entry.end !== undefined) this.#intervals.add(entry);
     else {
       const sameKey = this.#byKey.get(entry.key) ?? new Set();

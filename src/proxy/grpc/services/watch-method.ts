@@ -10,7 +10,7 @@ import type { MethodLog } from "./message-log.ts";
 
 const { Watch } = services["etcdserverpb.Watch"];
 
-interface WatchModules {
+interface WatchDeps {
   readonly cluster: Cluster;
   readonly namespace: Namespace;
   readonly hubs: WatchHubs;
@@ -18,7 +18,7 @@ interface WatchModules {
 }
 
 /** etcdserverpb.Watch/Watch */
-export function watchMethod({ cluster, namespace, hubs, log }: WatchModules): ServerMethod {
+export function watchMethod({ cluster, namespace, hubs, log }: WatchDeps): ServerMethod {
   return streaming({ ...Watch, response: encoded }, (call) => {
     const caller = callerOf(call.metadata);
     const header = () => cluster.latest.header;

@@ -9,13 +9,13 @@ import type { WatchHub } from "./watch-hub.ts";
 
 const { WatchCreateRequest, WatchRequest, WatchResponse } = etcdserverpb;
 type CreateRequest = etcdserverpb.WatchCreateRequest;
-type Answer = etcdserverpb.WatchResponse;
+type Response = etcdserverpb.WatchResponse;
 type Call = BidiCall<etcdserverpb.WatchRequest, Buffer>;
 
 /** A watch not yet confirmed to the client. */
 interface Creating {
   readonly watcher: ClientWatcher | undefined;
-  answer: Answer | undefined;
+  answer: Response | undefined;
   /** The client has cancelled it already. */
   isCanceled: boolean;
 }
@@ -69,22 +69,22 @@ export class ClientWatches {
   }
 
   /** Answers the client's request for progress, unless it is behind. */
-  onStreamProgress(answer: Answer): void {
-    const revision = answer.header?.revision ?? 0;
+  onStreamProgress(response: Response): void {
+    const revision = response.header?.revision ?? 0;
     const hub = this.#askedHub;
     const isBehind =
       this.#isFull ||
       this.#parked.size > 0 ||
       this.#creating.length > 0 ||
       [...this.#watchers.values()].some((watcher) => watcher.startRevision > revision || watcher.hub !== hub);
-    if (!isBehind) this.send(answer);
+    if (!isBehind) this.send(response);
   }
 
-  onCreated(watcher: ClientWatcher, answer: Answer): void {
+  onCreated(watcher: ClientWatcher, response: Response): void {
     const place = this.#creating.find((creating) => creating.watcher === watcher);
     // A resumed watcher has no pending create request.
     if (place === undefined) return;
-    place.answer = answer.canceled ? answer : this.#admit(watcher, answer);
+    place.answer = response.canceled ? response : this.#admit(watcher, response);
     this.#sendCreated();
   }
 
@@ -100,14 +100,14 @@ export class ClientWatches {
     return true;
   }
 
-  onCanceled(watcher: ClientWatcher, answer: Answer): void {
+  onCanceled(watcher: ClientWatcher, response: Response): void {
     this.#watchers.delete(watcher.id);
-    if (answer.compactRevision > 0) this.#spentIds.add(watcher.id);
-    this.send(WatchResponse.create({ ...answer, watchId: watcher.id }));
+    if (response.compactRevision > 0) this.#spentIds.add(watcher.id);
+    this.send(WatchResponse.create({ ...response, watchId: watcher.id }));
   }
 
-  send(answer: Answer): void {
-    const encoded = WatchResponse.encode(answer);
+  send(response: Response): void {
+    const encoded = WatchResponse.encode(response);
     this.#options.log?.answer(encoded);
     this.#sent(this.#call.send(encoded));
   }
@@ -122,8 +122,8 @@ export class ClientWatches {
 
   #create(request: CreateRequest): void {
     if (this.#size >= proxyLimits.watchersPerStreamMax) {
-      const answer = this.#refusal(etcdErrors.RequestTooManyRequests.message);
-      this.#creating.push({ watcher: undefined, answer, isCanceled: false });
+      const response = this.#rejection(etcdErrors.RequestTooManyRequests.message);
+      this.#creating.push({ watcher: undefined, answer: response, isCanceled: false });
       this.#sendCreated();
       return;
     }
@@ -152,17 +152,17 @@ export class ClientWatches {
   }
 
   /** Gives the watcher its ID. IDs of refused ones are not used up, as at a member. */
-  #admit(watcher: ClientWatcher, answer: Answer): Answer {
+  #admit(watcher: ClientWatcher, response: Response): Response {
     if (watcher.id !== 0n && this.#isTaken(watcher.id)) {
       watcher.hub?.remove(watcher);
-      return this.#refusal(etcdErrors.WatcherDuplicateId.message);
+      return this.#rejection(etcdErrors.WatcherDuplicateId.message);
     }
     if (watcher.id === 0n) watcher.id = this.#freeId();
     this.#watchers.set(watcher.id, watcher);
-    return WatchResponse.create({ ...answer, watchId: watcher.id });
+    return WatchResponse.create({ ...response, watchId: watcher.id });
   }
 
-  #refusal(cancelReason: string): Answer {
+  #rejection(cancelReason: string): Response {
     const header = this.#options.header();
     const facts = { watchId: noWatchId, created: true, canceled: true };
     return WatchResponse.create({ ...facts, header, cancelReason });
@@ -267,21 +267,21 @@ class ClientWatcher implements Watcher {
     this.idField = encodeWatchId(id);
   }
 
-  onCreated(answer: Answer): void {
-    this.#stream.onCreated(this, answer);
+  onCreated(response: Response): void {
+    this.#stream.onCreated(this, response);
   }
 
   onEvents(delivery: Delivery): boolean {
     return this.#stream.sendEvents(this, delivery);
   }
 
-  onProgress(answer: Answer): void {
+  onProgress(response: Response): void {
     if (!this.#wantsProgress) return;
-    this.#stream.send(WatchResponse.create({ ...answer, watchId: this.id }));
+    this.#stream.send(WatchResponse.create({ ...response, watchId: this.id }));
   }
 
-  onCanceled(answer: Answer): void {
-    this.#stream.onCanceled(this, answer);
+  onCanceled(response: Response): void {
+    this.#stream.onCanceled(this, response);
   }
 
   onLost(error: unknown): void {

@@ -24,11 +24,11 @@ export interface Watcher {
   /** The watch at the cluster that it shares. */
   source: ClusterWatch | undefined;
   /** The cluster accepts the watch or, if `answer.canceled`, refuses it. Also called when it resumes. */
-  onCreated(answer: WatchResponse): void;
+  onCreated(response: WatchResponse): void;
   /** False: the client is slow. The watcher then leaves the hub, and may be added again. */
   onEvents(delivery: Delivery): boolean;
-  onProgress(answer: WatchResponse): void;
-  onCanceled(answer: WatchResponse): void;
+  onProgress(response: WatchResponse): void;
+  onCanceled(response: WatchResponse): void;
   /** The watch cannot go on. */
   onLost(error: unknown): void;
 }
@@ -64,9 +64,9 @@ export class ClusterWatch {
   }
 
   /** @param historyMs - how long history may take to begin or continue */
-  accepted(answer: WatchResponse, { nowMs, historyMs }: { nowMs: MonotonicMs; historyMs: number }) {
-    const current = answer.header?.revision ?? 0;
-    this.state = { kind: "active", watchId: answer.watchId };
+  accepted(response: WatchResponse, { nowMs, historyMs }: { nowMs: MonotonicMs; historyMs: number }) {
+    const current = response.header?.revision ?? 0;
+    this.state = { kind: "active", watchId: response.watchId };
     this.#acceptedAt = current;
     if (this.nextRevision === 0) this.nextRevision = current + 1;
     else if (this.nextRevision <= current) this.#historyUntilMs = nowMs + historyMs;

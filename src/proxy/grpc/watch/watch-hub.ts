@@ -3,7 +3,7 @@
 // breaks, watches resume on another member at the revision after the last one delivered.
 
 import { type ClientStream, isHalting, isStaleToken, StreamLoop } from "../../../client/core/index.ts";
-import type { ClientError, ClientWorld } from "../../../client/light/index.ts";
+import type { ClientDeps, ClientError } from "../../../client/light/index.ts";
 import { assert, type Clock, etcdErrors, type Timer } from "../../../platform/base/index.ts";
 import { StatusCode, StatusError } from "../../../wire/grpc/index.ts";
 import { etcdserverpb, type mvccpb, services } from "../../../wire/protobuf/index.ts";
@@ -18,10 +18,10 @@ const { Watch } = services["etcdserverpb.Watch"];
 type WatchResponse = etcdserverpb.WatchResponse;
 type Stream = ClientStream<etcdserverpb.WatchRequest, WatchResponse>;
 
-export interface HubModules {
+export interface HubDeps {
   readonly cluster: Cluster;
   readonly clock: Clock;
-  readonly world: ClientWorld;
+  readonly deps: ClientDeps;
   /** Converts the cluster's keys to those of clients. */
   readonly shown: (events: readonly mvccpb.Event[]) => readonly mvccpb.Event[];
   /** Called with the cluster's events before they are delivered. */
@@ -37,7 +37,7 @@ interface WatchMetrics {
 }
 
 interface Progress {
-  onStreamProgress(answer: WatchResponse): void;
+  onStreamProgress(response: WatchResponse): void;
 }
 
 /** The watches of one range at the cluster. */
@@ -59,7 +59,7 @@ interface OpenStream {
 const pauseMs = { first: 1, factor: 1.25, max: 100 } as const;
 
 export class WatchHub {
-  readonly #modules: HubModules;
+  readonly #deps: HubDeps;
   readonly #caller: Caller;
   readonly #onIdle: () => void;
   readonly #ranges = new Map<string, RangeWatches>();
@@ -79,12 +79,12 @@ export class WatchHub {
   #joining: Timer | undefined;
 
   /** `onIdle` is called whenever the last watcher has left. */
-  constructor(caller: Caller, modules: HubModules, onIdle: () => void) {
+  constructor(caller: Caller, deps: HubDeps, onIdle: () => void) {
     this.#caller = caller;
-    this.#modules = modules;
+    this.#deps = deps;
     this.#onIdle = onIdle;
     this.#loop = new StreamLoop({
-      world: modules.world,
+      deps: deps.deps,
       openStream: (signal) => this.#openStream(signal),
       serve: (stream) => this.#serve(stream),
       pauseMsAfter: (error) => this.#pauseMsAfter(error),
@@ -115,7 +115,7 @@ export class WatchHub {
     if (source === undefined) return;
     watcher.source = undefined;
     source.watchers.delete(watcher);
-    if (source.watchers.size > 0) this.#modules.metrics.shared(-1);
+    if (source.watchers.size > 0) this.#deps.metrics.shared(-1);
     else this.#end(source);
   }
 
@@ -131,11 +131,11 @@ export class WatchHub {
 
   async #openStream(signal: AbortSignal): Promise<Stream> {
     this.#hold?.release();
-    const hold = this.#modules.cluster.hold();
+    const hold = this.#deps.cluster.hold();
     this.#hold = hold;
     const { metadata, requiresLeader } = this.#caller;
     try {
-      const options = this.#modules.cluster.callOptions({ signal, metadata, requiresLeader });
+      const options = this.#deps.cluster.callOptions({ signal, metadata, requiresLeader });
       return await hold.client.stream(Watch, options);
     } catch (error) {
       hold.release();
@@ -151,7 +151,7 @@ export class WatchHub {
     try {
       for (const watch of this.#watches) this.#create(watch);
       this.#sendProgressRequest();
-      for await (const answer of stream.responses()) this.#onAnswer(open, answer);
+      for await (const response of stream.responses()) this.#onResponse(open, response);
     } finally {
       stream.cancel();
       hold?.release();
@@ -165,7 +165,7 @@ export class WatchHub {
   async #pauseMsAfter(error: ClientError | undefined): Promise<number> {
     if (error?.message === etcdErrors.NoLeader.message) {
       this.#leaderless += 1;
-      if (this.#leaderless > this.#modules.cluster.endpoints.length) throw error;
+      if (this.#leaderless > this.#deps.cluster.endpoints.length) throw error;
     } else if (error !== undefined && isHalting(error)) throw error;
     this.#pauseMs = Math.min(this.#pauseMs * pauseMs.factor, pauseMs.max);
     return this.#pauseMs;
@@ -175,7 +175,7 @@ export class WatchHub {
   #fail(error: Error): void {
     this.#loop.stop();
     this.#leaderless = 0;
-    const told = this.#modules.cluster.statusOf(error);
+    const told = this.#deps.cluster.statusOf(error);
     for (const watch of [...this.#watches]) this.#lose(watch, told);
   }
 
@@ -186,48 +186,48 @@ export class WatchHub {
     }
   }
 
-  #onAnswer(open: OpenStream, answer: WatchResponse): void {
-    this.#modules.cluster.latest.noteHeader(answer.header);
-    if (answer.created) this.#onCreated(open, answer);
-    else if (answer.watchId === noWatchId) this.#onStreamProgress(answer);
+  #onResponse(open: OpenStream, response: WatchResponse): void {
+    this.#deps.cluster.latest.noteHeader(response.header);
+    if (response.created) this.#onCreated(open, response);
+    else if (response.watchId === noWatchId) this.#onStreamProgress(response);
     else {
-      const watch = open.active.get(answer.watchId);
+      const watch = open.active.get(response.watchId);
       // Late answers for a watch that has ended.
       if (watch === undefined) return;
-      if (answer.canceled) this.#onCanceled(open, watch, answer);
-      else if (answer.events.length > 0) this.#onEvents(watch, answer);
-      else this.#onProgress(watch, answer);
+      if (response.canceled) this.#onCanceled(open, watch, response);
+      else if (response.events.length > 0) this.#onEvents(watch, response);
+      else this.#onProgress(watch, response);
     }
   }
 
-  #onCreated(open: OpenStream, answer: WatchResponse): void {
+  #onCreated(open: OpenStream, response: WatchResponse): void {
     const watch = open.creating.shift();
     assert(watch !== undefined, "the cluster confirms only requested watches");
-    if (answer.canceled || answer.watchId < 0n) {
-      if (!isStaleToken(answer.cancelReason) || !this.#renewsToken(open)) {
-        this.#onRefused(watch, answer);
+    if (response.canceled || response.watchId < 0n) {
+      if (!isStaleToken(response.cancelReason) || !this.#renewsToken(open)) {
+        this.#onRejected(watch, response);
       } else if (watch.state.kind === "creating") watch.state = { kind: "waiting" };
       return;
     }
     this.#isTokenNew = false;
     if (watch.state.kind !== "creating") {
-      cancel(open, answer.watchId);
+      cancel(open, response.watchId);
       return;
     }
-    open.active.set(answer.watchId, watch);
-    watch.accepted(answer, this.#now());
+    open.active.set(response.watchId, watch);
+    watch.accepted(response, this.#now());
     this.#pauseMs = pauseMs.first;
     this.#leaderless = 0;
     for (const watcher of watch.watchers) {
       if (watcher.nextRevision === 0) watcher.nextRevision = watch.nextRevision;
-      watcher.onCreated(answer);
+      watcher.onCreated(response);
     }
     this.#join(watch);
   }
 
   /** The token belongs to the stream: all watches resume on another one. False: a new one would not help. */
   #renewsToken(open: OpenStream): boolean {
-    const { cluster } = this.#modules;
+    const { cluster } = this.#deps;
     if (open.isTokenStale) return true;
     if (this.#isTokenNew || !cluster.hasUser || this.#hold === undefined) return false;
     this.#isTokenNew = true;
@@ -240,37 +240,37 @@ export class WatchHub {
    * If a resumed watch is refused, the client must recreate it: its token may have been valid for the first stream
    * only.
    */
-  #onRefused(watch: ClusterWatch, answer: WatchResponse): void {
+  #onRejected(watch: ClusterWatch, response: WatchResponse): void {
     const wasAccepted = watch.joinableFrom !== Number.POSITIVE_INFINITY;
-    if (wasAccepted && answer.compactRevision === 0) {
-      this.#lose(watch, new StatusError(StatusCode.unavailable, answer.cancelReason));
+    if (wasAccepted && response.compactRevision === 0) {
+      this.#lose(watch, new StatusError(StatusCode.unavailable, response.cancelReason));
       return;
     }
     for (const watcher of [...watch.watchers]) {
       this.remove(watcher);
-      if (wasAccepted) watcher.onCanceled(answer);
-      else watcher.onCreated(answer);
+      if (wasAccepted) watcher.onCanceled(response);
+      else watcher.onCreated(response);
     }
   }
 
-  #onCanceled(open: OpenStream, watch: ClusterWatch, answer: WatchResponse): void {
-    open.active.delete(answer.watchId);
+  #onCanceled(open: OpenStream, watch: ClusterWatch, response: WatchResponse): void {
+    open.active.delete(response.watchId);
     watch.state = { kind: "waiting" };
     for (const watcher of [...watch.watchers]) {
       this.remove(watcher);
       // Some watchers of this watch may be ahead of the compaction.
-      const isSpared = answer.compactRevision > 0 && watcher.nextRevision >= answer.compactRevision;
+      const isSpared = response.compactRevision > 0 && watcher.nextRevision >= response.compactRevision;
       if (isSpared) this.add(watcher);
-      else watcher.onCanceled(answer);
+      else watcher.onCanceled(response);
     }
   }
 
-  #onEvents(watch: ClusterWatch, answer: WatchResponse): void {
-    const { onEvents, shown, metrics } = this.#modules;
-    onEvents(answer.events);
-    const delivery = new Delivery({ ...answer, events: shown(answer.events) });
+  #onEvents(watch: ClusterWatch, response: WatchResponse): void {
+    const { onEvents, shown, metrics } = this.#deps;
+    onEvents(response.events);
+    const delivery = new Delivery({ ...response, events: shown(response.events) });
     watch.delivered(delivery.lastRevision, this.#now());
-    metrics.repeated((watch.watchers.size - 1) * answer.events.length);
+    metrics.repeated((watch.watchers.size - 1) * response.events.length);
     for (const watcher of watch.watchers) {
       if (watcher.nextRevision > delivery.lastRevision) continue;
       if (watcher.onEvents(delivery)) watcher.nextRevision = delivery.lastRevision + 1;
@@ -279,20 +279,20 @@ export class WatchHub {
     this.#join(watch);
   }
 
-  #onProgress(watch: ClusterWatch, answer: WatchResponse): void {
-    const revision = answer.header?.revision ?? 0;
+  #onProgress(watch: ClusterWatch, response: WatchResponse): void {
+    const revision = response.header?.revision ?? 0;
     watch.progressed(revision);
     for (const watcher of watch.watchers) {
       if (watcher.nextRevision > revision + 1) continue;
       watcher.nextRevision = revision + 1;
-      watcher.onProgress(answer);
+      watcher.onProgress(response);
     }
   }
 
-  #onStreamProgress(answer: WatchResponse): void {
+  #onStreamProgress(response: WatchResponse): void {
     const askers = [...this.#askers];
     this.#askers.clear();
-    for (const asker of askers) asker.onStreamProgress(answer);
+    for (const asker of askers) asker.onStreamProgress(response);
   }
 
   #create(watch: ClusterWatch): void {
@@ -316,7 +316,7 @@ export class WatchHub {
     if (range?.main === watch) range.main = undefined;
     if (range?.all.size === 0) this.#ranges.delete(watch.range.id);
     // Deferred, because a watcher may be about to be added again.
-    if (this.#watches.size === 0) this.#modules.clock.soon(() => this.#stopIfIdle());
+    if (this.#watches.size === 0) this.#deps.clock.soon(() => this.#stopIfIdle());
   }
 
   #stopIfIdle(): void {
@@ -348,7 +348,7 @@ export class WatchHub {
   }
 
   #move(from: ClusterWatch, to: ClusterWatch): void {
-    this.#modules.metrics.shared(1);
+    this.#deps.metrics.shared(1);
     for (const watcher of from.watchers) {
       watcher.source = to;
       to.watchers.add(watcher);
@@ -359,7 +359,7 @@ export class WatchHub {
 
   /** Retries merging on a timer: an idle watch would otherwise never notice that it has caught up. */
   #joinLater(): void {
-    this.#joining ??= this.#modules.clock.after(proxyLimits.joinMs, () => {
+    this.#joining ??= this.#deps.clock.after(proxyLimits.joinMs, () => {
       this.#joining = undefined;
       for (const { all } of this.#ranges.values()) {
         if (all.size < 2) continue;
@@ -375,7 +375,7 @@ export class WatchHub {
   }
 
   #now(): { readonly nowMs: number; readonly historyMs: number } {
-    return { nowMs: this.#modules.clock.monotonicMs(), historyMs: proxyLimits.historyPauseMs };
+    return { nowMs: this.#deps.clock.monotonicMs(), historyMs: proxyLimits.historyPauseMs };
   }
 }
 

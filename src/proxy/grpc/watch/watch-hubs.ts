@@ -1,35 +1,35 @@
 import type { mvccpb } from "../../../wire/protobuf/index.ts";
 import type { Caller } from "../cluster/credentials.ts";
 import type { Namespace } from "../namespace/namespace.ts";
-import { type HubModules, WatchHub } from "./watch-hub.ts";
+import { type HubDeps, WatchHub } from "./watch-hub.ts";
 
 type Event = mvccpb.Event;
 
 /** One hub for each set of credentials that has watches: the cluster decides for each user what it may watch. */
 export class WatchHubs {
-  readonly #modules: HubModules;
+  readonly #deps: HubDeps;
   readonly #hubs = new Map<string, WatchHub>();
 
-  constructor(modules: Omit<HubModules, "shown"> & { readonly namespace: Namespace }) {
-    const { namespace } = modules;
+  constructor(deps: Omit<HubDeps, "shown"> & { readonly namespace: Namespace }) {
+    const { namespace } = deps;
     const shownKey = (kv: Event["kv"]) => kv && { ...kv, key: namespace.shown(kv.key) };
     const shown = (events: readonly Event[]): readonly Event[] =>
       namespace.isWhole
         ? events
         : events.map((event) => ({ ...event, kv: shownKey(event.kv), prevKv: shownKey(event.prevKv) }));
-    this.#modules = { ...modules, shown };
+    this.#deps = { ...deps, shown };
   }
 
   /** A hub that nobody else gets. */
   isolated(caller: Caller): WatchHub {
-    return new WatchHub(caller, this.#modules, () => undefined);
+    return new WatchHub(caller, this.#deps, () => undefined);
   }
 
   of(caller: Caller): WatchHub {
     const key = `${caller.requiresLeader} ${caller.key}`;
     const known = this.#hubs.get(key);
     if (known !== undefined) return known;
-    const hub = new WatchHub(caller, this.#modules, () => {
+    const hub = new WatchHub(caller, this.#deps, () => {
       if (this.#hubs.get(key) === hub) this.#hubs.delete(key);
     });
     this.#hubs.set(key, hub);

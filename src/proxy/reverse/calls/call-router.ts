@@ -11,14 +11,14 @@ import type {
 import type { ClientSession } from "../members/member-pool.ts";
 import { methodAt, type ProxiedMethod } from "../methods.ts";
 import { loopText } from "../upstream/upstream.ts";
-import { type CallRequest, type CallStart, type CallWorld, endCall, readonlyText } from "./call-world.ts";
+import { type CallDeps, type CallRequest, type CallStart, endCall, readonlyText } from "./call-world.ts";
 import { ForwardedCall } from "./forwarded-call.ts";
 import { type HeaderForwarder, viaField } from "./headers.ts";
 import { ReadCheck } from "./read-check.ts";
 import { RenewalRelay } from "./renewal-relay.ts";
 import { WatchRelay } from "./watch-relay.ts";
 
-interface RouterOptions extends CallWorld {
+interface RouterOptions extends CallDeps {
   readonly headers: HeaderForwarder;
   /** Writes are refused. */
   readonly isReadonly: boolean;

@@ -7,7 +7,7 @@ import type { ProxiedMethod } from "../methods.ts";
 import type { HeldBytes } from "./held-bytes.ts";
 
 /** What all calls share. */
-export interface CallWorld {
+export interface CallDeps {
   readonly clock: Clock;
   readonly pool: MemberPool;
   readonly held: HeldBytes;
@@ -45,7 +45,7 @@ export class MemberWait {
 
   /** Calls `tryAgain` once there may be a member, or `giveUp` after some time. */
   constructor(
-    { clock, pool }: CallWorld,
+    { clock, pool }: CallDeps,
     { tryAgain, giveUp, leftMs }: { tryAgain(): void; giveUp(): void; leftMs: number },
   ) {
     this.#timer = clock.after(leftMs, () => {
@@ -65,14 +65,14 @@ export class MemberWait {
 }
 
 /** Why no member can serve, for clients. */
-export function nobodyText({ pool }: CallWorld): string {
+export function nobodyText({ pool }: CallDeps): string {
   const members = pool.upstreams.map(({ url, failure, fitness }) => {
     return `${url}: ${failure === "" ? fitness : failure}`;
   });
   return `etcdproxy: no member can be reached (${members.length === 0 ? "none is known" : members.join("; ")})`;
 }
 
-export function isCrowded({ pool }: CallWorld): boolean {
+export function isCrowded({ pool }: CallDeps): boolean {
   return pool.waitingCount >= callLimits.waitingMax;
 }
 

@@ -2,7 +2,7 @@ import { type MonotonicMs, StatusCode } from "../../../platform/base/index.ts";
 import { ErrorCode, type ResponseHead } from "../../../wire/http2/index.ts";
 import { callLimits } from "../limits.ts";
 import type { Upstream } from "../upstream/upstream.ts";
-import { type CallStart, type CallWorld, lostText } from "./call-world.ts";
+import { type CallDeps, type CallStart, lostText } from "./call-world.ts";
 import { copyBytes } from "./copy-bytes.ts";
 import { responseHeaders, withTimeout } from "./headers.ts";
 import { MemberStay, Relay } from "./relay.ts";
@@ -19,8 +19,8 @@ export class ForwardedCall extends Relay<Attempt> {
   /** Set when the request first has to wait. */
   #deadlineMs: MonotonicMs | undefined;
 
-  constructor(start: CallStart, world: CallWorld, isWhole: boolean) {
-    super(start, world);
+  constructor(start: CallStart, deps: CallDeps, isWhole: boolean) {
+    super(start, deps);
     this.#isWhole = isWhole;
     this.send();
   }
@@ -56,7 +56,7 @@ export class ForwardedCall extends Relay<Attempt> {
   ended(trailers: ResponseHead | undefined): void {
     this.isOver = true;
     this.client.finish(trailers && responseHeaders(trailers));
-    this.world.ended(undefined);
+    this.deps.ended(undefined);
   }
 
   /** @param isUntouched - The member cannot have executed anything. */
@@ -68,7 +68,7 @@ export class ForwardedCall extends Relay<Attempt> {
 
   /** Whether to retry a read: this member is unavailable and another one is available. */
   mayAskAnother(upstream: Upstream): boolean {
-    return this.#isRead && this.#isRepeatable && this.world.pool.hasBetterThan(upstream);
+    return this.#isRead && this.#isRepeatable && this.deps.pool.hasBetterThan(upstream);
   }
 
   get #isRead(): boolean {
@@ -89,11 +89,11 @@ export class ForwardedCall extends Relay<Attempt> {
 
   protected send(): void {
     const { request, session } = this.start;
-    const upstream = this.world.pool.upstreamFor(session);
+    const upstream = this.deps.pool.upstreamFor(session);
     const connection = upstream?.connection();
     if (upstream === undefined || connection === undefined) {
       const timeoutMs = request.timeoutMs ?? Number.POSITIVE_INFINITY;
-      this.#deadlineMs ??= this.world.clock.monotonicMs() + timeoutMs;
+      this.#deadlineMs ??= this.deps.clock.monotonicMs() + timeoutMs;
       this.waitForMember(Math.min(callLimits.memberWaitMs, this.#leftMs()));
       return;
     }
@@ -101,7 +101,7 @@ export class ForwardedCall extends Relay<Attempt> {
     const isBodyless = this.#isWhole && this.#keptBytes === 0;
     const all = request.headers(connection.peer.isEncrypted);
     const headers = this.#deadlineMs === undefined ? all : withTimeout(all, this.#leftMs());
-    const attempt = new Attempt(this, upstream, this.world);
+    const attempt = new Attempt(this, upstream, this.deps);
     attempt.member = connection.request(headers, attempt, isBodyless);
     this.stay = attempt;
     if (this.#keptBytes === 0) return;
@@ -112,7 +112,7 @@ export class ForwardedCall extends Relay<Attempt> {
   }
 
   #leftMs(): number {
-    return this.#deadlineMs! - this.world.clock.monotonicMs();
+    return this.#deadlineMs! - this.deps.clock.monotonicMs();
   }
 }
 
@@ -125,9 +125,9 @@ class Attempt extends MemberStay<ForwardedCall> {
       this.relay.head(head);
       return;
     }
-    const isRefusal = !this.#hasHead && head.get("grpc-status") === "14";
+    const isRejection = !this.#hasHead && head.get("grpc-status") === "14";
     this.end();
-    if (isRefusal && this.relay.mayAskAnother(this.upstream)) this.relay.lost(false);
+    if (isRejection && this.relay.mayAskAnother(this.upstream)) this.relay.lost(false);
     else this.relay.ended(head);
   }
 

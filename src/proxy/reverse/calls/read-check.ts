@@ -2,27 +2,27 @@ import { StatusCode } from "../../../platform/base/index.ts";
 import type { StreamReceiver } from "../../../wire/http2/index.ts";
 import { ProtobufError } from "../../../wire/protobuf/index.ts";
 import { callLimits } from "../limits.ts";
-import { type CallStart, type CallWorld, endCall, readonlyText } from "./call-world.ts";
+import { type CallDeps, type CallStart, endCall, readonlyText } from "./call-world.ts";
 import { ForwardedCall } from "./forwarded-call.ts";
 import { prefixBytes } from "./message-splitter.ts";
 
 /** Holds a unary request at a read-only proxy until its message shows whether it writes. */
 export class ReadCheck implements StreamReceiver {
   readonly #start: CallStart;
-  readonly #world: CallWorld;
+  readonly #deps: CallDeps;
   readonly #chunks: Buffer[] = [];
   #bytes = 0;
   #call: ForwardedCall | undefined;
-  #isRefused = false;
+  #isRejected = false;
 
-  constructor(start: CallStart, world: CallWorld, isWhole: boolean) {
+  constructor(start: CallStart, deps: CallDeps, isWhole: boolean) {
     this.#start = start;
-    this.#world = world;
+    this.#deps = deps;
     if (isWhole) this.#decide();
   }
 
   onData(bytes: Buffer, start: number, end: number, isLast: boolean): void {
-    if (this.#isRefused) return;
+    if (this.#isRejected) return;
     this.#chunks.push(bytes.subarray(start, end));
     this.#bytes += end - start;
     // Its window stays closed until a member has the request.
@@ -48,7 +48,7 @@ export class ReadCheck implements StreamReceiver {
       this.#refuse();
       return;
     }
-    this.#call = new ForwardedCall(this.#start, this.#world, false);
+    this.#call = new ForwardedCall(this.#start, this.#deps, false);
     this.#call.onData(body, 0, body.length, true);
   }
 
@@ -65,9 +65,9 @@ export class ReadCheck implements StreamReceiver {
   }
 
   #refuse(): void {
-    this.#isRefused = true;
+    this.#isRejected = true;
     const code = StatusCode.unimplemented;
     endCall(this.#start.client, { code, message: readonlyText, hasHead: false });
-    this.#world.ended(code);
+    this.#deps.ended(code);
   }
 }

@@ -11,8 +11,8 @@ import { callLimits } from "../limits.ts";
 import { takesSingleRequest } from "../methods.ts";
 import type { Upstream } from "../upstream/upstream.ts";
 import {
+  type CallDeps,
   type CallStart,
-  type CallWorld,
   crowdedText,
   endCall,
   heldText,
@@ -28,7 +28,7 @@ import { RequestBuffer, type RequestSink } from "./request-buffer.ts";
 export abstract class Relay<Stay extends MemberStay<ClientSide>> implements StreamReceiver, RequestSink {
   protected readonly start: CallStart;
   protected readonly client: Http2Stream;
-  protected readonly world: CallWorld;
+  protected readonly deps: CallDeps;
   protected readonly requestBuffer: RequestBuffer;
   /** The request's stream to the current member. */
   protected stay: Stay | undefined;
@@ -41,10 +41,10 @@ export abstract class Relay<Stay extends MemberStay<ClientSide>> implements Stre
   protected owedBytes = 0;
   #wait: MemberWait | undefined;
 
-  constructor(start: CallStart, world: CallWorld) {
+  constructor(start: CallStart, deps: CallDeps) {
     this.start = start;
     this.client = start.client;
-    this.world = world;
+    this.deps = deps;
     const isSingle = takesSingleRequest(start.request.head.path);
     this.requestBuffer = new RequestBuffer(start.client, this, { isSingle });
   }
@@ -68,7 +68,7 @@ export abstract class Relay<Stay extends MemberStay<ClientSide>> implements Stre
     this.isOver = true;
     this.#wait?.cancel();
     this.stay?.cancel();
-    this.world.ended(undefined);
+    this.deps.ended(undefined);
   }
 
   onDrain(): void {
@@ -98,7 +98,7 @@ export abstract class Relay<Stay extends MemberStay<ClientSide>> implements Stre
     this.isOver = true;
     this.stay?.cancel();
     endCall(this.client, { code, message, hasHead: this.hasHead });
-    this.world.ended(code);
+    this.deps.ended(code);
   }
 
   /** Sends the request to a member, or waits for one. */
@@ -106,13 +106,13 @@ export abstract class Relay<Stay extends MemberStay<ClientSide>> implements Stre
 
   /** After this time the client gets UNAVAILABLE, and tries again by itself. */
   protected waitForMember(leftMs: number): void {
-    if (isCrowded(this.world)) {
+    if (isCrowded(this.deps)) {
       this.fail(StatusCode.resourceExhausted, crowdedText);
       return;
     }
-    this.#wait = new MemberWait(this.world, {
+    this.#wait = new MemberWait(this.deps, {
       tryAgain: () => this.send(),
-      giveUp: () => this.fail(StatusCode.unavailable, nobodyText(this.world)),
+      giveUp: () => this.fail(StatusCode.unavailable, nobodyText(this.deps)),
       leftMs,
     });
   }
@@ -130,15 +130,15 @@ export abstract class MemberStay<Owner extends ClientSide> implements ResponseRe
   member!: Http2Stream;
   readonly upstream: Upstream;
   protected readonly relay: Owner;
-  protected readonly world: CallWorld;
+  protected readonly deps: CallDeps;
   protected isOver = false;
   /** Received from the member, and not yet returned to its window. */
   #owedBytes = 0;
 
-  constructor(relay: Owner, upstream: Upstream, world: CallWorld) {
+  constructor(relay: Owner, upstream: Upstream, deps: CallDeps) {
     this.relay = relay;
     this.upstream = upstream;
-    this.world = world;
+    this.deps = deps;
   }
 
   abstract onHead(head: ResponseHead, isLast: boolean): void;
@@ -155,7 +155,7 @@ export abstract class MemberStay<Owner extends ClientSide> implements ResponseRe
   returnOwed(): void {
     const bytes = this.#owedBytes;
     this.#owedBytes = 0;
-    this.world.held.release(bytes);
+    this.deps.held.release(bytes);
     this.member.consume(bytes);
   }
 
@@ -168,7 +168,7 @@ export abstract class MemberStay<Owner extends ClientSide> implements ResponseRe
   /** These bytes were passed on. The member may send as many more, at once or when the client has read them. */
   protected passed(bytes: number, isClientDrained: boolean): void {
     if (isClientDrained) this.member.consume(bytes);
-    else if (this.world.held.add(bytes)) this.#owedBytes += bytes;
+    else if (this.deps.held.add(bytes)) this.#owedBytes += bytes;
     else if (this.relay.hasLittleUnread) this.member.consume(bytes);
     else this.relay.fail(StatusCode.resourceExhausted, heldText);
   }
@@ -176,7 +176,7 @@ export abstract class MemberStay<Owner extends ClientSide> implements ResponseRe
   /** Nothing more is sent or received. */
   protected end(): void {
     this.isOver = true;
-    this.world.held.release(this.#owedBytes);
+    this.deps.held.release(this.#owedBytes);
     this.#owedBytes = 0;
   }
 }

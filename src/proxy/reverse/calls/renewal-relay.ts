@@ -1,5 +1,5 @@
 import { callLimits } from "../limits.ts";
-import type { CallStart, CallWorld } from "./call-world.ts";
+import type { CallDeps, CallStart } from "./call-world.ts";
 import { prefixBytes } from "./message-splitter.ts";
 import { type StreamFollower, StreamRelay } from "./stream-relay.ts";
 
@@ -34,7 +34,7 @@ class Renewals implements StreamFollower {
 
 /** LeaseKeepAlive. */
 export class RenewalRelay extends StreamRelay {
-  constructor(start: CallStart, world: CallWorld, isWhole: boolean) {
-    super(start, world, { follower: new Renewals(), isWhole });
+  constructor(start: CallStart, deps: CallDeps, isWhole: boolean) {
+    super(start, deps, { follower: new Renewals(), isWhole });
   }
 }

@@ -2,7 +2,7 @@ import { type MonotonicMs, StatusCode } from "../../../platform/base/index.ts";
 import type { ResponseHead } from "../../../wire/http2/index.ts";
 import { callLimits } from "../limits.ts";
 import type { Movable, Upstream } from "../upstream/upstream.ts";
-import { type CallStart, type CallWorld, lostText } from "./call-world.ts";
+import { type CallDeps, type CallStart, lostText } from "./call-world.ts";
 import { copyBytes } from "./copy-bytes.ts";
 import { responseHeaders } from "./headers.ts";
 import { type MessageSink, MessageSplitter, prefixBytes } from "./message-splitter.ts";
@@ -34,10 +34,10 @@ export class StreamRelay extends Relay<Leg> implements Movable, MessageSink {
 
   constructor(
     start: CallStart,
-    world: CallWorld,
+    deps: CallDeps,
     { follower, isWhole }: { readonly follower: StreamFollower; readonly isWhole: boolean },
   ) {
-    super(start, world);
+    super(start, deps);
     this.#follower = follower;
     this.#isWhole = isWhole;
     this.send();
@@ -68,7 +68,7 @@ export class StreamRelay extends Relay<Leg> implements Movable, MessageSink {
   move(): void {
     const leg = this.stay;
     if (leg === undefined || leg.isMidPiece) return;
-    if (this.isOver || !this.world.pool.hasBetterThan(leg.upstream)) return;
+    if (this.isOver || !this.deps.pool.hasBetterThan(leg.upstream)) return;
     leg.cancel();
     this.lost();
   }
@@ -100,7 +100,7 @@ export class StreamRelay extends Relay<Leg> implements Movable, MessageSink {
   ended(trailers: ResponseHead, upstream: Upstream): void {
     const status = trailers.get("grpc-status");
     const isPassing = status === "14" || status === "1";
-    if (isPassing && this.world.pool.hasBetterThan(upstream)) {
+    if (isPassing && this.deps.pool.hasBetterThan(upstream)) {
       this.lost();
       return;
     }
@@ -110,7 +110,7 @@ export class StreamRelay extends Relay<Leg> implements Movable, MessageSink {
         ? trailers.fields.map(({ name, value }) => [name, value] as const)
         : responseHeaders(trailers),
     );
-    this.world.ended(undefined);
+    this.deps.ended(undefined);
   }
 
   /** The stream has left its member. */
@@ -132,10 +132,10 @@ export class StreamRelay extends Relay<Leg> implements Movable, MessageSink {
   }
 
   protected send(): void {
-    const upstream = this.world.pool.upstreamFor(this.start.session);
+    const upstream = this.deps.pool.upstreamFor(this.start.session);
     const connection = upstream?.connection();
     if (upstream === undefined || connection === undefined) {
-      const nowMs = this.world.clock.monotonicMs();
+      const nowMs = this.deps.clock.monotonicMs();
       this.#waitEndMs ??= nowMs + callLimits.memberWaitMs;
       this.waitForMember(this.#waitEndMs - nowMs);
       return;
@@ -147,7 +147,7 @@ export class StreamRelay extends Relay<Leg> implements Movable, MessageSink {
     }
     this.attempts++;
     this.#waitEndMs = undefined;
-    const leg = new Leg(this, upstream, this.world);
+    const leg = new Leg(this, upstream, this.deps);
     const headers = this.start.request.headers(connection.peer.isEncrypted);
     leg.member = connection.request(headers, leg, false);
     this.stay = leg;

@@ -10,7 +10,7 @@ type WatchQuestion =
   | { readonly kind: "progress" }
   | { readonly kind: "unknown" };
 
-export interface WatchAnswer {
+export interface WatchResponse {
   readonly revision: number;
   readonly watchId: number;
   readonly isCreated: boolean;
@@ -71,18 +71,18 @@ function numberIn(message: Buffer, number: number): number {
 }
 
 /** @throws {ProtobufError} */
-export function readWatchAnswer(bytes: Buffer, start: number, end: number): WatchAnswer {
+export function readWatchResponse(bytes: Buffer, start: number, end: number): WatchResponse {
   const reader = new Reader(bytes, start, end);
-  const answer = { revision: 0, watchId: 0, lastRevision: 0, isCreated: false, isCanceled: false, isFragment: false };
+  const response = { revision: 0, watchId: 0, lastRevision: 0, isCreated: false, isCanceled: false, isFragment: false };
   let lastEventAt = -1;
   while (reader.at < reader.end) {
     const at = reader.at;
     const tag = reader.tag(where);
-    if (tag === tagOf(1, delimited)) answer.revision = numberIn(reader.bytes(where), 3);
-    else if (tag === tagOf(2, varint)) answer.watchId = reader.int64Number(where);
-    else if (tag === tagOf(3, varint)) answer.isCreated = reader.bool(where);
-    else if (tag === tagOf(4, varint)) answer.isCanceled = reader.bool(where);
-    else if (tag === tagOf(7, varint)) answer.isFragment = reader.bool(where);
+    if (tag === tagOf(1, delimited)) response.revision = numberIn(reader.bytes(where), 3);
+    else if (tag === tagOf(2, varint)) response.watchId = reader.int64Number(where);
+    else if (tag === tagOf(3, varint)) response.isCreated = reader.bool(where);
+    else if (tag === tagOf(4, varint)) response.isCanceled = reader.bool(where);
+    else if (tag === tagOf(7, varint)) response.isFragment = reader.bool(where);
     else {
       if (tag === tagOf(11, delimited)) lastEventAt = at;
       skip(reader, tag);
@@ -90,9 +90,9 @@ export function readWatchAnswer(bytes: Buffer, start: number, end: number): Watc
   }
   if (lastEventAt >= 0) {
     reader.at = lastEventAt;
-    answer.lastRevision = revisionOfEvent(reader);
+    response.lastRevision = revisionOfEvent(reader);
   }
-  return answer;
+  return response;
 }
 
 /** Event.kv.mod_revision */

@@ -1,14 +1,14 @@
 import { ProtobufError } from "../../../wire/protobuf/index.ts";
-import type { CallStart, CallWorld } from "./call-world.ts";
+import type { CallDeps, CallStart } from "./call-world.ts";
 import { type StreamFollower, StreamRelay } from "./stream-relay.ts";
 import {
   cancelAgain,
   createAgain,
   createFirst,
   progressAgain,
-  readWatchAnswer,
   readWatchQuestion,
-  type WatchAnswer,
+  readWatchResponse,
+  type WatchResponse,
 } from "./watch-position.ts";
 
 /** The watch ID in the response to a progress request. */
@@ -61,10 +61,10 @@ export class Watchers implements StreamFollower {
   answered(bytes: Buffer, start: number, end: number): "pass" | "drop" | "broken" {
     if (!this.#isFollowed) return "pass";
     try {
-      const answer = readWatchAnswer(bytes, start, end);
-      if (answer.isCreated) return this.#created(answer);
-      if (answer.watchId === everyWatcher) return this.#progressed(answer.revision);
-      this.#advance(answer);
+      const response = readWatchResponse(bytes, start, end);
+      if (response.isCreated) return this.#created(response);
+      if (response.watchId === everyWatcher) return this.#progressed(response.revision);
+      this.#advance(response);
     } catch (error) {
       this.#lose(error);
     }
@@ -102,16 +102,16 @@ export class Watchers implements StreamFollower {
     ];
   }
 
-  #created(answer: WatchAnswer): "pass" | "drop" | "broken" {
+  #created(response: WatchResponse): "pass" | "drop" | "broken" {
     const creation = this.#creations.shift();
     if (creation?.kind === "again") {
-      return answer.isCanceled || answer.watchId !== creation.watchId ? "broken" : "drop";
+      return response.isCanceled || response.watchId !== creation.watchId ? "broken" : "drop";
     }
     if (creation === undefined) this.#isFollowed = false;
-    else if (!answer.isCanceled) {
-      this.#watchers.set(answer.watchId, {
+    else if (!response.isCanceled) {
+      this.#watchers.set(response.watchId, {
         body: creation.body,
-        nextRevision: creation.startRevision > 0 ? creation.startRevision : answer.revision + 1,
+        nextRevision: creation.startRevision > 0 ? creation.startRevision : response.revision + 1,
         isMidResponse: false,
         isCancelAsked: false,
         hasSeenProgress: false,
@@ -140,8 +140,8 @@ export class Watchers implements StreamFollower {
     return "pass";
   }
 
-  #advance(answer: WatchAnswer): void {
-    const { watchId, isCanceled, isFragment, lastRevision, revision } = answer;
+  #advance(response: WatchResponse): void {
+    const { watchId, isCanceled, isFragment, lastRevision, revision } = response;
     if (isCanceled) {
       this.#watchers.delete(watchId);
       return;
@@ -161,7 +161,7 @@ export class Watchers implements StreamFollower {
 
 /** Watch: watchers resume on another member without gaps or duplicates. */
 export class WatchRelay extends StreamRelay {
-  constructor(start: CallStart, world: CallWorld, isWhole: boolean) {
-    super(start, world, { follower: new Watchers(), isWhole });
+  constructor(start: CallStart, deps: CallDeps, isWhole: boolean) {
+    super(start, deps, { follower: new Watchers(), isWhole });
   }
 }

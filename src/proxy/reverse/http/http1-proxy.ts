@@ -1,6 +1,6 @@
 import { type IncomingMessage, Server, type ServerResponse, STATUS_CODES } from "node:http";
 import type { Duplex } from "node:stream";
-import { type HttpAnswer, isWebsocket, onClientGone, oneAtATime, parseTarget } from "../../../wire/http/index.ts";
+import { type HttpResponse, isWebsocket, onClientGone, oneAtATime, parseTarget } from "../../../wire/http/index.ts";
 import type { OnInternalError } from "../../../wire/http2/index.ts";
 import type { ClientSession } from "../members/member-pool.ts";
 import { pairsOf } from "./forwarded-headers.ts";
@@ -137,7 +137,7 @@ function headText({ statusCode, statusMessage, rawHeaders }: IncomingMessage): s
   return `HTTP/1.1 ${statusCode} ${statusMessage}\r\n${fields.join("")}\r\n`;
 }
 
-function sendOwn(outgoing: ServerResponse, { status, headers, body }: HttpAnswer): void {
+function sendOwn(outgoing: ServerResponse, { status, headers, body }: HttpResponse): void {
   const text = typeof body === "string" || Buffer.isBuffer(body) ? body : "";
   outgoing.writeHead(status, { ...headers, "Content-Length": Buffer.byteLength(text) });
   outgoing.end(text);

@@ -1,4 +1,4 @@
-import { Http2Body, Http2Outlet, type HttpAnswer, parseTarget } from "../../../wire/http/index.ts";
+import { Http2Body, Http2Outlet, type HttpResponse, parseTarget } from "../../../wire/http/index.ts";
 import {
   ErrorCode,
   type HeaderPair,
@@ -73,7 +73,7 @@ async function serve({ proxy, stream, head, isLast, body, outlet }: Exchange): P
   }
 }
 
-function sendOwn(outlet: Http2Outlet, { status, headers, body }: HttpAnswer): void {
+function sendOwn(outlet: Http2Outlet, { status, headers, body }: HttpResponse): void {
   const fields = Object.entries(headers).map(([name, value]): HeaderPair => [name.toLowerCase(), value]);
   outlet.begin(status, fields);
   void outlet.write(Buffer.from(typeof body === "string" || Buffer.isBuffer(body) ? body : ""));

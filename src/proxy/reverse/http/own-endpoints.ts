@@ -1,11 +1,11 @@
 // What the proxy answers itself: its health and metrics, and the members it uses. Everything else goes to a member.
 import {
-  type HttpAnswer,
   type HttpEndpoints,
   type HttpRequest,
+  type HttpResponse,
   methodNotAllowed,
   notFound,
-  textAnswer,
+  textResponse,
 } from "../../../wire/http/index.ts";
 import type { MemberPool } from "../members/member-pool.ts";
 
@@ -22,7 +22,7 @@ export function isOwnPath(path: string): boolean {
 }
 
 /** The answer at one of the proxy's own paths. */
-export async function ownAnswer(request: Asked, source: OwnSource): Promise<HttpAnswer> {
+export async function ownResponse(request: Asked, source: OwnSource): Promise<HttpResponse> {
   if (request.method !== "GET" && request.method !== "HEAD") return methodNotAllowed("GET");
   return endpoints[request.path as keyof typeof endpoints](source, request);
 }
@@ -30,30 +30,30 @@ export async function ownAnswer(request: Asked, source: OwnSource): Promise<Http
 /** Only the proxy's own paths. */
 export function ownEndpoints(source: OwnSource): HttpEndpoints {
   return {
-    answer: (request) => (isOwnPath(request.path) ? ownAnswer(request, source) : notFound),
+    answer: (request) => (isOwnPath(request.path) ? ownResponse(request, source) : notFound),
     takesWebsocket: () => false,
   };
 }
 
 const endpoints = {
-  "/metrics": async (source: OwnSource): Promise<HttpAnswer> => ({
+  "/metrics": async (source: OwnSource): Promise<HttpResponse> => ({
     status: 200,
     headers: { "Content-Type": "text/plain; version=0.0.4; charset=utf-8" },
     body: await source.metrics(),
   }),
-  "/health": (source: OwnSource, { query }: Asked): HttpAnswer => {
+  "/health": (source: OwnSource, { query }: Asked): HttpResponse => {
     const reason = troubleOf(source.pool, query.get("serializable") === "true");
     const body = JSON.stringify({ health: reason === "" ? "true" : "false", reason });
-    if (reason !== "") return textAnswer(503, `${body}\n`);
+    if (reason !== "") return textResponse(503, `${body}\n`);
     return { status: 200, headers: { "Content-Type": "text/plain; charset=utf-8" }, body };
   },
-  "/livez": (): HttpAnswer => textAnswer(200, "ok\n"),
-  "/readyz": ({ pool }: OwnSource): HttpAnswer => {
+  "/livez": (): HttpResponse => textResponse(200, "ok\n"),
+  "/readyz": ({ pool }: OwnSource): HttpResponse => {
     const reason = troubleOf(pool, false);
-    return reason === "" ? textAnswer(200, "ok\n") : textAnswer(503, `[-]members: ${reason}\n`);
+    return reason === "" ? textResponse(200, "ok\n") : textResponse(503, `[-]members: ${reason}\n`);
   },
   /** As in etcd's v2 proxy. */
-  "/v2/config/local/proxy": ({ pool }: OwnSource): HttpAnswer => {
+  "/v2/config/local/proxy": ({ pool }: OwnSource): HttpResponse => {
     const used = pool.upstreams.filter(({ fitness }) => fitness !== "unfit");
     const body = `${JSON.stringify({ endpoints: used.map(({ url }) => url) })}\n`;
     return { status: 200, headers: { "Content-Type": "text/plain; charset=utf-8" }, body };

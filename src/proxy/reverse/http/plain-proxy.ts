@@ -2,12 +2,12 @@ import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from "node:h
 import type { Readable } from "node:stream";
 import {
   type AccessRules,
-  allowedAnswer,
+  allowedResponse,
   corsHeaders,
-  type HttpAnswer,
-  hostRefusal,
+  type HttpResponse,
+  hostRejection,
   type RequestTarget,
-  textAnswer,
+  textResponse,
 } from "../../../wire/http/index.ts";
 import type { HeaderForwarder } from "../calls/headers.ts";
 import { viaField } from "../calls/headers.ts";
@@ -15,7 +15,7 @@ import type { ClientSession } from "../members/member-pool.ts";
 import { loopText } from "../upstream/upstream.ts";
 import { pairsOf, passedFields, requestFields } from "./forwarded-headers.ts";
 import { type HttpForwarder, NoMemberError } from "./http-forwarder.ts";
-import { isOwnPath, type OwnSource, ownAnswer } from "./own-endpoints.ts";
+import { isOwnPath, type OwnSource, ownResponse } from "./own-endpoints.ts";
 import { isReadRequest } from "./read-requests.ts";
 
 /** A plain HTTP request, whichever version it came by. */
@@ -47,8 +47,8 @@ interface PlainProxyOptions extends OwnSource {
   answered(method: string, status: number): void;
 }
 
-type PlainAnswer =
-  | { readonly kind: "own"; readonly answer: HttpAnswer }
+type PlainResponse =
+  | { readonly kind: "own"; readonly answer: HttpResponse }
   | {
       readonly kind: "forwarded";
       readonly response: IncomingMessage;
@@ -64,18 +64,18 @@ export class PlainProxy {
     this.#options = options;
   }
 
-  async answer(request: PlainRequest): Promise<PlainAnswer> {
-    const answer = await this.#answer(request);
-    const status = answer.kind === "own" ? answer.answer.status : (answer.response.statusCode ?? 0);
+  async answer(request: PlainRequest): Promise<PlainResponse> {
+    const response = await this.#answer(request);
+    const status = response.kind === "own" ? response.answer.status : (response.response.statusCode ?? 0);
     this.#options.answered(request.method, status);
-    return answer;
+    return response;
   }
 
   /** Opens a websocket at a member, or returns the proxy's own response. */
-  upgrade(request: Omit<PlainRequest, "onGone">): ClientRequest | HttpAnswer {
+  upgrade(request: Omit<PlainRequest, "onGone">): ClientRequest | HttpResponse {
     const { pool, forwarder } = this.#options;
-    const refusal = this.#refusal(request, { isWebsocket: true });
-    if (refusal !== undefined) return refusal;
+    const rejection = this.#rejection(request, { isWebsocket: true });
+    if (rejection !== undefined) return rejection;
     const upstream = pool.upstreamFor(request.session);
     if (upstream === undefined) return { status: 503, headers: {}, body: "" };
     // No body is forwarded. A member that expected one would take it from the next client's request on the same
@@ -85,17 +85,17 @@ export class PlainProxy {
     return forwarder.open(upstream, { method: "GET", target: request.target.originForm, headers });
   }
 
-  async #answer(request: PlainRequest): Promise<PlainAnswer> {
-    const own = (answer: HttpAnswer): PlainAnswer => {
-      const headers = { ...answer.headers, ...this.#cors(request) };
-      return { kind: "own", answer: { ...answer, headers } };
+  async #answer(request: PlainRequest): Promise<PlainResponse> {
+    const own = (response: HttpResponse): PlainResponse => {
+      const headers = { ...response.headers, ...this.#cors(request) };
+      return { kind: "own", answer: { ...response, headers } };
     };
-    const refusal = this.#refusal(request, { isWebsocket: false });
-    if (refusal !== undefined) return own(refusal);
+    const rejection = this.#rejection(request, { isWebsocket: false });
+    if (rejection !== undefined) return own(rejection);
     const { method } = request;
     const { originForm, path, query } = request.target;
     try {
-      if (isOwnPath(path)) return own(await ownAnswer({ method, path, query }, this.#options));
+      if (isOwnPath(path)) return own(await ownResponse({ method, path, query }, this.#options));
       const response = await this.#options.forwarder.forward({
         ...request,
         headers: this.#headers(request),
@@ -114,7 +114,7 @@ export class PlainProxy {
     } catch (error) {
       const status = error instanceof NoMemberError ? 503 : 502;
       const text = error instanceof Error ? error.message : String(error);
-      return own(textAnswer(status, `etcdproxy: ${text}\n`));
+      return own(textResponse(status, `etcdproxy: ${text}\n`));
     }
   }
 
@@ -126,17 +126,17 @@ export class PlainProxy {
     return corsHeaders({ corsOrigins }, origin);
   }
 
-  #refusal(
+  #rejection(
     request: Omit<PlainRequest, "onGone">,
     { isWebsocket }: { readonly isWebsocket: boolean },
-  ): HttpAnswer | undefined {
+  ): HttpResponse | undefined {
     const { headers, isReadonly, access } = this.#options;
     const { method, target, fields } = request;
-    const refusal = hostRefusal(access, request);
-    if (refusal !== undefined) return refusal;
-    if (access.corsOrigins !== undefined && method === "OPTIONS") return allowedAnswer;
+    const rejection = hostRejection(access, request);
+    if (rejection !== undefined) return rejection;
+    if (access.corsOrigins !== undefined && method === "OPTIONS") return allowedResponse;
     const via = fields.find(([name]) => name.toLowerCase() === viaField)?.[1];
-    if (headers.isLoop(via)) return textAnswer(508, `${loopText}\n`);
+    if (headers.isLoop(via)) return textResponse(508, `${loopText}\n`);
     // The answer of etcd's v2 proxy, which has no body.
     if (isReadonly && !isReadRequest({ method, path: target.path, isWebsocket })) {
       return { status: 501, headers: {}, body: "" };

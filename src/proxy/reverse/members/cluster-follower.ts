@@ -13,7 +13,7 @@ export interface Seeds {
   readonly clientUrls: readonly string[];
 }
 
-interface FollowerWorld {
+interface FollowerDeps {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly via: string;
@@ -33,7 +33,7 @@ const searchMs = 1_000;
  * members of other clusters are never used, whatever settings, name servers or members report later.
  */
 export class ClusterFollower {
-  readonly #world: FollowerWorld;
+  readonly #deps: FollowerDeps;
   readonly #pool: MemberPool;
   #known: KnownCluster;
   #seeds: Seeds = { peerUrls: [], clientUrls: [] };
@@ -43,8 +43,8 @@ export class ClusterFollower {
   #isStopped = false;
   #failure = "";
 
-  constructor(world: FollowerWorld, pool: MemberPool, known: KnownCluster | undefined) {
-    this.#world = world;
+  constructor(deps: FollowerDeps, pool: MemberPool, known: KnownCluster | undefined) {
+    this.#deps = deps;
     this.#pool = pool;
     this.#known = known ?? { clusterId: undefined, peerUrls: [], clientUrls: [] };
   }
@@ -76,12 +76,12 @@ export class ClusterFollower {
     const own = this.#known.clusterId;
     if (own !== undefined || clusterId === 0n) return own === undefined || own === clusterId;
     this.#known = { ...this.#known, clusterId };
-    this.#world.logger.info("found the cluster", { "cluster-id": idText(clusterId) });
+    this.#deps.logger.info("found the cluster", { "cluster-id": idText(clusterId) });
     return true;
   }
 
   #later(delayMs: number): void {
-    const { clock } = this.#world;
+    const { clock } = this.#deps;
     const dueMs = clock.monotonicMs() + delayMs;
     if (this.#isStopped || (this.#timer !== undefined && this.#dueMs <= dueMs)) return;
     this.#timer?.cancel();
@@ -99,7 +99,7 @@ export class ClusterFollower {
     if (this.#isStopped) return;
     if (cluster !== undefined) await this.#adopt(cluster);
     const isFound = cluster !== undefined && this.#pool.fit.length > 0;
-    this.#later(isFound ? Math.max(this.#world.refreshIntervalMs, searchMs) : searchMs);
+    this.#later(isFound ? Math.max(this.#deps.refreshIntervalMs, searchMs) : searchMs);
   }
 
   /** Fetches the member list from a member that has a leader. */
@@ -107,12 +107,16 @@ export class ClusterFollower {
     for (const upstream of this.#pool.fit) {
       const connection = upstream.connection();
       if (connection === undefined) continue;
-      const question = { ...this.#world, authority: new URL(upstream.url).host };
+      const question = { ...this.#deps, authority: new URL(upstream.url).host };
       try {
-        const answer = await ask(connection, { ...question, method: MemberList, request: MemberListRequest.create() });
-        const clusterId = answer.header?.clusterId ?? 0n;
-        if (answer.members.length > 0 && this.accepts(clusterId)) {
-          return { clusterId, members: answer.members };
+        const response = await ask(connection, {
+          ...question,
+          method: MemberList,
+          request: MemberListRequest.create(),
+        });
+        const clusterId = response.header?.clusterId ?? 0n;
+        if (response.members.length > 0 && this.accepts(clusterId)) {
+          return { clusterId, members: response.members };
         }
       } catch (error) {
         this.#tell(upstream.url, error);
@@ -124,16 +128,16 @@ export class ClusterFollower {
   /** Queries every peer URL seen so far. Used when no known member is available. */
   async #search(): Promise<ListedCluster | undefined> {
     try {
-      this.#seeds = await this.#world.findSeeds();
+      this.#seeds = await this.#deps.findSeeds();
     } catch (error) {
       this.#tell("the settings", error);
     }
     const urls = new Set([...this.#known.peerUrls, ...this.#seeds.peerUrls]);
-    const answers = await Promise.allSettled([...urls].map((url) => this.#world.askPeer(url)));
-    for (const answer of answers) {
-      if (answer.status === "rejected") this.#tell("the peer URLs", answer.reason);
-      else if (answer.value.members.length > 0 && this.accepts(answer.value.clusterId)) {
-        return answer.value;
+    const responses = await Promise.allSettled([...urls].map((url) => this.#deps.askPeer(url)));
+    for (const response of responses) {
+      if (response.status === "rejected") this.#tell("the peer URLs", response.reason);
+      else if (response.value.members.length > 0 && this.accepts(response.value.clusterId)) {
+        return response.value;
       }
     }
     this.#useEverything([]);
@@ -150,7 +154,7 @@ export class ClusterFollower {
     const known = knownFrom(cluster);
     if (isSame(known, this.#known)) return;
     this.#known = known;
-    this.#world.logger.info("the cluster's members", {
+    this.#deps.logger.info("the cluster's members", {
       "cluster-id": idText(cluster.clusterId),
       "client-urls": known.clientUrls,
       "peer-urls": known.peerUrls,
@@ -160,9 +164,9 @@ export class ClusterFollower {
 
   async #save(known: KnownCluster): Promise<void> {
     try {
-      await this.#world.save(known);
+      await this.#deps.save(known);
     } catch (error) {
-      this.#world.logger.error("cannot save the list of members", { error: String(error) });
+      this.#deps.logger.error("cannot save the list of members", { error: String(error) });
     }
   }
 
@@ -178,7 +182,7 @@ export class ClusterFollower {
     const text = error instanceof Error ? error.message : String(error);
     if (text === this.#failure) return;
     this.#failure = text;
-    this.#world.logger.warn("cannot learn the cluster's members", { from: where, error: text });
+    this.#deps.logger.warn("cannot learn the cluster's members", { from: where, error: text });
   }
 }
 

@@ -1,5 +1,5 @@
 import { choose } from "../upstream/judge.ts";
-import { Upstream, type UpstreamWorld } from "../upstream/upstream.ts";
+import { Upstream, type UpstreamDeps } from "../upstream/upstream.ts";
 
 /**
  * Which member serves a client's connection. It stays the same as long as that member can serve, as if the client were
@@ -9,7 +9,7 @@ export interface ClientSession {
   upstream: Upstream | undefined;
 }
 
-interface PoolOptions extends UpstreamWorld {
+interface PoolOptions extends UpstreamDeps {
   /** False if the ID is that of another cluster. */
   isOfCluster(clusterId: bigint): boolean;
   /** Called when a member becomes available or unavailable. */

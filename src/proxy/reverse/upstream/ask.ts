@@ -5,7 +5,7 @@ import type { Codec, MethodDescriptor } from "../../../wire/protobuf/index.ts";
 import { upstreamLimits } from "../limits.ts";
 
 /** The member answered with an error. */
-export class RefusalError extends Error {
+export class RejectionError extends Error {
   override readonly name = "RefusalError";
   /** gRPC's status code. */
   readonly code: number;
@@ -27,7 +27,7 @@ interface Question<Request, Response> {
 
 const prefixBytes = 5;
 
-/** @throws {RefusalError} @throws {Error} without a response in time */
+/** @throws {RejectionError} @throws {Error} without a response in time */
 export function ask<Request, Response>(
   connection: Http2ClientConnection,
   { method, request, via, authority, clock }: Question<Request, Response>,
@@ -40,7 +40,9 @@ export function ask<Request, Response>(
       stream.reset(ErrorCode.cancel);
       reject(new Error(reason));
     };
-    const timer = clock.after(upstreamLimits.answerMs, () => giveUp(`no answer within ${upstreamLimits.answerMs} ms`));
+    const timer = clock.after(upstreamLimits.responseMs, () =>
+      giveUp(`no answer within ${upstreamLimits.responseMs} ms`),
+    );
     const finish = (head: ResponseHead): void => {
       timer.cancel();
       const code = Number(head.get("grpc-status") ?? 2);
@@ -50,7 +52,7 @@ export function ask<Request, Response>(
         } catch (error) {
           reject(error);
         }
-      } else reject(new RefusalError(code, messageOf(head)));
+      } else reject(new RejectionError(code, messageOf(head)));
     };
     const stream = connection.request(
       [
@@ -69,8 +71,8 @@ export function ask<Request, Response>(
         onData(chunk, start, end) {
           bytes += end - start;
           stream.consume(end - start);
-          if (bytes <= upstreamLimits.answerBytesMax) chunks.push(chunk.subarray(start, end));
-          else giveUp(`the answer is over ${upstreamLimits.answerBytesMax} bytes`);
+          if (bytes <= upstreamLimits.responseBytesMax) chunks.push(chunk.subarray(start, end));
+          else giveUp(`the answer is over ${upstreamLimits.responseBytesMax} bytes`);
         },
         onReset() {
           timer.cancel();

@@ -3,7 +3,7 @@ import { type Clock, type Logger, type MonotonicMs, StatusCode, type Timer } fro
 import { Http2ClientConnection, type OnInternalError } from "../../../wire/http2/index.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import { memberHttp2Limits, upstreamLimits } from "../limits.ts";
-import { ask, RefusalError } from "./ask.ts";
+import { ask, RejectionError } from "./ask.ts";
 import { type Fitness, judge } from "./judge.ts";
 import { Vitals } from "./vitals.ts";
 
@@ -21,7 +21,7 @@ export interface Movable {
   keepUp(): void;
 }
 
-export interface UpstreamWorld {
+export interface UpstreamDeps {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly onInternalError?: OnInternalError;
@@ -62,7 +62,7 @@ export class Upstream {
   readonly movables = new Set<Movable>();
   /** Called with the reason when the member is given up, although its connections may be open. */
   readonly onFailure = new Set<(reason: string) => void>();
-  readonly #world: UpstreamWorld;
+  readonly #deps: UpstreamDeps;
   readonly #events: UpstreamEvents;
   readonly #connections: Http2ClientConnection[] = [];
   #fitness: Fitness = "unfit";
@@ -79,9 +79,9 @@ export class Upstream {
   #redialAtMs: MonotonicMs = 0;
   readonly #vitals = new WeakMap<Http2ClientConnection, Vitals>();
 
-  constructor(urls: readonly string[], world: UpstreamWorld, events: UpstreamEvents) {
+  constructor(urls: readonly string[], deps: UpstreamDeps, events: UpstreamEvents) {
     this.urls = urls;
-    this.#world = world;
+    this.#deps = deps;
     this.#events = events;
     this.#dial();
   }
@@ -119,7 +119,7 @@ export class Upstream {
   connection(): Http2ClientConnection | undefined {
     for (const connection of this.#connections) if (connection.hasRoom) return connection;
     const mayGrow = this.isConnected && this.#connections.length < upstreamLimits.connectionsMax;
-    if (mayGrow && this.#world.clock.monotonicMs() >= this.#redialAtMs) this.#dial();
+    if (mayGrow && this.#deps.clock.monotonicMs() >= this.#redialAtMs) this.#dial();
     return undefined;
   }
 
@@ -127,12 +127,12 @@ export class Upstream {
   hurry(): void {
     if (this.isConnected || this.#isDialling || this.#isStopped) return;
     // Every waiting request calls this, so it must not postpone the redial.
-    const soonMs = this.#world.clock.monotonicMs() + upstreamLimits.redialMs;
+    const soonMs = this.#deps.clock.monotonicMs() + upstreamLimits.redialMs;
     if (soonMs < this.#redialAtMs) this.#dialIn(upstreamLimits.redialMs);
   }
 
   #dialIn(delayMs: number): void {
-    const { clock } = this.#world;
+    const { clock } = this.#deps;
     this.#redialAtMs = clock.monotonicMs() + delayMs;
     this.#dialTimer?.cancel();
     this.#dialTimer = clock.after(delayMs, () => this.#dial());
@@ -164,14 +164,14 @@ export class Upstream {
   #dial(): void {
     if (this.#isDialling || this.#isStopped) return;
     this.#isDialling = true;
-    const { clock, dialTimeoutMs } = this.#world;
+    const { clock, dialTimeoutMs } = this.#deps;
     const attempt: DialAttempt = { isOver: false, timer: undefined, connection: undefined };
     if (dialTimeoutMs > 0) {
       attempt.timer = clock.after(dialTimeoutMs, () =>
         this.#dialFailed(attempt, `no connection within ${dialTimeoutMs} ms`),
       );
     }
-    this.#world.dial(this.url).then(
+    this.#deps.dial(this.url).then(
       (socket) => {
         if (attempt.isOver || this.#isStopped) socket.on("error", () => undefined).destroy();
         else this.#greet(socket, attempt);
@@ -183,16 +183,16 @@ export class Upstream {
   /** The kernel accepts connections even for a process that hangs, so the server's SETTINGS count. */
   #greet(socket: Duplex, attempt: DialAttempt): void {
     const connection: Http2ClientConnection = new Http2ClientConnection(socket, {
-      clock: this.#world.clock,
+      clock: this.#deps.clock,
       limits: memberHttp2Limits,
-      onInternalError: this.#world.onInternalError,
+      onInternalError: this.#deps.onInternalError,
       onReady: () => {
         if (attempt.isOver) return;
         attempt.isOver = true;
         attempt.timer?.cancel();
         this.#isDialling = false;
         this.#connections.push(connection);
-        this.#vitals.set(connection, new Vitals(connection, this.#world));
+        this.#vitals.set(connection, new Vitals(connection, this.#deps));
         if (this.#connections.length === 1) void this.#probe();
         else this.#events.changed();
       },
@@ -213,7 +213,7 @@ export class Upstream {
     this.#isDialling = false;
     if (this.isConnected) {
       // Only an additional connection failed.
-      this.#redialAtMs = this.#world.clock.monotonicMs() + upstreamLimits.redialMs;
+      this.#redialAtMs = this.#deps.clock.monotonicMs() + upstreamLimits.redialMs;
       return;
     }
     this.#urlTurn++;
@@ -232,7 +232,7 @@ export class Upstream {
 
   #out(reason: string): void {
     if (this.#isStopped) return;
-    const { logger, failureWaitMs } = this.#world;
+    const { logger, failureWaitMs } = this.#deps;
     if (reason !== this.#failure) {
       logger.warn("a member cannot be reached", { address: this.url, error: reason });
     }
@@ -243,7 +243,7 @@ export class Upstream {
 
   /** Polls the member's status while it is connected. */
   async #probe(): Promise<void> {
-    const { clock } = this.#world;
+    const { clock } = this.#deps;
     for (const one of [...this.#connections]) this.#checkVitals(one);
     const [connection, ...others] = this.#connections;
     if (connection === undefined || this.#isStopped) return;
@@ -251,30 +251,30 @@ export class Upstream {
     this.#keepUp();
     const expected = this.#events.expectedIndex();
     const authority = new URL(this.url).host;
-    const question = { ...this.#world, authority, method: Status, request: StatusRequest.create() };
+    const question = { ...this.#deps, authority, method: Status, request: StatusRequest.create() };
     // The other connections only need a liveness check.
     for (const other of others) ask(other, question).catch(() => undefined);
     try {
-      const answer = await ask(connection, question);
-      if (!this.#events.isOfCluster(answer.header?.clusterId ?? 0n)) {
+      const response = await ask(connection, question);
+      if (!this.#events.isOfCluster(response.header?.clusterId ?? 0n)) {
         this.#foreign();
         return;
       }
-      this.#memberId = answer.header?.memberId ?? 0n;
-      this.#events.reached(answer.raftIndex);
-      const report = { ...answer, memberId: this.#memberId };
-      const facts = { committed: answer.raftIndex, applied: answer.raftAppliedIndex };
+      this.#memberId = response.header?.memberId ?? 0n;
+      this.#events.reached(response.raftIndex);
+      const report = { ...response, memberId: this.#memberId };
+      const facts = { committed: response.raftIndex, applied: response.raftAppliedIndex };
       this.#judged(judge({ ...report, ...facts }, expected));
     } catch (error) {
       // A refusal shows that the member is alive, although it withholds its status.
-      if (!(error instanceof RefusalError)) return;
+      if (!(error instanceof RejectionError)) return;
       if (error.message === loopText) this.failed("it leads back to this proxy");
       else this.#judged(error.code === StatusCode.unavailable ? "leaderless" : "fit");
     }
   }
 
   #checkVitals(connection: Http2ClientConnection): void {
-    const reason = this.#vitals.get(connection)?.check(this.#world.clock.monotonicMs());
+    const reason = this.#vitals.get(connection)?.check(this.#deps.clock.monotonicMs());
     if (reason === undefined) return;
     if (this.#connections.length === 1) this.failed(reason);
     else connection.destroy(reason);
@@ -300,7 +300,7 @@ export class Upstream {
     this.#badReports = fitness === "fit" ? 0 : this.#badReports + 1;
     if (before !== fitness) {
       const fields = { address: this.url, state: fitness };
-      this.#world.logger.info("a member's state has changed", fields);
+      this.#deps.logger.info("a member's state has changed", fields);
     }
     this.#events.changed();
     if (this.#badReports < upstreamLimits.badReportsMax) return;
@@ -308,7 +308,7 @@ export class Upstream {
   }
 
   #foreign(): void {
-    this.#world.logger.error("a member of another cluster is not used", { address: this.url });
+    this.#deps.logger.error("a member of another cluster is not used", { address: this.url });
     this.#fitness = "unfit";
     this.failed("it belongs to another cluster");
   }

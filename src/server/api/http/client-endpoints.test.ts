@@ -55,14 +55,14 @@ function get(url: string, more: Partial<HttpRequest> = {}): HttpRequest {
 }
 
 test("/version names server, cluster and the layout of the store", async () => {
-  const answer = await clientEndpoints(source(), openRules).answer(get("/version"));
-  assert.equal(answer.body, '{"etcdserver":"3.5.17","etcdcluster":"3.5.0","storage":"3.5.0"}');
-  assert.equal(answer.headers["Access-Control-Allow-Origin"], "*");
+  const response = await clientEndpoints(source(), openRules).answer(get("/version"));
+  assert.equal(response.body, '{"etcdserver":"3.5.17","etcdcluster":"3.5.0","storage":"3.5.0"}');
+  assert.equal(response.headers["Access-Control-Allow-Origin"], "*");
 });
 
 test("/debug/vars has the variables of Go programs", async () => {
-  const answer = await clientEndpoints(source(), openRules).answer(get("/debug/vars"));
-  assert.equal(answer.body, '{\n"cmdline": ["etcd"],\n"file_descriptor_limit": 7\n}\n');
+  const response = await clientEndpoints(source(), openRules).answer(get("/debug/vars"));
+  assert.equal(response.body, '{\n"cmdline": ["etcd"],\n"file_descriptor_limit": 7\n}\n');
 });
 
 test("/health answers as etcd does", async () => {

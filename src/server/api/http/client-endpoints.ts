@@ -1,12 +1,12 @@
 import { posix } from "node:path";
 import {
   type AccessRules,
-  type HttpAnswer,
   type HttpEndpoints,
   type HttpHandler,
   type HttpRequest,
-  hostRefusal,
-  jsonAnswer,
+  type HttpResponse,
+  hostRejection,
+  jsonResponse,
   methodNotAllowed,
   notFound,
   withAccessRules,
@@ -47,7 +47,7 @@ export function clientEndpoints(source: EndpointSource, rules: AccessRules): Htt
       request.method === "GET" ? variables(await source.debugVars()) : methodNotAllowed("GET"),
     "/version": (request) =>
       request.method === "GET"
-        ? jsonAnswer(200, {
+        ? jsonResponse(200, {
             etcdserver: source.serverVersion,
             etcdcluster: source.clusterVersion(),
             storage: source.storageVersion(),
@@ -68,14 +68,14 @@ export function clientEndpoints(source: EndpointSource, rules: AccessRules): Htt
     answer(request) {
       // The console serves only its own page, so --cors does not apply.
       if (console === undefined || !/^\/console(\/|$)/.test(request.path)) return open(request);
-      return hostRefusal(rules, request) ?? console(request);
+      return hostRejection(rules, request) ?? console(request);
     },
-    takesWebsocket: (request) => hostRefusal(rules, request) === undefined && isForGateway(withPathOfToday(request)),
+    takesWebsocket: (request) => hostRejection(rules, request) === undefined && isForGateway(withPathOfToday(request)),
   };
 }
 
 /** One variable a line, as Go's expvar prints them. */
-function variables(values: Record<string, unknown>): HttpAnswer {
+function variables(values: Record<string, unknown>): HttpResponse {
   const lines = Object.entries(values).map(([name, value]) => `${JSON.stringify(name)}: ${JSON.stringify(value)}`);
   return {
     status: 200,
@@ -95,7 +95,7 @@ function tidyPath(path: string): string {
   return path === "/v3" ? "/v3/" : posix.normalize(path);
 }
 
-function redirect({ method, query }: HttpRequest, path: string): HttpAnswer {
+function redirect({ method, query }: HttpRequest, path: string): HttpResponse {
   const target = query.size === 0 ? path : `${path}?${query}`;
   if (method !== "GET" && method !== "HEAD") {
     return { status: 307, headers: { Location: target }, body: "" };

@@ -1,9 +1,9 @@
 import {
-  type HttpAnswer,
   type HttpHandler,
   type HttpRequest,
+  type HttpResponse,
   methodNotAllowed,
-  textAnswer,
+  textResponse,
 } from "../../../wire/http/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 
@@ -40,7 +40,7 @@ export function healthHandler(source: HealthSource): HttpHandler {
     if (reason === "") {
       return { status: 200, headers: { "Content-Type": "text/plain; charset=utf-8" }, body };
     }
-    return textAnswer(503, `${body}\n`);
+    return textResponse(503, `${body}\n`);
   };
 }
 
@@ -118,7 +118,7 @@ export function checksHandler(type: "livez" | "readyz", source: HealthSource): H
   const all: Readonly<Record<string, Check>> = checks[type];
   return async (request) => {
     const asked = request.path.slice(`/${type}`.length).replace(/^\//, "");
-    if (asked !== "" && !Object.hasOwn(all, asked)) return textAnswer(404, "404 page not found\n");
+    if (asked !== "" && !Object.hasOwn(all, asked)) return textResponse(404, "404 page not found\n");
     const excluded = new Set(request.query.getAll("exclude"));
     const names = asked === "" ? Object.keys(all).filter((name) => !excluded.has(name)) : [asked];
     return runChecks(request, { type, names, source });
@@ -128,7 +128,7 @@ export function checksHandler(type: "livez" | "readyz", source: HealthSource): H
 async function runChecks(
   request: HttpRequest,
   { type, names, source }: { type: "livez" | "readyz"; names: readonly string[]; source: HealthSource },
-): Promise<HttpAnswer> {
+): Promise<HttpResponse> {
   const all: Readonly<Record<string, Check>> = checks[type];
   let lines = "";
   let healthy = true;
@@ -141,8 +141,8 @@ async function runChecks(
     lines += lineOf(name, failure);
     healthy &&= failure === undefined || failure instanceof Degraded;
   }
-  if (!healthy) return textAnswer(503, lines);
-  return textAnswer(200, request.query.has("verbose") ? `${lines}ok\n` : "ok\n");
+  if (!healthy) return textResponse(503, lines);
+  return textResponse(200, request.query.has("verbose") ? `${lines}ok\n` : "ok\n");
 }
 
 function lineOf(name: string, failure: unknown): string {

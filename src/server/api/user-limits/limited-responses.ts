@@ -1,4 +1,4 @@
-import { largeAnswerBytes } from "../answer-source.ts";
+import { largeResponseBytes } from "../answer-source.ts";
 import type { Caller, Method, Responses } from "../method.ts";
 import { limitExceeded, type User } from "./user-load.ts";
 
@@ -31,7 +31,7 @@ export function limitResponses(
 
   /** The user's bytes in flight if this stream had so many unread ones. */
   const loadWith = (bytes: number): number => user.load.bytesInFlight - countedBytes + countable(bytes);
-  const countable = (bytes: number): number => (bytes > largeAnswerBytes && !isClosed ? bytes : 0);
+  const countable = (bytes: number): number => (bytes > largeResponseBytes && !isClosed ? bytes : 0);
   const recount = (bytes: number): void => {
     user.load.bytesInFlight = loadWith(bytes);
     countedBytes = countable(bytes);

@@ -100,17 +100,17 @@ test("bytes are in flight until the request is answered and a large response is 
 test("watches of all open streams of a user are counted", () => {
   const { userLimits, callerNamed } = setUp({ watches: 3 });
   const [one, two] = [callerNamed("ann"), callerNamed("ann")];
-  const refusal = (caller: Caller, stream: { readonly size: number }) =>
-    userLimits.refusalOfWatch(caller, stream)?.message;
+  const rejection = (caller: Caller, stream: { readonly size: number }) =>
+    userLimits.rejectionOfWatch(caller, stream)?.message;
   const first = { size: 0 };
-  assert.equal(refusal(one, first), undefined);
+  assert.equal(rejection(one, first), undefined);
   first.size = 2;
-  assert.equal(refusal(two, { size: 0 }), undefined);
+  assert.equal(rejection(two, { size: 0 }), undefined);
   first.size = 3;
-  assert.match(refusal(two, { size: 0 })!, /"ann" exceeded: watches, at most 3$/);
-  assert.equal(refusal(callerNamed("bob"), { size: 0 }), undefined);
+  assert.match(rejection(two, { size: 0 })!, /"ann" exceeded: watches, at most 3$/);
+  assert.equal(rejection(callerNamed("bob"), { size: 0 }), undefined);
   one.giveUp();
-  assert.equal(refusal(two, { size: 0 }), undefined);
+  assert.equal(rejection(two, { size: 0 }), undefined);
 });
 
 test("a full prefix accepts no further keys or bytes, but replacements of the same size", async () => {
@@ -142,6 +142,6 @@ test("without authentication, a gateway's mark does not shed the limits of a cer
   const marked = openCall({ "grpcgateway-accept": "" });
   const certificate = () => ({ subject: { CN: "ann" } }) as never;
   const caller = { ...marked, peer: { ...marked.peer, certificate } };
-  assert.equal(limits.refusalOfWatch(caller, { size: 0 }), undefined);
-  assert.match(limits.refusalOfWatch(caller, { size: 0 })!.message, /"ann" exceeded: requests/);
+  assert.equal(limits.rejectionOfWatch(caller, { size: 0 }), undefined);
+  assert.match(limits.rejectionOfWatch(caller, { size: 0 })!.message, /"ann" exceeded: requests/);
 });

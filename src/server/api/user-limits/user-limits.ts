@@ -2,7 +2,7 @@ import { type Clock, EtcdError } from "../../../platform/base/index.ts";
 import { LargeMessage, StatusError } from "../../../wire/grpc/index.ts";
 import { services } from "../../../wire/protobuf/index.ts";
 import type { Member } from "../../core/index.ts";
-import { largeAnswerBytes } from "../answer-source.ts";
+import { largeResponseBytes } from "../answer-source.ts";
 import { putsIn } from "../asked-puts.ts";
 import { type Caller, type Method, serverStreaming, unary } from "../method.ts";
 import { commonNameOf, shownBy } from "../shown-identity.ts";
@@ -42,7 +42,7 @@ const unlimited: Limits = {
 /** Above this many users, idle ones are forgotten. */
 const usersMin = 1_000;
 
-interface LimitModules {
+interface LimitDeps {
   readonly member: Pick<Member, "sizeBelow"> & { readonly users: Pick<Member["users"], "areAsked"> };
   readonly clock: Clock;
 }
@@ -52,15 +52,15 @@ interface LimitModules {
  * affected.
  */
 export class UserLimits {
-  readonly #modules: LimitModules;
+  readonly #deps: LimitDeps;
   readonly #loads = new Map<string, UserLoad>();
   #loadsMax = usersMin;
   #table: LimitsTable = { default: unlimited, users: new Map() };
   /** For all prefixes with limits. */
   #quotas = new Map<string, PrefixQuota>();
 
-  constructor(modules: LimitModules, table: LimitsTable) {
-    this.#modules = modules;
+  constructor(deps: LimitDeps, table: LimitsTable) {
+    this.#deps = deps;
     this.use(table);
   }
 
@@ -72,7 +72,7 @@ export class UserLimits {
     for (const { prefixes } of [table.default, ...table.users.values()]) {
       for (const prefix of prefixes.keys()) {
         const quota = before.get(prefix) ?? this.#quotas.get(prefix);
-        this.#quotas.set(prefix, quota ?? new PrefixQuota(prefix, this.#modules.member.sizeBelow(prefix)));
+        this.#quotas.set(prefix, quota ?? new PrefixQuota(prefix, this.#deps.member.sizeBelow(prefix)));
         before.delete(prefix);
       }
     }
@@ -122,7 +122,7 @@ export class UserLimits {
   }
 
   /** Checks a request for a new watch on this stream. @returns why it is refused; undefined if it is allowed */
-  refusalOfWatch(caller: Caller, stream: { readonly size: number }): StatusError | undefined {
+  rejectionOfWatch(caller: Caller, stream: { readonly size: number }): StatusError | undefined {
     const user = this.#userNamed(this.#nameOf(caller));
     const { streams } = user.load;
     if (!streams.has(stream)) {
@@ -155,7 +155,7 @@ export class UserLimits {
     const limits = isFree ? unlimited : (this.#table.users.get(name) ?? this.#table.default);
     let load = this.#loads.get(name);
     if (load === undefined) {
-      load = new UserLoad(this.#modules.clock);
+      load = new UserLoad(this.#deps.clock);
       if (this.#loads.size >= this.#loadsMax) this.#forgetIdle();
       this.#loads.set(name, load);
     }
@@ -164,7 +164,7 @@ export class UserLimits {
 
   /** Empty without a user. While authentication is disabled, the name in the certificate counts. */
   #nameOf(caller: Caller): string {
-    if (!this.#modules.member.users.areAsked) {
+    if (!this.#deps.member.users.areAsked) {
       // A gateway or proxy hides the name, and so can any client. That must not shed the limits that the file gives
       // this name.
       const name = commonNameOf(caller.peer) ?? "";
@@ -211,7 +211,7 @@ function holdResponse(
 ): void {
   const source = response instanceof LargeMessage ? response.source : undefined;
   const bytes = source?.length ?? shape.response.size(response);
-  if (bytes <= largeAnswerBytes) return;
+  if (bytes <= largeResponseBytes) return;
   try {
     caller.onClosed(holdBytes(user, bytes));
   } catch (error) {

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import type { Logger } from "../../../platform/base/index.ts";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import type { ClusterMember } from "../../../store/membership/index.ts";
-import type { BootstrapWorld } from "../find-cluster.ts";
+import type { BootstrapDeps } from "../find-cluster.ts";
 import type { RunningCluster } from "../peer-questions.ts";
 import type { SrvRecord } from "../srv-cluster.ts";
 
@@ -17,7 +17,7 @@ export interface SmallWorldOptions {
   readonly clusterVersion?: string;
 }
 
-interface SmallWorld extends BootstrapWorld {
+interface SmallWorld extends BootstrapDeps {
   readonly clock: ManualClock;
   /** Log lines of warnings and above. */
   readonly complaints: readonly string[];
@@ -42,10 +42,10 @@ export function smallWorld(options: SmallWorldOptions): SmallWorld {
   };
 }
 
-function answerAt<T>(answers: Readonly<Record<string, T>> | undefined, name: string, failure: string): T {
-  const answer = answers?.[name];
-  if (answer === undefined) throw new Error(`${failure} ${name}`);
-  return answer;
+function answerAt<T>(responses: Readonly<Record<string, T>> | undefined, name: string, failure: string): T {
+  const response = responses?.[name];
+  if (response === undefined) throw new Error(`${failure} ${name}`);
+  return response;
 }
 
 /** A member that has been added; if it has a name, it has run before. */

@@ -13,15 +13,15 @@ function startQuestions(leader = 0n) {
   const raft = { leader };
   const leaderWatch = new LeaderWatch(() => raft.leader, clock);
   const asked: bigint[] = [];
-  const answers: (string | Error)[] = [];
+  const responses: (string | Error)[] = [];
   const question: Question<string> = {
     what: "the time of day",
     here: async () => (raft.leader === ownId ? "own answer" : undefined),
     there: async (member) => {
       asked.push(member);
-      const answer = answers.shift() ?? new Error("no answer");
-      if (answer instanceof Error) throw answer;
-      return answer;
+      const response = responses.shift() ?? new Error("no answer");
+      if (response instanceof Error) throw response;
+      return response;
     },
     isFinal: ({ kind }) => kind === "LearnerNotReady",
   };
@@ -30,7 +30,7 @@ function startQuestions(leader = 0n) {
     raft.leader = to;
     leaderWatch.changed();
   };
-  return { clock, asked, answers, elect, ask: () => questions.ask(question) };
+  return { clock, asked, answers: responses, elect, ask: () => questions.ask(question) };
 }
 
 test("the leader answers its own questions", async () => {
@@ -40,32 +40,32 @@ test("the leader answers its own questions", async () => {
 });
 
 test("the current leader is asked again until it answers", async () => {
-  const { clock, asked, answers, elect, ask } = startQuestions(2n);
-  answers.push(new Error("connection refused"), etcdError("NotLeader"), "its answer");
-  const answer = ask();
+  const { clock, asked, answers: responses, elect, ask } = startQuestions(2n);
+  responses.push(new Error("connection refused"), etcdError("NotLeader"), "its answer");
+  const response = ask();
   await clock.yield();
   await clock.advance(50);
   elect(3n);
   await clock.yield();
   await clock.advance(50);
-  assert.equal(await answer, "its answer");
+  assert.equal(await response, "its answer");
   assert.deepEqual(asked, [2n, 2n, 3n]);
 });
 
 test("a member that becomes the leader meanwhile answers itself", async () => {
   const { clock, elect, ask } = startQuestions();
-  const answer = ask();
+  const response = ask();
   await clock.yield();
   await clock.advance(3_000);
   elect(ownId);
   await clock.yield();
   await clock.advance(50);
-  assert.equal(await answer, "own answer");
+  assert.equal(await response, "own answer");
 });
 
 test("a question that the leader refuses is not repeated", async () => {
-  const { asked, answers, ask } = startQuestions(2n);
-  answers.push(etcdError("LearnerNotReady"));
+  const { asked, answers: responses, ask } = startQuestions(2n);
+  responses.push(etcdError("LearnerNotReady"));
   await assert.rejects(ask(), { kind: "LearnerNotReady" });
   assert.deepEqual(asked, [2n]);
 });

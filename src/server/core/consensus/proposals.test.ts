@@ -11,7 +11,7 @@ function startProposals() {
   const proposals = new Proposals({ clock, timeoutError: () => etcdError("Timeout"), lost: ({ id }) => lost.push(id) });
   let lastId = 0n;
   const propose = (data = Buffer.from("x")): { proposal: Proposal; answer: Promise<unknown> } => {
-    const { promise: answer, resolve, reject } = Promise.withResolvers<unknown>();
+    const { promise: response, resolve, reject } = Promise.withResolvers<unknown>();
     const startedMs = clock.monotonicMs();
     const proposal = {
       id: ++lastId,
@@ -23,19 +23,19 @@ function startProposals() {
       resolve,
       reject,
     };
-    return { proposal, answer };
+    return { proposal, answer: response };
   };
   return { clock, proposals, propose, lost };
 }
 
 test("a leader's proposal is only answered by the entry with its index and term", async () => {
   const { proposals, propose, lost } = startProposals();
-  const { proposal, answer } = propose();
+  const { proposal, answer: response } = propose();
   proposals.logged(proposal, { index: 5, term: 2 });
   assert.equal(proposals.take({ index: 6, term: 2 }), undefined);
   assert.equal(proposals.take({ index: 5, term: 2 }), proposal);
   proposal.resolve("done");
-  assert.equal(await answer, "done");
+  assert.equal(await response, "done");
   assert.equal(proposals.count, 0);
   assert.deepEqual(lost, []);
 });
@@ -65,22 +65,22 @@ test("proposals time out in any state, and leave no timer", async () => {
   proposals.logged(ways[0].proposal, { index: 1, term: 1 });
   proposals.forwarded(ways[1].proposal);
   proposals.leaderless(ways[2].proposal);
-  const answers = ways.map(({ answer }, way) =>
-    assert.rejects(answer, way === 2 ? /^EtcdError: context deadline exceeded$/ : /request timed out/),
+  const responses = ways.map(({ answer: response }, way) =>
+    assert.rejects(response, way === 2 ? /^EtcdError: context deadline exceeded$/ : /request timed out/),
   );
   await clock.advance(7_500);
-  await Promise.all(answers);
+  await Promise.all(responses);
   assert.equal(proposals.failed, 3);
   assert.equal(clock.pendingTimers, 0);
 });
 
 test("a proposal that waited for a leader keeps its deadline", async () => {
   const { clock, proposals, propose } = startProposals();
-  const { proposal, answer } = propose();
+  const { proposal, answer: response } = propose();
   proposals.leaderless(proposal);
   await clock.advance(6_000);
   for (const waiting of proposals.takeLeaderless()) proposals.forwarded(waiting);
-  const late = assert.rejects(answer, /request timed out/);
+  const late = assert.rejects(response, /request timed out/);
   await clock.advance(1_250);
   await late;
 });
@@ -108,12 +108,12 @@ test("proposals sent to a lost leader are given up once an entry of the next ter
 test("waiting bytes are limited, in any state", async () => {
   const { proposals, propose } = startProposals();
   assert.ok(proposals.hasRoomFor(pendingProposalBytesMax));
-  const { proposal, answer } = propose(Buffer.alloc(10));
+  const { proposal, answer: response } = propose(Buffer.alloc(10));
   proposals.leaderless(proposal);
   assert.ok(!proposals.hasRoomFor(pendingProposalBytesMax));
   for (const waiting of proposals.takeLeaderless()) proposals.forwarded(waiting);
   assert.ok(!proposals.hasRoomFor(pendingProposalBytesMax));
-  const failed = assert.rejects(answer, /server stopped/);
+  const failed = assert.rejects(response, /server stopped/);
   proposals.failAll(() => new Error("server stopped"));
   await failed;
   assert.ok(proposals.hasRoomFor(pendingProposalBytesMax));
@@ -122,8 +122,8 @@ test("waiting bytes are limited, in any state", async () => {
 test("the number of requests that wait for a leader is limited", async () => {
   const { proposals, propose } = startProposals();
   for (let n = 0; n < leaderlessRequestsMax; n++) proposals.leaderless(propose().proposal);
-  const { proposal, answer } = propose();
+  const { proposal, answer: response } = propose();
   proposals.leaderless(proposal);
-  await assert.rejects(answer, /too many requests/);
+  await assert.rejects(response, /too many requests/);
   assert.equal(proposals.count, leaderlessRequestsMax);
 });

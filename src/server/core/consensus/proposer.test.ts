@@ -21,7 +21,7 @@ function startProposer() {
     timeoutError: () => etcdError("Timeout"),
     lost: (proposal) => proposer.lost(proposal),
   });
-  const world = {
+  const deps = {
     clock,
     proposals,
     next: noLeader as ProposeResult,
@@ -33,18 +33,18 @@ function startProposer() {
   };
   const raft = {
     get role() {
-      return world.role;
+      return deps.role;
     },
     get committedIndex() {
-      return world.committed;
+      return deps.committed;
     },
     propose(data: Buffer) {
-      world.proposed.push(data);
-      return world.next;
+      deps.proposed.push(data);
+      return deps.next;
     },
     proposeConfChange(_change: unknown, data: Buffer) {
-      world.proposed.push(data);
-      return world.next;
+      deps.proposed.push(data);
+      return deps.next;
     },
   };
   const proposer: Proposer = new Proposer({
@@ -56,21 +56,21 @@ function startProposer() {
     requestBytesMax: 1_000,
     timeoutMs,
     isKnownToAll: () => true,
-    diskTrouble: () => world.trouble,
+    diskTrouble: () => deps.trouble,
     applied: () => 0,
-    failed: (error) => world.failures.push(error),
+    failed: (error) => deps.failures.push(error),
   });
-  return { ...world, world, raft, proposer };
+  return { ...deps, deps, raft, proposer };
 }
 
-const refusedWith = (text: string) => ({ message: `etcdserver: ${text}` });
+const rejectedWith = (text: string) => ({ message: `etcdserver: ${text}` });
 
 test("a request in the log is answered by the entry at its index", async () => {
-  const { world, proposer, proposals } = startProposer();
-  world.next = { kind: "accepted", index: 5, term: 1 };
-  const answer = proposer.request(put);
+  const { deps, proposer, proposals } = startProposer();
+  deps.next = { kind: "accepted", index: 5, term: 1 };
+  const response = proposer.request(put);
   proposals.take({ index: 5, term: 1 })!.resolve("done");
-  assert.equal(await answer, "done");
+  assert.equal(await response, "done");
 });
 
 test("an exception in the consensus core stops the member, not only the request", async () => {
@@ -86,131 +86,131 @@ test("an exception in the consensus core stops the member, not only the request"
 test("a request larger than the limit is refused and not proposed", async () => {
   const { proposer, proposed } = startProposer();
   const request = etcdserverpb.PutRequest.create({ value: Buffer.alloc(1_001) });
-  await assert.rejects(proposer.request({ put: request }), refusedWith("request is too large"));
+  await assert.rejects(proposer.request({ put: request }), rejectedWith("request is too large"));
   assert.equal(proposed.length, 0);
 });
 
 test("a request waits for a leader, and is proposed again when there is one", async () => {
-  const { world, proposer, proposals, proposed } = startProposer();
-  const answer = proposer.request(put);
-  world.next = { kind: "accepted", index: 1, term: 1 };
+  const { deps, proposer, proposals, proposed } = startProposer();
+  const response = proposer.request(put);
+  deps.next = { kind: "accepted", index: 1, term: 1 };
   proposer.retryLeaderless();
   assert.equal(proposed.length, 2);
   proposals.take({ index: 1, term: 1 })!.resolve("done");
-  assert.equal(await answer, "done");
+  assert.equal(await response, "done");
   assert.equal(proposals.failed, 0);
 });
 
 test("a change of configuration waits for the one before it", async () => {
-  const { world, proposer, proposals, proposed } = startProposer();
-  world.next = { kind: "dropped", reason: "confChangePending" };
-  const answer = proposer.confChange((id) => raftpb.ConfChange.create({ id, nodeId: 7n }));
-  world.next = { kind: "accepted", index: 1, term: 1 };
+  const { deps, proposer, proposals, proposed } = startProposer();
+  deps.next = { kind: "dropped", reason: "confChangePending" };
+  const response = proposer.confChange((id) => raftpb.ConfChange.create({ id, nodeId: 7n }));
+  deps.next = { kind: "accepted", index: 1, term: 1 };
   proposer.retryLeaderless();
   assert.equal(proposed.length, 2);
   proposals.take({ index: 1, term: 1 })!.resolve("done");
-  assert.equal(await answer, "done");
+  assert.equal(await response, "done");
 });
 
 test("a request that finds no leader in time fails and is counted", async () => {
   const { clock, proposer, proposals } = startProposer();
-  const answer = assert.rejects(proposer.request(put), { message: "context deadline exceeded" });
+  const response = assert.rejects(proposer.request(put), { message: "context deadline exceeded" });
   await clock.advance(timeoutMs);
-  await answer;
+  await response;
   assert.equal(proposals.failed, 1);
 });
 
 test("a request sent to the leader is only answered by the entry with its id", async () => {
-  const { world, proposer, proposals, proposed } = startProposer();
-  world.next = { kind: "forwarded", to: 2n };
-  const answer = proposer.request(put);
+  const { deps, proposer, proposals, proposed } = startProposer();
+  deps.next = { kind: "forwarded", to: 2n };
+  const response = proposer.request(put);
   const { header } = etcdserverpb.InternalRaftRequest.decode(proposed[0]!);
   assert.equal(proposals.takeForwarded(header!.id + 1n), undefined);
   proposals.takeForwarded(header!.id)!.resolve("done");
-  assert.equal(await answer, "done");
+  assert.equal(await response, "done");
 });
 
 test("a request with an unknown outcome is never proposed again", async () => {
-  const { world, clock, proposer, proposed } = startProposer();
-  world.next = { kind: "forwarded", to: 2n };
-  const answer = assert.rejects(proposer.request(put), refusedWith("request timed out"));
+  const { deps, clock, proposer, proposed } = startProposer();
+  deps.next = { kind: "forwarded", to: 2n };
+  const response = assert.rejects(proposer.request(put), rejectedWith("request timed out"));
   proposer.retryLeaderless();
   await clock.advance(timeoutMs + 250);
-  await answer;
+  await response;
   assert.equal(proposed.length, 1);
 });
 
 test("a request is proposed again once another entry is committed in its place", async () => {
-  const { world, clock, proposer, proposals, proposed } = startProposer();
-  world.next = { kind: "accepted", index: 5, term: 1 };
-  const answer = proposer.request(put);
-  world.next = { kind: "accepted", index: 6, term: 3 };
+  const { deps, clock, proposer, proposals, proposed } = startProposer();
+  deps.next = { kind: "accepted", index: 5, term: 1 };
+  const response = proposer.request(put);
+  deps.next = { kind: "accepted", index: 6, term: 3 };
   assert.equal(proposals.take({ index: 5, term: 2 }), undefined);
   await clock.yield();
   assert.equal(proposed.length, 2);
   assert.equal(proposed[0], proposed[1]);
   proposals.take({ index: 6, term: 3 })!.resolve("done");
-  assert.equal(await answer, "done");
+  assert.equal(await response, "done");
 });
 
 test("while the disk is full nothing is proposed", async () => {
-  const { world, proposer, proposed } = startProposer();
-  world.trouble = "the disk is full";
-  await assert.rejects(proposer.request(put), refusedWith("mvcc: database space exceeded"));
+  const { deps, proposer, proposed } = startProposer();
+  deps.trouble = "the disk is full";
+  await assert.rejects(proposer.request(put), rejectedWith("mvcc: database space exceeded"));
   assert.equal(proposed.length, 0);
 });
 
 test("a leader that is far behind in applying refuses requests", async () => {
-  const { world, proposer } = startProposer();
-  world.role = "leader";
-  world.committed = applyLagEntriesMax + 1;
-  await assert.rejects(proposer.request(put), refusedWith("too many requests"));
+  const { deps, proposer } = startProposer();
+  deps.role = "leader";
+  deps.committed = applyLagEntriesMax + 1;
+  await assert.rejects(proposer.request(put), rejectedWith("too many requests"));
 });
 
 test("a stop fails waiting requests and refuses new ones", async () => {
-  const { world, proposer } = startProposer();
-  world.next = { kind: "accepted", index: 1, term: 1 };
-  const answer = assert.rejects(proposer.request(put), refusedWith("server stopped"));
+  const { deps, proposer } = startProposer();
+  deps.next = { kind: "accepted", index: 1, term: 1 };
+  const response = assert.rejects(proposer.request(put), rejectedWith("server stopped"));
   proposer.stop();
-  await answer;
-  await assert.rejects(proposer.request(put), refusedWith("server stopped"));
+  await response;
+  await assert.rejects(proposer.request(put), rejectedWith("server stopped"));
 });
 
 test("a leader's own decisions only enter its own log", async () => {
-  const { world, clock, proposer, proposals, proposed } = startProposer();
-  world.next = { kind: "forwarded", to: 2n };
-  await assert.rejects(proposer.requestAsLeader(put), refusedWith("not leader"));
+  const { deps, clock, proposer, proposals, proposed } = startProposer();
+  deps.next = { kind: "forwarded", to: 2n };
+  await assert.rejects(proposer.requestAsLeader(put), rejectedWith("not leader"));
   assert.equal(proposed.length, 0);
-  world.role = "leader";
-  world.next = { kind: "accepted", index: 5, term: 1 };
-  const answer = assert.rejects(proposer.requestAsLeader(put), refusedWith("not leader"));
+  deps.role = "leader";
+  deps.next = { kind: "accepted", index: 5, term: 1 };
+  const response = assert.rejects(proposer.requestAsLeader(put), rejectedWith("not leader"));
   assert.equal(proposed.length, 1);
-  world.role = "follower";
+  deps.role = "follower";
   assert.equal(proposals.take({ index: 5, term: 2 }), undefined);
   await clock.yield();
-  await answer;
+  await response;
   assert.equal(proposed.length, 1);
 });
 
 test("a leader's decision is not postponed, and not carried over to its next term", async () => {
-  const { world, clock, proposer, proposals, proposed } = startProposer();
-  world.role = "leader";
-  world.next = { kind: "dropped", reason: "transferring" };
-  await assert.rejects(proposer.requestAsLeader(put), refusedWith("not leader"));
-  world.next = { kind: "accepted", index: 5, term: 1 };
-  const answer = assert.rejects(proposer.requestAsLeader(put), refusedWith("not leader"));
+  const { deps, clock, proposer, proposals, proposed } = startProposer();
+  deps.role = "leader";
+  deps.next = { kind: "dropped", reason: "transferring" };
+  await assert.rejects(proposer.requestAsLeader(put), rejectedWith("not leader"));
+  deps.next = { kind: "accepted", index: 5, term: 1 };
+  const response = assert.rejects(proposer.requestAsLeader(put), rejectedWith("not leader"));
   proposals.take({ index: 5, term: 3 });
   await clock.yield();
-  await answer;
+  await response;
   assert.equal(proposed.length, 2);
 });
 
 test("a follower that is behind in applying still accepts requests, as the leader may not be", async () => {
-  const { world, proposer, proposed } = startProposer();
-  world.committed = applyLagEntriesMax + 1;
-  world.next = { kind: "forwarded", to: 2n };
-  const answer = proposer.request(put);
+  const { deps, proposer, proposed } = startProposer();
+  deps.committed = applyLagEntriesMax + 1;
+  deps.next = { kind: "forwarded", to: 2n };
+  const response = proposer.request(put);
   assert.equal(proposed.length, 1);
   proposer.stop();
-  await assert.rejects(answer, refusedWith("server stopped"));
+  await assert.rejects(response, rejectedWith("server stopped"));
 });

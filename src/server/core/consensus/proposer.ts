@@ -13,7 +13,7 @@ const { InternalRaftRequest, Request, RequestHeader } = etcdserverpb;
 const { ConfChange } = raftpb;
 type Fields = Partial<etcdserverpb.InternalRaftRequest>;
 
-interface ProposerModules {
+interface ProposerDeps {
   readonly raft: RaftNode;
   readonly loop: RaftLoop;
   readonly proposals: Proposals;
@@ -32,11 +32,11 @@ interface ProposerModules {
 
 /** Proposes requests, through the leader if necessary, and waits for the result of applying them locally. */
 export class Proposer {
-  readonly #modules: ProposerModules;
+  readonly #deps: ProposerDeps;
   #stopped = false;
 
-  constructor(modules: ProposerModules) {
-    this.#modules = modules;
+  constructor(deps: ProposerDeps) {
+    this.#deps = deps;
   }
 
   /**
@@ -63,8 +63,8 @@ export class Proposer {
     fields: Asked,
     { asLeader, who }: Pick<Proposal, "asLeader"> & { readonly who: Identity },
   ): Promise<ResultOf<keyof Asked & RequestKind>> {
-    const { ids, requestBytesMax } = this.#modules;
-    if (!this.#modules.isKnownToAll(fields)) return Promise.reject(etcdError("NotCapable"));
+    const { ids, requestBytesMax } = this.#deps;
+    if (!this.#deps.isKnownToAll(fields)) return Promise.reject(etcdError("NotCapable"));
     const id = ids.next();
     const header = RequestHeader.create({ id, username: who.user, authRevision: who.revision });
     let data: Buffer;
@@ -82,7 +82,7 @@ export class Proposer {
 
   /** Proposes a request in the v2 encoding; its id is generated here. */
   v2Request(request: etcdserverpb.Request): Promise<unknown> {
-    const id = this.#modules.ids.next();
+    const id = this.#deps.ids.next();
     const data = Request.encode({ ...request, id });
     const propose = (raft: RaftNode) => raft.propose(data);
     return this.#start({ id, data, asLeader: false, propose });
@@ -90,7 +90,7 @@ export class Proposer {
 
   /** Proposes the configuration change that `changeWith` creates with the request's id. */
   confChange(changeWith: (id: bigint) => raftpb.ConfChange): Promise<unknown> {
-    const id = this.#modules.ids.next();
+    const id = this.#deps.ids.next();
     const change = changeWith(id);
     const data = ConfChange.encode(change);
     const propose = (raft: RaftNode) => raft.proposeConfChange(change, data);
@@ -99,12 +99,12 @@ export class Proposer {
 
   /** Retries the requests that wait for a leader. */
   retryLeaderless(): void {
-    for (const proposal of this.#modules.proposals.takeLeaderless()) this.#propose(proposal);
+    for (const proposal of this.#deps.proposals.takeLeaderless()) this.#propose(proposal);
   }
 
   /** Another entry was committed in place of the proposal's: it had no effect, and never will. */
   lost(proposal: Proposal): void {
-    this.#modules.clock.soon(() => {
+    this.#deps.clock.soon(() => {
       if (this.#stopped) proposal.reject(etcdError("Stopped"));
       else if (proposal.asLeader) proposal.reject(etcdError("NotLeader"));
       else this.#propose(proposal);
@@ -113,15 +113,15 @@ export class Proposer {
 
   stop(): void {
     this.#stopped = true;
-    this.#modules.proposals.failAll(() => etcdError("Stopped"));
+    this.#deps.proposals.failAll(() => etcdError("Stopped"));
   }
 
   #start(fields: Pick<Proposal, "id" | "data" | "asLeader" | "propose">): Promise<unknown> {
-    const { clock, timeoutMs } = this.#modules;
+    const { clock, timeoutMs } = this.#deps;
     return new Promise((resolve, reject) => {
-      const refusal = this.#refusal(fields.data);
-      if (refusal !== undefined) {
-        reject(refusal);
+      const rejection = this.#rejection(fields.data);
+      if (rejection !== undefined) {
+        reject(rejection);
         return;
       }
       const startedMs = clock.monotonicMs();
@@ -130,7 +130,7 @@ export class Proposer {
   }
 
   #propose(proposal: Proposal): void {
-    const { raft, loop, proposals, failed } = this.#modules;
+    const { raft, loop, proposals, failed } = this.#deps;
     if (proposal.asLeader && raft.role !== "leader") {
       proposal.reject(etcdError("NotLeader"));
       return;
@@ -151,11 +151,11 @@ export class Proposer {
     }
   }
 
-  #refusal(data: Buffer): EtcdError | undefined {
-    const { raft, proposals } = this.#modules;
+  #rejection(data: Buffer): EtcdError | undefined {
+    const { raft, proposals } = this.#deps;
     if (this.#stopped) return etcdError("Stopped");
-    if (this.#modules.diskTrouble() !== undefined) return etcdError("NoSpace");
-    const lag = raft.committedIndex - this.#modules.applied();
+    if (this.#deps.diskTrouble() !== undefined) return etcdError("NoSpace");
+    const lag = raft.committedIndex - this.#deps.applied();
     if (raft.role === "leader" && lag > applyLagEntriesMax) {
       return etcdError("RequestTooManyRequests");
     }
@@ -181,7 +181,7 @@ export class Proposer {
       case "noLeader":
       case "transferring":
       case "removed":
-        this.#modules.proposals.leaderless(proposal);
+        this.#deps.proposals.leaderless(proposal);
         return;
     }
   }

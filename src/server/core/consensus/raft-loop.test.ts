@@ -118,14 +118,14 @@ function startLoop(voters: readonly bigint[] = [1n]) {
 
 /** A leader whose first, empty entry is committed: index 1. */
 async function startLeader() {
-  const world = startLoop();
-  world.raft.campaign();
-  world.loop.poke();
+  const deps = startLoop();
+  deps.raft.campaign();
+  deps.loop.poke();
   await turn();
-  while (world.log.isWriting) await world.log.finish();
-  assert.deepEqual(world.committed, [1]);
-  world.log.appends.length = 0;
-  return world;
+  while (deps.log.isWriting) await deps.log.finish();
+  assert.deepEqual(deps.committed, [1]);
+  deps.log.appends.length = 0;
+  return deps;
 }
 
 const noSpace = (): WalError => new WalError("no-space", "Cannot write: the disk is full");
@@ -311,8 +311,8 @@ test("a snapshot for another member is sent separately, other messages as usual"
  * index.
  */
 async function startLeaderOfThree() {
-  const world = startLoop([1n, 2n, 3n]);
-  const { clock, raft, log, loop, tellings } = world;
+  const deps = startLoop([1n, 2n, 3n]);
+  const { clock, raft, log, loop, tellings } = deps;
   const hear = async (fields: Partial<Message>): Promise<void> => {
     raft.step(messageInTest({ to: 1n, from: 2n, term: 1, ...fields }));
     loop.poke();
@@ -337,7 +337,7 @@ async function startLeaderOfThree() {
   await store(1);
   await clock.advance(commitNewsMaxMs);
   tellings.length = 0;
-  return { ...world, hear, store };
+  return { ...deps, hear, store };
 }
 
 test("followers learn at once that the last entry is committed", async () => {

@@ -36,7 +36,7 @@ interface RaftLoopOutputs {
   diskFailed(error: unknown): void;
 }
 
-interface RaftLoopModules {
+interface RaftLoopDeps {
   readonly raft: RaftNode;
   readonly wal: Wal;
   readonly clock: Clock;
@@ -59,7 +59,7 @@ type State =
  * disk.
  */
 export class RaftLoop {
-  readonly #modules: RaftLoopModules;
+  readonly #deps: RaftLoopDeps;
   #outputs!: RaftLoopOutputs;
   #turnDue = false;
   #state: State = { kind: "running" };
@@ -72,8 +72,8 @@ export class RaftLoop {
   /** All followers were told that the log is committed up to here. */
   #toldIndex = 0;
 
-  constructor(modules: RaftLoopModules) {
-    this.#modules = modules;
+  constructor(deps: RaftLoopDeps) {
+    this.#deps = deps;
   }
 
   /** Call this before the first turn: the outputs themselves need the loop. */
@@ -98,7 +98,7 @@ export class RaftLoop {
   poke(): void {
     if (this.#turnDue || !this.#isAlive()) return;
     this.#turnDue = true;
-    this.#modules.clock.soon(() => {
+    this.#deps.clock.soon(() => {
       this.#turnDue = false;
       this.#turn();
     });
@@ -122,7 +122,7 @@ export class RaftLoop {
   }
 
   #turn(): void {
-    const { raft } = this.#modules;
+    const { raft } = this.#deps;
     const { committedIndex } = raft;
     // If nothing more is in progress there may be no append for long, and followers' readers would miss the last write.
     // All followers are told at once: a client that gets its response from one member may then read from another.
@@ -139,13 +139,13 @@ export class RaftLoop {
   }
 
   #handleAll(): void {
-    const { raft } = this.#modules;
+    const { raft } = this.#deps;
     while (this.#isAlive() && raft.hasReady()) this.#handle(raft.ready());
   }
 
   /** Sends the commit index soon to followers that were not told, unless an append carries it before. */
   #mindCommit(): void {
-    const { raft, clock } = this.#modules;
+    const { raft, clock } = this.#deps;
     const isOwed = this.#isAlive() && raft.owesCommit;
     if (isOwed === (this.#commitTimer !== undefined)) return;
     this.#commitTimer?.cancel();
@@ -154,7 +154,7 @@ export class RaftLoop {
 
   #tellCommit(): void {
     this.#commitTimer = undefined;
-    this.#modules.raft.tellCommit();
+    this.#deps.raft.tellCommit();
     this.#turn();
   }
 
@@ -196,7 +196,7 @@ export class RaftLoop {
 
   /** After a crash before the last step the log begins with the snapshot: the next start completes that step. */
   async #append({ entries, hardState, snapshot }: Ready): Promise<void> {
-    const { wal, clock } = this.#modules;
+    const { wal, clock } = this.#deps;
     if (snapshot !== undefined) await this.#outputs.saveSnapshot(snapshot);
     this.#writingSinceMs = clock.monotonicMs();
     try {
@@ -215,7 +215,7 @@ export class RaftLoop {
     if (this.#state.kind === "stopped") return;
     if (isNoSpace(error)) {
       if (this.#state.kind === "running") this.#outputs.diskFull(error);
-      const retry = this.#modules.clock.after(diskRetryMs, () => {
+      const retry = this.#deps.clock.after(diskRetryMs, () => {
         this.#writing = this.#retry(ready);
       });
       this.#state = { kind: "full", retry };
@@ -228,7 +228,7 @@ export class RaftLoop {
   /** After a full disk the core still expects the same data to be written: the same Ready is appended again. */
   async #retry(ready: Ready): Promise<void> {
     try {
-      await this.#modules.wal.recover();
+      await this.#deps.wal.recover();
       await this.#append(ready);
     } catch (error) {
       this.#writeFailed(ready, error);
@@ -242,7 +242,7 @@ export class RaftLoop {
   }
 
   #written(ready: Ready): void {
-    const { raft } = this.#modules;
+    const { raft } = this.#deps;
     this.#isWriting = false;
     raft.persisted(ready);
     this.#send(ready.messages);

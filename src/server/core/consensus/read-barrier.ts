@@ -82,7 +82,7 @@ export class ReadBarrier {
     if (leadsAlone && this.#applied >= committed) return undefined;
     if (this.#waiting >= waitersMax) return Promise.reject(etcdError("RequestTooManyRequests"));
     this.#waiting++;
-    const answer = new Promise<void>((resolve, reject) => {
+    const response = new Promise<void>((resolve, reject) => {
       const deadlineMs = this.#clock.monotonicMs() + this.#timeoutMs;
       const waiter = { deadlineMs, resolve, reject };
       if (leadsAlone) this.#await(committed, [waiter]);
@@ -90,7 +90,7 @@ export class ReadBarrier {
     });
     if (this.#round === undefined && this.#next.length > 0) this.#ask();
     this.#arm();
-    return answer.finally(() => {
+    return response.finally(() => {
       this.#waiting--;
     });
   }

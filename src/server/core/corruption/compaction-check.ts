@@ -1,8 +1,8 @@
 import { idText, type Logger } from "../../../platform/base/index.ts";
 import type { KeyValueHash } from "../../../store/mvcc/index.ts";
-import { type HashSources, hashesOfPeers, type PeerAnswer } from "./peer-hashes.ts";
+import { type HashSources, hashesOfPeers, type PeerResponse } from "./peer-hashes.ts";
 
-export interface CompactionCheckModules extends HashSources {
+export interface CompactionCheckDeps extends HashSources {
   /** Hashes of this member's last compactions, newest first. */
   compactionHashes(): readonly KeyValueHash[];
   readonly logger: Logger;
@@ -16,22 +16,22 @@ type Verdict = "corrupt" | "checked" | "unknown";
  * compaction for which all members have a hash.
  */
 export class CompactionCheck {
-  readonly #modules: CompactionCheckModules;
+  readonly #deps: CompactionCheckDeps;
   /** All members had the same hash at this compaction: older ones need not be checked. */
   #checkedRevision = 0;
 
-  constructor(modules: CompactionCheckModules) {
-    this.#modules = modules;
+  constructor(deps: CompactionCheckDeps) {
+    this.#deps = deps;
   }
 
   /** @returns whether a member has different data */
   async run(): Promise<boolean> {
-    const { compactionHashes, logger } = this.#modules;
+    const { compactionHashes, logger } = this.#deps;
     const hashes = compactionHashes().filter((one) => one.hashRevision > this.#checkedRevision);
     let verdict: Verdict = "unknown";
     let checked = 0;
     for (const own of hashes) {
-      const peers = await hashesOfPeers(this.#modules, own.hashRevision);
+      const peers = await hashesOfPeers(this.#deps, own.hashRevision);
       if (peers.length === 0) continue;
       checked++;
       verdict = this.#compare(own, peers);
@@ -41,18 +41,18 @@ export class CompactionCheck {
     return verdict === "corrupt";
   }
 
-  #compare(own: KeyValueHash, peers: readonly PeerAnswer[]): Verdict {
-    const { logger } = this.#modules;
+  #compare(own: KeyValueHash, peers: readonly PeerResponse[]): Verdict {
+    const { logger } = this.#deps;
     let agreed = 0;
-    for (const { id, answer } of peers) {
-      if (answer instanceof Error || answer.compactRevision !== own.compactRevision) continue;
-      if (answer.hash !== own.hash) {
+    for (const { id, answer: response } of peers) {
+      if (response instanceof Error || response.compactRevision !== own.compactRevision) continue;
+      if (response.hash !== own.hash) {
         logger.error("failed compaction hash check", {
           revision: own.hashRevision,
           "leader-compact-revision": own.compactRevision,
           "leader-hash": own.hash,
-          "follower-compact-revision": answer.compactRevision,
-          "follower-hash": answer.hash,
+          "follower-compact-revision": response.compactRevision,
+          "follower-hash": response.hash,
           "follower-peer-id": idText(id),
         });
         return "corrupt";

@@ -1,6 +1,6 @@
 import type { Clock, Logger, Timer } from "../../../platform/base/index.ts";
-import { CompactionCheck, type CompactionCheckModules } from "./compaction-check.ts";
-import { checkPeriodically, type PeriodicCheckModules } from "./periodic-check.ts";
+import { CompactionCheck, type CompactionCheckDeps } from "./compaction-check.ts";
+import { checkPeriodically, type PeriodicCheckDeps } from "./periodic-check.ts";
 
 interface CorruptionOptions {
   /** `--experimental-corrupt-check-time`; 0: never. */
@@ -9,7 +9,7 @@ interface CorruptionOptions {
   readonly compactHashCheckMs: number;
 }
 
-interface MonitorModules extends PeriodicCheckModules, CompactionCheckModules {
+interface MonitorDeps extends PeriodicCheckDeps, CompactionCheckDeps {
   readonly raft: { readonly isLeader: boolean };
   readonly clock: Clock;
   readonly logger: Logger;
@@ -19,15 +19,15 @@ interface MonitorModules extends PeriodicCheckModules, CompactionCheckModules {
 
 /** Makes the leader compare the members' data regularly. Two checks never run at the same time. */
 export class CorruptionMonitor {
-  readonly #modules: MonitorModules;
+  readonly #deps: MonitorDeps;
   readonly #timers = new Set<Timer>();
   #last: Promise<void> = Promise.resolve();
   #stopped = false;
 
-  constructor(modules: MonitorModules, options: CorruptionOptions) {
-    this.#modules = modules;
-    const compactions = new CompactionCheck(modules);
-    this.#repeat(options.corruptCheckMs, () => checkPeriodically(modules));
+  constructor(deps: MonitorDeps, options: CorruptionOptions) {
+    this.#deps = deps;
+    const compactions = new CompactionCheck(deps);
+    this.#repeat(options.corruptCheckMs, () => checkPeriodically(deps));
     this.#repeat(options.compactHashCheckMs, () => compactions.run());
   }
 
@@ -38,7 +38,7 @@ export class CorruptionMonitor {
 
   #repeat(intervalMs: number, check: () => Promise<boolean>): void {
     if (intervalMs <= 0 || this.#stopped) return;
-    const timer = this.#modules.clock.after(intervalMs, () => {
+    const timer = this.#deps.clock.after(intervalMs, () => {
       this.#timers.delete(timer);
       this.#last = this.#last.then(() => this.#run(check));
       void this.#last.then(() => this.#repeat(intervalMs, check));
@@ -47,7 +47,7 @@ export class CorruptionMonitor {
   }
 
   async #run(check: () => Promise<boolean>): Promise<void> {
-    const { raft, logger, raiseAlarm } = this.#modules;
+    const { raft, logger, raiseAlarm } = this.#deps;
     if (this.#stopped || !raft.isLeader) return;
     try {
       if (await check()) await raiseAlarm();

@@ -19,7 +19,7 @@ function peerHash(fields: Partial<PeerHash> = {}): PeerHash {
 }
 
 /** Member 1 asks members 2 and 3, which give the same answers at every revision except those in `answers`. */
-function startSources(answers: Record<number, PeerHash | Error> = {}) {
+function startSources(responses: Record<number, PeerHash | Error> = {}) {
   const lines: string[] = [];
   const tell = (message: string): void => void lines.push(message);
   const logger: Logger = { debug: tell, info: tell, warn: tell, error: tell };
@@ -29,15 +29,15 @@ function startSources(answers: Record<number, PeerHash | Error> = {}) {
     lines,
     asked,
     own,
-    modules: {
+    deps: {
       ownId: 1n,
       cluster: { members: () => [{ id: 1n }, { id: 2n }, { id: 3n }] },
       queries: {
         hashKv: async (id: bigint, revision: number) => {
           asked.push([id, revision]);
-          const answer = answers[Number(id)] ?? peerHash();
-          if (answer instanceof Error) throw answer;
-          return answer;
+          const response = responses[Number(id)] ?? peerHash();
+          if (response instanceof Error) throw response;
+          return response;
         },
       },
       logger,
@@ -48,8 +48,8 @@ function startSources(answers: Record<number, PeerHash | Error> = {}) {
 }
 
 test("a member with the same data as the others may start", async () => {
-  const { modules, asked, lines } = startSources();
-  await checkInitially(modules);
+  const { deps, asked, lines } = startSources();
+  await checkInitially(deps);
   assert.deepEqual(asked, [
     [2n, 20],
     [3n, 20],
@@ -58,20 +58,20 @@ test("a member with the same data as the others may start", async () => {
 });
 
 test("a member with different data at the same revisions may not start", async () => {
-  const { modules } = startSources({ 3: peerHash({ hash: 8 }) });
-  await assert.rejects(checkInitially(modules), { message: "1 found data inconsistency with peers" });
+  const { deps } = startSources({ 3: peerHash({ hash: 8 }) });
+  await assert.rejects(checkInitially(deps), { message: "1 found data inconsistency with peers" });
 });
 
 test("at the start, members that cannot be compared are skipped", async () => {
-  const { modules, lines } = startSources({ 2: peerHash({ hash: 8, compactRevision: 4 }), 3: etcdError("FutureRev") });
-  await checkInitially(modules);
+  const { deps, lines } = startSources({ 2: peerHash({ hash: 8, compactRevision: 4 }), 3: etcdError("FutureRev") });
+  await checkInitially(deps);
   assert.ok(lines.includes("found different compact revision values from remote peer"));
   assert.ok(lines.includes("cannot fetch hash from slow remote peer"));
   const unreachable = startSources({ 2: new Error("refused"), 3: etcdError("Compacted") });
-  await checkInitially(unreachable.modules);
+  await checkInitially(unreachable.deps);
 });
 
-for (const { name, answer, own = [], corrupt } of [
+for (const { name, answer: response, own = [], corrupt } of [
   { name: "equal hashes", answer: peerHash(), corrupt: false },
   { name: "a silent member", answer: new Error("refused"), corrupt: false },
   { name: "another hash", answer: peerHash({ hash: 8 }), corrupt: true },
@@ -82,16 +82,16 @@ for (const { name, answer, own = [], corrupt } of [
   { name: "a local hash of more data", answer: peerHash(), own: [hashAt(20), hashAt(21, { hash: 9 })], corrupt: false },
 ]) {
   test(`the periodic check takes ${name} for ${corrupt ? "corruption" : "health"}`, async () => {
-    const { modules, own: hashes } = startSources({ 2: answer });
+    const { deps, own: hashes } = startSources({ 2: response });
     hashes.push(...own);
-    assert.equal(await checkPeriodically(modules), corrupt);
+    assert.equal(await checkPeriodically(deps), corrupt);
   });
 }
 
 test("hashes of compactions are compared from the newest on, and never again once all agree", async () => {
-  const { modules, asked } = startSources();
+  const { deps, asked } = startSources();
   const compactions = [hashAt(18), hashAt(12)];
-  const check = new CompactionCheck({ ...modules, compactionHashes: () => compactions });
+  const check = new CompactionCheck({ ...deps, compactionHashes: () => compactions });
   assert.equal(await check.run(), false);
   assert.deepEqual(
     asked.map(([, revision]) => revision),
@@ -102,26 +102,26 @@ test("hashes of compactions are compared from the newest on, and never again onc
 });
 
 test("if a member cannot be compared, the compaction before is checked", async () => {
-  const { modules, asked } = startSources({ 3: peerHash({ compactRevision: 1 }) });
+  const { deps, asked } = startSources({ 3: peerHash({ compactRevision: 1 }) });
   const compactionHashes = () => [hashAt(18), hashAt(12)];
-  const check = new CompactionCheck({ ...modules, compactionHashes });
+  const check = new CompactionCheck({ ...deps, compactionHashes });
   assert.equal(await check.run(), false);
   assert.equal(asked.length, 4);
 });
 
 test("another hash of the same compaction is corruption", async () => {
-  const { modules } = startSources({ 3: peerHash({ hash: 8 }) });
-  const check = new CompactionCheck({ ...modules, compactionHashes: () => [hashAt(18)] });
+  const { deps } = startSources({ 3: peerHash({ hash: 8 }) });
+  const check = new CompactionCheck({ ...deps, compactionHashes: () => [hashAt(18)] });
   assert.equal(await check.run(), true);
 });
 
 test("only a leader checks, at the configured interval, and raises the alarm", async () => {
-  const { modules } = startSources({ 3: peerHash({ hash: 8 }) });
+  const { deps } = startSources({ 3: peerHash({ hash: 8 }) });
   const clock = new ManualClock();
   const raft = { isLeader: false };
   let alarms = 0;
   const monitor = new CorruptionMonitor(
-    { ...modules, raft, clock, compactionHashes: () => [], raiseAlarm: async () => void alarms++ },
+    { ...deps, raft, clock, compactionHashes: () => [], raiseAlarm: async () => void alarms++ },
     { corruptCheckMs: 1_000, compactHashCheckMs: 0 },
   );
   await clock.advance(1_500);

@@ -2,7 +2,7 @@ import { EtcdError, idText, type Logger } from "../../../platform/base/index.ts"
 import type { KeyValueHash } from "../../../store/mvcc/index.ts";
 import { type HashSources, hashesOfPeers } from "./peer-hashes.ts";
 
-interface InitialCheckModules extends HashSources {
+interface InitialCheckDeps extends HashSources {
   /** Hash of this member's data at its current revision. */
   hashNow(): Promise<KeyValueHash>;
   readonly logger: Logger;
@@ -19,13 +19,13 @@ const reasons: Partial<Record<EtcdError["kind"], string>> = {
  * Members that do not answer are skipped, and so are those compacted at another revision.
  * @throws {Error} if a member has different data
  */
-export async function checkInitially(modules: InitialCheckModules): Promise<void> {
-  const { ownId, logger, hashNow } = modules;
+export async function checkInitially(deps: InitialCheckDeps): Promise<void> {
+  const { ownId, logger, hashNow } = deps;
   const localId = { "local-member-id": idText(ownId) };
   logger.info("starting initial corruption check", localId);
   const own = await hashNow();
   let mismatches = 0;
-  for (const { id, answer } of await hashesOfPeers(modules, own.hashRevision)) {
+  for (const { id, answer: response } of await hashesOfPeers(deps, own.hashRevision)) {
     const fields = {
       ...localId,
       "local-member-revision": own.hashRevision,
@@ -33,19 +33,19 @@ export async function checkInitially(modules: InitialCheckModules): Promise<void
       "local-member-hash": own.hash,
       "remote-peer-id": idText(id),
     };
-    if (answer instanceof Error) {
-      const reason = answer instanceof EtcdError ? reasons[answer.kind] : undefined;
-      logger.warn(reason ?? "failed hash kv request", { ...fields, error: answer.message });
+    if (response instanceof Error) {
+      const reason = response instanceof EtcdError ? reasons[response.kind] : undefined;
+      logger.warn(reason ?? "failed hash kv request", { ...fields, error: response.message });
       continue;
     }
-    if (answer.hash === own.hash) continue;
-    const isComparable = answer.compactRevision === own.compactRevision;
+    if (response.hash === own.hash) continue;
+    const isComparable = response.compactRevision === own.compactRevision;
     if (isComparable) mismatches++;
     logger.warn(`found different ${isComparable ? "hash" : "compact revision"} values from remote peer`, {
       ...fields,
-      "remote-peer-revision": answer.revision,
-      "remote-peer-compact-revision": answer.compactRevision,
-      "remote-peer-hash": answer.hash,
+      "remote-peer-revision": response.revision,
+      "remote-peer-compact-revision": response.compactRevision,
+      "remote-peer-hash": response.hash,
     });
   }
   if (mismatches > 0) throw new Error(`${idText(ownId)} found data inconsistency with peers`);

@@ -7,7 +7,7 @@ export interface HashSources {
 }
 
 /** The hash of another member's data at some revision, or why there is none. */
-export interface PeerAnswer {
+export interface PeerResponse {
   readonly id: bigint;
   readonly answer: PeerHash | Error;
 }
@@ -16,10 +16,10 @@ export interface PeerAnswer {
 export function hashesOfPeers(
   { ownId, cluster, queries }: HashSources,
   revision: number,
-): Promise<readonly PeerAnswer[]> {
+): Promise<readonly PeerResponse[]> {
   const others = cluster.members().filter(({ id }) => id !== ownId);
   return Promise.all(
-    others.map(async ({ id }): Promise<PeerAnswer> => {
+    others.map(async ({ id }): Promise<PeerResponse> => {
       try {
         return { id, answer: await queries.hashKv(id, revision) };
       } catch (error) {

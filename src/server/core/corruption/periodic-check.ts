@@ -2,7 +2,7 @@ import { idText, type Logger } from "../../../platform/base/index.ts";
 import type { KeyValueHash } from "../../../store/mvcc/index.ts";
 import { type HashSources, hashesOfPeers } from "./peer-hashes.ts";
 
-export interface PeriodicCheckModules extends HashSources {
+export interface PeriodicCheckDeps extends HashSources {
   /** Hash of this member's data at its current revision. */
   hashNow(): Promise<KeyValueHash>;
   /** Resolves once this member has applied everything committed at the time of the call. */
@@ -15,10 +15,10 @@ export interface PeriodicCheckModules extends HashSources {
  * after the others are asked: they may be behind it, never ahead.
  * @returns whether there is a mismatch
  */
-export async function checkPeriodically(modules: PeriodicCheckModules): Promise<boolean> {
-  const { ownId, logger, hashNow, catchUp } = modules;
+export async function checkPeriodically(deps: PeriodicCheckDeps): Promise<boolean> {
+  const { ownId, logger, hashNow, catchUp } = deps;
   const before = await hashNow();
-  const peers = await hashesOfPeers(modules, before.hashRevision);
+  const peers = await hashesOfPeers(deps, before.hashRevision);
   await catchUp();
   const after = await hashNow();
   let isCorrupt = false;
@@ -33,33 +33,33 @@ export async function checkPeriodically(modules: PeriodicCheckModules): Promise<
     });
   }
   let checked = 0;
-  for (const { id, answer } of peers) {
-    if (answer instanceof Error) continue;
+  for (const { id, answer: response } of peers) {
+    if (response instanceof Error) continue;
     checked++;
     const peer = { "follower-peer-id": idText(id) };
-    if (answer.revision > after.currentRevision) {
+    if (response.revision > after.currentRevision) {
       isCorrupt = true;
       logger.warn("revision from follower must be less than or equal to leader's", {
         "leader-revision": after.currentRevision,
-        "follower-revision": answer.revision,
+        "follower-revision": response.revision,
         ...peer,
       });
     }
-    if (answer.compactRevision > after.compactRevision) {
+    if (response.compactRevision > after.compactRevision) {
       isCorrupt = true;
       logger.warn("compact revision from follower must be less than or equal to leader's", {
         "leader-compact-revision": after.compactRevision,
-        "follower-compact-revision": answer.compactRevision,
+        "follower-compact-revision": response.compactRevision,
         ...peer,
       });
     }
-    if (answer.compactRevision === before.compactRevision && answer.hash !== before.hash) {
+    if (response.compactRevision === before.compactRevision && response.hash !== before.hash) {
       isCorrupt = true;
       logger.warn("same compact revision then hashes must match", {
         "leader-compact-revision": before.compactRevision,
         "leader-hash": before.hash,
-        "follower-compact-revision": answer.compactRevision,
-        "follower-hash": answer.hash,
+        "follower-compact-revision": response.compactRevision,
+        "follower-hash": response.hash,
         ...peer,
       });
     }

@@ -15,7 +15,7 @@ function patient() {
   const logger: Logger = { debug: nobody, info: tell, warn: tell, error: tell };
   const handedTo: bigint[] = [];
   const causes: string[] = [];
-  const modules = {
+  const deps = {
     clock,
     logger,
     electionTimeoutMs,
@@ -26,7 +26,7 @@ function patient() {
     handOver: (to: bigint): void => void handedTo.push(to),
     steppedAside: (cause: string): void => void causes.push(cause),
   };
-  const care = new SelfCare(modules);
+  const care = new SelfCare(deps);
   /** Ticks on time for this long. */
   const live = async (ms: number): Promise<void> => {
     for (let passedMs = 0; passedMs < ms; passedMs += tickMs) {
@@ -34,7 +34,7 @@ function patient() {
       care.check(tickMs);
     }
   };
-  return { clock, modules, care, live, told, handedTo, causes };
+  return { clock, deps, care, live, told, handedTo, causes };
 }
 
 test("a healthy leader stays leader", async () => {
@@ -46,9 +46,9 @@ test("a healthy leader stays leader", async () => {
 });
 
 test("a write that takes half an election timeout makes the leader step aside, once", async () => {
-  const { clock, modules, care, live, told, handedTo, causes } = patient();
+  const { clock, deps, care, live, told, handedTo, causes } = patient();
   await live(1_000);
-  modules.writingSinceMs = clock.monotonicMs();
+  deps.writingSinceMs = clock.monotonicMs();
   await live(electionTimeoutMs / 2 - tickMs);
   assert.deepEqual(handedTo, []);
   await live(tickMs);
@@ -70,19 +70,19 @@ test("an event loop blocked for half an election timeout makes the leader step a
 });
 
 test("a full disk makes the leader step aside", async () => {
-  const { modules, care, live, handedTo } = patient();
-  modules.diskTrouble = "no space left on device";
+  const { deps, care, live, handedTo } = patient();
+  deps.diskTrouble = "no space left on device";
   await live(tickMs);
   assert.deepEqual(handedTo, [2n]);
   assert.equal(care.trouble, "no space left on device");
 });
 
 test("when the symptom has been gone for long enough the member may lead again", async () => {
-  const { clock, modules, care, live, told } = patient();
+  const { clock, deps, care, live, told } = patient();
   await live(1_000);
-  modules.writingSinceMs = clock.monotonicMs();
+  deps.writingSinceMs = clock.monotonicMs();
   await live(1_000);
-  modules.writingSinceMs = undefined;
+  deps.writingSinceMs = undefined;
   await live(recoveryMs - tickMs);
   assert.notEqual(care.trouble, undefined);
   await live(tickMs);
@@ -91,28 +91,28 @@ test("when the symptom has been gone for long enough the member may lead again",
 });
 
 test("a slow follower logs it and has no leadership to transfer", async () => {
-  const { modules, care, live, handedTo } = patient();
-  modules.isLeader = false;
-  modules.diskTrouble = "no space left on device";
+  const { deps, care, live, handedTo } = patient();
+  deps.isLeader = false;
+  deps.diskTrouble = "no space left on device";
   await live(1_000);
   assert.deepEqual(handedTo, []);
   assert.notEqual(care.trouble, undefined);
 });
 
 test("a leader without a successor stays until there is one", async () => {
-  const { modules, live, handedTo } = patient();
-  modules.successor = undefined;
-  modules.diskTrouble = "no space left on device";
+  const { deps, live, handedTo } = patient();
+  deps.successor = undefined;
+  deps.diskTrouble = "no space left on device";
   await live(1_000);
   assert.deepEqual(handedTo, []);
-  modules.successor = 3n;
+  deps.successor = 3n;
   await live(tickMs);
   assert.deepEqual(handedTo, [3n]);
 });
 
 test("a leader that is elected again and still slow waits twice as long each time", async () => {
-  const { modules, live, handedTo } = patient();
-  modules.diskTrouble = "no space left on device";
+  const { deps, live, handedTo } = patient();
+  deps.diskTrouble = "no space left on device";
   await live(tickMs);
   await live(pauseMinMs - tickMs);
   assert.equal(handedTo.length, 1);

@@ -1,7 +1,7 @@
 import type { Clock, Logger, MonotonicMs } from "../../../platform/base/index.ts";
 
 /** What a leader's health depends on, and how it can transfer leadership. */
-interface SelfCareModules {
+interface SelfCareDeps {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly electionTimeoutMs: number;
@@ -36,16 +36,16 @@ const pauseMaxMs = 600_000;
  * gone it is a candidate like any other.
  */
 export class SelfCare {
-  readonly #modules: SelfCareModules;
+  readonly #deps: SelfCareDeps;
   readonly #stallMs: number;
   #state: State = { kind: "well" };
   #dueMs: MonotonicMs | undefined;
   #pauseMs = pauseMinMs;
   #handedOverMs: MonotonicMs | undefined;
 
-  constructor(modules: SelfCareModules) {
-    this.#modules = modules;
-    this.#stallMs = modules.electionTimeoutMs / 2;
+  constructor(deps: SelfCareDeps) {
+    this.#deps = deps;
+    this.#stallMs = deps.electionTimeoutMs / 2;
   }
 
   /** What is wrong with this member; undefined for a healthy one. */
@@ -58,7 +58,7 @@ export class SelfCare {
    * @param nextInMs - expected time until the next call: a later one shows how long the event loop was blocked
    */
   check(nextInMs: number): void {
-    const nowMs = this.#modules.clock.monotonicMs();
+    const nowMs = this.#deps.clock.monotonicMs();
     const lateMs = this.#dueMs === undefined ? 0 : nowMs - this.#dueMs;
     this.#dueMs = nowMs + nextInMs;
     const found = this.#examine(nowMs, lateMs);
@@ -68,7 +68,7 @@ export class SelfCare {
   }
 
   #examine(nowMs: MonotonicMs, lateMs: number): { readonly cause: Cause; readonly symptom: string } | undefined {
-    const { diskTrouble, writingSinceMs } = this.#modules;
+    const { diskTrouble, writingSinceMs } = this.#deps;
     if (diskTrouble !== undefined) return { cause: "disk", symptom: diskTrouble };
     const writingMs = writingSinceMs === undefined ? 0 : nowMs - writingSinceMs;
     if (writingMs >= this.#stallMs) {
@@ -80,7 +80,7 @@ export class SelfCare {
 
   #fallIll(found: Omit<State & { kind: "unwell" }, "kind">): void {
     if (this.#state.kind === "well") {
-      this.#modules.logger.warn("member is too slow to lead", {
+      this.#deps.logger.warn("member is too slow to lead", {
         cause: found.cause,
         symptom: found.symptom,
         "limit-ms": this.#stallMs,
@@ -91,18 +91,18 @@ export class SelfCare {
 
   #recover(nowMs: MonotonicMs): void {
     if (this.#state.kind === "well" || nowMs - this.#state.lastSeenMs < recoveryMs) return;
-    this.#modules.logger.info("member is quick enough to lead again", { after: this.#state.cause });
+    this.#deps.logger.info("member is quick enough to lead again", { after: this.#state.cause });
     this.#state = { kind: "well" };
   }
 
   #stepAside(nowMs: MonotonicMs, { cause, symptom, lastSeenMs }: State & { kind: "unwell" }): void {
-    const { isLeader, successor, logger } = this.#modules;
+    const { isLeader, successor, logger } = this.#deps;
     // Act only on a current symptom. Earlier ones were handled when they were seen.
     if (!isLeader || lastSeenMs !== nowMs || successor === undefined) return;
     if (!this.#mayHandOver(nowMs)) return;
     logger.warn("leader steps aside", { cause, symptom, to: successor.toString(16) });
-    this.#modules.steppedAside(cause);
-    this.#modules.handOver(successor);
+    this.#deps.steppedAside(cause);
+    this.#deps.handOver(successor);
   }
 
   #mayHandOver(nowMs: MonotonicMs): boolean {

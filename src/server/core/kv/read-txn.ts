@@ -4,9 +4,9 @@ import type { PageLease, Store } from "../../../store/mvcc/index.ts";
 import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { sliceRecordsMax } from "./open-range.ts";
 import { type OpenTxn, openTxn } from "./open-txn.ts";
-import type { ReadModules } from "./read.ts";
+import type { ReadDeps } from "./read.ts";
 
-interface TxnReading extends Omit<ReadModules, "store"> {
+interface TxnReading extends Omit<ReadDeps, "store"> {
   readonly state: Pick<ReplicatedState, "store" | "metrics" | "readLimits">;
 }
 

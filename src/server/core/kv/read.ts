@@ -8,7 +8,7 @@ import { OpenRange, sliceRecordsMax } from "./open-range.ts";
 export const largeReadsMax = 8;
 export const largeReadsWaitingMax = 100_000;
 
-export interface ReadModules {
+export interface ReadDeps {
   readonly store: Store;
   readonly clock: Clock;
   readonly largeReads: Semaphore;
@@ -21,7 +21,7 @@ export interface ReadModules {
  * @throws {EtcdError | CompactedError | FutureRevisionError}
  */
 export function readRange(
-  { store, clock, largeReads, caller }: ReadModules,
+  { store, clock, largeReads, caller }: ReadDeps,
   request: etcdserverpb.RangeRequest,
 ): RangeResult | Promise<RangeResult> {
   const query = rangeQuery(request);
@@ -31,8 +31,8 @@ export function readRange(
   return largeReads.run(() => new OpenRange(store, request).read(clock), caller);
 }
 
-function isWhole(answer: Found | Missing, wanted: number): answer is Found {
-  if (answer.kind === "missing") return false;
-  const all = Math.min(answer.count, wanted);
-  return answer.payloads.length === all || answer.payloads.length === 0;
+function isWhole(response: Found | Missing, wanted: number): response is Found {
+  if (response.kind === "missing") return false;
+  const all = Math.min(response.count, wanted);
+  return response.payloads.length === all || response.payloads.length === 0;
 }

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "../../../platform/base/index.ts";
 
-interface FirstElectionModules {
+interface FirstElectionDeps {
   readonly clock: Clock;
   readonly electionTicks: number;
   /** 0n: unknown. */
@@ -23,12 +23,12 @@ const ticksLeft = 2;
  * time, as a leader would have sent a message by then (etcd: --initial-election-tick-advance).
  */
 export class FirstElection {
-  readonly #modules: FirstElectionModules;
+  readonly #deps: FirstElectionDeps;
   #leftMs = lookMaxMs;
   #timer: Timer | undefined;
 
-  constructor(modules: FirstElectionModules) {
-    this.#modules = modules;
+  constructor(deps: FirstElectionDeps) {
+    this.#deps = deps;
     this.#arm();
   }
 
@@ -37,8 +37,8 @@ export class FirstElection {
   }
 
   #arm(): void {
-    this.#timer = this.#modules.clock.after(lookEveryMs, () => {
-      const { leader, activePeers, electionTicks, tick } = this.#modules;
+    this.#timer = this.#deps.clock.after(lookEveryMs, () => {
+      const { leader, activePeers, electionTicks, tick } = this.#deps;
       this.#leftMs -= lookEveryMs;
       if (leader() !== 0n) return;
       if (activePeers() >= activePeersMin) {

@@ -6,7 +6,7 @@ import { LeaderGone } from "./leader-gone.ts";
 
 const leader = 5n;
 
-interface WorldOptions {
+interface DepsOptions {
   /** @default 1n */
   readonly id?: bigint;
   /** @default three */
@@ -17,7 +17,7 @@ interface WorldOptions {
 }
 
 /** A member with a heartbeat interval of 160 ms and an election timeout of 800 ms. */
-function start({ id = 1n, voters = [1n, 3n, leader], preVote = true, role }: WorldOptions = {}) {
+function start({ id = 1n, voters = [1n, 3n, leader], preVote = true, role }: DepsOptions = {}) {
   const clock = new ManualClock();
   const asked: number[] = [];
   const raft = {

@@ -1,7 +1,7 @@
 import type { Clock, Logger, Timer } from "../../../platform/base/index.ts";
 import type { RaftNode } from "../../../raft/index.ts";
 
-interface LeaderGoneModules {
+interface LeaderGoneDeps {
   readonly raft: Pick<RaftNode, "id" | "role" | "term" | "leader" | "confState" | "forgetLeader" | "campaign">;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -37,22 +37,22 @@ type Attempt = { readonly kind: "asked" } | { readonly kind: "waiting"; readonly
  * hears is never disturbed. The election timeout keeps running, and decides if all this fails.
  */
 export class LeaderGone {
-  readonly #modules: LeaderGoneModules;
+  readonly #deps: LeaderGoneDeps;
   #timer: Timer | undefined;
   #attempt: Attempt = { kind: "waiting", untilMs: 0 };
 
-  constructor(modules: LeaderGoneModules) {
-    this.#modules = modules;
+  constructor(deps: LeaderGoneDeps) {
+    this.#deps = deps;
   }
 
   /** The process of this member has ended. */
   gone(id: bigint): void {
-    const { raft, logger, preVote } = this.#modules;
+    const { raft, logger, preVote } = this.#deps;
     // Without pre-votes, a mistake would depose a working leader.
     if (!preVote || raft.role !== "follower" || raft.leader !== id) return;
     // Members that remember a recently heard leader refuse all vote requests.
     raft.forgetLeader();
-    this.#modules.poke();
+    this.#deps.poke();
     const { voters, votersOutgoing } = raft.confState();
     const left = [...new Set([...voters, ...votersOutgoing])].filter((voter) => voter !== id);
     const rank = left.filter((voter) => voter < raft.id).length;
@@ -62,7 +62,7 @@ export class LeaderGone {
       return;
     }
     logger.info("the leader is gone: electing another one before the election timeout", { ...fields, rank });
-    const { heartbeatIntervalMs: turnMs, electionTimeoutMs } = this.#modules;
+    const { heartbeatIntervalMs: turnMs, electionTimeoutMs } = this.#deps;
     // By then a member that was not told has forgotten the leader, too, and every member has had a turn since.
     const lastMs = electionTimeoutMs + left.length * turnMs;
     this.stop();
@@ -77,7 +77,7 @@ export class LeaderGone {
   #askNext(asks: Iterator<number>, term: number, nowMs = 0): void {
     const { value: nextMs, done } = asks.next();
     if (done === true) return;
-    const { raft, clock } = this.#modules;
+    const { raft, clock } = this.#deps;
     this.#timer = clock.after(nextMs - nowMs, () => {
       const mayAsk = raft.role === "follower" || raft.role === "preCandidate";
       if (!mayAsk || raft.leader !== 0n || raft.term !== term) return;
@@ -87,7 +87,7 @@ export class LeaderGone {
   }
 
   #ask(nowMs: number): void {
-    const { raft, poke, heartbeatIntervalMs: turnMs } = this.#modules;
+    const { raft, poke, heartbeatIntervalMs: turnMs } = this.#deps;
     // It has withdrawn for another member. Answers to its earlier requests may still arrive, and would make both of
     // them candidates.
     if (this.#attempt.kind === "asked" && raft.role === "follower") {

@@ -5,17 +5,17 @@ import { LeaderLoss } from "./leader-loss.ts";
 
 function startWatch() {
   const clock = new ManualClock();
-  const world = { leader: 1n };
-  const loss = new LeaderLoss({ clock, electionTimeoutMs: 1_000, leader: () => world.leader });
+  const deps = { leader: 1n };
+  const loss = new LeaderLoss({ clock, electionTimeoutMs: 1_000, leader: () => deps.leader });
   let losses = 0;
   const listen = () => loss.onLoss(() => void losses++);
-  return { clock, world, loss, listen, losses: () => losses };
+  return { clock, deps, loss, listen, losses: () => losses };
 }
 
 test("a loss is reported after three election timeouts without a leader, and once", async () => {
-  const { clock, world, listen, losses } = startWatch();
+  const { clock, deps, listen, losses } = startWatch();
   listen();
-  world.leader = 0n;
+  deps.leader = 0n;
   await clock.advance(2_999);
   assert.equal(losses(), 0);
   await clock.advance(1);
@@ -28,21 +28,21 @@ test("a loss is reported after three election timeouts without a leader, and onc
 });
 
 test("a leader that is back in time does not count as lost", async () => {
-  const { clock, world, listen, losses } = startWatch();
+  const { clock, deps, listen, losses } = startWatch();
   listen();
-  world.leader = 0n;
+  deps.leader = 0n;
   await clock.advance(2_500);
-  world.leader = 2n;
+  deps.leader = 2n;
   await clock.advance(1_000);
-  world.leader = 0n;
+  deps.leader = 0n;
   await clock.advance(2_400);
   assert.equal(losses(), 0);
 });
 
 test("a removed listener is not called, and a stopped watch leaves no timer", async () => {
-  const { clock, world, loss, listen, losses } = startWatch();
+  const { clock, deps, loss, listen, losses } = startWatch();
   const stopListening = listen();
-  world.leader = 0n;
+  deps.leader = 0n;
   stopListening();
   await clock.advance(4_000);
   assert.equal(losses(), 0);

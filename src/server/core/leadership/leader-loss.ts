@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "../../../platform/base/index.ts";
 
-interface LeaderLossModules {
+interface LeaderLossDeps {
   readonly clock: Clock;
   readonly electionTimeoutMs: number;
   /** 0n: unknown. */
@@ -15,13 +15,13 @@ const electionTimeoutsMax = 3;
  * to another member costs a client more than a refused call.
  */
 export class LeaderLoss {
-  readonly #modules: LeaderLossModules;
+  readonly #deps: LeaderLossDeps;
   readonly #listeners = new Set<() => void>();
   #leaderless = 0;
   #timer: Timer | undefined;
 
-  constructor(modules: LeaderLossModules) {
-    this.#modules = modules;
+  constructor(deps: LeaderLossDeps) {
+    this.#deps = deps;
     this.#arm();
   }
 
@@ -37,7 +37,7 @@ export class LeaderLoss {
   }
 
   #arm(): void {
-    const { clock, electionTimeoutMs, leader } = this.#modules;
+    const { clock, electionTimeoutMs, leader } = this.#deps;
     this.#timer = clock.after(electionTimeoutMs, () => {
       this.#arm();
       this.#leaderless = leader() === 0n ? this.#leaderless + 1 : 0;

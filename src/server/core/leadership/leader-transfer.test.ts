@@ -14,7 +14,7 @@ function startTransfer(leader = 1n) {
   const raft = { leader };
   const leaderWatch = new LeaderWatch(() => raft.leader, clock);
   const asked: bigint[] = [];
-  const modules = {
+  const deps = {
     ownId: 1n,
     cluster: { members: () => [member(1n), member(2n), member(3n, true)] },
     leaderWatch,
@@ -25,7 +25,7 @@ function startTransfer(leader = 1n) {
     raft.leader = to;
     leaderWatch.changed();
   };
-  return { clock, asked, elect, move: (target: bigint) => moveLeader(modules, target) };
+  return { clock, asked, elect, move: (target: bigint) => moveLeader(deps, target) };
 }
 
 test("leadership is transferred to another voter, and the call waits for it", async () => {

@@ -16,7 +16,7 @@ import { moveLeader } from "./leader-transfer.ts";
 import { stepDown } from "./step-down.ts";
 import { timeoutError } from "./timeout-cause.ts";
 
-interface LeadershipModules {
+interface LeadershipDeps {
   readonly ownId: bigint;
   readonly raft: RaftNode;
   readonly state: LiveState;
@@ -37,7 +37,7 @@ interface LeadershipModules {
 export class Leadership {
   readonly watch: LeaderWatch;
   readonly loss: LeaderLoss;
-  readonly #modules: LeadershipModules;
+  readonly #deps: LeadershipDeps;
   readonly #options: MemberOptions;
   readonly #care: SelfCare;
   readonly #gone: LeaderGone;
@@ -45,20 +45,20 @@ export class Leadership {
   /** When a leader last became known. */
   #electedMs: MonotonicMs | undefined;
 
-  constructor(options: MemberOptions, modules: LeadershipModules) {
-    const { raft, clock } = modules;
+  constructor(options: MemberOptions, deps: LeadershipDeps) {
+    const { raft, clock } = deps;
     const { electionTimeoutMs } = options;
     const leader = (): bigint => raft.leader;
-    this.#modules = modules;
+    this.#deps = deps;
     this.#options = options;
     this.watch = new LeaderWatch(leader, clock);
     this.loss = new LeaderLoss({ clock, electionTimeoutMs, leader });
     this.#care = this.#createCare();
-    this.#gone = new LeaderGone({ ...options, ...modules });
+    this.#gone = new LeaderGone({ ...options, ...deps });
   }
 
   #createCare(): SelfCare {
-    const { raft, clock, logger, metrics, writingSinceMs, diskTrouble } = this.#modules;
+    const { raft, clock, logger, metrics, writingSinceMs, diskTrouble } = this.#deps;
     const successor = (): bigint | undefined => this.successor;
     return new SelfCare({
       clock,
@@ -93,7 +93,7 @@ export class Leadership {
 
   start(): void {
     if (!this.#options.initialElectionTickAdvance) return;
-    const { raft, clock, poke } = this.#modules;
+    const { raft, clock, poke } = this.#deps;
     this.#firstElection = new FirstElection({
       clock,
       electionTicks: electionTicksOf(this.#options),
@@ -119,7 +119,7 @@ export class Leadership {
   }
 
   changed({ role, leader }: SoftState): void {
-    const { state, logger, metrics, raft, clock } = this.#modules;
+    const { state, logger, metrics, raft, clock } = this.#deps;
     const { lessor } = state;
     if (role !== "leader" && lessor.isPrimary) lessor.demote();
     if (leader !== 0n) {
@@ -136,15 +136,15 @@ export class Leadership {
    * and no client was promised more time before.
    */
   applied(index: number): void {
-    const { raft } = this.#modules;
-    const { lessor } = this.#modules.state;
+    const { raft } = this.#deps;
+    const { lessor } = this.#deps.state;
     if (raft.role !== "leader" || lessor.isPrimary) return;
     if (raft.termOf(index) === raft.term) lessor.promote(this.#options.electionTimeoutMs);
   }
 
   /** The error for a request, started at this time, that was not answered in time. */
   timeoutError(startedMs: MonotonicMs): EtcdError {
-    const { ownId, raft, cluster, peers } = this.#modules;
+    const { ownId, raft, cluster, peers } = this.#deps;
     return timeoutError(startedMs, {
       ownId,
       leader: raft.leader,
@@ -157,7 +157,7 @@ export class Leadership {
 
   /** The voter that should lead instead of this member; undefined if no other one is reachable. */
   get successor(): bigint | undefined {
-    const { ownId, cluster, peers } = this.#modules;
+    const { ownId, cluster, peers } = this.#deps;
     return longestConnected({
       ownId,
       members: () => cluster.members(),
@@ -166,13 +166,13 @@ export class Leadership {
   }
 
   handOver(target: bigint): void {
-    this.#modules.raft.transferLeader(target);
-    this.#modules.poke();
+    this.#deps.raft.transferLeader(target);
+    this.#deps.poke();
   }
 
   /** Call this before a stop. */
   stepDown(): Promise<void> {
-    const { ownId, raft, cluster, clock, logger, peers } = this.#modules;
+    const { ownId, raft, cluster, clock, logger, peers } = this.#deps;
     return stepDown({
       ownId,
       clock,
@@ -191,7 +191,7 @@ export class Leadership {
   }
 
   #activePeers(): number {
-    const { ownId, cluster, peers } = this.#modules;
+    const { ownId, cluster, peers } = this.#deps;
     const others = cluster.members().filter(({ id }) => id !== ownId);
     return others.filter(({ id }) => peers.activeSinceMs(id) !== undefined).length;
   }

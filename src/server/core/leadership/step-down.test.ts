@@ -23,7 +23,7 @@ function leave({
   const tell = (message: string): void => void told.push(message);
   const logger: Logger = { debug: tell, info: tell, warn: tell, error: tell };
   const clock = new ManualClock();
-  const modules = {
+  const deps = {
     ownId: 1n,
     clock,
     logger,
@@ -37,12 +37,12 @@ function leave({
     },
   };
   const leaving = async (): Promise<void> => {
-    const left = stepDown(modules);
+    const left = stepDown(deps);
     await clock.yield();
     await clock.advance(100);
     await left;
   };
-  return { modules, leaving, told, asked };
+  return { deps, leaving, told, asked };
 }
 
 test("a leader transfers leadership to the voter that has been reachable for longest", async () => {

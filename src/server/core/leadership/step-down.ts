@@ -1,7 +1,7 @@
 import { type Clock, EtcdError, type Logger } from "../../../platform/base/index.ts";
 import { type Connections, longestConnected } from "../membership/longest-connected.ts";
 
-interface StepDownModules extends Connections {
+interface StepDownDeps extends Connections {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly isLeader: boolean;
@@ -18,18 +18,18 @@ const lingerMs = 100;
  * A leader transfers leadership before it stops, so that the others need not wait for an election timeout. Never
  * rejects.
  */
-export async function stepDown(modules: StepDownModules): Promise<void> {
-  const { ownId, clock, logger, isLeader, leader } = modules;
+export async function stepDown(deps: StepDownDeps): Promise<void> {
+  const { ownId, clock, logger, isLeader, leader } = deps;
   const fields = { "local-member-id": hex(ownId), "current-leader-member-id": hex(leader) };
   if (!isLeader) {
     logger.info("skipped leadership transfer; local server is not leader", fields);
     return;
   }
-  if (modules.members().filter(({ isLearner }) => !isLearner).length < 2) {
+  if (deps.members().filter(({ isLearner }) => !isLearner).length < 2) {
     logger.info("skipped leadership transfer for single voting member cluster", fields);
     return;
   }
-  const target = longestConnected(modules);
+  const target = longestConnected(deps);
   if (target === undefined) {
     // This is the last member of a cluster that is shutting down. The loss of the others was already logged.
     logger.info("skipped leadership transfer; no voter can be reached", fields);
@@ -38,7 +38,7 @@ export async function stepDown(modules: StepDownModules): Promise<void> {
   const startedMs = clock.monotonicMs();
   logger.info("leadership transfer starting", { ...fields, "transferee-member-id": hex(target) });
   try {
-    await modules.moveLeader(target);
+    await deps.moveLeader(target);
   } catch (error) {
     if (!(error instanceof EtcdError)) throw error;
     logger.warn("leadership transfer failed", { ...fields, error: error.message });

@@ -24,12 +24,12 @@ function startKeeper(expired: bigint[][], checkpoints: Checkpoint[][] = []) {
     expired: () => expired.shift() ?? [],
     dueCheckpoints: () => checkpoints.shift() ?? [],
   };
-  const world = { term: 1 };
+  const deps = { term: 1 };
   const keeper = new LeaseKeeper({
     state: { lessor: lessor as unknown as Lessor },
     clock,
     logger,
-    term: () => world.term,
+    term: () => deps.term,
     revoke: (id) =>
       new Promise<void>((resolve, reject) => {
         revokes.push({ id, end: (error) => (error === undefined ? resolve() : reject(error)) });
@@ -41,7 +41,7 @@ function startKeeper(expired: bigint[][], checkpoints: Checkpoint[][] = []) {
       counted += count;
     },
   });
-  return { world, clock, keeper, revokes, checkpointed, warnings, counted: () => counted };
+  return { deps, clock, keeper, revokes, checkpointed, warnings, counted: () => counted };
 }
 
 test("expired leases are revoked a few at a time, and all before the next pass", async () => {
@@ -95,9 +95,9 @@ test("a stopped keeper runs no more, even if it stops in the middle of a pass", 
 
 test("leases found expired in an earlier term are not revoked in a later one", async () => {
   const ids = Array.from({ length: leaseRevokesInFlightMax + 3 }, (_, n) => BigInt(n + 1));
-  const { world, clock, revokes } = startKeeper([ids]);
+  const { deps, clock, revokes } = startKeeper([ids]);
   await clock.advance(leaseExpiryIntervalMs);
-  world.term = 3;
+  deps.term = 3;
   for (const { end } of revokes.slice()) end();
   await clock.advance(0);
   assert.equal(revokes.length, leaseRevokesInFlightMax);

@@ -3,7 +3,7 @@ import type { Checkpoint, Lessor } from "../../../store/lease/index.ts";
 import { Slicer } from "../../../store/mvcc/index.ts";
 import { leaseExpiryIntervalMs, leaseRevokesInFlightMax, leaseRevokesPerPassMax } from "../options/limits.ts";
 
-interface LeaseKeeperModules {
+interface LeaseKeeperDeps {
   readonly state: { readonly lessor: Lessor };
   readonly clock: Clock;
   readonly logger: Logger;
@@ -23,12 +23,12 @@ interface LeaseKeeperModules {
  * regularly recorded in the log too, so that they survive a change of leader.
  */
 export class LeaseKeeper {
-  readonly #modules: LeaseKeeperModules;
+  readonly #deps: LeaseKeeperDeps;
   #timer: Timer | undefined;
   #stopped = false;
 
-  constructor(modules: LeaseKeeperModules) {
-    this.#modules = modules;
+  constructor(deps: LeaseKeeperDeps) {
+    this.#deps = deps;
     this.#arm();
   }
 
@@ -38,7 +38,7 @@ export class LeaseKeeper {
   }
 
   #arm(): void {
-    this.#timer = this.#modules.clock.after(leaseExpiryIntervalMs, () => {
+    this.#timer = this.#deps.clock.after(leaseExpiryIntervalMs, () => {
       void this.#pass().then(() => {
         if (!this.#stopped) this.#arm();
       });
@@ -46,8 +46,8 @@ export class LeaseKeeper {
   }
 
   async #pass(): Promise<void> {
-    const slicer = new Slicer(this.#modules.clock);
-    while (this.#modules.state.lessor.continuePromotion()) {
+    const slicer = new Slicer(this.#deps.clock);
+    while (this.#deps.state.lessor.continuePromotion()) {
       if (slicer.isDue) await slicer.pause();
     }
     await this.#revokeExpired();
@@ -55,8 +55,8 @@ export class LeaseKeeper {
   }
 
   async #checkpointDue(): Promise<void> {
-    const { checkpoint } = this.#modules;
-    const { lessor } = this.#modules.state;
+    const { checkpoint } = this.#deps;
+    const { lessor } = this.#deps.state;
     for (let due = lessor.dueCheckpoints(); due.length > 0; due = lessor.dueCheckpoints()) {
       try {
         await checkpoint(due);
@@ -68,9 +68,9 @@ export class LeaseKeeper {
   }
 
   async #revokeExpired(): Promise<void> {
-    const { expired, term } = this.#modules;
+    const { expired, term } = this.#deps;
     const foundIn = term();
-    const { lessor } = this.#modules.state;
+    const { lessor } = this.#deps.state;
     const due = lessor.expired(leaseRevokesPerPassMax);
     if (due.length === 0) return;
     expired(due.length);
@@ -85,7 +85,7 @@ export class LeaseKeeper {
 
   async #revoke(id: bigint): Promise<void> {
     try {
-      await this.#modules.revoke(id);
+      await this.#deps.revoke(id);
     } catch (error) {
       this.#warn("failed to revoke lease", { "lease-id": BigInt.asUintN(64, id).toString(16) }, error);
     }
@@ -93,6 +93,6 @@ export class LeaseKeeper {
 
   #warn(msg: string, fields: LogFields, error: unknown): void {
     const reason = error instanceof Error ? error.message : String(error);
-    this.#modules.logger.warn(msg, { ...fields, error: reason });
+    this.#deps.logger.warn(msg, { ...fields, error: reason });
   }
 }

@@ -31,14 +31,14 @@ function startLeases({ leader = 1n, committedIndex = 0 } = {}) {
   const settled: (() => void)[] = [];
   const proposed: unknown[] = [];
   const asked: [bigint, bigint][] = [];
-  const answers: (bigint | PeerLease | Error)[] = [];
+  const responses: (bigint | PeerLease | Error)[] = [];
   const appliedWait = new AppliedWait(clock, 0);
   const propose = async (fields: unknown) => void proposed.push(fields);
   const ask = async (id: bigint, lease: bigint) => {
     asked.push([id, lease]);
-    const answer = answers.shift() ?? new Error("no answer");
-    if (answer instanceof Error) throw answer;
-    return answer;
+    const response = responses.shift() ?? new Error("no answer");
+    if (response instanceof Error) throw response;
+    return response;
   };
   const leases = new MemberLeases({
     clock,
@@ -72,7 +72,7 @@ function startLeases({ leader = 1n, committedIndex = 0 } = {}) {
       return leaseGrant as never;
     },
   });
-  return { clock, raft, readings, leases, renewals, times, settled, proposed, asked, answers, appliedWait };
+  return { clock, raft, readings, leases, renewals, times, settled, proposed, asked, answers: responses, appliedWait };
 }
 
 test("the leader renews leases; a revoked lease has no time left", async () => {
@@ -83,13 +83,13 @@ test("the leader renews leases; a revoked lease has no time left", async () => {
 });
 
 test("a leader deposed before its confirmation forwards the renewal to the new one", async () => {
-  const { raft, readings, leases, renewals, asked, answers } = startLeases();
+  const { raft, readings, leases, renewals, asked, answers: responses } = startLeases();
   renewals.push(renewed);
   readings.push(() => {
     raft.leader = 2n;
     raft.term = 3;
   });
-  answers.push(30n);
+  responses.push(30n);
   assert.equal(await leases.renew(5n), 30n);
   assert.deepEqual(asked, [[2n, 5n]]);
 });
@@ -125,8 +125,8 @@ test("renewing voids a checkpoint", async () => {
 });
 
 test("other members forward renewals to the leader until it answers", async () => {
-  const { clock, leases, asked, answers } = startLeases({ leader: 2n });
-  answers.push(new Error("connection refused"), etcdError("NotLeader"), 60n);
+  const { clock, leases, asked, answers: responses } = startLeases({ leader: 2n });
+  responses.push(new Error("connection refused"), etcdError("NotLeader"), 60n);
   const ttl = leases.renew(5n);
   for (let n = 0; n < 3; n++) {
     await clock.yield();
@@ -138,7 +138,7 @@ test("other members forward renewals to the leader until it answers", async () =
     [2n, 5n],
     [2n, 5n],
   ]);
-  answers.push(etcdError("LeaseNotFound"));
+  responses.push(etcdError("LeaseNotFound"));
   assert.equal(await leases.renew(5n), 0n);
 });
 

@@ -28,7 +28,7 @@ interface LeaseQuery {
   readonly keys: boolean;
 }
 
-interface LeaseModules {
+interface LeaseDeps {
   readonly clock: Clock;
   readonly state: Pick<ReplicatedState, "lessor" | "metrics" | "auth">;
   readonly proposer: Proposer;
@@ -50,23 +50,23 @@ interface LeaseModules {
  * other members ask it. Rejections are `EtcdError`s.
  */
 export class MemberLeases {
-  readonly #modules: LeaseModules;
+  readonly #deps: LeaseDeps;
 
-  constructor(modules: LeaseModules) {
-    this.#modules = modules;
+  constructor(deps: LeaseDeps) {
+    this.#deps = deps;
   }
 
   async grant(request: etcdserverpb.LeaseGrantRequest, who: Identity = nobody): Promise<LeaseGranted> {
-    this.#modules.state.auth.check(who, { to: "enter" });
+    this.#deps.state.auth.check(who, { to: "enter" });
     const id = request.id === 0n ? this.#freshId() : request.id;
-    const ttlMin = BigInt(this.#modules.state.lessor.minTtlSeconds);
+    const ttlMin = BigInt(this.#deps.state.lessor.minTtlSeconds);
     const ttl = request.ttl < ttlMin ? ttlMin : request.ttl;
     const leaseGrant = LeaseGrantRequest.create({ id, ttl });
-    return this.#modules.write({ leaseGrant }, who);
+    return this.#deps.write({ leaseGrant }, who);
   }
 
   #freshId(): bigint {
-    const { ids, state } = this.#modules;
+    const { ids, state } = this.#deps;
     for (;;) {
       const id = ids.nextLease();
       if (!state.lessor.has(id)) return id;
@@ -82,15 +82,15 @@ export class MemberLeases {
 
   /** Returns the revision at which the lease and its keys were deleted. */
   async revoke(id: bigint, who: Identity = nobody): Promise<number> {
-    this.#modules.state.auth.check(who, { to: "enter" });
+    this.#deps.state.auth.check(who, { to: "enter" });
     const leaseRevoke = LeaseRevokeRequest.create({ id });
-    return this.#modules.write({ leaseRevoke }, who);
+    return this.#deps.write({ leaseRevoke }, who);
   }
 
   /** Revokes an expired lease, which only the leader can detect. @throws {EtcdError} also NotLeader */
   async revokeExpired(id: bigint): Promise<void> {
     const leaseRevoke = LeaseRevokeRequest.create({ id });
-    const { proposer, state } = this.#modules;
+    const { proposer, state } = this.#deps;
     await proposer.requestAsLeader({ leaseRevoke }, state.auth.itself);
   }
 
@@ -102,17 +102,17 @@ export class MemberLeases {
     const leaseCheckpoint = LeaseCheckpointRequest.create({
       checkpoints: checkpoints.map((checkpoint) => LeaseCheckpoint.create(checkpoint)),
     });
-    await this.#modules.proposer.requestAsLeader({ leaseCheckpoint });
+    await this.#deps.proposer.requestAsLeader({ leaseCheckpoint });
   }
 
   /** IDs of all leases. */
   list(): bigint[] {
-    return this.#modules.state.lessor.list();
+    return this.#deps.state.lessor.list();
   }
 
   /** Like `list`, for a client. The client needs read permission on all attached keys. */
   async listFor(who: Identity): Promise<bigint[]> {
-    const { state, clock } = this.#modules;
+    const { state, clock } = this.#deps;
     const { lessor } = state;
     state.auth.check(who, { to: "enter" });
     const slicer = new Slicer(clock);
@@ -133,7 +133,7 @@ export class MemberLeases {
 
   /** The lease's full time in seconds; 0 if it does not exist. Renewing an expired lease waits for its revocation. */
   async renew(id: bigint, who: Identity = nobody): Promise<bigint> {
-    const { leaderQuestions, queries, state } = this.#modules;
+    const { leaderQuestions, queries, state } = this.#deps;
     state.auth.check(who, { to: "enter" });
     state.auth.check(who, { to: "write all", keys: state.lessor.keysOf(id) });
     return leaderQuestions.ask({
@@ -154,7 +154,7 @@ export class MemberLeases {
   }
 
   async #renewHere(id: bigint): Promise<bigint | undefined> {
-    const { state } = this.#modules;
+    const { state } = this.#deps;
     for (;;) {
       const { lessor, metrics } = state;
       const renewal = lessor.renew(id);
@@ -181,7 +181,7 @@ export class MemberLeases {
    * ensureLeadership).
    */
   async #isConfirmed(lessor: Lessor): Promise<boolean> {
-    const { raft, barrier, state } = this.#modules;
+    const { raft, barrier, state } = this.#deps;
     const { term } = raft;
     await barrier.wait();
     return raft.term === term && state.lessor === lessor && lessor.isPrimary;
@@ -189,9 +189,9 @@ export class MemberLeases {
 
   /** Also works for a lease granted a moment ago: the leader first applies its log. */
   async timeToLive(query: LeaseQuery, who: Identity = nobody): Promise<PeerLease> {
-    const { leaderQuestions, queries, barrier, state } = this.#modules;
+    const { leaderQuestions, queries, barrier, state } = this.#deps;
     state.auth.check(who, { to: "enter" });
-    const answer = await leaderQuestions.ask({
+    const response = await leaderQuestions.ask({
       what: "time to live of a lease",
       here: async () => {
         if (!state.lessor.isPrimary) return undefined;
@@ -201,13 +201,13 @@ export class MemberLeases {
       there: (member) => queries.leaseTimeToLive(member, query),
       isFinal: () => false,
     });
-    if (query.keys) await this.#checkRead(who, answer.keys);
-    return answer;
+    if (query.keys) await this.#checkRead(who, response.keys);
+    return response;
   }
 
   /** Checks permissions for the keys in a response, which may be many, in any order. */
   async #checkRead(who: Identity, keys: readonly string[]): Promise<void> {
-    const { state, clock } = this.#modules;
+    const { state, clock } = this.#deps;
     const { revision } = state.auth;
     if (keys.length === 0 || state.auth.refusal(who, { to: "administer" }) === undefined) return;
     const slicer = new Slicer(clock);
@@ -221,28 +221,28 @@ export class MemberLeases {
   /** `timeToLive` on behalf of another member. @throws {EtcdError} NotLeader, Timeout */
   async timeToLiveForPeer(query: LeaseQuery): Promise<PeerLease> {
     await this.#catchUp();
-    const answer = this.#timeToLiveHere(query);
-    if (answer === undefined) throw etcdError("NotLeader");
-    return answer;
+    const response = this.#timeToLiveHere(query);
+    if (response === undefined) throw etcdError("NotLeader");
+    return response;
   }
 
   #timeToLiveHere({ leaseId, keys }: LeaseQuery): PeerLease | undefined {
-    const answer = this.#modules.state.lessor.timeToLive(leaseId);
-    switch (answer.kind) {
+    const response = this.#deps.state.lessor.timeToLive(leaseId);
+    switch (response.kind) {
       case "not-primary":
         return undefined;
       case "not-found":
         return { ttl: -1n, grantedTtl: 0n, keys: [] };
       case "found": {
-        const { ttl, grantedTtl } = answer;
-        return { ttl, grantedTtl, keys: keys ? answer.keys.toArray() : [] };
+        const { ttl, grantedTtl } = response;
+        return { ttl, grantedTtl, keys: keys ? response.keys.toArray() : [] };
       }
     }
   }
 
   /** Waits until this member knows everything that the asking member may know. */
   async #catchUp(): Promise<void> {
-    const { appliedWait, raft } = this.#modules;
+    const { appliedWait, raft } = this.#deps;
     const isThere = await appliedWait.reach(raft.committedIndex, applyWaitMs);
     if (!isThere) throw etcdError("Timeout");
   }

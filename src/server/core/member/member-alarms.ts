@@ -7,7 +7,7 @@ import type { LiveState } from "../state-machine/live-state.ts";
 const { AlarmAction, AlarmMember, AlarmRequest, AlarmType } = etcdserverpb;
 type Alarms = readonly etcdserverpb.AlarmMember[];
 
-interface AlarmModules {
+interface AlarmDeps {
   /** This member's id. */
   readonly id: bigint;
   readonly state: { readonly alarms: Pick<LiveState["alarms"], "list"> };
@@ -19,10 +19,10 @@ interface AlarmModules {
 
 /** Reads and raises the cluster's alarms. */
 export class MemberAlarms {
-  readonly #modules: AlarmModules;
+  readonly #deps: AlarmDeps;
 
-  constructor(modules: AlarmModules) {
-    this.#modules = modules;
+  constructor(deps: AlarmDeps) {
+    this.#deps = deps;
   }
 
   /**
@@ -30,7 +30,7 @@ export class MemberAlarms {
    * @throws {EtcdError}
    */
   async request(request: etcdserverpb.AlarmRequest): Promise<Alarms> {
-    const { cluster, diskTrouble, proposer } = this.#modules;
+    const { cluster, diskTrouble, proposer } = this.#deps;
     if (request.action === AlarmAction.GET && diskTrouble() !== undefined) {
       return this.active().filter(({ alarm }) => request.alarm === AlarmType.NONE || alarm === request.alarm);
     }
@@ -43,7 +43,7 @@ export class MemberAlarms {
 
   /** The cluster's alarms, plus NOSPACE for this member while its disk is full, which no log entry can record. */
   active(): Alarms {
-    const { state, id, diskTrouble } = this.#modules;
+    const { state, id, diskTrouble } = this.#deps;
     const alarms = state.alarms.list(AlarmType.NONE);
     const told = alarms.some((a) => a.alarm === AlarmType.NOSPACE && a.memberId === id);
     if (diskTrouble() === undefined || told) return alarms;
@@ -51,8 +51,8 @@ export class MemberAlarms {
   }
 
   /** Does nothing if it is already raised. @param memberId - 0n: for the whole cluster. @throws {EtcdError} */
-  async raise(alarm: etcdserverpb.AlarmType, memberId = this.#modules.id): Promise<void> {
-    const raised = this.#modules.state.alarms.list(alarm);
+  async raise(alarm: etcdserverpb.AlarmType, memberId = this.#deps.id): Promise<void> {
+    const raised = this.#deps.state.alarms.list(alarm);
     if (raised.some((one) => one.memberId === memberId)) return;
     await this.request(AlarmRequest.create({ action: AlarmAction.ACTIVATE, memberId, alarm }));
   }

@@ -6,7 +6,7 @@ import { openState } from "../../../store/apply/testing/key-space.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { sliceRecordsMax } from "../kv/open-range.ts";
 import { largeReadsMax } from "../kv/read.ts";
-import { Member, type MemberModules } from "./member.ts";
+import { Member, type MemberDeps } from "./member.ts";
 
 const { DeleteRangeRequest, InternalRaftRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;
 
@@ -19,7 +19,7 @@ test("a transaction that reads more than the page cache holds is answered for an
     applyRequest(state, InternalRaftRequest.create({ put }));
     await state.backend.commit({ sync: true });
   }
-  const member = new Member({ id: 1n, clusterId: 2n, state, clock } as unknown as MemberModules);
+  const member = new Member({ id: 1n, clusterId: 2n, state, clock } as unknown as MemberDeps);
   const read = (key: Buffer, rangeEnd = Buffer.alloc(0)) =>
     member.txn(
       TxnRequest.create({
@@ -42,26 +42,26 @@ test("a read-only transaction waits for the end of a delete in progress", async 
     applyRequest(state, InternalRaftRequest.create({ put }));
   }
   const clock = new ManualClock();
-  const member = new Member({ id: 1n, clusterId: 2n, state, clock } as unknown as MemberModules);
+  const member = new Member({ id: 1n, clusterId: 2n, state, clock } as unknown as MemberDeps);
   const range = { key: Buffer.from("a"), rangeEnd: Buffer.from("c") };
   const deleteRange = DeleteRangeRequest.create(range);
   const halfway = applyRequest(state, InternalRaftRequest.create({ deleteRange }));
   assert.ok(halfway instanceof Unfinished);
   assert.equal(member.keyState("a"), "changing");
   const requestRange = RangeRequest.create({ ...range, serializable: true });
-  const answer = member.txn(TxnRequest.create({ success: [RequestOp.create({ requestRange })] }));
+  const response = member.txn(TxnRequest.create({ success: [RequestOp.create({ requestRange })] }));
   const alone = await member.range(requestRange);
   assert.deepEqual([alone.count, alone.revision], [2, 3]);
   await clock.yield();
   assert.ok(!(halfway.step() instanceof Unfinished));
-  const { revision, responses } = await answer;
+  const { revision, responses } = await response;
   const [found] = responses;
   assert.deepEqual([revision, found?.kind === "range" && found.count], [4, 0]);
 });
 
 test("an empty store reports the same size as upstream etcd's, and a larger one its own", async () => {
   const state = await openState();
-  const member = new Member({ id: 1n, clusterId: 2n, state } as unknown as MemberModules);
+  const member = new Member({ id: 1n, clusterId: 2n, state } as unknown as MemberDeps);
   assert.deepEqual([member.sizeBytes, member.sizeInUseBytes], [20_480, 16_384]);
   const put = PutRequest.create({ key: Buffer.from("a"), value: Buffer.alloc(30_000) });
   applyRequest(state, InternalRaftRequest.create({ put }));
@@ -77,7 +77,7 @@ test("large reads that wait for their turn are dropped when their caller gives u
   }
   const clock = new ManualClock();
   const metrics = { stages: { took() {} } };
-  const member = new Member({ state, clock, metrics } as unknown as MemberModules);
+  const member = new Member({ state, clock, metrics } as unknown as MemberDeps);
   const keys = { key: Buffer.from("k"), rangeEnd: Buffer.from("l") };
   const requestRange = RangeRequest.create({ ...keys, serializable: true });
   const txn = TxnRequest.create({ success: [RequestOp.create({ requestRange })] });

@@ -61,7 +61,7 @@ import { MemberAlarms } from "./member-alarms.ts";
 type Header = etcdserverpb.ResponseHeader;
 const { AlarmType, DeleteRangeRequest, ResponseHeader } = etcdserverpb;
 
-export interface MemberModules {
+export interface MemberDeps {
   readonly id: bigint;
   readonly clusterId: bigint;
   readonly state: LiveState;
@@ -120,46 +120,46 @@ export class Member {
   readonly snapshots: ClientSnapshots;
   readonly users: MemberUsers;
   readonly v2: MemberV2;
-  readonly #modules: MemberModules;
+  readonly #deps: MemberDeps;
   readonly #largeReads = new Semaphore(largeReadsMax, largeReadsWaitingMax);
 
-  constructor(modules: MemberModules) {
-    this.#modules = modules;
-    const { id: ownId, state } = modules;
-    this.alarms = new MemberAlarms(modules);
-    const passwords = new PasswordQueue(modules.credentials);
-    this.users = new MemberUsers({ ...modules, passwords });
-    this.v2 = new MemberV2({ ...modules, passwords });
-    this.leases = new MemberLeases({ ...modules, write: (fields, who) => this.#write(fields, who) });
-    this.members = new MemberChanges({ ...modules, ownId, metrics: state.metrics });
-    this.downgrades = new Downgrades({ ...modules, ownId });
-    this.snapshots = new ClientSnapshots(modules);
+  constructor(deps: MemberDeps) {
+    this.#deps = deps;
+    const { id: ownId, state } = deps;
+    this.alarms = new MemberAlarms(deps);
+    const passwords = new PasswordQueue(deps.credentials);
+    this.users = new MemberUsers({ ...deps, passwords });
+    this.v2 = new MemberV2({ ...deps, passwords });
+    this.leases = new MemberLeases({ ...deps, write: (fields, who) => this.#write(fields, who) });
+    this.members = new MemberChanges({ ...deps, ownId, metrics: state.metrics });
+    this.downgrades = new Downgrades({ ...deps, ownId });
+    this.snapshots = new ClientSnapshots(deps);
   }
 
   get id(): bigint {
-    return this.#modules.id;
+    return this.#deps.id;
   }
 
   get clusterId(): bigint {
-    return this.#modules.clusterId;
+    return this.#deps.clusterId;
   }
 
   get raft(): RaftView {
-    return this.#modules.raft;
+    return this.#deps.raft;
   }
 
   /** Statistics of the appends between members. */
   get appendStats(): AppendStats {
-    return this.#modules.appendStats;
+    return this.#deps.appendStats;
   }
 
-  get limits(): Pick<MemberModules, "txnOperationsMax" | "requestBytesMax"> {
-    return this.#modules;
+  get limits(): Pick<MemberDeps, "txnOperationsMax" | "requestBytesMax"> {
+    return this.#deps;
   }
 
   /** Header of a response; without a revision, with the store's current one. */
-  header(revision = this.#modules.state.store.currentRevision): Header {
-    const { id, clusterId, raft } = this.#modules;
+  header(revision = this.#deps.state.store.currentRevision): Header {
+    const { id, clusterId, raft } = this.#deps;
     return ResponseHeader.create({ clusterId, memberId: id, revision, raftTerm: raft.term });
   }
 
@@ -172,7 +172,7 @@ export class Member {
     who: Identity = nobody,
     caller: Cancellable = neverCancelled,
   ): RangeResult | Promise<RangeResult> {
-    const ready = request.serializable ? undefined : this.#modules.barrier.wait();
+    const ready = request.serializable ? undefined : this.#deps.barrier.wait();
     return ready === undefined
       ? this.#rangeNow(request, who, caller)
       : ready.then(() => this.#rangeNow(request, who, caller));
@@ -183,7 +183,7 @@ export class Member {
     who: Identity,
     caller: Cancellable,
   ): RangeResult | Promise<RangeResult> {
-    if (!this.#modules.state.auth.isEnabled) return this.#read(request, caller);
+    if (!this.#deps.state.auth.isEnabled) return this.#read(request, caller);
     return this.#readFor(who, [needOfRange(request)], () => this.#read(request, caller));
   }
 
@@ -196,7 +196,7 @@ export class Member {
     needs: readonly Need[],
     read: () => Result | Promise<Result>,
   ): Result | Promise<Result> {
-    const { state } = this.#modules;
+    const { state } = this.#deps;
     const { revision } = who;
     for (const need of needs) state.auth.check(who, need);
     const isCurrent = (result: Result): Result => {
@@ -208,7 +208,7 @@ export class Member {
   }
 
   #read(request: etcdserverpb.RangeRequest, caller: Cancellable): RangeResult | Promise<RangeResult> {
-    const { state, clock } = this.#modules;
+    const { state, clock } = this.#deps;
     state.metrics.etcd_mvcc_range_total.inc();
     try {
       const result = readRange({ store: state.store, clock, largeReads: this.#largeReads, caller }, request);
@@ -220,7 +220,7 @@ export class Member {
 
   /** An asynchronous read involves many pages. */
   async #timedRead<T>(read: Promise<T>): Promise<T> {
-    const { clock, metrics } = this.#modules;
+    const { clock, metrics } = this.#deps;
     const startMs = clock.monotonicMs();
     const result = await read;
     const nowMs = clock.monotonicMs();
@@ -230,7 +230,7 @@ export class Member {
 
   /** The response in parts, for a request that neither sorts nor filters. The caller must release it. */
   async rangeParts(request: etcdserverpb.RangeRequest, who: Identity = nobody): Promise<RangeParts> {
-    const { barrier, state } = this.#modules;
+    const { barrier, state } = this.#deps;
     if (!request.serializable) await barrier.wait();
     const checkAccess = (): void => state.auth.check(who, needOfRange(request));
     checkAccess();
@@ -253,20 +253,20 @@ export class Member {
     caller: Cancellable = neverCancelled,
   ): Promise<TxnResult> {
     if (!isReadOnly(request)) return withRevisionChecks(request, (txn) => this.#write({ txn }, who));
-    if (!isSerializable(request)) await this.#modules.barrier.wait();
-    const { auth, lessor } = this.#modules.state;
+    if (!isSerializable(request)) await this.#deps.barrier.wait();
+    const { auth, lessor } = this.#deps.state;
     if (!auth.isEnabled) return this.#readTxn(request, caller);
     return this.#readFor(who, needsOfTxn(request, lessor), () => this.#readTxn(request, caller));
   }
 
   #readTxn(request: etcdserverpb.TxnRequest, caller: Cancellable): Promise<TxnResult> {
-    const { state, clock } = this.#modules;
+    const { state, clock } = this.#deps;
     return readTxn({ state, clock, largeReads: this.#largeReads, caller }, request).catch(rethrowForClient);
   }
 
   /** With `physical`, resolves once the data is also removed from this member's disk. */
   async compact(request: etcdserverpb.CompactionRequest): Promise<void> {
-    const { state, proposer } = this.#modules;
+    const { state, proposer } = this.#deps;
     await proposer.request({ compaction: request });
     if (!request.physical) return;
     await state.store.runCompaction();
@@ -274,28 +274,28 @@ export class Member {
   }
 
   hashKv(revision: bigint): Promise<KeyValueHash> {
-    const { store, metrics } = this.#modules.state;
+    const { store, metrics } = this.#deps.state;
     const hashing = store.hashKv(clampToNumber(revision)).catch(rethrowForClient);
     return this.#timed(hashing, metrics.etcd_mvcc_hash_rev_duration_seconds);
   }
 
   /** For other members, which may request the hash from before a compaction. */
   async hashForPeer(revision: number): Promise<PeerHash> {
-    const { store } = this.#modules.state;
+    const { store } = this.#deps.state;
     const kept = store.compactionHashes.find((one) => one.hashRevision === revision);
     const { hash, compactRevision } = kept ?? (await this.hashKv(BigInt(revision)));
     return { hash, compactRevision, revision: store.currentRevision };
   }
 
   hash(): Promise<number> {
-    const { store, metrics } = this.#modules.state;
+    const { store, metrics } = this.#deps.state;
     const hashing = store.hashAll().catch(rethrowForClient);
     return this.#timed(hashing, metrics.etcd_mvcc_hash_duration_seconds);
   }
 
   /** Only completed work is measured. */
   async #timed<Result>(work: Promise<Result>, histogram: Histogram): Promise<Result> {
-    const { clock } = this.#modules;
+    const { clock } = this.#deps;
     const startMs = clock.monotonicMs();
     const result = await work;
     histogram.observe((clock.monotonicMs() - startMs) / 1_000);
@@ -304,12 +304,12 @@ export class Member {
 
   /** See `Store.state`. */
   keyState(key: string): KeyState | "changing" | undefined {
-    return this.#modules.state.store.state(key);
+    return this.#deps.state.store.state(key);
   }
 
   /** See `LiveState.onChanges`. */
   onChanges(listener: ChangesListener): () => void {
-    return this.#modules.state.onChanges(listener);
+    return this.#deps.state.onChanges(listener);
   }
 
   /** Refuses requests that would grow a full store before they cost anything, and raises the alarm. */
@@ -317,7 +317,7 @@ export class Member {
     fields: Fields,
     who: Identity = nobody,
   ): Promise<ResultOf<keyof Fields & RequestKind>> {
-    const { state, proposer } = this.#modules;
+    const { state, proposer } = this.#deps;
     const late = this.users.confirm(who, fields);
     if (late !== undefined) await late;
     if (fields.txn !== undefined) checkComparedKeys(state, fields.txn);
@@ -331,29 +331,29 @@ export class Member {
 
   /** A client's watch stream. Its owner must call `drained` and `close`. */
   openWatchStream(sink: WatchSink): WatchStream {
-    const { hub, progressIntervalMs } = this.#modules;
+    const { hub, progressIntervalMs } = this.#deps;
     return hub.openStream(sink, { progressIntervalMs: progressIntervalMs() });
   }
 
   /** Tracks the size of a prefix. The caller must stop it. */
   sizeBelow(prefix: string): PrefixSize {
-    return new PrefixSize(this.#modules.state, prefix);
+    return new PrefixSize(this.#deps.state, prefix);
   }
 
   // Cluster
 
   get isLearner(): boolean {
-    return this.#modules.cluster.isLearner(this.id);
+    return this.#deps.cluster.isLearner(this.id);
   }
 
   /** `not_decided` until the members have set one. */
   get clusterVersion(): string {
-    return this.#modules.cluster.version ?? "not_decided";
+    return this.#deps.cluster.version ?? "not_decided";
   }
 
   /** The storage version reported by members from 3.6 on; undefined before the cluster has a version. */
   get storageVersion(): string | undefined {
-    return storageVersionOf(this.#modules.cluster.version);
+    return storageVersionOf(this.#deps.cluster.version);
   }
 
   /**
@@ -361,52 +361,52 @@ export class Member {
    * consider a downgrade complete when all members report the target.
    */
   get apparentVersion(): string {
-    const { cluster, ownVersion } = this.#modules;
+    const { cluster, ownVersion } = this.#deps;
     return hasReachedTarget(cluster.versions) ? cluster.versions.downgrade.targetVersion : ownVersion;
   }
 
   get downgrade(): Downgrade {
-    return this.#modules.cluster.versions.downgrade;
+    return this.#deps.cluster.versions.downgrade;
   }
 
   // Operation
 
   get diskTrouble(): string | undefined {
-    return this.#modules.diskTrouble();
+    return this.#deps.diskTrouble();
   }
 
   /** Both the apply loop and the disk make progress: the watchdog checks this every few seconds. */
   get isAlive(): boolean {
-    return this.#modules.isAlive();
+    return this.#deps.isAlive();
   }
 
   /** Why its disk or its event loop is too slow for a leader; undefined if they are not. */
   get slowness(): string | undefined {
-    return this.#modules.slowness();
+    return this.#deps.slowness();
   }
 
   /** @throws {EtcdError} see `moveLeader` */
   moveLeader(target: bigint): Promise<void> {
-    return moveLeader({ ...this.#modules, ownId: this.id }, target);
+    return moveLeader({ ...this.#deps, ownId: this.id }, target);
   }
 
   /** Never 0: etcdctl 3.6 divides by it. */
   get sizeBytes(): number {
-    return Math.max(this.#modules.state.store.sizeBytes, emptyStoreBytes);
+    return Math.max(this.#deps.state.store.sizeBytes, emptyStoreBytes);
   }
 
   get sizeInUseBytes(): number {
-    return Math.max(this.#modules.state.store.sizeInUseBytes, emptyStoreInUseBytes);
+    return Math.max(this.#deps.state.store.sizeInUseBytes, emptyStoreInUseBytes);
   }
 
   /** The store's quota; negative: none. */
   get quotaBytes(): number {
-    return this.#modules.state.quota.limitBytes;
+    return this.#deps.state.quota.limitBytes;
   }
 
   /** Returns the space of removed data to the file system. */
   async defragment(): Promise<void> {
-    const { state } = this.#modules;
+    const { state } = this.#deps;
     const { etcd_disk_defrag_inflight, etcd_disk_backend_defrag_duration_seconds } = state.metrics;
     etcd_disk_defrag_inflight.inc();
     try {
@@ -419,13 +419,13 @@ export class Member {
 
   /** For health checks: resolves when a read is answered. */
   async checkRead({ serializable }: { readonly serializable: boolean }): Promise<void> {
-    if (!serializable) await this.#modules.barrier.wait();
+    if (!serializable) await this.#deps.barrier.wait();
     this.keyState("");
   }
 
   /** `listener` runs once, when there has been no leader for a while. Returns an unsubscribe function. */
   onLeaderLoss(listener: () => void): () => void {
-    return this.#modules.onLeaderLoss(listener);
+    return this.#deps.onLeaderLoss(listener);
   }
 
   /** Deletes a key even if the call that requested it has ended. */

@@ -66,11 +66,11 @@ test("a member older than its cluster is refused, also when the cluster is upgra
   cluster.checkOwnVersion();
   cluster.applyV2(versionRequest("3.5.0"));
   cluster.checkOwnVersion();
-  const refusal = /server version is lower than determined cluster version/;
-  assert.throws(() => cluster.applyV2(versionRequest("3.6.0")), refusal);
-  assert.throws(() => cluster.checkOwnVersion(), refusal);
+  const rejection = /server version is lower than determined cluster version/;
+  assert.throws(() => cluster.applyV2(versionRequest("3.6.0")), rejection);
+  assert.throws(() => cluster.checkOwnVersion(), rejection);
   const outgrown = await membershipWith(publication);
   outgrown.applyCluster({ kind: "version", version: "3.6.0" });
   const other = await emptyCluster();
-  assert.throws(() => other.replaceMembership(outgrown), refusal);
+  assert.throws(() => other.replaceMembership(outgrown), rejection);
 });

@@ -21,7 +21,7 @@ import {
   isNewer,
   type MembershipStore,
   minorText,
-  refusalOfVersion,
+  rejectionOfVersion,
   type StatedChange,
 } from "../../../store/membership/index.ts";
 import { type etcdserverpb, raftpb } from "../../../wire/protobuf/index.ts";
@@ -38,7 +38,7 @@ type StatementListener = (change: StatedChange, form: ChangeForm) => void;
 /** What has changed; "replaced": everything, by a snapshot. */
 export type ClusterEvent = "version" | "publication" | "downgrade" | "replaced";
 
-interface ClusterModules {
+interface ClusterDeps {
   readonly membership: MembershipStore;
   readonly identity: MemberIdentity;
   /** The members as known before the log is read. */
@@ -51,44 +51,44 @@ interface ClusterModules {
 
 /** The replicated membership, as changed by the log. */
 export class Cluster {
-  #modules: ClusterModules;
+  #deps: ClusterDeps;
   #onVersionLowered: () => void = () => undefined;
   #onStated: StatementListener = () => undefined;
   readonly #listeners = new Set<(event: ClusterEvent) => void>();
 
-  constructor(modules: ClusterModules) {
-    this.#modules = modules;
+  constructor(deps: ClusterDeps) {
+    this.#deps = deps;
     this.#showVersion(undefined);
   }
 
   /** A leader's snapshot has replaced the membership. @throws {Error} if this program is too old for it */
   replaceMembership(membership: MembershipStore): void {
     const before = this.version;
-    this.#modules = { ...this.#modules, membership };
+    this.#deps = { ...this.#deps, membership };
     this.#showVersion(before);
     this.#tell("replaced");
     this.checkOwnVersion();
   }
 
   members(): readonly ClusterMember[] {
-    const { membership, expected } = this.#modules;
+    const { membership, expected } = this.#deps;
     const members = membership.members();
     return members.length > 0 ? members : expected;
   }
 
   /** Whether the member was removed. A removed ID can never rejoin. */
   isRemoved(id: bigint): boolean {
-    return this.#modules.membership.isRemoved(id);
+    return this.#deps.membership.isRemoved(id);
   }
 
   /** `3.5.0`, or undefined until the members have set one. */
   get version(): string | undefined {
-    return this.#modules.membership.clusterVersion;
+    return this.#deps.membership.clusterVersion;
   }
 
   /** The version, and the current downgrade. */
   get versions(): DowngradeView {
-    return this.#modules.membership;
+    return this.#deps.membership;
   }
 
   /**
@@ -110,18 +110,18 @@ export class Cluster {
   }
 
   member(id: bigint): ClusterMember | undefined {
-    return this.#modules.membership.member(id);
+    return this.#deps.membership.member(id);
   }
 
   isLearner(id: bigint): boolean {
-    return this.#modules.membership.member(id)?.isLearner ?? false;
+    return this.#deps.membership.member(id)?.isLearner ?? false;
   }
 
   /** @throws {Error} if this program is too old for the cluster */
   checkOwnVersion(): void {
-    const { membership, ownVersion } = this.#modules;
-    const refusal = refusalOfVersion(ownVersion, membership);
-    if (refusal !== undefined) throw new Error(refusal);
+    const { membership, ownVersion } = this.#deps;
+    const rejection = rejectionOfVersion(ownVersion, membership);
+    if (rejection !== undefined) throw new Error(rejection);
   }
 
   /**
@@ -163,12 +163,12 @@ export class Cluster {
 
   /** Whether a change that the membership already contains was applied or refused. `learners`: those before it. */
   wasMade(change: raftpb.ConfChange, learners: readonly bigint[]): boolean {
-    const { membership } = this.#modules;
+    const { membership } = this.#deps;
     return wasMade(decodeConfChange(change), { membership, learners });
   }
 
   #applyToMembership(decoded: raftpb.ConfChange): void {
-    const { membership, logger } = this.#modules;
+    const { membership, logger } = this.#deps;
     const change = decodeConfChange(decoded);
     membership.validate(change);
     membership.applyConfiguration(change);
@@ -194,7 +194,7 @@ export class Cluster {
   }
 
   #applyChange(change: ClusterChange, form: ChangeForm): void {
-    const { membership } = this.#modules;
+    const { membership } = this.#deps;
     const before = membership.clusterVersion;
     membership.applyCluster(change, { isHidden: form === "hidden" });
     if (change.kind !== "downgrade") this.#onStated(change, form);
@@ -214,14 +214,14 @@ export class Cluster {
   }
 
   #showVersion(before: string | undefined): void {
-    const gauge = this.#modules.metrics.etcd_cluster_version;
+    const gauge = this.#deps.metrics.etcd_cluster_version;
     const { version } = this;
     if (before !== undefined) gauge.labels(minorText(before)).set(0);
     if (version !== undefined) gauge.labels(minorText(version)).set(1);
   }
 
   #tellVersion(from: string | undefined, to: string): void {
-    const { identity, logger } = this.#modules;
+    const { identity, logger } = this.#deps;
     const ids = { "cluster-id": idText(identity.clusterId), "local-member-id": idText(identity.memberId) };
     if (from === undefined) {
       logger.info("set initial cluster version", { ...ids, "cluster-version": to });
@@ -233,14 +233,14 @@ export class Cluster {
 
   /** The cluster's part of a raft snapshot: the members as etcd's v2 tree. */
   v2State(): Buffer {
-    return encodeV2State(this.#modules.membership);
+    return encodeV2State(this.#deps.membership);
   }
 
   /** The members as node /0 of a v2 store. undefined for upstream members from 3.6 on, which have no v2 store. */
   v2Cluster({ isAppliance }: { readonly isAppliance: boolean }): string | undefined {
     const { version } = this;
     const isLate = version !== undefined && !isNewer(firstWithoutV2, version);
-    return isLate && !isAppliance ? undefined : encodeV2Cluster(this.#modules.membership);
+    return isLate && !isAppliance ? undefined : encodeV2Cluster(this.#deps.membership);
   }
 }
 

@@ -76,9 +76,9 @@ test("raising the lowered version cancels the downgrade, unless there is an olde
 test("after reaching its target a downgrade may be followed by the next, if all members support it", async () => {
   const to36 = { enabled: true, targetVersion: "3.6.0" };
   assert.equal(await startDowngrades("3.6.0", to36).downgrades.enable("3.5"), "3.6");
-  const official = (server: string) => startDowngrades("3.6.0", to36, { server, isFlexible: false }).downgrades;
-  assert.equal(await official("3.6.16").validate("3.5"), "3.6");
-  await assert.rejects(official("3.7.4").validate("3.5"), { kind: "DowngradeInProcess" });
+  const upstream = (server: string) => startDowngrades("3.6.0", to36, { server, isFlexible: false }).downgrades;
+  assert.equal(await upstream("3.6.16").validate("3.5"), "3.6");
+  await assert.rejects(upstream("3.7.4").validate("3.5"), { kind: "DowngradeInProcess" });
   const last = startDowngrades("3.4.0", to34).downgrades;
   await assert.rejects(last.enable("3.3"), { kind: "InvalidDowngradeTargetVersion" });
 });

@@ -17,7 +17,7 @@ import { type ChangeProposer, proposeChange } from "./propose-change.ts";
 
 const { DowngradeInfoSetRequest } = membershippb;
 
-interface DowngradeModules extends VersionSources {
+interface DowngradeDeps extends VersionSources {
   readonly cluster: Cluster;
   readonly proposer: ChangeProposer;
   readonly barrier: ReadBarrier;
@@ -33,10 +33,10 @@ interface DowngradeModules extends VersionSources {
  * may join. As appliance members need not be replaced, the next downgrade may follow at once.
  */
 export class Downgrades {
-  readonly #modules: DowngradeModules;
+  readonly #deps: DowngradeDeps;
 
-  constructor(modules: DowngradeModules) {
-    this.#modules = modules;
+  constructor(deps: DowngradeDeps) {
+    this.#deps = deps;
   }
 
   async validate(target: string): Promise<string> {
@@ -49,25 +49,25 @@ export class Downgrades {
    * own.)
    */
   async isAhead(): Promise<boolean> {
-    const { barrier, cluster } = this.#modules;
+    const { barrier, cluster } = this.#deps;
     await barrier.wait();
     return cluster.versions.downgrade.enabled && !hasReachedTarget(cluster.versions);
   }
 
   /** Returns the version that the cluster will have. */
   async #check(target: string): Promise<string> {
-    const { barrier, cluster } = this.#modules;
+    const { barrier, cluster } = this.#deps;
     await barrier.wait();
     const version = checkDowngrade(cluster.versions, target);
     const isNext = cluster.versions.downgrade.enabled;
-    if (isNext && !canAllFollow(await versionsOfMembers(this.#modules), version)) {
+    if (isNext && !canAllFollow(await versionsOfMembers(this.#deps), version)) {
       throw etcdError("DowngradeInProcess");
     }
     return version;
   }
 
   async enable(target: string): Promise<string> {
-    const { proposer, logger } = this.#modules;
+    const { proposer, logger } = this.#deps;
     try {
       const ver = await this.#check(target);
       const downgradeInfoSet = DowngradeInfoSetRequest.create({ enabled: true, ver });
@@ -82,7 +82,7 @@ export class Downgrades {
 
   /** @throws {EtcdError} also NotCapable, while there is a member of the older version, or one that does not answer */
   async cancel(): Promise<string> {
-    const { proposer, cluster } = this.#modules;
+    const { proposer, cluster } = this.#deps;
     const { clusterVersion } = cluster.versions;
     checkDowngradeCancel(cluster.versions);
     const downgradeInfoSet = DowngradeInfoSetRequest.create();
@@ -96,9 +96,9 @@ export class Downgrades {
    * them.
    */
   async #riseAgain(): Promise<void> {
-    const { cluster, proposer } = this.#modules;
+    const { cluster, proposer } = this.#deps;
     const { clusterVersion } = cluster.versions;
-    const members = await versionsOfMembers(this.#modules);
+    const members = await versionsOfMembers(this.#deps);
     const servers = members.map((member) => member?.server);
     const next = nextClusterVersion({ clusterVersion, downgrade: notEnabled, servers });
     if (next === undefined) throw etcdError("NotCapable");
@@ -106,7 +106,7 @@ export class Downgrades {
   }
 
   #version(): string {
-    const { version } = this.#modules.cluster;
+    const { version } = this.#deps.cluster;
     if (version === undefined) throw etcdError("ClusterVersionUnavailable");
     return minorText(version);
   }

@@ -24,7 +24,7 @@ import type { ReadBarrier } from "../consensus/read-barrier.ts";
 import type { Cluster, ClusterMember } from "./cluster.ts";
 import { longestConnected } from "./longest-connected.ts";
 
-interface ChangeModules {
+interface ChangeDeps {
   readonly ownId: bigint;
   readonly cluster: Cluster;
   readonly proposer: Pick<Proposer, "confChange">;
@@ -56,27 +56,27 @@ type Members = readonly ClusterMember[];
  * with an `EtcdError`.
  */
 export class MemberChanges {
-  readonly #modules: ChangeModules;
+  readonly #deps: ChangeDeps;
 
-  constructor(modules: ChangeModules) {
-    this.#modules = modules;
+  constructor(deps: ChangeDeps) {
+    this.#deps = deps;
   }
 
   async list({ linearizable }: { readonly linearizable: boolean }): Promise<Members> {
-    if (linearizable) await this.#modules.barrier.wait();
-    return this.#modules.cluster.members();
+    if (linearizable) await this.#deps.barrier.wait();
+    return this.#deps.cluster.members();
   }
 
   /** See `Cluster.isRemoved`. */
   wasRemoved(id: bigint): boolean {
-    return this.#modules.cluster.isRemoved(id);
+    return this.#deps.cluster.isRemoved(id);
   }
 
   async add(request: {
     readonly peerUrls: readonly string[];
     readonly isLearner: boolean;
   }): Promise<{ readonly member: ClusterMember; readonly members: Members }> {
-    const { cluster, clock, sha1, strictReconfigCheck, learnersMax } = this.#modules;
+    const { cluster, clock, sha1, strictReconfigCheck, learnersMax } = this.#deps;
     const { isLearner } = request;
     const peerUrls = parsePeerUrls(request.peerUrls);
     if (strictReconfigCheck) checkAddition(cluster.members(), { isLearner, reach: this.#reach() });
@@ -88,7 +88,7 @@ export class MemberChanges {
   }
 
   async remove(id: bigint): Promise<Members> {
-    const { cluster, strictReconfigCheck } = this.#modules;
+    const { cluster, strictReconfigCheck } = this.#deps;
     if (strictReconfigCheck) checkRemoval(cluster.members(), { id, reach: this.#reach() });
     checkNotLastVoter(cluster.members(), id);
     await this.#relieve(id);
@@ -97,7 +97,7 @@ export class MemberChanges {
 
   /** A leader transfers leadership before it is removed: otherwise the others would wait for an election timeout. */
   async #relieve(id: bigint): Promise<void> {
-    const { ownId, cluster, leaderWatch, transfer, activeSinceMs } = this.#modules;
+    const { ownId, cluster, leaderWatch, transfer, activeSinceMs } = this.#deps;
     if (leaderWatch.leader !== id) return;
     const members = (): Members => cluster.members().filter((member) => member.id !== id);
     const isOwnFit = members().some((member) => member.id === ownId && !member.isLearner);
@@ -109,7 +109,7 @@ export class MemberChanges {
 
   /** The URLs are kept in the given order. (etcd does not check them, and crashes on an invalid one.) */
   async update(id: bigint, peerUrls: readonly string[]): Promise<Members> {
-    const member = this.#modules.cluster.members().find((one) => one.id === id);
+    const member = this.#deps.cluster.members().find((one) => one.id === id);
     const urls = peerUrls.map((url) => url.trim());
     if (!arePeerUrls(urls)) throw etcdError(member ? "MemberBadURLs" : "MemberNotFound");
     const isLearner = member?.isLearner ?? false;
@@ -118,14 +118,14 @@ export class MemberChanges {
 
   /** Only the leader knows the progress of a learner: others forward the promotion to it, with the client's token. */
   promote(id: bigint, token?: string): Promise<Members> {
-    const { leaderQuestions, queries, barrier } = this.#modules;
+    const { leaderQuestions, queries, barrier } = this.#deps;
     return leaderQuestions.ask({
       what: "promotion of a learner",
       here: () => this.#promoteHere(id),
       there: async (member) => {
         await queries.promote(member, id, token);
         await barrier.wait();
-        return this.#modules.cluster.members();
+        return this.#deps.cluster.members();
       },
       isFinal: (error) => isFinalOnPromotion(error),
     });
@@ -140,7 +140,7 @@ export class MemberChanges {
 
   /** undefined if this member is not the leader. */
   async #promoteHere(id: bigint): Promise<Members | undefined> {
-    const { metrics } = this.#modules;
+    const { metrics } = this.#deps;
     try {
       if (!this.#mayPromote(id)) return undefined;
       const members = await this.#propose({ kind: "promote", id });
@@ -158,7 +158,7 @@ export class MemberChanges {
    * @throws {EtcdError} MemberNotFound, LearnerNotReady, MemberNotEnoughStarted
    */
   #mayPromote(id: bigint): boolean {
-    const { raftStatus, cluster, ownId, strictReconfigCheck } = this.#modules;
+    const { raftStatus, cluster, ownId, strictReconfigCheck } = this.#deps;
     const { role, followers } = raftStatus();
     if (role !== "leader") return false;
     const learner = followers.find((follower) => follower.id === id);
@@ -171,7 +171,7 @@ export class MemberChanges {
   }
 
   #reach(): ReachableMembers {
-    const { cluster, clock, ownId, activeSinceMs } = this.#modules;
+    const { cluster, clock, ownId, activeSinceMs } = this.#deps;
     const nowMs = clock.monotonicMs();
     const active = new Set<bigint>();
     const connected = new Set<bigint>();
@@ -185,7 +185,7 @@ export class MemberChanges {
   }
 
   async #propose(change: ConfigurationChange): Promise<Members> {
-    const members = await this.#modules.proposer.confChange((id) => encodeConfChange(change, id));
+    const members = await this.#deps.proposer.confChange((id) => encodeConfChange(change, id));
     return members as Members;
   }
 }

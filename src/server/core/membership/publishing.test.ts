@@ -33,8 +33,8 @@ function start(version?: string, outcomes: (() => Promise<unknown>)[] = [], catc
     v2Request: () => propose("v2"),
     request: (fields: object) => propose("v2BesideRange" in fields ? "hidden" : "v3"),
   } as unknown as ChangeProposer;
-  const modules = { cluster, identity, proposer, catchUp, clock, logger };
-  const published = new Publishing(modules, publication).publish();
+  const deps = { cluster, identity, proposer, catchUp, clock, logger };
+  const published = new Publishing(deps, publication).publish();
   const tell = async (event: ClusterEvent, change: { version?: string; isPublished?: boolean }) => {
     cluster.version = change.version ?? cluster.version;
     if (change.isPublished) own = { id: 7n, peerUrls: [], isLearner: false, ...publication };

@@ -10,7 +10,7 @@ interface Publication {
   readonly clientUrls: readonly string[];
 }
 
-interface PublishingModules {
+interface PublishingDeps {
   readonly cluster: Pick<Cluster, "version" | "member" | "onChange">;
   readonly identity: MemberIdentity;
   readonly proposer: ChangeProposer;
@@ -27,22 +27,22 @@ const versionWaitMs = 5_000;
 
 /** Publishes this member's name and client URLs, after each start. */
 export class Publishing {
-  readonly #modules: PublishingModules;
+  readonly #deps: PublishingDeps;
   readonly #publication: Publication;
   readonly #change: StatedChange;
   /** A joining member may receive a snapshot that includes its own publication: then the entry itself never arrives. */
   #isShown = false;
 
-  constructor(modules: PublishingModules, publication: Publication) {
-    this.#modules = modules;
+  constructor(deps: PublishingDeps, publication: Publication) {
+    this.#deps = deps;
     this.#publication = publication;
-    const { memberId: id } = modules.identity;
+    const { memberId: id } = deps.identity;
     this.#change = { kind: "attributes", id, attributes: publication };
   }
 
   /** Resolves when the cluster has this member's attributes. */
   async publish(): Promise<void> {
-    const { identity, logger } = this.#modules;
+    const { identity, logger } = this.#deps;
     const isShown = (change: ClusterEvent) => change === "replaced" && this.#isPublished();
     const shown = this.#untilChange(isShown).then(() => {
       this.#isShown = true;
@@ -58,7 +58,7 @@ export class Publishing {
 
   /** The cluster's version decides the form, so it must be current, however long this member takes to catch up. */
   async #propose(): Promise<void> {
-    const { cluster, proposer, catchUp } = this.#modules;
+    const { cluster, proposer, catchUp } = this.#deps;
     await catchUp();
     if (cluster.version === undefined) {
       await this.#untilChange(() => cluster.version !== undefined, versionWaitMs);
@@ -68,7 +68,7 @@ export class Publishing {
 
   /** A member is useless until it is published: it retries as long as it runs. */
   async #proposeUntilTaken(): Promise<void> {
-    const { clock, logger } = this.#modules;
+    const { clock, logger } = this.#deps;
     while (!this.#isShown) {
       try {
         await this.#propose();
@@ -84,7 +84,7 @@ export class Publishing {
 
   /** Resolves when a change of the cluster has made the condition true, or after the time limit. */
   async #untilChange(isSo: (change: ClusterEvent) => boolean, withinMs?: number): Promise<void> {
-    const { cluster, clock } = this.#modules;
+    const { cluster, clock } = this.#deps;
     const { promise, resolve } = Promise.withResolvers<void>();
     const stopListening = cluster.onChange((change) => {
       if (isSo(change)) resolve();
@@ -97,7 +97,7 @@ export class Publishing {
 
   #isPublished(): boolean {
     const { name, clientUrls } = this.#publication;
-    const own = this.#modules.cluster.member(this.#modules.identity.memberId);
+    const own = this.#deps.cluster.member(this.#deps.identity.memberId);
     return own?.name === name && own.clientUrls.join() === clientUrls.join();
   }
 }

@@ -44,8 +44,8 @@ function start(version: string | undefined, ownId = 1n) {
     },
   } as unknown as ChangeProposer;
   const barrier = { wait: (): Promise<void> | undefined => undefined };
-  const modules = { ownId, cluster: cluster as unknown as Cluster, proposer, barrier, clock, logger };
-  const restating = new Restating(modules);
+  const deps = { ownId, cluster: cluster as unknown as Cluster, proposer, barrier, clock, logger };
+  const restating = new Restating(deps);
   const say = (change: StatedChange, form: ChangeForm): void => {
     if (change.kind === "version") cluster.version = change.version;
     state(change, form);

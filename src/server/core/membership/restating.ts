@@ -4,7 +4,7 @@ import type { ReadBarrier } from "../consensus/read-barrier.ts";
 import type { ChangeForm, Cluster } from "./cluster.ts";
 import { type ChangeProposer, formFor, proposeChange } from "./propose-change.ts";
 
-interface RestatingModules {
+interface RestatingDeps {
   readonly ownId: bigint;
   readonly cluster: Pick<Cluster, "version" | "members" | "onStated">;
   readonly proposer: ChangeProposer;
@@ -24,14 +24,14 @@ const forms: readonly ChangeForm[] = ["hidden", "old", "new"];
  * them while the version was undecided, and those of 3.7 while there were members of 3.4 or 3.5.
  */
 export class Restating {
-  readonly #modules: RestatingModules;
+  readonly #deps: RestatingDeps;
   /** Changes not published in the new form: by member, and the version under 0. */
   readonly #left = new Map<bigint, { readonly change: StatedChange; readonly form: ChangeForm }>();
   #turn: Timer | undefined;
 
-  constructor(modules: RestatingModules) {
-    this.#modules = modules;
-    modules.cluster.onStated((change, form) => {
+  constructor(deps: RestatingDeps) {
+    this.#deps = deps;
+    deps.cluster.onStated((change, form) => {
       const subject = change.kind === "version" ? 0n : change.id;
       if (form === "new") this.#left.delete(subject);
       else this.#left.set(subject, { change, form });
@@ -45,14 +45,14 @@ export class Restating {
   }
 
   #plan(): void {
-    const { ownId, cluster, clock } = this.#modules;
+    const { ownId, cluster, clock } = this.#deps;
     if (this.#turn !== undefined || this.#readable().length === 0) return;
     const place = cluster.members().findIndex(({ id }) => id === ownId);
     this.#turn = clock.after(Math.max(place, 0) * turnMs, () => void this.#restate());
   }
 
   #readable(): readonly StatedChange[] {
-    const { version } = this.#modules.cluster;
+    const { version } = this.#deps.cluster;
     const due = [...this.#left.values()].filter(({ change, form }) => {
       const isTrue = change.kind !== "version" || change.version === version;
       return isTrue && forms.indexOf(formFor(change, version)) > forms.indexOf(form);
@@ -61,7 +61,7 @@ export class Restating {
   }
 
   async #restate(): Promise<void> {
-    const { barrier, cluster, proposer, logger } = this.#modules;
+    const { barrier, cluster, proposer, logger } = this.#deps;
     try {
       // This member may be replaying old entries.
       await barrier.wait();

@@ -10,7 +10,7 @@ import { type ChangeProposer, proposeChange } from "./propose-change.ts";
 
 const { DowngradeInfoSetRequest } = membershippb;
 
-interface MonitorModules extends VersionSources {
+interface MonitorDeps extends VersionSources {
   readonly cluster: Cluster;
   readonly raft: { readonly isLeader: boolean; readonly term: number };
   readonly proposer: ChangeProposer;
@@ -25,19 +25,19 @@ export const versionIntervalMs = 4_000;
 
 /** The leader monitors the members' versions: it sets the cluster's version, and ends a completed downgrade. */
 export class VersionMonitor {
-  readonly #modules: MonitorModules;
+  readonly #deps: MonitorDeps;
   #timer: Timer | undefined;
   #looking = false;
   #checkedTerm = 0;
   #isNewsSince = false;
   #stopped = false;
 
-  constructor(modules: MonitorModules) {
-    this.#modules = modules;
+  constructor(deps: MonitorDeps) {
+    this.#deps = deps;
     // A member may have started another version, or is about to.
-    modules.cluster.onChange((event) => {
+    deps.cluster.onChange((event) => {
       const isNews = event === "publication" || event === "downgrade";
-      if (isNews && modules.raft.isLeader) this.lookNow();
+      if (isNews && deps.raft.isLeader) this.lookNow();
     });
   }
 
@@ -54,8 +54,8 @@ export class VersionMonitor {
 
   #arm(): void {
     this.#timer?.cancel();
-    if (this.#stopped || !this.#modules.raft.isLeader) return;
-    this.#timer = this.#modules.clock.after(versionIntervalMs, () => this.lookNow());
+    if (this.#stopped || !this.#deps.raft.isLeader) return;
+    this.#timer = this.#deps.clock.after(versionIntervalMs, () => this.lookNow());
   }
 
   async #look(): Promise<void> {
@@ -64,15 +64,15 @@ export class VersionMonitor {
     this.#looking = true;
     try {
       await this.#catchUp();
-      const members = await versionsOfMembers(this.#modules);
+      const members = await versionsOfMembers(this.#deps);
       const servers = members.map((member) => member?.server);
-      if (this.#stopped || !this.#modules.raft.isLeader) return;
+      if (this.#stopped || !this.#deps.raft.isLeader) return;
       await this.#setVersion(servers);
       await this.#endDowngrade(members);
     } catch (error) {
       if (this.#stopped) return;
       const reason = error instanceof Error ? error.message : String(error);
-      this.#modules.logger.warn("failed to update cluster version", { error: reason });
+      this.#deps.logger.warn("failed to update cluster version", { error: reason });
     } finally {
       this.#looking = false;
     }
@@ -81,14 +81,14 @@ export class VersionMonitor {
 
   /** A new leader may not have applied the entries that set the version or added a member. */
   async #catchUp(): Promise<void> {
-    const { barrier, raft } = this.#modules;
+    const { barrier, raft } = this.#deps;
     const { term } = raft;
     if (term !== this.#checkedTerm) await barrier.wait();
     this.#checkedTerm = term;
   }
 
   async #setVersion(servers: readonly (string | undefined)[]): Promise<void> {
-    const { cluster, proposer, logger } = this.#modules;
+    const { cluster, proposer, logger } = this.#deps;
     const { clusterVersion, downgrade } = cluster.versions;
     const next = nextClusterVersion({ clusterVersion, downgrade, servers });
     if (next === undefined) return;
@@ -102,7 +102,7 @@ export class VersionMonitor {
   }
 
   async #endDowngrade(members: readonly (MemberVersion | undefined)[]): Promise<void> {
-    const { cluster, downgrades, logger } = this.#modules;
+    const { cluster, downgrades, logger } = this.#deps;
     const { clusterVersion, downgrade } = cluster.versions;
     const downgradeInfoSet = DowngradeInfoSetRequest.create();
     // Members of 3.4 do not support downgrades, and cannot be told that one has ended.

@@ -12,7 +12,7 @@ export interface MemberIdentity {
 }
 
 /** The outside world, passed in by the composition root. */
-export interface MemberWorld {
+export interface MemberDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly disk: Disk;

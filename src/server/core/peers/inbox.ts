@@ -4,7 +4,7 @@ import type { RaftLoop } from "../consensus/raft-loop.ts";
 import { unwrittenBytesMax } from "../options/limits.ts";
 import { HeldProposals } from "./held-proposals.ts";
 
-interface InboxModules {
+interface InboxDeps {
   readonly raft: Pick<RaftNode, "step" | "canPropose">;
   readonly clock: Clock;
   readonly loop: Pick<RaftLoop, "poke" | "run" | "writeUnderWay">;
@@ -14,21 +14,21 @@ interface InboxModules {
 
 /** Passes other members' messages to the consensus core; those of one turn of the event loop are handled together. */
 export class Inbox {
-  readonly #modules: InboxModules;
+  readonly #deps: InboxDeps;
   readonly #held: HeldProposals;
   /** Size of the entries received since the current write began. */
   #unwrittenBytes = 0;
   #writeSeen = 0;
   #stopped = false;
 
-  constructor(modules: InboxModules) {
-    this.#modules = modules;
-    this.#held = new HeldProposals(modules.clock);
+  constructor(deps: InboxDeps) {
+    this.#deps = deps;
+    this.#held = new HeldProposals(deps.clock);
   }
 
   receive(message: ReceivedMessage): void {
     if (this.#stopped || !this.#hasRoomFor(message)) return;
-    const { raft, loop } = this.#modules;
+    const { raft, loop } = this.#deps;
     if (message.type === MessageType.prop && !raft.canPropose) {
       this.#held.hold(message);
       return;
@@ -38,7 +38,7 @@ export class Inbox {
     } catch (error) {
       if (!(error instanceof RaftError)) throw error;
       this.#stopped = true;
-      this.#modules.failed(error);
+      this.#deps.failed(error);
       return;
     }
     // Process a bare commit index at once: a read that arrives after it must see the entries it commits.
@@ -48,7 +48,7 @@ export class Inbox {
 
   /** Call this when a leader may accept proposals again. */
   retryHeld(): void {
-    if (this.#held.isEmpty || !this.#modules.raft.canPropose) return;
+    if (this.#held.isEmpty || !this.#deps.raft.canPropose) return;
     for (const message of this.#held.take()) this.receive(message);
   }
 
@@ -58,7 +58,7 @@ export class Inbox {
 
   #hasRoomFor({ type, entries }: ReceivedMessage): boolean {
     if (type !== MessageType.app || entries.length === 0) return true;
-    const { writeUnderWay } = this.#modules.loop;
+    const { writeUnderWay } = this.#deps.loop;
     if (writeUnderWay === undefined) return true;
     if (writeUnderWay !== this.#writeSeen) {
       this.#writeSeen = writeUnderWay;

@@ -25,7 +25,7 @@ export type PeerServices = Pick<
   | "copyStore"
 >;
 
-interface PeersModules {
+interface PeersDeps {
   readonly identity: MemberIdentity;
   readonly raft: RaftNode;
   readonly loop: RaftLoop;
@@ -43,17 +43,17 @@ interface PeersModules {
 /** A member's connection to the others, between the transport and the consensus core. */
 export class Peers {
   readonly stats: AppendStats;
-  readonly #modules: PeersModules;
+  readonly #deps: PeersDeps;
   readonly #inbox: Inbox;
   readonly #transport: PeerTransport;
   readonly #roster: Roster;
 
-  constructor(modules: PeersModules) {
-    this.#modules = modules;
-    this.stats = new AppendStats(modules.clock);
-    const { identity, cluster } = modules;
-    this.#inbox = new Inbox(modules);
-    this.#transport = modules.connect(identity, this.#handler());
+  constructor(deps: PeersDeps) {
+    this.#deps = deps;
+    this.stats = new AppendStats(deps.clock);
+    const { identity, cluster } = deps;
+    this.#inbox = new Inbox(deps);
+    this.#transport = deps.connect(identity, this.#handler());
     this.#roster = new Roster({ transport: this.#transport, cluster, ownId: identity.memberId });
   }
 
@@ -99,7 +99,7 @@ export class Peers {
   }
 
   #handler(): PeerHandler {
-    const { raft, loop, services, receiveSnapshot, gone, removed } = this.#modules;
+    const { raft, loop, services, receiveSnapshot, gone, removed } = this.#deps;
     return {
       ...services,
       receive: (message) => {

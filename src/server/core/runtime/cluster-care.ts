@@ -15,7 +15,7 @@ import type { LiveState } from "../state-machine/live-state.ts";
 
 const { AlarmType } = etcdserverpb;
 
-interface CareModules {
+interface CareDeps {
   readonly ownId: bigint;
   readonly member: Member;
   readonly cluster: Cluster;
@@ -29,22 +29,22 @@ interface CareModules {
 
 /** The leader's monitoring of the other members: their versions, and whether their data are the same. */
 export class ClusterCare {
-  readonly #modules: CareModules;
+  readonly #deps: CareDeps;
   readonly #options: MemberOptions;
   readonly #versions: VersionMonitor;
   readonly #restating: Restating;
   #corruption: CorruptionMonitor | undefined;
 
-  constructor(options: MemberOptions, modules: CareModules) {
-    this.#modules = modules;
+  constructor(options: MemberOptions, deps: CareDeps) {
+    this.#deps = deps;
     this.#options = options;
     this.#versions = new VersionMonitor({
-      ...modules,
+      ...deps,
       ownVersion: options.version,
-      raft: modules.member.raft,
-      downgrades: modules.member.downgrades,
+      raft: deps.member.raft,
+      downgrades: deps.member.downgrades,
     });
-    this.#restating = new Restating(modules);
+    this.#restating = new Restating(deps);
   }
 
   /** Call this before `start`. @throws {Error} if another member has different data */
@@ -53,10 +53,10 @@ export class ClusterCare {
   }
 
   start(): void {
-    const { member, clock } = this.#modules;
+    const { member, clock } = this.#deps;
     const raiseAlarm = () => member.alarms.raise(AlarmType.CORRUPT, noMember);
-    const modules = { ...this.#hashing(), raft: member.raft, clock, raiseAlarm };
-    this.#corruption = new CorruptionMonitor(modules, this.#options);
+    const deps = { ...this.#hashing(), raft: member.raft, clock, raiseAlarm };
+    this.#corruption = new CorruptionMonitor(deps, this.#options);
   }
 
   /** This member has become the leader. */
@@ -71,7 +71,7 @@ export class ClusterCare {
   }
 
   #hashing() {
-    const { ownId, cluster, queries, state, barrier, logger } = this.#modules;
+    const { ownId, cluster, queries, state, barrier, logger } = this.#deps;
     return {
       ownId,
       cluster,

@@ -17,7 +17,7 @@ import type { Upkeep } from "../upkeep/upkeep.ts";
 import type { V2Expiry } from "../v2/expiry.ts";
 import type { ClusterCare } from "./cluster-care.ts";
 
-interface ConsequencesModules {
+interface ConsequencesDeps {
   readonly ownId: bigint;
   readonly raft: RaftNode;
   readonly loop: Pick<RaftLoop, "poke">;
@@ -44,13 +44,13 @@ interface ConsequencesModules {
  * that each can reference it, and connected to them last.
  */
 export class Consequences {
-  #modules!: ConsequencesModules;
+  #deps!: ConsequencesDeps;
   readonly #replayed = Promise.withResolvers<void>();
   #isLoneVoter = false;
 
   /** Call this before any event. */
-  connect(modules: ConsequencesModules): void {
-    this.#modules = modules;
+  connect(deps: ConsequencesDeps): void {
+    this.#deps = deps;
   }
 
   /** Resolves once everything that the log contained at the start is applied. */
@@ -65,13 +65,13 @@ export class Consequences {
 
   /** The member starts to participate, with the cluster as it knows it. */
   started(): void {
-    this.#isLoneVoter = isLoneVoter(this.#modules.raft);
-    this.#modules.peers.membersChanged();
+    this.#isLoneVoter = isLoneVoter(this.#deps.raft);
+    this.#deps.peers.membersChanged();
   }
 
   /** The initial log may already be applied. */
   checkReplayed(): void {
-    const { applier, raft } = this.#modules;
+    const { applier, raft } = this.#deps;
     if (applier.applied >= raft.committedIndex) this.#caughtUp();
   }
 
@@ -80,7 +80,7 @@ export class Consequences {
    * proposer.
    */
   confChange(entry: Entry, isNew: boolean): unknown {
-    const { raft, cluster } = this.#modules;
+    const { raft, cluster } = this.#deps;
     // If a snapshot includes this entry, the core's configuration is already replaced.
     const isOutdated = entry.index < raft.firstIndex;
     const result = cluster.applyConfChange(entry, {
@@ -94,7 +94,7 @@ export class Consequences {
 
   /** Another state replaces the running one: all parts that use the old one switch to the new one. */
   stateReplaced(loaded: LoadedState): void {
-    const { cluster, state, leadership, snapshots, upkeep } = this.#modules;
+    const { cluster, state, leadership, snapshots, upkeep } = this.#deps;
     cluster.replaceMembership(loaded.membership);
     state.replace(loaded);
     const { index } = loaded.backend.consistentIndex;
@@ -106,8 +106,8 @@ export class Consequences {
 
   /** Entries up to `index` are applied. */
   applied(index: number): void {
-    const { raft, barrier, appliedWait, leadership, upkeep, v2Expiry } = this.#modules;
-    const { applier, snapshots, loop } = this.#modules;
+    const { raft, barrier, appliedWait, leadership, upkeep, v2Expiry } = this.#deps;
+    const { applier, snapshots, loop } = this.#deps;
     raft.applied(index);
     barrier.applied(index);
     appliedWait.applied(index);
@@ -121,26 +121,26 @@ export class Consequences {
 
   /** A compaction is applied: its revisions must be removed. */
   compacted(): void {
-    this.#modules.upkeep.compact();
+    this.#deps.upkeep.compact();
   }
 
   /** A request was refused because the store is full. */
   spaceExhausted(): void {
-    this.#modules.upkeep.spaceExhausted();
+    this.#deps.upkeep.spaceExhausted();
   }
 
   /** A watcher has fallen behind. */
   watchersLag(): void {
-    this.#modules.upkeep.watchersLag();
+    this.#deps.upkeep.watchersLag();
   }
 
   /** Another entry was committed in place of the proposal's. */
   proposalLost(proposal: Proposal): void {
-    this.#modules.proposer.lost(proposal);
+    this.#deps.proposer.lost(proposal);
   }
 
   roleChanged(role: SoftState): void {
-    const { leadership, care, barrier, peers } = this.#modules;
+    const { leadership, care, barrier, peers } = this.#deps;
     leadership.changed(role);
     peers.stats.leaderChanged(role.leader);
     if (role.role === "leader") care.lead();
@@ -151,19 +151,19 @@ export class Consequences {
 
   /** Another member's process has ended. */
   memberGone(id: bigint): void {
-    const { raft, proposals, leadership } = this.#modules;
+    const { raft, proposals, leadership } = this.#deps;
     if (raft.leader === id) proposals.leaderGone(raft.term);
     leadership.gone(id);
   }
 
   /** A leader may accept proposals now. */
   retryProposals(): void {
-    this.#modules.proposer.retryLeaderless();
-    this.#modules.peers.retryHeld();
+    this.#deps.proposer.retryLeaderless();
+    this.#deps.peers.retryHeld();
   }
 
   #configurationChanged(): void {
-    const { raft, cluster, ownId, peers, leadership, removal } = this.#modules;
+    const { raft, cluster, ownId, peers, leadership, removal } = this.#deps;
     this.#isLoneVoter = isLoneVoter(raft);
     peers.membersChanged();
     if (!cluster.isRemoved(ownId)) return;
@@ -176,7 +176,7 @@ export class Consequences {
   /** A sole voter need not wait for an election timeout: no other member could be elected. */
   #caughtUp(): void {
     this.#replayed.resolve();
-    const { raft } = this.#modules;
+    const { raft } = this.#deps;
     if (this.#isLoneVoter && raft.role === "follower") raft.campaign();
   }
 }

@@ -16,9 +16,9 @@ import type { MemberOptions } from "../options/member-options.ts";
 import type { Peers } from "../peers/peers.ts";
 import type { AppliedWait } from "../state-machine/applied-wait.ts";
 import { progressIntervalMs } from "../upkeep/watch-pump.ts";
-import type { RuntimeModules } from "./runtime-modules.ts";
+import type { RuntimeDeps } from "./runtime-modules.ts";
 
-interface MemberParts extends RuntimeModules {
+interface MemberParts extends RuntimeDeps {
   readonly raft: RaftNode;
   readonly view: RaftView;
   readonly loop: RaftLoop;

@@ -30,7 +30,7 @@ import { ClusterCare } from "./cluster-care.ts";
 import { Consequences } from "./consequences.ts";
 import { createMember } from "./create-member.ts";
 import { registerMemberMetrics } from "./member-metrics.ts";
-import type { RuntimeModules } from "./runtime-modules.ts";
+import type { RuntimeDeps } from "./runtime-modules.ts";
 
 export interface RunningMember {
   readonly member: Member;
@@ -45,7 +45,7 @@ export interface RunningMember {
 /** Connects a member's parts and takes them down again. The work is in their own files. */
 export class MemberRuntime {
   readonly #options: MemberOptions;
-  readonly #modules: RuntimeModules;
+  readonly #deps: RuntimeDeps;
   readonly #consequences = new Consequences();
   readonly #timeoutMs: number;
   readonly #ids: RequestIds;
@@ -71,18 +71,18 @@ export class MemberRuntime {
   #stopped = false;
 
   /** Each part is created after those it needs. Events go through `#consequences`. */
-  constructor(options: MemberOptions, modules: RuntimeModules) {
-    const { clock, log, logger, state, metrics } = modules;
+  constructor(options: MemberOptions, deps: RuntimeDeps) {
+    const { clock, log, logger, state, metrics } = deps;
     const { memberId: ownId } = log.identity;
     this.#options = options;
-    this.#modules = modules;
+    this.#deps = deps;
     this.#timeoutMs = requestTimeoutBaseMs + 2 * options.electionTimeoutMs;
     this.#ids = new RequestIds(ownId, clock.wallMs());
     this.#disk = new DiskState(logger);
     state.backend.onDiskFull((error) => this.#disk.full("store", error));
     this.#removal = new Removal(clock, logger);
     this.#appliedWait = new AppliedWait(clock, log.persisted.applied);
-    this.#raft = createRaft(options, modules);
+    this.#raft = createRaft(options, deps);
     this.#loop = new RaftLoop({ raft: this.#raft, wal: log.wal, clock, logger });
     this.#barrier = this.#createBarrier();
     this.#peers = this.#createPeers();
@@ -97,7 +97,7 @@ export class MemberRuntime {
     this.#snapshots = this.#createSnapshots();
     this.#hub = this.#createHub();
     this.#member = createMember(options, {
-      ...modules,
+      ...deps,
       raft: this.#raft,
       view: raftView(this.#raft, this.#applier),
       loop: this.#loop,
@@ -124,7 +124,7 @@ export class MemberRuntime {
       failed: this.#fail,
     });
     this.#care = new ClusterCare(options, {
-      ...modules,
+      ...deps,
       ownId,
       member: this.#member,
       proposer: this.#proposer,
@@ -132,7 +132,7 @@ export class MemberRuntime {
       queries: this.#peers.queries,
     });
     this.#v2Expiry = new V2Expiry({
-      ...modules,
+      ...deps,
       raft: this.#member.raft,
       proposer: this.#proposer,
       oldestVersion: this.#oldestVersion,
@@ -166,8 +166,8 @@ export class MemberRuntime {
       ownId,
       raft: this.#raft,
       loop: this.#loop,
-      state: this.#modules.state,
-      cluster: this.#modules.cluster,
+      state: this.#deps.state,
+      cluster: this.#deps.cluster,
       applier: this.#applier,
       barrier: this.#barrier,
       proposals: this.#proposals,
@@ -192,7 +192,7 @@ export class MemberRuntime {
   }
 
   #createBarrier(): ReadBarrier {
-    const { clock, log } = this.#modules;
+    const { clock, log } = this.#deps;
     const isAlone = (): boolean => this.#consequences.isLoneVoter;
     const source = readIndexSource(this.#raft, { loop: this.#loop, isAlone, failed: this.#fail });
     return new ReadBarrier(source, {
@@ -205,7 +205,7 @@ export class MemberRuntime {
 
   /** Other members reach this one only once it has started: the services for them are created after the link. */
   #createPeers(): Peers {
-    const { cluster, log, clock, connect } = this.#modules;
+    const { cluster, log, clock, connect } = this.#deps;
     return new Peers({
       identity: log.identity,
       raft: this.#raft,
@@ -222,7 +222,7 @@ export class MemberRuntime {
   }
 
   #createLeadership(): Leadership {
-    const { log, state, cluster, clock, logger, metrics } = this.#modules;
+    const { log, state, cluster, clock, logger, metrics } = this.#deps;
     return new Leadership(this.#options, {
       ownId: log.identity.memberId,
       raft: this.#raft,
@@ -239,7 +239,7 @@ export class MemberRuntime {
   }
 
   #createApplier(): EntryApplier {
-    const { state, log, clock, logger, metrics, credentials } = this.#modules;
+    const { state, log, clock, logger, metrics, credentials } = this.#deps;
     const { warnApplyMs } = this.#options;
     const meter = new ApplyMeter({ metrics, clock, logger, warnApplyMs });
     return new EntryApplier({
@@ -256,7 +256,7 @@ export class MemberRuntime {
         spaceExhausted: () => this.#consequences.spaceExhausted(),
         compacted: () => this.#consequences.compacted(),
         failed: this.#fail,
-        took: (request, durationMs, refusal) => meter.took(request, durationMs, refusal),
+        took: (request, durationMs, rejection) => meter.took(request, durationMs, rejection),
       },
     });
   }
@@ -267,11 +267,11 @@ export class MemberRuntime {
       loop: this.#loop,
       proposals: this.#proposals,
       ids: this.#ids,
-      clock: this.#modules.clock,
+      clock: this.#deps.clock,
       requestBytesMax: this.#options.requestBytesMax,
       timeoutMs: this.#timeoutMs,
       diskTrouble: () => this.#disk.trouble,
-      isKnownToAll: (fields) => mayPropose(fields, this.#modules.cluster.version),
+      isKnownToAll: (fields) => mayPropose(fields, this.#deps.cluster.version),
       applied: () => this.#applier.applied,
       failed: this.#fail,
     });
@@ -279,7 +279,7 @@ export class MemberRuntime {
 
   #createSnapshots(): SnapshotTraffic {
     return new SnapshotTraffic(this.#options, {
-      ...this.#modules,
+      ...this.#deps,
       raft: this.#raft,
       applier: this.#applier,
       peers: this.#peers,
@@ -290,7 +290,7 @@ export class MemberRuntime {
   }
 
   #createHub(): WatchHub {
-    const { state, log } = this.#modules;
+    const { state, log } = this.#deps;
     const hub = createWatchHub({
       store: state.store,
       identity: () => ({ ...log.identity, raftTerm: this.#raft.term }),
@@ -311,7 +311,7 @@ export class MemberRuntime {
   }
 
   start(): RunningMember {
-    const { cluster, log, clock, logger } = this.#modules;
+    const { cluster, log, clock, logger } = this.#deps;
     this.#consequences.started();
     this.#ticker.start();
     this.#leadership.start();
@@ -327,8 +327,8 @@ export class MemberRuntime {
       if (!hasLeader) throw etcdError("NoLeader");
       await this.#barrier.wait();
     };
-    const modules = { cluster, identity, proposer: this.#proposer, catchUp, clock, logger };
-    const publishing = new Publishing(modules, { name, clientUrls });
+    const deps = { cluster, identity, proposer: this.#proposer, catchUp, clock, logger };
+    const publishing = new Publishing(deps, { name, clientUrls });
     const ready = this.#consequences.replayed.then(() => publishing.publish());
     const { due: removed } = this.#removal;
     return { member: this.#member, ready, removed, stop: () => this.#stop() };
@@ -342,7 +342,7 @@ export class MemberRuntime {
   async #stopOnce(): Promise<void> {
     await this.#leadership.stepDown();
     this.#stopped = true;
-    const { log, state, indexFile } = this.#modules;
+    const { log, state, indexFile } = this.#deps;
     this.#ticker.stop();
     this.#removal.stop();
     this.#upkeep.stop();
@@ -374,7 +374,7 @@ export class MemberRuntime {
 
   readonly #oldestVersion = (): Promise<string | undefined> =>
     findOldestVersion({
-      cluster: this.#modules.cluster,
+      cluster: this.#deps.cluster,
       queries: this.#peers.queries,
       activeSinceMs: (id) => this.#peers.activeSinceMs(id),
     });
@@ -383,6 +383,6 @@ export class MemberRuntime {
   readonly #fail = (error: unknown): void => {
     if (this.#stopped) return;
     this.#disk.failed(error);
-    this.#modules.fatal(error);
+    this.#deps.fatal(error);
   };
 }

@@ -13,7 +13,7 @@ import type { LiveState } from "../state-machine/live-state.ts";
 import type { LoadedState, LoadOptions } from "../state-machine/load-state.ts";
 
 /** What a member needs to run: the outside world, and the content of its data directory. */
-export interface RuntimeModules {
+export interface RuntimeDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;

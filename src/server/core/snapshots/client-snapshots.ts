@@ -6,7 +6,7 @@ import { planStoreImage, type StoreImage } from "../../../store/snapshot/index.t
 import { clientSnapshotRestMs, clientSnapshotSliceMs, clientSnapshotsMax } from "../options/limits.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
 
-interface ClientSnapshotsModules {
+interface ClientSnapshotsDeps {
   readonly state: LiveState;
   readonly raft: { readonly confState: ConfState; readonly lastIndex: number };
   readonly clock: Clock;
@@ -35,11 +35,11 @@ export interface ClientSnapshot {
 
 /** Snapshots that clients download from this member. */
 export class ClientSnapshots {
-  readonly #modules: ClientSnapshotsModules;
+  readonly #deps: ClientSnapshotsDeps;
   #open = 0;
 
-  constructor(modules: ClientSnapshotsModules) {
-    this.#modules = modules;
+  constructor(deps: ClientSnapshotsDeps) {
+    this.#deps = deps;
   }
 
   /** Number of snapshots that are not closed yet. */
@@ -51,7 +51,7 @@ export class ClientSnapshots {
   open({ withV2 = false }: ClientSnapshotOptions = {}): ClientSnapshot | undefined {
     if (this.#open === clientSnapshotsMax) return undefined;
     this.#open++;
-    return new OpenSnapshot(this.#modules, withV2, () => {
+    return new OpenSnapshot(this.#deps, withV2, () => {
       this.#open--;
     });
   }
@@ -62,7 +62,7 @@ class AbandonedError extends Error {
 }
 
 class OpenSnapshot implements ClientSnapshot {
-  readonly #modules: ClientSnapshotsModules;
+  readonly #deps: ClientSnapshotsDeps;
   readonly #closed: () => void;
   readonly #withV2: boolean;
   readonly #startMs: MonotonicMs;
@@ -70,16 +70,16 @@ class OpenSnapshot implements ClientSnapshot {
   #isClosed = false;
   #image: StoreImage | undefined;
 
-  constructor(modules: ClientSnapshotsModules, withV2: boolean, closed: () => void) {
-    this.#modules = modules;
+  constructor(deps: ClientSnapshotsDeps, withV2: boolean, closed: () => void) {
+    this.#deps = deps;
     this.#withV2 = withV2;
     this.#closed = closed;
-    this.#startMs = modules.clock.monotonicMs();
-    this.#lastIndex = modules.raft.lastIndex;
+    this.#startMs = deps.clock.monotonicMs();
+    this.#lastIndex = deps.raft.lastIndex;
   }
 
   async prepare(): Promise<number> {
-    const { state, raft, clock } = this.#modules;
+    const { state, raft, clock } = this.#deps;
     let confState = raft.confState;
     try {
       const store = await state.backend.snapshot(() => {
@@ -117,7 +117,7 @@ class OpenSnapshot implements ClientSnapshot {
 
   /** If entries were applied since the last pause there are writes, which take precedence for a while. */
   async #pause(): Promise<void> {
-    const { raft, clock } = this.#modules;
+    const { raft, clock } = this.#deps;
     await clock.yield();
     if (raft.lastIndex === this.#lastIndex) return;
     this.#lastIndex = raft.lastIndex;
@@ -129,7 +129,7 @@ class OpenSnapshot implements ClientSnapshot {
     this.#isClosed = true;
     this.#image?.close();
     this.#closed();
-    const { state, clock } = this.#modules;
+    const { state, clock } = this.#deps;
     const seconds = (clock.monotonicMs() - this.#startMs) / 1_000;
     state.metrics.etcd_disk_backend_snapshot_duration_seconds.observe(seconds);
   }

@@ -5,7 +5,7 @@ import type { SnapshotBody } from "../../peer/index.ts";
 import { aheadAgainBytesMin, aheadRoundsMax, indexImageBytesMax } from "./limits.ts";
 import { type SourceMoment, writeFileStream } from "./write-file-stream.ts";
 
-interface FilesBodyModules {
+interface FilesBodyDeps {
   readonly backend: Pick<Backend, "tables" | "checkpoint">;
   readonly store: Pick<Store, "imageIndex">;
   /**
@@ -20,26 +20,26 @@ interface FilesBodyModules {
  * comes after them: the receiver then only lacks what was written while the last files were sent. Rejects if files
  * cannot be shared between directories.
  */
-export async function filesBody(modules: FilesBodyModules): Promise<SnapshotBody> {
-  const source = new SharedStore(modules);
+export async function filesBody(deps: FilesBodyDeps): Promise<SnapshotBody> {
+  const source = new SharedStore(deps);
   await source.begin();
   return { format: "files", sizeBytes: undefined, chunks: () => writeFileStream(source), close: () => source.close() };
 }
 
 class SharedStore {
-  readonly #modules: FilesBodyModules;
+  readonly #deps: FilesBodyDeps;
   #held: SharedFiles | undefined;
   /** Created while tables are sent ahead: the receiver finds later writes in its pages. */
   #image: Promise<IndexImage | undefined> | undefined;
   #isClosed = false;
 
-  constructor(modules: FilesBodyModules) {
-    this.#modules = modules;
+  constructor(deps: FilesBodyDeps) {
+    this.#deps = deps;
   }
 
   async begin(): Promise<void> {
-    this.#hold(await this.#modules.backend.tables());
-    this.#image = this.#modules.store.imageIndex(indexImageBytesMax);
+    this.#hold(await this.#deps.backend.tables());
+    this.#image = this.#deps.store.imageIndex(indexImageBytesMax);
     // Avoid an unhandled rejection: the promise is awaited later, if at all.
     this.#image.catch(() => undefined);
   }
@@ -47,7 +47,7 @@ class SharedStore {
   async *ahead(): AsyncGenerator<SharedFiles> {
     const sent = new Set<string>();
     for (let round = 0; round < aheadRoundsMax; round++) {
-      if (round > 0) this.#hold(await this.#modules.backend.tables());
+      if (round > 0) this.#hold(await this.#deps.backend.tables());
       const tables = this.#held!;
       const more = tables.files.filter(({ name }) => !sent.has(name));
       if (round > 0 && bytesOf(more) < aheadAgainBytesMin) return;
@@ -57,7 +57,7 @@ class SharedStore {
   }
 
   async moment(): Promise<SourceMoment> {
-    const { backend, snapshotAt } = this.#modules;
+    const { backend, snapshotAt } = this.#deps;
     const image = await this.#image;
     let snapshotOf: ReturnType<typeof snapshotAt> | undefined;
     let indexImage: readonly Buffer[] | undefined;

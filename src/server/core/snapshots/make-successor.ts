@@ -4,7 +4,7 @@ import type { Clock, Logger } from "../../../platform/base/index.ts";
 import type { Snapshot } from "../../../raft/index.ts";
 import type { Backend, BackendSuccessor } from "../../../store/backend/index.ts";
 import { decodeV2State, loadMembership } from "../../../store/membership/index.ts";
-import { adoptMembers, adoptV2, importStore, readPlace, SnapshotRefusedError } from "../../../store/snapshot/index.ts";
+import { adoptMembers, adoptV2, importStore, readPlace, SnapshotRejectedError } from "../../../store/snapshot/index.ts";
 import { hasV2Keys, loadV2Store, unixNs, v2IndexOf } from "../../../store/v2store/index.ts";
 import { type FileStreamRead, readFileStream } from "./read-file-stream.ts";
 import type { StoreFiles } from "./store-files.ts";
@@ -17,7 +17,7 @@ interface SuccessorParts {
 
 /**
  * Creates a successor from a store received as a bbolt file.
- * @throws {SnapshotRefusedError | BoltError | RevisionPairError | MembershipFormatError} if it is damaged or not the
+ * @throws {SnapshotRejectedError | BoltError | RevisionPairError | MembershipFormatError} if it is damaged or not the
  *   snapshot's, with nothing left of the successor
  */
 export async function successorOfStoreFile(
@@ -63,7 +63,7 @@ async function takeV2Store(
 
 /**
  * Creates a successor from a store received as files of a database, with the snapshot that they belong to.
- * @throws {SnapshotRefusedError | BackendError | MembershipFormatError} if it is damaged or not the snapshot's, with
+ * @throws {SnapshotRejectedError | BackendError | MembershipFormatError} if it is damaged or not the snapshot's, with
  * nothing
  *   left of the successor
  */
@@ -82,7 +82,7 @@ export async function successorOfFiles(
       const { consistentIndex } = received;
       const { index, term } = snapshot.metadata;
       if (consistentIndex.index !== index || consistentIndex.term !== term) {
-        throw new SnapshotRefusedError(
+        throw new SnapshotRejectedError(
           `its store is at index ${consistentIndex.index} of term ${consistentIndex.term}, the snapshot at ${index} of ${term}`,
         );
       }
@@ -93,7 +93,7 @@ export async function successorOfFiles(
 /**
  * Creates a successor from another member's store, received as a bbolt file without a snapshot. The file contains its
  * log position.
- * @throws {SnapshotRefusedError | BoltError | RevisionPairError | MembershipFormatError} if it is damaged or ends
+ * @throws {SnapshotRejectedError | BoltError | RevisionPairError | MembershipFormatError} if it is damaged or ends
  * before `begin`,
  *   with nothing left of the successor
  */
@@ -107,7 +107,7 @@ export async function successorOfOtherMember(
   try {
     const metadata = await readPlace(file);
     if (metadata.index < begin) {
-      throw new SnapshotRefusedError(`its store ends at index ${metadata.index}, before ${begin}`);
+      throw new SnapshotRejectedError(`its store ends at index ${metadata.index}, before ${begin}`);
     }
     await importStore({ file, metadata, backend: successor.backend, clock, logger });
     return successor;

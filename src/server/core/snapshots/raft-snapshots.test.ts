@@ -15,22 +15,22 @@ function makeWorld({ entryBytes = 100, snapshotEntries = 10, catchUpEntries = 4 
   const steps: string[] = [];
   const failures: unknown[] = [];
   let recorded: Snapshot | undefined;
-  const world = { holdsLog: false, lastIndex: 0, base: 0, saveError: undefined as Error | undefined, commit: 0 };
+  const deps = { holdsLog: false, lastIndex: 0, base: 0, saveError: undefined as Error | undefined, commit: 0 };
   const raft = {
     get firstIndex() {
-      return world.base + 1;
+      return deps.base + 1;
     },
     get logBytes() {
-      return (world.lastIndex - world.base) * entryBytes;
+      return (deps.lastIndex - deps.base) * entryBytes;
     },
-    indexBefore: (bytesMax: number) => Math.max(world.base, world.lastIndex - Math.floor(bytesMax / entryBytes)),
-    termOf: (index: number) => (index >= world.base && index <= world.lastIndex ? 1 : undefined),
+    indexBefore: (bytesMax: number) => Math.max(deps.base, deps.lastIndex - Math.floor(bytesMax / entryBytes)),
+    termOf: (index: number) => (index >= deps.base && index <= deps.lastIndex ? 1 : undefined),
     recordSnapshot: (snapshot: Snapshot) => {
       recorded = snapshot;
     },
     compact: (index: number) => {
       assert.ok(index <= (recorded?.metadata.index ?? 0), "a snapshot is recorded before");
-      world.base = index;
+      deps.base = index;
     },
   };
   const snapshots = new RaftSnapshots(
@@ -38,7 +38,7 @@ function makeWorld({ entryBytes = 100, snapshotEntries = 10, catchUpEntries = 4 
       raft,
       wal: {
         get hardState() {
-          return { term: 1, vote: 0n, commit: world.commit };
+          return { term: 1, vote: 0n, commit: deps.commit };
         },
         append: async ({ hardState }) => void steps.push(`commit ${hardState?.commit}`),
         saveSnapshot: async ({ index }) => void steps.push(`mark ${index}`),
@@ -49,7 +49,7 @@ function makeWorld({ entryBytes = 100, snapshotEntries = 10, catchUpEntries = 4 
       },
       files: {
         save: async ({ metadata }) => {
-          if (world.saveError !== undefined) throw world.saveError;
+          if (deps.saveError !== undefined) throw deps.saveError;
           steps.push(`file ${metadata.index}`);
         },
         purge: async () => {
@@ -61,37 +61,37 @@ function makeWorld({ entryBytes = 100, snapshotEntries = 10, catchUpEntries = 4 
       clock: new ManualClock(),
       logger: silentLogger,
       v2State: () => Buffer.from("members"),
-      holdsLog: () => world.holdsLog,
+      holdsLog: () => deps.holdsLog,
       failed: (error) => failures.push(error),
     },
     { snapshotEntries, catchUpEntries, snapshotsKept: 5, walsKept: 5, lastSnapshotIndex: 0 },
   );
   const apply = async (index: number, confState = three): Promise<void> => {
-    world.lastIndex = Math.max(world.lastIndex, index);
-    world.commit = index;
+    deps.lastIndex = Math.max(deps.lastIndex, index);
+    deps.commit = index;
     snapshots.applied({ index, term: 1, confState });
     await snapshots.settled();
   };
-  return { world, snapshots, apply, steps, failures };
+  return { deps, snapshots, apply, steps, failures };
 }
 
 test("a snapshot is due after a number of entries; the store is durable before anything refers to it", async () => {
-  const { apply, steps, world } = makeWorld();
+  const { apply, steps, deps } = makeWorld();
   await apply(10);
   assert.deepEqual(steps, []);
   await apply(11);
   assert.deepEqual(steps, ["sync true", "file 11", "mark 11", "purge files", "purge log 11"]);
-  assert.equal(world.base, 7, "slow followers find the last entries");
+  assert.equal(deps.base, 7, "slow followers find the last entries");
   await apply(21);
   assert.equal(steps.length, 5);
   await apply(22);
-  assert.equal(world.base, 18);
+  assert.equal(deps.base, 18);
 });
 
 test("the commit index in the log reaches up to the mark", async () => {
-  const { snapshots, world, steps } = makeWorld();
-  world.lastIndex = 20;
-  world.commit = 3;
+  const { snapshots, deps, steps } = makeWorld();
+  deps.lastIndex = 20;
+  deps.commit = 3;
   snapshots.applied({ index: 20, term: 1, confState: three });
   await snapshots.settled();
   assert.deepEqual(steps.slice(1, 4), ["file 20", "commit 20", "mark 20"]);
@@ -99,69 +99,69 @@ test("the commit index in the log reaches up to the mark", async () => {
 
 test("the log is not shortened while a member receives a snapshot, unless it grows too large", async () => {
   const entryBytes = 64 * 1024 * 1024;
-  const { apply, world } = makeWorld({ entryBytes });
-  world.holdsLog = true;
+  const { apply, deps } = makeWorld({ entryBytes });
+  deps.holdsLog = true;
   const held = heldLogBytesMax / entryBytes;
   await apply(held);
-  assert.equal(world.base, 0);
+  assert.equal(deps.base, 0);
   await apply(held + 5);
-  assert.ok((world.lastIndex - world.base) * entryBytes <= logBytesMax / 2);
+  assert.ok((deps.lastIndex - deps.base) * entryBytes <= logBytesMax / 2);
 });
 
 test("the size of entries in memory is limited, and a snapshot is taken at the limit", async () => {
   const entryBytes = 1024 * 1024;
   const counts = { snapshotEntries: 1_000_000, catchUpEntries: 5_000 };
-  const { apply, world, steps } = makeWorld({ entryBytes, ...counts });
+  const { apply, deps, steps } = makeWorld({ entryBytes, ...counts });
   await apply(256);
-  assert.deepEqual([world.base, steps], [0, []]);
+  assert.deepEqual([deps.base, steps], [0, []]);
   await apply(257);
-  assert.equal(world.base, 257 - 128);
+  assert.equal(deps.base, 257 - 128);
   assert.ok(steps.includes("mark 257"));
   steps.length = 0;
-  world.base = 257;
-  world.lastIndex = 600;
+  deps.base = 257;
+  deps.lastIndex = 600;
   await apply(257);
-  assert.deepEqual([world.base, steps], [257, []], "entries that are not applied are not dropped");
+  assert.deepEqual([deps.base, steps], [257, []], "entries that are not applied are not dropped");
 });
 
 test("a single member keeps few entries, and as few bytes as possible", async () => {
   const few = makeWorld({ snapshotEntries: 1_000_000 });
   await few.apply(1_999, alone);
   await few.apply(2_001, alone);
-  assert.equal(few.world.lastIndex - few.world.base, 1_000);
+  assert.equal(few.deps.lastIndex - few.deps.base, 1_000);
   const large = makeWorld({ entryBytes: 1024 * 1024, snapshotEntries: 1_000_000 });
   await large.apply(65, alone);
-  assert.equal(large.world.lastIndex - large.world.base, 32);
+  assert.equal(large.deps.lastIndex - large.deps.base, 32);
   const learner = makeWorld();
   await learner.apply(5_000, { ...alone, learners: [2n] });
-  assert.equal(learner.world.base, 4_996, "only the entries that every cluster drops");
+  assert.equal(learner.deps.base, 4_996, "only the entries that every cluster drops");
 });
 
 test("a full disk delays the snapshot, any other failure ends the member", async () => {
-  const { apply, world, steps, failures } = makeWorld();
-  world.saveError = new WalError("no-space", "full");
+  const { apply, deps, steps, failures } = makeWorld();
+  deps.saveError = new WalError("no-space", "full");
   await apply(11);
   assert.deepEqual(failures, []);
-  world.saveError = undefined;
+  deps.saveError = undefined;
   await apply(12);
   assert.ok(steps.includes("mark 12"));
-  world.saveError = new Error("broken");
+  deps.saveError = new Error("broken");
   await apply(30);
   assert.equal(failures.length, 1);
 });
 
 test("a log replaced by a leader's snapshot meanwhile is not changed", async () => {
-  const { snapshots, world } = makeWorld();
-  world.lastIndex = 20;
-  world.commit = 20;
+  const { snapshots, deps } = makeWorld();
+  deps.lastIndex = 20;
+  deps.commit = 20;
   snapshots.applied({ index: 20, term: 1, confState: three });
-  world.base = 500;
-  world.lastIndex = 500;
+  deps.base = 500;
+  deps.lastIndex = 500;
   snapshots.replaced(500);
   await snapshots.settled();
-  assert.equal(world.base, 500);
-  world.lastIndex = 505;
+  assert.equal(deps.base, 500);
+  deps.lastIndex = 505;
   snapshots.applied({ index: 505, term: 1, confState: three });
   await snapshots.settled();
-  assert.equal(world.base, 500, "the next one is due ten entries behind the leader's");
+  assert.equal(deps.base, 500, "the next one is due ten entries behind the leader's");
 });

@@ -5,7 +5,7 @@ import type { SnapshotFiles, Wal } from "../../../store/wal/index.ts";
 import { isNoSpace } from "../consensus/full-disk.ts";
 import { heldLogBytesMax, logBytesMax } from "../options/limits.ts";
 
-interface RaftSnapshotsModules {
+interface RaftSnapshotsDeps {
   readonly raft: Pick<RaftNode, "compact" | "firstIndex" | "indexBefore" | "logBytes" | "recordSnapshot" | "termOf">;
   readonly wal: Pick<Wal, "append" | "hardState" | "purge" | "saveSnapshot">;
   readonly files: Pick<SnapshotFiles, "purge" | "save">;
@@ -52,14 +52,14 @@ const noData = Buffer.alloc(0);
  * The order matters: the store must be durable before anything says so.
  */
 export class RaftSnapshots {
-  readonly #modules: RaftSnapshotsModules;
+  readonly #deps: RaftSnapshotsDeps;
   readonly #options: RaftSnapshotsOptions;
   #lastIndex: number;
   #running: Promise<void> | undefined;
   #isCutDue = false;
 
-  constructor(modules: RaftSnapshotsModules, options: RaftSnapshotsOptions) {
-    this.#modules = modules;
+  constructor(deps: RaftSnapshotsDeps, options: RaftSnapshotsOptions) {
+    this.#deps = deps;
     this.#options = options;
     this.#lastIndex = options.lastSnapshotIndex;
   }
@@ -77,13 +77,13 @@ export class RaftSnapshots {
     this.#running = this.#save(position)
       .catch((error: unknown) => {
         if (!isNoSpace(error)) {
-          this.#modules.failed(error);
+          this.#deps.failed(error);
           return;
         }
         // The snapshot is not urgent: it is due again when entries are applied, which also needs room on the disk.
         this.#lastIndex = before;
         this.#isCutDue = isCut;
-        this.#modules.logger.warn("failed to save snapshot: the disk is full", { error: String(error) });
+        this.#deps.logger.warn("failed to save snapshot: the disk is full", { error: String(error) });
       })
       .finally(() => {
         this.#running = undefined;
@@ -113,7 +113,7 @@ export class RaftSnapshots {
    * needs no applied entries: a member that joins later receives the state as a snapshot, and entries from there on.
    */
   #trim(position: AppliedPosition): boolean {
-    const { raft } = this.#modules;
+    const { raft } = this.#deps;
     if (isAlone(position.confState)) {
       const isLong = position.index - raft.firstIndex >= 2 * aloneEntries;
       if (isLong || raft.logBytes > 2 * aloneBytesMax) {
@@ -122,13 +122,13 @@ export class RaftSnapshots {
       }
       return false;
     }
-    if (raft.logBytes <= (this.#modules.holdsLog() ? heldLogBytesMax : logBytesMax)) return false;
+    if (raft.logBytes <= (this.#deps.holdsLog() ? heldLogBytesMax : logBytesMax)) return false;
     return this.#forget(position, raft.indexBefore(logBytesMax / 2));
   }
 
   /** Drops applied entries up to `upTo` from memory; false if there are none. */
   #forget({ index, term, confState }: AppliedPosition, upTo: number): boolean {
-    const { raft } = this.#modules;
+    const { raft } = this.#deps;
     const last = Math.min(upTo, index);
     if (last < raft.firstIndex) return false;
     raft.recordSnapshot({ data: noData, metadata: { index, term, confState } });
@@ -138,8 +138,8 @@ export class RaftSnapshots {
 
   async #save(position: AppliedPosition): Promise<void> {
     const { index, term, confState } = position;
-    const { wal, files, state, logger } = this.#modules;
-    const data = this.#modules.v2State();
+    const { wal, files, state, logger } = this.#deps;
+    const data = this.#deps.v2State();
     logger.info("triggering snapshot", { "local-member-applied-index": index });
     await state.backend.commit({ sync: true });
     const snapshot = { data, metadata: { index, term, confState } };
@@ -155,7 +155,7 @@ export class RaftSnapshots {
   }
 
   #compact(position: AppliedPosition): void {
-    const { raft, logger, holdsLog } = this.#modules;
+    const { raft, logger, holdsLog } = this.#deps;
     // A leader's snapshot has replaced the log meanwhile.
     if (raft.termOf(position.index) !== position.term) return;
     if (holdsLog()) {

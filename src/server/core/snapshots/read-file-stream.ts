@@ -2,7 +2,7 @@ import { crc32 } from "node:zlib";
 import { freeBuffer } from "../../../platform/base/index.ts";
 import type { Snapshot } from "../../../raft/index.ts";
 import type { FilesSink } from "../../../store/backend/index.ts";
-import { SnapshotRefusedError } from "../../../store/snapshot/index.ts";
+import { SnapshotRejectedError } from "../../../store/snapshot/index.ts";
 import { decodeMoment, frameKinds, lengthBytes, type Moment, sumBytes } from "./file-frames.ts";
 import { indexImageBytesMax, momentBytesMax } from "./limits.ts";
 
@@ -15,7 +15,7 @@ export interface FileStreamRead {
 
 /**
  * Passes the files on as they arrive.
- * @throws {SnapshotRefusedError} if the frames are incomplete or damaged; earlier files have been passed on by then
+ * @throws {SnapshotRejectedError} if the frames are incomplete or damaged; earlier files have been passed on by then
  */
 export async function readFileStream(chunks: AsyncIterable<Buffer>, files: FilesSink): Promise<FileStreamRead> {
   const bytes = new ByteReader(chunks);
@@ -115,8 +115,8 @@ async function readEnd(
   if (!(await bytes.isAtEnd())) throw damaged("more comes behind their end");
 }
 
-function damaged(reason: string): SnapshotRefusedError {
-  return new SnapshotRefusedError(`its files are damaged: ${reason}`);
+function damaged(reason: string): SnapshotRejectedError {
+  return new SnapshotRejectedError(`its files are damaged: ${reason}`);
 }
 
 const nothing: Buffer = Buffer.alloc(0);

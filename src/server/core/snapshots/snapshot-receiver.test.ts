@@ -107,7 +107,7 @@ async function makeWorld({ takes = true }: { takes?: boolean } = {}) {
       loadState(backend, {
         ...stateOptions,
         indexImage,
-        onIndexImageRefused: () => void steps.push("all pages are read"),
+        onIndexImageRejected: () => void steps.push("all pages are read"),
       }),
     replace: (loaded: LoadedState) => {
       steps.push("replaced");

@@ -2,7 +2,7 @@ import type { Clock, Logger } from "../../../platform/base/index.ts";
 import type { EtcdMetrics } from "../../../platform/host/index.ts";
 import { type ConfState, emptyData, type RaftNode, type ReceivedMessage, type Snapshot } from "../../../raft/index.ts";
 import type { Backend, BackendSuccessor } from "../../../store/backend/index.ts";
-import { SnapshotRefusedError } from "../../../store/snapshot/index.ts";
+import { SnapshotRejectedError } from "../../../store/snapshot/index.ts";
 import type { SnapshotFiles, Wal } from "../../../store/wal/index.ts";
 import type { ReceivedSnapshotBody } from "../../peer/index.ts";
 import type { EntryApplier } from "../state-machine/entry-applier.ts";
@@ -11,7 +11,7 @@ import { successorOfFiles, successorOfStoreFile } from "./make-successor.ts";
 import type { FileStreamRead } from "./read-file-stream.ts";
 import type { StoreFiles } from "./store-files.ts";
 
-interface SnapshotReceiverModules {
+interface SnapshotReceiverDeps {
   readonly ownId: bigint;
   readonly raft: Pick<RaftNode, "committedIndex" | "firstIndex">;
   /** Passes a message to the consensus core, synchronously. */
@@ -58,19 +58,19 @@ type Phase =
  * decide that it does not need the snapshot. One is received at a time.
  */
 export class SnapshotReceiver {
-  readonly #modules: SnapshotReceiverModules;
+  readonly #deps: SnapshotReceiverDeps;
   #phase: Phase = { kind: "idle" };
   #receiving: Promise<void> = Promise.resolve();
 
-  constructor(modules: SnapshotReceiverModules) {
-    this.#modules = modules;
+  constructor(deps: SnapshotReceiverDeps) {
+    this.#deps = deps;
   }
 
-  /** See `PeerHandler.receiveSnapshot`. @throws {SnapshotRefusedError} with nothing changed */
+  /** See `PeerHandler.receiveSnapshot`. @throws {SnapshotRejectedError} with nothing changed */
   async receive(message: ReceivedMessage, body: ReceivedSnapshotBody): Promise<void> {
     const snapshot = this.#wanted(message);
     if (snapshot === undefined) {
-      this.#modules.deliver(message);
+      this.#deps.deliver(message);
       return;
     }
     this.#phase = { kind: "receiving" };
@@ -79,32 +79,32 @@ export class SnapshotReceiver {
     try {
       await receiving;
     } catch (error) {
-      throw asRefusal(error);
+      throw asRejection(error);
     }
   }
 
   /** undefined: this member already has everything in it. */
   #wanted({ snapshot }: ReceivedMessage): Snapshot | undefined {
     if (snapshot === undefined || snapshot.metadata.index === 0) {
-      throw new SnapshotRefusedError("the message has no snapshot");
+      throw new SnapshotRejectedError("the message has no snapshot");
     }
     const { metadata, data = emptyData } = snapshot;
     this.#requireNamed(metadata.confState);
-    if (this.#phase.kind === "stopped") throw new SnapshotRefusedError("the member stops");
-    if (this.#phase.kind !== "idle") throw new SnapshotRefusedError("another snapshot is in progress");
-    return metadata.index > this.#modules.raft.committedIndex ? { data, metadata } : undefined;
+    if (this.#phase.kind === "stopped") throw new SnapshotRejectedError("the member stops");
+    if (this.#phase.kind !== "idle") throw new SnapshotRejectedError("another snapshot is in progress");
+    return metadata.index > this.#deps.raft.committedIndex ? { data, metadata } : undefined;
   }
 
   #requireNamed(confState: ConfState): void {
-    if (names(confState, this.#modules.ownId)) return;
-    throw new SnapshotRefusedError("this member is not in its configuration");
+    if (names(confState, this.#deps.ownId)) return;
+    throw new SnapshotRejectedError("this member is not in its configuration");
   }
 
   async #take(
     snapshot: Snapshot,
     of: { readonly message: ReceivedMessage; readonly body: ReceivedSnapshotBody },
   ): Promise<void> {
-    const { clock, logger } = this.#modules;
+    const { clock, logger } = this.#deps;
     const startMs = clock.monotonicMs();
     try {
       const stored = await this.#store(snapshot, of.body);
@@ -119,17 +119,17 @@ export class SnapshotReceiver {
       if (!this.#isTaken(prepared, { ...of.message, snapshot: stored.snapshot })) {
         await prepared.loaded.store.close();
         await successor.abandon();
-        if (this.#isStopped()) throw new SnapshotRefusedError("the member stops");
+        if (this.#isStopped()) throw new SnapshotRejectedError("the member stops");
       }
     } finally {
-      if (this.#phase.kind !== "taken") this.#modules.secondGone();
+      if (this.#phase.kind !== "taken") this.#deps.secondGone();
       if (this.#phase.kind === "receiving") this.#phase = { kind: "idle" };
     }
   }
 
   /** Receives the body. */
   async #store(snapshot: Snapshot, { format, chunks }: ReceivedSnapshotBody): Promise<Stored> {
-    const { storeFiles, backend, metrics, clock, logger } = this.#modules;
+    const { storeFiles, backend, metrics, clock, logger } = this.#deps;
     const { index } = snapshot.metadata;
     const startMs = clock.monotonicMs();
     const stored = (): void =>
@@ -156,7 +156,7 @@ export class SnapshotReceiver {
     try {
       // The snapshot in a stream of files is newer than the one announced.
       this.#requireNamed(confState);
-      const loaded = await this.#modules.load(successor.backend, indexImage);
+      const loaded = await this.#deps.load(successor.backend, indexImage);
       await successor.complete();
       return { index, successor, loaded };
     } catch (error) {
@@ -168,7 +168,7 @@ export class SnapshotReceiver {
   /** Whether the core replaces its log by the snapshot. */
   #isTaken(prepared: Prepared, message: ReceivedMessage): boolean {
     if (this.#isStopped()) return false;
-    const { raft, deliver } = this.#modules;
+    const { raft, deliver } = this.#deps;
     const before = raft.firstIndex;
     deliver(message);
     if (raft.firstIndex === before || raft.firstIndex !== prepared.index + 1) return false;
@@ -182,7 +182,7 @@ export class SnapshotReceiver {
 
   /** Makes the accepted snapshot durable, and its mark in the log. May be called again after a full disk. */
   async save(snapshot: Snapshot): Promise<void> {
-    const { snapshotFiles, wal } = this.#modules;
+    const { snapshotFiles, wal } = this.#deps;
     await snapshotFiles.save(snapshot);
     await wal.saveSnapshot(snapshot.metadata);
   }
@@ -193,7 +193,7 @@ export class SnapshotReceiver {
     if (phase.kind !== "taken" || phase.prepared.index !== metadata.index) {
       throw new Error(`Cannot restore the snapshot of index ${metadata.index}: it was not received`);
     }
-    const { applier, replace, secondGone, metrics, logger } = this.#modules;
+    const { applier, replace, secondGone, metrics, logger } = this.#deps;
     const { successor, loaded } = phase.prepared;
     logger.info("applying snapshot", { "incoming-leader-snapshot-index": metadata.index });
     metrics.etcd_server_snapshot_apply_in_progress_total.set(1);
@@ -222,8 +222,8 @@ function names({ voters, learners, votersOutgoing }: ConfState, id: bigint): boo
   return voters.includes(id) || learners.includes(id) || votersOutgoing.includes(id);
 }
 
-function asRefusal(error: unknown): SnapshotRefusedError {
-  if (error instanceof SnapshotRefusedError) return error;
+function asRejection(error: unknown): SnapshotRejectedError {
+  if (error instanceof SnapshotRejectedError) return error;
   const reason = error instanceof Error ? error.message : String(error);
-  return new SnapshotRefusedError(reason, { cause: error });
+  return new SnapshotRejectedError(reason, { cause: error });
 }

@@ -28,11 +28,11 @@ async function makeWorld() {
   const compact = () => {
     isCompacted = true;
   };
-  const world = { applied: 40, backend, store };
+  const deps = { applied: 40, backend, store };
   const sender = new SnapshotSender({
     raft,
-    state: world,
-    applied: () => world.applied,
+    state: deps,
+    applied: () => deps.applied,
     v2State: () => Buffer.from("v2"),
     v2Cluster: () => undefined,
     takesFiles: (id) => takesFiles.has(id),
@@ -44,7 +44,7 @@ async function makeWorld() {
   const settled = async (): Promise<void> => {
     for (let n = 0; n < 30; n++) await clock.yield();
   };
-  return { clock, raft, world, compact, takesFiles, sender, sent, failed, settled };
+  return { clock, raft, deps, compact, takesFiles, sender, sent, failed, settled };
 }
 
 const asked = (to = follower): Message => ({
@@ -121,8 +121,8 @@ test("files are sent without an image of the index if there is none for this mom
 });
 
 test("a snapshot of files is taken after the tables that were sent ahead", async () => {
-  const { sender, sent, settled, takesFiles, world } = await makeWorld();
-  const { backend } = world;
+  const { sender, sent, settled, takesFiles, deps } = await makeWorld();
+  const { backend } = deps;
   takesFiles.add(follower);
   for (let n = 0; n < 20; n++) {
     backend.put("key", Buffer.from([n]), Buffer.alloc(1 << 20, n));
@@ -137,7 +137,7 @@ test("a snapshot of files is taken after the tables that were sent ahead", async
     if (names.length === 0) {
       backend.put("lease", Buffer.from("another"), Buffer.from("2"));
       backend.setConsistentIndex({ index: 41, term: 6 });
-      world.applied = 41;
+      deps.applied = 41;
     }
     return sink.begin(name);
   };
@@ -151,7 +151,7 @@ test("a snapshot of files is taken after the tables that were sent ahead", async
 });
 
 test("a leader deposed before that moment stops sending files", async () => {
-  const { sender, sent, settled, takesFiles, raft, world } = await makeWorld();
+  const { sender, sent, settled, takesFiles, raft, deps } = await makeWorld();
   takesFiles.add(follower);
   sender.send(asked());
   sender.send(asked());
@@ -160,15 +160,15 @@ test("a leader deposed before that moment stops sending files", async () => {
   const read = (n: number) => readFileStream(received(sent[n]!.body), sinkOf([]));
   await assert.rejects(read(0), /not the leader any more/);
   raft.term = 6;
-  world.applied = 41;
+  deps.applied = 41;
   await assert.rejects(read(1), /still catches up with its own log/);
   for (const { body } of sent) body.close();
 });
 
 test("if files cannot be shared, a bbolt file is sent", async () => {
-  const { sender, sent, settled, takesFiles, world } = await makeWorld();
+  const { sender, sent, settled, takesFiles, deps } = await makeWorld();
   takesFiles.add(follower);
-  world.backend.tables = () => Promise.reject(new Error("EXDEV"));
+  deps.backend.tables = () => Promise.reject(new Error("EXDEV"));
   sender.send(asked());
   await settled();
   assert.deepEqual(
@@ -214,11 +214,11 @@ test("a member that is not in the applied configuration yet gets nothing", async
 });
 
 test("a leader that is still replaying its log, or was deposed, sends nothing", async () => {
-  const { sender, sent, failed, settled, world, raft } = await makeWorld();
-  world.applied = 39;
+  const { sender, sent, failed, settled, deps, raft } = await makeWorld();
+  deps.applied = 39;
   sender.send(asked());
   await settled();
-  world.applied = 40;
+  deps.applied = 40;
   sender.send(asked());
   raft.term = 7;
   await settled();
@@ -230,8 +230,8 @@ test("a leader that is still replaying its log, or was deposed, sends nothing", 
 });
 
 test("a store that cannot be read is reported, and a sender that has stopped reports nothing more", async () => {
-  const { sender, sent, failed, settled, world } = await makeWorld();
-  await world.backend.close();
+  const { sender, sent, failed, settled, deps } = await makeWorld();
+  await deps.backend.close();
   sender.send(asked());
   await settled();
   assert.deepEqual([sent.length, failed], [0, [follower]]);

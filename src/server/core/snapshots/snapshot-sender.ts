@@ -8,7 +8,7 @@ import type { LiveState } from "../state-machine/live-state.ts";
 import { filesBody } from "./files-body.ts";
 import { logHeldAfterSnapshotMs, outgoingSnapshotsMax } from "./limits.ts";
 
-interface SnapshotSenderModules {
+interface SnapshotSenderDeps {
   readonly raft: Pick<RaftNode, "role" | "term" | "confState">;
   readonly state: Pick<LiveState, "backend"> & { readonly store: Pick<Store, "imageIndex"> };
   /** Index of the last entry applied. */
@@ -43,13 +43,13 @@ interface Moment {
  * and nothing has to be kept for this case.
  */
 export class SnapshotSender {
-  readonly #modules: SnapshotSenderModules;
+  readonly #deps: SnapshotSenderDeps;
   #sending = 0;
   #release: Timer | undefined;
   #stopped = false;
 
-  constructor(modules: SnapshotSenderModules) {
-    this.#modules = modules;
+  constructor(deps: SnapshotSenderDeps) {
+    this.#deps = deps;
   }
 
   /** A member is receiving a snapshot, or has just received one, and needs the log entries after it. */
@@ -60,7 +60,7 @@ export class SnapshotSender {
   /** Sends the message with the current state, or reports a failure: then the core tries again. */
   send(message: Message): void {
     if (this.#stopped || this.#sending >= outgoingSnapshotsMax) {
-      this.#modules.failed(message.to);
+      this.#deps.failed(message.to);
       return;
     }
     this.#sending++;
@@ -68,11 +68,11 @@ export class SnapshotSender {
       this.#ended();
       if (this.#stopped) return;
       const reason = error instanceof Error ? error.message : String(error);
-      this.#modules.logger.warn("failed to send database snapshot", {
+      this.#deps.logger.warn("failed to send database snapshot", {
         "remote-peer-id": idText(message.to),
         error: reason,
       });
-      this.#modules.failed(message.to);
+      this.#deps.failed(message.to);
     });
   }
 
@@ -83,7 +83,7 @@ export class SnapshotSender {
   }
 
   async #build(message: Message): Promise<void> {
-    const { takesFiles, send } = this.#modules;
+    const { takesFiles, send } = this.#deps;
     const files = takesFiles(message.to) ? await this.#asFiles(message) : undefined;
     const { snapshot, body } = files ?? (await this.#asBolt(message));
     try {
@@ -96,7 +96,7 @@ export class SnapshotSender {
   }
 
   async #asBolt(message: Message): Promise<Outgoing> {
-    const { state, clock, takesFiles } = this.#modules;
+    const { state, clock, takesFiles } = this.#deps;
     let moment: Moment | undefined;
     const store = await state.backend.snapshot(() => {
       moment = this.#moment(takesFiles(message.to));
@@ -115,7 +115,7 @@ export class SnapshotSender {
 
   /** undefined: files are not available; the snapshot is sent in another form. */
   async #asFiles(message: Message): Promise<Outgoing | undefined> {
-    const { state, logger } = this.#modules;
+    const { state, logger } = this.#deps;
     const { backend, store } = state;
     const snapshot = this.#snapshotOf(message, backend.consistentIndex, this.#moment());
     const snapshotAt = (): ((position: ConsistentIndex) => Snapshot) => {
@@ -137,7 +137,7 @@ export class SnapshotSender {
   }
 
   #moment(isAppliance = true): Moment {
-    const { raft, applied, v2State, v2Cluster } = this.#modules;
+    const { raft, applied, v2State, v2Cluster } = this.#deps;
     return {
       applied: applied(),
       confState: raft.confState(),
@@ -157,7 +157,7 @@ export class SnapshotSender {
 
   /** Reading the store has taken some time, so check again. */
   #checkTimely({ term }: Message): void {
-    const { raft } = this.#modules;
+    const { raft } = this.#deps;
     if (this.#stopped) throw new Error("the member stops");
     if (raft.role !== "leader" || raft.term !== term) throw new Error("it is not the leader any more");
   }
@@ -181,7 +181,7 @@ export class SnapshotSender {
     this.#sending--;
     if (this.#stopped) return;
     this.#release?.cancel();
-    this.#release = this.#modules.clock.after(logHeldAfterSnapshotMs, () => {
+    this.#release = this.#deps.clock.after(logHeldAfterSnapshotMs, () => {
       this.#release = undefined;
     });
   }

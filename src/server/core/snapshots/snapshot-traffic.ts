@@ -15,7 +15,7 @@ import { SnapshotReceiver } from "./snapshot-receiver.ts";
 import { SnapshotSender } from "./snapshot-sender.ts";
 import type { StoreFiles } from "./store-files.ts";
 
-interface TrafficModules {
+interface TrafficDeps {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: Metrics;
@@ -41,13 +41,13 @@ export class SnapshotTraffic {
   readonly #sender: SnapshotSender;
   readonly #receiver: SnapshotReceiver;
 
-  constructor(options: MemberOptions, modules: TrafficModules) {
-    this.#own = createOwn(options, modules, () => this.#sender.holdsLog);
-    this.#sender = createSender(modules);
-    this.#receiver = createReceiver(options, modules);
-    modules.cluster.onVersionLowered(() => this.#own.cut());
+  constructor(options: MemberOptions, deps: TrafficDeps) {
+    this.#own = createOwn(options, deps, () => this.#sender.holdsLog);
+    this.#sender = createSender(deps);
+    this.#receiver = createReceiver(options, deps);
+    deps.cluster.onVersionLowered(() => this.#own.cut());
     // There may have been a crash between the change of version and the new start of the log.
-    if (modules.cluster.versions.downgrade.enabled) this.#own.cut();
+    if (deps.cluster.versions.downgrade.enabled) this.#own.cut();
   }
 
   /** Call this when entries were applied. */
@@ -92,7 +92,7 @@ export class SnapshotTraffic {
 
 function createOwn(
   options: MemberOptions,
-  { raft, log, state, cluster, clock, logger, failed }: TrafficModules,
+  { raft, log, state, cluster, clock, logger, failed }: TrafficDeps,
   holdsLog: () => boolean,
 ): RaftSnapshots {
   const { wal, files } = log;
@@ -103,8 +103,8 @@ function createOwn(
   );
 }
 
-function createSender(modules: TrafficModules): SnapshotSender {
-  const { raft, state, cluster, applier, peers, poke, clock, logger } = modules;
+function createSender(deps: TrafficDeps): SnapshotSender {
+  const { raft, state, cluster, applier, peers, poke, clock, logger } = deps;
   return new SnapshotSender({
     raft,
     state,
@@ -123,8 +123,8 @@ function createSender(modules: TrafficModules): SnapshotSender {
 }
 
 /** While there are two states they share the memory for pages. */
-function createReceiver({ pageCacheBytesMax }: MemberOptions, modules: TrafficModules): SnapshotReceiver {
-  const { log, raft, applier, state, peers, storeFiles, load, clock, logger, metrics } = modules;
+function createReceiver({ pageCacheBytesMax }: MemberOptions, deps: TrafficDeps): SnapshotReceiver {
+  const { log, raft, applier, state, peers, storeFiles, load, clock, logger, metrics } = deps;
   return new SnapshotReceiver({
     ownId: log.identity.memberId,
     raft,
@@ -137,14 +137,14 @@ function createReceiver({ pageCacheBytesMax }: MemberOptions, modules: TrafficMo
     load: (backend, indexImage) => {
       const half = Math.floor(pageCacheBytesMax / 2);
       state.store.limitPageCache(half);
-      const onIndexImageRefused = (reason: Error): void => {
+      const onIndexImageRejected = (reason: Error): void => {
         logger.warn("the key index received with a snapshot cannot be used: reading all pages", {
           error: reason.message,
         });
       };
-      return load(backend, { pageCacheBytesMax: half, indexImage, onIndexImageRefused });
+      return load(backend, { pageCacheBytesMax: half, indexImage, onIndexImageRejected });
     },
-    replace: (loaded) => modules.replaceState(loaded),
+    replace: (loaded) => deps.replaceState(loaded),
     secondGone: () => state.store.limitPageCache(pageCacheBytesMax),
     metrics: metrics.etcd,
     clock,

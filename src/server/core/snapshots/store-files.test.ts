@@ -52,11 +52,11 @@ test("an interrupted body leaves nothing, at any disk operation", async () => {
   await files.receive(8, inPieces(bytes, 9_000));
   const operations = disk.operations - begin;
   for (let at = 0; at < operations; at++) {
-    const world = await makeFiles();
-    const first = world.disk.operations;
-    world.disk.configure({ onOperation: ({ number }) => (number === first + at ? "ENOSPC" : undefined) });
-    await assert.rejects(world.files.receive(8, inPieces(bytes, 9_000)), { code: "ENOSPC" });
-    assert.deepEqual(await namesIn(world.disk), [], `operation ${at}`);
+    const deps = await makeFiles();
+    const first = deps.disk.operations;
+    deps.disk.configure({ onOperation: ({ number }) => (number === first + at ? "ENOSPC" : undefined) });
+    await assert.rejects(deps.files.receive(8, inPieces(bytes, 9_000)), { code: "ENOSPC" });
+    assert.deepEqual(await namesIn(deps.disk), [], `operation ${at}`);
   }
 });
 

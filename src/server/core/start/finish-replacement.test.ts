@@ -39,14 +39,14 @@ async function afterCrash() {
   const snapshot = { data, metadata: { index: 200, term: 3, confState } };
   const persisted = { hardState: emptyHardState, confState, snapshot, entries: [], applied: 200 };
   const names = async () => (await disk.readDirectory("/snap")).map(({ name }) => name);
-  const world = { backend: own.live.backend, storeFiles, clock, logger: silentLogger };
-  return { leader, own, body, storeFiles, persisted, world, names };
+  const deps = { backend: own.live.backend, storeFiles, clock, logger: silentLogger };
+  return { leader, own, body, storeFiles, persisted, deps, names };
 }
 
 test("a store older than the log's beginning is replaced by the one that came with the snapshot", async () => {
-  const { leader, own, body, storeFiles, persisted, world, names } = await afterCrash();
+  const { leader, own, body, storeFiles, persisted, deps, names } = await afterCrash();
   await storeFiles.receive(200, inPieces(body, 50_000));
-  const backend = await finishReplacement({ persisted }, world);
+  const backend = await finishReplacement({ persisted }, deps);
   assert.deepEqual(backend.consistentIndex, { index: 200, term: 3 });
   const content = await contentOf(await loadState(backend, stateOptions));
   assert.deepEqual(content, await contentOf(leader.loaded));
@@ -72,17 +72,17 @@ async function leaveComplete(backend: Backend, from: Backend): Promise<void> {
 }
 
 test("a complete successor for the log's beginning takes over, and any other is removed", async () => {
-  const { leader, own, persisted, world } = await afterCrash();
+  const { leader, own, persisted, deps } = await afterCrash();
   await leaveComplete(own.live.backend, leader.live.backend);
   const later = { ...persisted.snapshot, metadata: { ...persisted.snapshot.metadata, index: 201 } };
   const others = [undefined, later];
   for (const snapshot of others) {
-    const kept = await finishReplacement({ persisted: { ...persisted, snapshot } }, world);
+    const kept = await finishReplacement({ persisted: { ...persisted, snapshot } }, deps);
     assert.equal(kept, own.live.backend);
     assert.equal(await own.live.backend.completeSuccessor(), undefined);
     await leaveComplete(own.live.backend, leader.live.backend);
   }
-  const backend = await finishReplacement({ persisted }, world);
+  const backend = await finishReplacement({ persisted }, deps);
   assert.deepEqual(backend.consistentIndex, { index: 200, term: 3 });
   const content = await contentOf(await loadState(backend, stateOptions));
   assert.deepEqual(content, await contentOf(leader.loaded));
@@ -92,21 +92,21 @@ test("a complete successor for the log's beginning takes over, and any other is 
 });
 
 test("a store that is not behind is kept, and unused stores of snapshots are removed", async () => {
-  const { own, body, storeFiles, persisted, world, names } = await afterCrash();
+  const { own, body, storeFiles, persisted, deps, names } = await afterCrash();
   await storeFiles.receive(200, inPieces(body, 50_000));
   await storeFiles.receive(900, inPieces(body, 50_000));
   own.live.backend.setConsistentIndex({ index: 200, term: 3 });
-  assert.equal(await finishReplacement({ persisted }, world), own.live.backend);
+  assert.equal(await finishReplacement({ persisted }, deps), own.live.backend);
   assert.deepEqual(await names(), []);
   const unmarked = { ...persisted, snapshot: undefined };
-  assert.equal(await finishReplacement({ persisted: unmarked }, world), own.live.backend);
+  assert.equal(await finishReplacement({ persisted: unmarked }, deps), own.live.backend);
 });
 
 test("a damaged store of a snapshot is refused, and it and the member's own store are kept", async () => {
-  const { own, body, storeFiles, persisted, world, names } = await afterCrash();
+  const { own, body, storeFiles, persisted, deps, names } = await afterCrash();
   const before = await contentOf(own.loaded);
   await storeFiles.receive(200, inPieces(body.subarray(0, body.length / 2), 50_000));
-  await assert.rejects(finishReplacement({ persisted }, world), { name: "BoltError" });
+  await assert.rejects(finishReplacement({ persisted }, deps), { name: "BoltError" });
   assert.deepEqual(await names(), ["00000000000000c8.snap.db"]);
   assert.deepEqual(await contentOf(own.loaded), before);
 });

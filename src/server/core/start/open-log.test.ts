@@ -21,8 +21,8 @@ function settings(fields: Partial<MemberOptions> = {}): MemberOptions {
 async function openLog(disk: MemoryDisk, options: MemberOptions, places = dirs) {
   const clock = new ManualClock();
   const backend = await createMemoryBackend();
-  const world = { disk, clock, backend, logger: silentLogger, metrics: new Metrics(), sha1 };
-  const { identity, persisted, wal } = await openMemberLog(options, world, places);
+  const deps = { disk, clock, backend, logger: silentLogger, metrics: new Metrics(), sha1 };
+  const { identity, persisted, wal } = await openMemberLog(options, deps, places);
   await wal.close();
   return { identity, persisted };
 }

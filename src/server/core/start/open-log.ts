@@ -28,7 +28,7 @@ import {
 import { etcdserverpb, raftpb } from "../../../wire/protobuf/index.ts";
 import type { OpenedLog } from "../consensus/opened-log.ts";
 import type { MemberOptions } from "../options/member-options.ts";
-import type { MemberDirs, MemberIdentity, MemberWorld } from "../options/member-world.ts";
+import type { MemberDeps, MemberDirs, MemberIdentity } from "../options/member-world.ts";
 import { StartError } from "./start-error.ts";
 
 const { Metadata } = etcdserverpb;
@@ -48,23 +48,23 @@ interface LogPlace {
  */
 export async function openMemberLog(
   options: MemberOptions,
-  world: Pick<MemberWorld, "disk" | "clock" | "logger" | "metrics" | "backend" | "sha1">,
+  deps: Pick<MemberDeps, "disk" | "clock" | "logger" | "metrics" | "backend" | "sha1">,
   dirs: MemberDirs,
 ): Promise<OpenedLog> {
-  const { disk, metrics, backend } = world;
+  const { disk, metrics, backend } = deps;
   const place = {
-    ...world,
+    ...deps,
     walDir: dirs.wal,
     snapDir: dirs.snap,
     onWrite: ({ bytes, durationMs, durable }: WalWrite) => {
       metrics.etcd.etcd_disk_wal_write_bytes_total.inc(bytes);
       metrics.etcd.etcd_disk_wal_write_duration_seconds.observe(durationMs / 1000);
       if (durable) metrics.etcd.etcd_disk_wal_fsync_duration_seconds.observe(durationMs / 1000);
-      metrics.stages.took("fsync", durationMs, world.clock.monotonicMs());
+      metrics.stages.took("fsync", durationMs, deps.clock.monotonicMs());
     },
   };
   await disk.makeDirectory(dirs.snap);
-  const { sha1, logger } = world;
+  const { sha1, logger } = deps;
   const log = await openOrCreate(place, {
     identity: () => identityOf(options, sha1),
     storeIndex: backend.consistentIndex.index,
@@ -102,7 +102,7 @@ async function openOrCreate(
 ): Promise<OpenedLog> {
   const { disk, walDir, snapDir } = place;
   if (await holdsFiles(disk, walDir, ".wal")) {
-    await refuseSecondLog(place);
+    await rejectSecondLog(place);
     return reopenLog(place);
   }
   if (storeIndex > 0) {
@@ -119,7 +119,7 @@ async function openOrCreate(
 }
 
 /** A restored member has its log beside its store, while an old one may still be in `--wal-dir`. */
-async function refuseSecondLog({ disk, walDir, snapDir }: LogPlace): Promise<void> {
+async function rejectSecondLog({ disk, walDir, snapDir }: LogPlace): Promise<void> {
   const beside = join(dirname(snapDir), "wal");
   if (beside === walDir || !(await holdsFiles(disk, beside, ".wal"))) return;
   throw new StartError(

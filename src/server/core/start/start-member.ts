@@ -3,9 +3,9 @@ import { SimpleTokens } from "../../../store/auth/index.ts";
 import { rebuildV2 } from "../../../store/snapshot/index.ts";
 import { Cluster } from "../membership/cluster.ts";
 import type { MemberOptions } from "../options/member-options.ts";
-import type { MemberDirs, MemberWorld } from "../options/member-world.ts";
+import type { MemberDeps, MemberDirs } from "../options/member-world.ts";
 import { MemberRuntime, type RunningMember } from "../runtime/member-runtime.ts";
-import type { RuntimeModules } from "../runtime/runtime-modules.ts";
+import type { RuntimeDeps } from "../runtime/runtime-modules.ts";
 import { StoreFiles } from "../snapshots/store-files.ts";
 import { IndexFile } from "../state-machine/index-file.ts";
 import { LiveState } from "../state-machine/live-state.ts";
@@ -22,33 +22,29 @@ import { StartError } from "./start-error.ts";
  * @throws {WalCorruptionError | WalError | StartError | BackendError | CorruptPageError} naming what is damaged, with
  * nothing changed
  */
-export async function startMember(
-  options: MemberOptions,
-  world: MemberWorld,
-  dirs: MemberDirs,
-): Promise<RunningMember> {
-  const { clock, logger, disk } = world;
-  const metrics = world.metrics.etcd;
-  const found = await openMemberLog(options, world, dirs);
+export async function startMember(options: MemberOptions, deps: MemberDeps, dirs: MemberDirs): Promise<RunningMember> {
+  const { clock, logger, disk } = deps;
+  const metrics = deps.metrics.etcd;
+  const found = await openMemberLog(options, deps, dirs);
   const storeFiles = new StoreFiles(disk, {
     dir: dirs.snap,
     clock,
     onSync: (tookMs) => metrics.etcd_snap_db_fsync_duration_seconds.observe(tookMs / 1_000),
   });
-  const load: RuntimeModules["load"] = (from, how) => loadState(from, { ...options, ...how, clock });
+  const load: RuntimeDeps["load"] = (from, how) => loadState(from, { ...options, ...how, clock });
   const indexFile = new IndexFile(disk, dirs.store, logger);
   const loaded = await openState(found, {
-    backend: world.backend,
-    renewal: world.renewal,
+    backend: deps.backend,
+    renewal: deps.renewal,
     storeFiles,
     clock,
     logger,
     load: async (from) => {
       const { pageCacheBytesMax } = options;
       const savedIndex = await indexFile.take(from.consistentIndex);
-      const onIndexImageRefused = (reason: Error): void =>
+      const onIndexImageRejected = (reason: Error): void =>
         logger.warn("the saved key index cannot be used", { reason: String(reason) });
-      return load(from, { pageCacheBytesMax, savedIndex, onIndexImageRefused });
+      return load(from, { pageCacheBytesMax, savedIndex, onIndexImageRejected });
     },
   });
   const { backend } = loaded;
@@ -56,13 +52,13 @@ export async function startMember(
   const cluster = new Cluster({
     membership: loaded.membership,
     identity,
-    expected: expectedMembers(identity, options, world.sha1),
+    expected: expectedMembers(identity, options, deps.sha1),
     ownVersion: options.version,
     logger,
     metrics,
   });
   cluster.checkOwnVersion();
-  if (options.forceNewCluster === undefined) refuseRemoved(cluster, identity.memberId);
+  if (options.forceNewCluster === undefined) rejectRemoved(cluster, identity.memberId);
   const { consistentIndex } = backend;
   const reconciled = await reconcile(found, {
     consistentIndex,
@@ -88,7 +84,7 @@ export async function startMember(
     rebuildV2(loaded.v2, { snapshot, entries: applied, logger });
   }
   const { quotaBytes, stepKeys } = options;
-  const { tokenTtlMs: ttlMs } = world.credentials;
+  const { tokenTtlMs: ttlMs } = deps.credentials;
   const state = new LiveState(loaded, {
     quotaBytes,
     cluster,
@@ -98,13 +94,13 @@ export async function startMember(
     stepKeys,
   });
   metrics.etcd_server_quota_backend_bytes.readFrom(() => state.quota.limitBytes);
-  const runtime = new MemberRuntime(options, { ...world, log, cluster, state, load, storeFiles, indexFile });
+  const runtime = new MemberRuntime(options, { ...deps, log, cluster, state, load, storeFiles, indexFile });
   // A new member has no data to compare.
   if (options.initialCorruptCheck && state.store.currentRevision > 1) await runtime.checkData();
   return runtime.start();
 }
 
-function refuseRemoved(cluster: Cluster, id: bigint): void {
+function rejectRemoved(cluster: Cluster, id: bigint): void {
   if (!cluster.isRemoved(id)) return;
   throw new StartError(
     `Cannot start: member ${idText(id)} has been permanently removed from its cluster; remove its data directory, and add it as a new member`,

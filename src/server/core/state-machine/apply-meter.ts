@@ -5,7 +5,7 @@ import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
 
 type InternalRaftRequest = etcdserverpb.InternalRaftRequest;
 
-interface MeterModules {
+interface MeterDeps {
   readonly metrics: Pick<Metrics, "etcd" | "stages">;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -15,30 +15,30 @@ interface MeterModules {
 
 /** Measures how long requests take to apply, and logs slow ones, once per burst. */
 export class ApplyMeter {
-  readonly #modules: MeterModules;
+  readonly #deps: MeterDeps;
   readonly #complaints: RepeatGuard;
   readonly #succeeded = new Map<RequestKind | undefined, Histogram>();
   readonly #failed = new Map<RequestKind | undefined, Histogram>();
 
-  constructor(modules: MeterModules) {
-    this.#modules = modules;
-    this.#complaints = new RepeatGuard(modules.clock);
+  constructor(deps: MeterDeps) {
+    this.#deps = deps;
+    this.#complaints = new RepeatGuard(deps.clock);
   }
 
-  took(request: InternalRaftRequest, durationMs: number, refusal: EtcdError | undefined): void {
-    const { metrics, clock } = this.#modules;
+  took(request: InternalRaftRequest, durationMs: number, rejection: EtcdError | undefined): void {
+    const { metrics, clock } = this.#deps;
     metrics.stages.took("apply", durationMs, clock.monotonicMs());
     const kind = kindOf(request);
     // As in etcd: a repeated compaction counts as a success.
-    const isSuccess = refusal === undefined || refusal.kind === "Compacted";
+    const isSuccess = rejection === undefined || rejection.kind === "Compacted";
     this.#histogram(kind, isSuccess).observe(durationMs / 1_000);
-    if (durationMs > this.#modules.warnApplyMs) this.#complain(kind, { durationMs, refusal });
+    if (durationMs > this.#deps.warnApplyMs) this.#complain(kind, { durationMs, refusal: rejection });
   }
 
   #histogram(kind: RequestKind | undefined, isSuccess: boolean): Histogram {
     const known = (isSuccess ? this.#succeeded : this.#failed).get(kind);
     if (known !== undefined) return known;
-    const family = this.#modules.metrics.etcd.etcd_server_apply_duration_seconds;
+    const family = this.#deps.metrics.etcd.etcd_server_apply_duration_seconds;
     const made = family.labels("v3", nameOf(kind), String(isSuccess));
     (isSuccess ? this.#succeeded : this.#failed).set(kind, made);
     return made;
@@ -46,9 +46,9 @@ export class ApplyMeter {
 
   #complain(
     kind: RequestKind | undefined,
-    { durationMs, refusal }: { readonly durationMs: number; readonly refusal: EtcdError | undefined },
+    { durationMs, refusal: rejection }: { readonly durationMs: number; readonly refusal: EtcdError | undefined },
   ): void {
-    const { metrics, logger, warnApplyMs } = this.#modules;
+    const { metrics, logger, warnApplyMs } = this.#deps;
     metrics.etcd.etcd_server_slow_apply_total.inc();
     const heldBack = this.#complaints.admit("slow apply");
     if (heldBack === undefined) return;
@@ -56,7 +56,7 @@ export class ApplyMeter {
       took: `${Math.round(durationMs)}ms`,
       "expected-duration": `${warnApplyMs}ms`,
       request: nameOf(kind),
-      ...(refusal !== undefined && { error: refusal.message }),
+      ...(rejection !== undefined && { error: rejection.message }),
       "held-back": heldBack,
     });
   }

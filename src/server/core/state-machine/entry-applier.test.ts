@@ -41,11 +41,11 @@ async function startApplier({ consistentIndex = 0, ...options }: StartOptions = 
     lost: (proposal) => lost.push(proposal),
   });
   const propose = (data: Buffer, id = 0n): { proposal: Proposal; answer: Promise<unknown> } => {
-    const { promise: answer, resolve, reject } = Promise.withResolvers<unknown>();
+    const { promise: response, resolve, reject } = Promise.withResolvers<unknown>();
     const times = { startedMs: 0, deadlineMs: 7_000 };
     const nowhere = () => ({ kind: "dropped", reason: "noLeader" }) as const;
     const proposal = { id, data, asLeader: false, ...times, propose: nowhere, resolve, reject };
-    return { proposal, answer };
+    return { proposal, answer: response };
   };
   const failures: unknown[] = [];
   const applier = new EntryApplier({
@@ -145,10 +145,10 @@ test("a refused entry changes nothing, and only its proposer gets the error", as
   const { state, proposals, propose, applier, failures } = await startApplier();
   const request = PutRequest.create({ key: Buffer.from("a"), lease: 404n });
   const data = InternalRaftRequest.encode(InternalRaftRequest.create({ put: request }));
-  const { proposal, answer } = propose(data);
+  const { proposal, answer: response } = propose(data);
   proposals.logged(proposal, { index: 1, term: 2 });
   applier.enqueue([entryOf(1, data)]);
-  await assert.rejects(answer, { message: "etcdserver: requested lease not found" });
+  await assert.rejects(response, { message: "etcdserver: requested lease not found" });
   assert.equal(state.store.currentRevision, 1);
   assert.equal(applier.applied, 1);
   assert.deepEqual(failures, []);
@@ -187,10 +187,10 @@ test("an entry that takes long is logged once, with its index and type", async (
 test("an entry above the quota is applied, but its proposer and the member are notified", async () => {
   const { state, proposals, propose, applier, seen } = await startApplier({ quotaBytes: 300 });
   const data = put("a", "x".repeat(100));
-  const { proposal, answer } = propose(data);
+  const { proposal, answer: response } = propose(data);
   proposals.logged(proposal, { index: 1, term: 2 });
   applier.enqueue([entryOf(1, data)]);
-  await assert.rejects(answer, { message: "etcdserver: mvcc: database space exceeded", createdRevision: 2 });
+  await assert.rejects(response, { message: "etcdserver: mvcc: database space exceeded", createdRevision: 2 });
   assert.equal(state.store.currentRevision, 2);
   assert.ok(seen.includes("space exhausted"));
 });
@@ -243,7 +243,7 @@ async function startDeleting() {
 const everything = { key: "a", end: "z", revision: 0, limit: 0, countOnly: false };
 
 test("a delete of many keys runs in steps, and is visible only after the last", async () => {
-  const { state, applier, clock, seen, answer } = await startDeleting();
+  const { state, applier, clock, seen, answer: response } = await startDeleting();
   const { store, backend } = state;
   const hashBefore = store.hashKv(7);
   const writes: string[] = [];
@@ -268,7 +268,7 @@ test("a delete of many keys runs in steps, and is visible only after the last", 
     assert.deepEqual([isCommitted, writes], [false, []]);
     await clock.yield();
   }
-  const { deleted, previous, revision } = (await answer) as DeleteRangeResult;
+  const { deleted, previous, revision } = (await response) as DeleteRangeResult;
   assert.deepEqual([deleted, previous.length, revision], [6, 6, 8]);
   assert.deepEqual(seen, ["applied 6", "applied 7", "applied 8"]);
   assert.deepEqual(writes, ["8: 6", "9: 1"]);
@@ -291,11 +291,11 @@ test("requests for the whole state wait for the end of a delete", async () => {
 });
 
 test("an applier stopped during a delete finishes it first, and answers", async () => {
-  const { state, applier, clock, answer } = await startDeleting();
+  const { state, applier, clock, answer: response } = await startDeleting();
   const committed = state.backend.commit({ sync: true });
   await applier.stop();
   assert.deepEqual([applier.applied, state.backend.consistentIndex.index], [7, 7]);
-  assert.equal(((await answer) as DeleteRangeResult).deleted, 6);
+  assert.equal(((await response) as DeleteRangeResult).deleted, 6);
   await committed;
   await clock.yield();
   assert.deepEqual([applier.applied, state.store.keyCount], [7, 0]);

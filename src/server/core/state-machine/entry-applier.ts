@@ -34,10 +34,10 @@ interface ApplierHooks {
   /** State may be damaged: the member must stop. */
   failed(error: unknown): void;
   /** One request was applied in this time. */
-  took(request: InternalRaftRequest, durationMs: number, refusal: EtcdError | undefined): void;
+  took(request: InternalRaftRequest, durationMs: number, rejection: EtcdError | undefined): void;
 }
 
-interface ApplierModules {
+interface ApplierDeps {
   readonly state: ReplicatedState;
   readonly proposals: Proposals;
   readonly clock: Clock;
@@ -73,7 +73,7 @@ interface Replacement {
  * The only writer of replicated state.
  */
 export class EntryApplier {
-  readonly #modules: ApplierModules;
+  readonly #deps: ApplierDeps;
   #skipUntil: number;
   #replacement: Replacement | undefined;
   #queue: Entry[] = [];
@@ -88,10 +88,10 @@ export class EntryApplier {
   #idle: Promise<void> = Promise.resolve();
   #isInEntry = false;
 
-  constructor(modules: ApplierModules) {
-    this.#modules = modules;
-    this.#skipUntil = modules.consistentIndex;
-    this.#applied = modules.appliedIndex;
+  constructor(deps: ApplierDeps) {
+    this.#deps = deps;
+    this.#skipUntil = deps.consistentIndex;
+    this.#applied = deps.appliedIndex;
   }
 
   /** Index of the last entry applied. */
@@ -148,12 +148,12 @@ export class EntryApplier {
 
   #fail(error: unknown): void {
     void this.stop();
-    this.#modules.hooks.failed(error);
+    this.#deps.hooks.failed(error);
   }
 
   /** Runs synchronously up to the first wait, which is rarely necessary. */
   async #slices(): Promise<void> {
-    const { clock, state } = this.#modules;
+    const { clock, state } = this.#deps;
     let sliceStartMs = clock.monotonicMs();
     this.#nowMs = sliceStartMs;
     while (this.#hasWork() && !this.#stopped) {
@@ -220,7 +220,7 @@ export class EntryApplier {
     const password = clearPasswordOf(content.request);
     if (password === undefined) return undefined;
     this.#endSlice();
-    return this.#modules
+    return this.#deps
       .hashPassword(password)
       .then((hash) => ({ kind: "v3", request: withPasswordHash(content.request, hash) }));
   }
@@ -228,7 +228,7 @@ export class EntryApplier {
   /** @returns a promise if the entry takes more than one step */
   #apply(entry: Entry, content: EntryContent | undefined): Promise<void> | undefined {
     assert(entry.index === this.#applied + 1, "entries are applied in order");
-    const proposal = this.#modules.proposals.take(entry) ?? this.#forwardedProposal(entry, content);
+    const proposal = this.#deps.proposals.take(entry) ?? this.#forwardedProposal(entry, content);
     const taken = { entry, content, proposal };
     const result = this.#resultOf(taken);
     if (result instanceof Unfinished) return this.#applyRest(taken, result);
@@ -240,7 +240,7 @@ export class EntryApplier {
    * The backend is held until the last step. If a step fails it stays held: the partial entry must not reach the disk.
    */
   async #applyRest(taken: Taken, unfinished: Unfinished): Promise<void> {
-    const { clock, logger, state } = this.#modules;
+    const { clock, logger, state } = this.#deps;
     const release = state.backend.hold();
     this.#isInEntry = true;
     // Report the earlier entries as applied.
@@ -269,7 +269,7 @@ export class EntryApplier {
 
   /** Completes an entry. @param result its result, or the refusal */
   #settle({ entry, content, proposal }: Taken, result: unknown): void {
-    const { hooks, state } = this.#modules;
+    const { hooks, state } = this.#deps;
     const request = content?.kind === "v3" ? content.request : undefined;
     this.#applied = entry.index;
     this.#appliedTerm = entry.term;
@@ -289,7 +289,7 @@ export class EntryApplier {
   /** Whenever the event loop runs, the changes in the backend belong to entries <= applied, unless it is held. */
   #endSlice(): void {
     if (this.#at === 0) return;
-    const { state } = this.#modules;
+    const { state } = this.#deps;
     if (this.#applied > this.#skipUntil) {
       state.backend.setConsistentIndex({ index: this.#applied, term: this.#appliedTerm });
     }
@@ -299,7 +299,7 @@ export class EntryApplier {
   }
 
   #tellApplied(): void {
-    const { proposals, hooks } = this.#modules;
+    const { proposals, hooks } = this.#deps;
     proposals.appliedTerm(this.#appliedTerm);
     hooks.applied(this.#applied);
   }
@@ -316,7 +316,7 @@ export class EntryApplier {
 
   /** This member's proposal, if it was sent through another leader. */
   #forwardedProposal(entry: Entry, content: EntryContent | undefined): Proposal | undefined {
-    const { proposals } = this.#modules;
+    const { proposals } = this.#deps;
     if (!proposals.hasForwarded || entry.data.length === 0) return undefined;
     return entry.index > this.#skipUntil ? proposals.takeForwarded(requestIdOf(entry, content)) : undefined;
   }
@@ -326,12 +326,12 @@ export class EntryApplier {
     try {
       return this.#effectOf(taken);
     } catch (error) {
-      return refusalOf(error);
+      return rejectionOf(error);
     }
   }
 
   #effectOf({ entry, content, proposal }: Taken): unknown {
-    const { hooks, state } = this.#modules;
+    const { hooks, state } = this.#deps;
     const { index } = entry;
     if (entry.type !== EntryType.normal) return hooks.confChange(entry, index > this.#skipUntil);
     if (content === undefined) return undefined;
@@ -343,10 +343,10 @@ export class EntryApplier {
   }
 
   /** Reads the clock once per entry: the end of this one is the start of the next one. */
-  #countTime(request: InternalRaftRequest | undefined, refusal: EtcdError | undefined): void {
+  #countTime(request: InternalRaftRequest | undefined, rejection: EtcdError | undefined): void {
     const startMs = this.#nowMs;
-    this.#nowMs = this.#modules.clock.monotonicMs();
-    if (request !== undefined) this.#modules.hooks.took(request, this.#nowMs - startMs, refusal);
+    this.#nowMs = this.#deps.clock.monotonicMs();
+    if (request !== undefined) this.#deps.hooks.took(request, this.#nowMs - startMs, rejection);
   }
 }
 
@@ -354,11 +354,11 @@ function stepOf(unfinished: Unfinished): unknown {
   try {
     return unfinished.step();
   } catch (error) {
-    return refusalOf(error);
+    return rejectionOf(error);
   }
 }
 
-function refusalOf(error: unknown): EtcdError {
+function rejectionOf(error: unknown): EtcdError {
   if (error instanceof EtcdError) return error;
   throw error;
 }

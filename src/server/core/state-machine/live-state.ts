@@ -19,7 +19,7 @@ import type { LoadedState } from "./load-state.ts";
 /** @param written undefined: the key space was replaced, and anything may have changed */
 export type ChangesListener = (revision: number, written: WriteResult | undefined) => void;
 
-interface LiveStateModules {
+interface LiveStateDeps {
   readonly cluster: ReplicatedCluster;
   /** See `Quota`. */
   readonly quotaBytes: number;
@@ -62,7 +62,7 @@ export class LiveState implements ReplicatedState {
       logger,
       stepKeys = stepKeysDefault,
       readLimits = readLimitsDefault,
-    }: LiveStateModules,
+    }: LiveStateDeps,
   ) {
     this.cluster = cluster;
     this.tokens = tokens;

@@ -31,12 +31,15 @@ export interface StateOptions
       | "compactionPauseMs"
       | "learnersMax"
     >,
-    Pick<StoreOptions, "savedIndex" | "indexImage" | "onIndexImageRefused"> {
+    Pick<StoreOptions, "savedIndex" | "indexImage" | "onIndexImageRejected"> {
   readonly clock: Clock;
 }
 
 /** Options that differ between loads. */
-export type LoadOptions = Pick<StateOptions, "pageCacheBytesMax" | "savedIndex" | "indexImage" | "onIndexImageRefused">;
+export type LoadOptions = Pick<
+  StateOptions,
+  "pageCacheBytesMax" | "savedIndex" | "indexImage" | "onIndexImageRejected"
+>;
 
 /**
  * Loads the state from the backend.
@@ -58,7 +61,7 @@ export async function loadState(backend: Backend, options: StateOptions): Promis
     persistsCheckpoints: () => options.leaseCheckpointPersist || isNewer(membership.clusterVersion ?? "", "3.5.0"),
   });
   const { pageCacheBytesMax, compactionBatchRecords, compactionPauseMs } = options;
-  const { savedIndex, indexImage, onIndexImageRefused = () => undefined } = options;
+  const { savedIndex, indexImage, onIndexImageRejected = () => undefined } = options;
   const store = await openStore({
     backend,
     clock,
@@ -67,7 +70,7 @@ export async function loadState(backend: Backend, options: StateOptions): Promis
     compactionPauseMs,
     savedIndex,
     indexImage,
-    onIndexImageRefused,
+    onIndexImageRejected,
   });
   await attachLeasedKeys({ store, lessor }, clock);
   return { backend, membership, store, lessor, alarms, auth, v2 };

@@ -13,7 +13,7 @@ import { EntryApplier } from "./entry-applier.ts";
 import { LiveState } from "./live-state.ts";
 import { loadState } from "./load-state.ts";
 
-interface ReplayModules {
+interface ReplayDeps {
   readonly identity: MemberIdentity;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -40,19 +40,19 @@ const settings = {
  */
 export async function replayEntries(
   { backend, entries }: { readonly backend: Backend; readonly entries: readonly Entry[] },
-  modules: ReplayModules,
+  deps: ReplayDeps,
 ): Promise<{ readonly revision: number; readonly membership: MembershipStore }> {
-  const { clock } = modules;
+  const { clock } = deps;
   const loaded = await loadState(backend, { ...settings, clock });
   const { membership, store } = loaded;
-  const cluster = new Cluster({ ...modules, membership, expected: [], ownVersion: etcdVersion });
+  const cluster = new Cluster({ ...deps, membership, expected: [], ownVersion: etcdVersion });
   const tokens = new SimpleTokens({ clock, ttlMs: 0 });
-  const state = new LiveState(loaded, { ...modules, cluster, tokens, quotaBytes: -1 });
+  const state = new LiveState(loaded, { ...deps, cluster, tokens, quotaBytes: -1 });
   const { index } = backend.consistentIndex;
   const done = Promise.withResolvers<void>();
   const ignore = (): void => undefined;
   const applier = new EntryApplier({
-    ...modules,
+    ...deps,
     state,
     proposals: new Proposals({ clock, timeoutError: () => etcdError("Timeout"), lost: ignore }),
     consistentIndex: index,

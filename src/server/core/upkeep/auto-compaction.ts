@@ -22,15 +22,15 @@ export interface AutoCompactor {
 
 export function startAutoCompactor(
   policy: CompactionPolicy,
-  modules: { readonly clock: Clock; readonly logger: Logger; readonly target: CompactionTarget },
+  deps: { readonly clock: Clock; readonly logger: Logger; readonly target: CompactionTarget },
 ): AutoCompactor {
   switch (policy.kind) {
     case "off":
       return { stop() {} };
     case "periodic":
-      return every(modules.clock, sampleIntervalMs(policy.periodMs), periodicStep(policy, modules));
+      return every(deps.clock, sampleIntervalMs(policy.periodMs), periodicStep(policy, deps));
     case "revision":
-      return every(modules.clock, revisionCheckMs, revisionStep(policy, modules));
+      return every(deps.clock, revisionCheckMs, revisionStep(policy, deps));
   }
 }
 
@@ -57,13 +57,13 @@ function every(clock: Clock, intervalMs: number, step: () => Promise<void>): Aut
   };
 }
 
-interface Modules {
+interface Deps {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly target: CompactionTarget;
 }
 
-function periodicStep(policy: { readonly periodMs: number }, { clock, logger, target }: Modules): () => Promise<void> {
+function periodicStep(policy: { readonly periodMs: number }, { clock, logger, target }: Deps): () => Promise<void> {
   const intervalMs = sampleIntervalMs(policy.periodMs);
   const samplesMax = Math.ceil(policy.periodMs / intervalMs);
   const samples: number[] = [target.currentRevision()];
@@ -85,7 +85,7 @@ function periodicStep(policy: { readonly periodMs: number }, { clock, logger, ta
   };
 }
 
-function revisionStep(policy: { readonly revisions: number }, { logger, target }: Modules): () => Promise<void> {
+function revisionStep(policy: { readonly revisions: number }, { logger, target }: Deps): () => Promise<void> {
   let lastRevision = 0;
   return async () => {
     const revision = target.currentRevision() - policy.revisions;
@@ -95,7 +95,7 @@ function revisionStep(policy: { readonly revisions: number }, { logger, target }
 }
 
 /** A revision that was compacted meanwhile counts as done; any other error is retried at the next step. */
-async function tryCompact(revision: number, { logger, target }: Pick<Modules, "logger" | "target">): Promise<boolean> {
+async function tryCompact(revision: number, { logger, target }: Pick<Deps, "logger" | "target">): Promise<boolean> {
   try {
     await target.compact(revision);
     logger.info("completed auto compaction", { revision });

@@ -8,7 +8,7 @@ interface BackendCommitterOptions {
   readonly entriesMax: number;
 }
 
-interface BackendCommitterModules {
+interface BackendCommitterDeps {
   readonly state: { readonly backend: Pick<Backend, "commit" | "pendingBytes"> };
   readonly clock: Clock;
   committed(durationMs: number): void;
@@ -26,22 +26,22 @@ const bytesMax = 1024 * 1024;
  */
 export class BackendCommitter {
   readonly #options: BackendCommitterOptions;
-  readonly #modules: BackendCommitterModules;
+  readonly #deps: BackendCommitterDeps;
   #lastIndex = 0;
   #committedIndex = 0;
   #running = false;
   #timer: Timer | undefined;
   #stopped = false;
 
-  constructor(modules: BackendCommitterModules, options: BackendCommitterOptions) {
+  constructor(deps: BackendCommitterDeps, options: BackendCommitterOptions) {
     this.#options = options;
-    this.#modules = modules;
+    this.#deps = deps;
   }
 
   /** Entries up to `index` are applied. */
   applied(index: number): void {
     this.#lastIndex = index;
-    const { backend } = this.#modules.state;
+    const { backend } = this.#deps.state;
     const isMuch = index - this.#committedIndex >= this.#options.entriesMax || backend.pendingBytes >= bytesMax;
     if (isMuch) this.#commit();
     else this.#arm();
@@ -54,7 +54,7 @@ export class BackendCommitter {
 
   #arm(): void {
     if (this.#stopped) return;
-    this.#timer ??= this.#modules.clock.after(this.#options.intervalMs, () => {
+    this.#timer ??= this.#deps.clock.after(this.#options.intervalMs, () => {
       this.#timer = undefined;
       this.#commit();
     });
@@ -64,7 +64,7 @@ export class BackendCommitter {
     if (this.#running || this.#stopped) return;
     this.#running = true;
     this.#committedIndex = this.#lastIndex;
-    const { state, clock, committed, failed } = this.#modules;
+    const { state, clock, committed, failed } = this.#deps;
     const startMs = clock.monotonicMs();
     state.backend.commit().then(
       () => {

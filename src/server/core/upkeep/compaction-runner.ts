@@ -2,7 +2,7 @@ import type { Clock, Logger } from "../../../platform/base/index.ts";
 import type { EtcdMetrics } from "../../../platform/host/index.ts";
 import type { Store } from "../../../store/mvcc/index.ts";
 
-interface RunnerModules {
+interface RunnerDeps {
   readonly state: { readonly store: Pick<Store, "isCompactionPending" | "runCompaction"> };
   readonly clock: Clock;
   readonly logger: Logger;
@@ -13,16 +13,16 @@ interface RunnerModules {
 
 /** Removes compacted revisions in the background, and logs it. */
 export class CompactionRunner {
-  readonly #modules: RunnerModules;
+  readonly #deps: RunnerDeps;
   #running = false;
 
-  constructor(modules: RunnerModules) {
-    this.#modules = modules;
+  constructor(deps: RunnerDeps) {
+    this.#deps = deps;
   }
 
   /** Call this after each compaction, and at the start of a member that stopped during one. */
   run(): void {
-    const { state, failed } = this.#modules;
+    const { state, failed } = this.#deps;
     const { store } = state;
     // A running compaction includes everything compacted meanwhile.
     if (this.#running || !store.isCompactionPending) return;
@@ -41,7 +41,7 @@ export class CompactionRunner {
   }
 
   async #runOnce(): Promise<void> {
-    const { state, clock, logger, metrics } = this.#modules;
+    const { state, clock, logger, metrics } = this.#deps;
     const startMs = clock.monotonicMs();
     const { compactRevision, removedRecords, removedBytes } = await state.store.runCompaction();
     const tookMs = clock.monotonicMs() - startMs;

@@ -34,13 +34,13 @@ function startUpkeep(options: Partial<MemberOptions> = {}) {
   const backend = { pendingBytes: 0, commit: async () => void told.push("commit") };
   const lessor = { expired: () => expired.splice(0), dueCheckpoints: () => [], continuePromotion: () => false };
   const raft = { isLeader: true, term: 3 };
-  const world = { alarmRefusal: undefined as Error | undefined };
+  const deps = { alarmRefusal: undefined as Error | undefined };
   const member = {
     raft,
     alarms: {
       async raise(alarm: number) {
         told.push(`alarm ${alarm}`);
-        if (world.alarmRefusal !== undefined) throw world.alarmRefusal;
+        if (deps.alarmRefusal !== undefined) throw deps.alarmRefusal;
       },
     },
     compact: async ({ revision }: { revision: bigint }) => void told.push(`compact ${revision}`),
@@ -62,7 +62,7 @@ function startUpkeep(options: Partial<MemberOptions> = {}) {
     member: member as unknown as Member,
     failed: (error) => void failures.push(error),
   });
-  return { clock, metrics, told, warnings, expired, failures, store, raft, world, upkeep };
+  return { clock, metrics, told, warnings, expired, failures, store, raft, deps, upkeep };
 }
 
 test("applied entries are committed to the store in time, and measured, until the end", async () => {
@@ -137,12 +137,12 @@ test("lagging watchers catch up, until the stop", async () => {
 });
 
 test("a member without space raises an alarm; if it cannot, it logs an error", async () => {
-  const { clock, told, warnings, failures, world, upkeep } = startUpkeep();
+  const { clock, told, warnings, failures, deps, upkeep } = startUpkeep();
   const alarm = `alarm ${etcdserverpb.AlarmType.NOSPACE}`;
   upkeep.spaceExhausted();
   await clock.yield();
   assert.deepEqual([told, warnings], [[alarm], []]);
-  world.alarmRefusal = etcdError("Timeout");
+  deps.alarmRefusal = etcdError("Timeout");
   upkeep.spaceExhausted();
   await clock.yield();
   assert.deepEqual([told, failures], [[alarm, alarm], []]);

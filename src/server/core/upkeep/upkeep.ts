@@ -22,7 +22,7 @@ interface Requests {
   compact(request: etcdserverpb.CompactionRequest): Promise<void>;
 }
 
-interface UpkeepModules {
+interface UpkeepDeps {
   readonly state: LiveState;
   readonly hub: WatchHub;
   readonly clock: Clock;
@@ -35,25 +35,25 @@ interface UpkeepModules {
 /** Background work: committing the store, lagging watchers, expired leases, automatic compaction. */
 export class Upkeep {
   readonly #options: MemberOptions;
-  readonly #modules: UpkeepModules;
+  readonly #deps: UpkeepDeps;
   readonly #committer: BackendCommitter;
   readonly #pump: WatchPump;
   readonly #compactions: CompactionRunner;
   readonly #leases: LeaseKeeper;
   #compactor: AutoCompactor | undefined;
 
-  constructor(options: MemberOptions, modules: UpkeepModules) {
-    const { state, hub, clock, failed } = modules;
+  constructor(options: MemberOptions, deps: UpkeepDeps) {
+    const { state, hub, clock, failed } = deps;
     this.#options = options;
-    this.#modules = modules;
+    this.#deps = deps;
     this.#committer = this.#createCommitter();
     this.#pump = new WatchPump({ hub, state, clock, failed, progressNotifyMs: options.watchProgressNotifyMs });
-    this.#compactions = new CompactionRunner(modules);
+    this.#compactions = new CompactionRunner(deps);
     this.#leases = this.#createLeaseKeeper();
   }
 
   start(): void {
-    const { clock, logger, state, member } = this.#modules;
+    const { clock, logger, state, member } = this.#deps;
     this.#compactions.run();
     this.#compactor = startAutoCompactor(this.#options.autoCompaction, {
       clock,
@@ -83,7 +83,7 @@ export class Upkeep {
 
   /** A request was refused because the store is full. */
   spaceExhausted(): void {
-    const { member, logger } = this.#modules;
+    const { member, logger } = this.#deps;
     member.alarms.raise(AlarmType.NOSPACE).catch((error: unknown) => {
       logger.warn("failed to raise alarm", { alarm: "NOSPACE", error: String(error) });
     });
@@ -101,7 +101,7 @@ export class Upkeep {
   }
 
   #createCommitter(): BackendCommitter {
-    const { state, clock, metrics, failed } = this.#modules;
+    const { state, clock, metrics, failed } = this.#deps;
     const { backendBatchIntervalMs: intervalMs, backendBatchEntries: entriesMax } = this.#options;
     const duration = metrics.etcd_disk_backend_commit_duration_seconds;
     const committed = (tookMs: number): void => duration.observe(tookMs / 1_000);
@@ -109,7 +109,7 @@ export class Upkeep {
   }
 
   #createLeaseKeeper(): LeaseKeeper {
-    const { state, clock, logger, metrics, member } = this.#modules;
+    const { state, clock, logger, metrics, member } = this.#deps;
     return new LeaseKeeper({
       state,
       clock,

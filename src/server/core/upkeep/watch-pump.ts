@@ -3,7 +3,7 @@ import type { PageLease, Store } from "../../../store/mvcc/index.ts";
 import type { WatchHub } from "../../../store/watch/index.ts";
 import { applySliceMs } from "../options/limits.ts";
 
-interface WatchPumpModules {
+interface WatchPumpDeps {
   readonly hub: WatchHub;
   readonly state: { readonly store: Store };
   readonly clock: Clock;
@@ -20,20 +20,20 @@ const tickMsMax = 100;
  * Lets lagging watchers catch up, in slices between other work, and passes the time to the hub while it has streams.
  */
 export class WatchPump {
-  readonly #modules: WatchPumpModules;
+  readonly #deps: WatchPumpDeps;
   #running = false;
   #stopped = false;
   #timer: Timer | undefined;
 
-  constructor(modules: WatchPumpModules) {
-    this.#modules = modules;
+  constructor(deps: WatchPumpDeps) {
+    this.#deps = deps;
   }
 
   /** Some watcher is behind and can continue, or the first stream has been opened. */
   wake(): void {
     if (this.#running || this.#stopped) return;
     this.#running = true;
-    this.#run().catch((error: unknown) => this.#modules.failed(error));
+    this.#run().catch((error: unknown) => this.#deps.failed(error));
   }
 
   stop(): void {
@@ -42,7 +42,7 @@ export class WatchPump {
   }
 
   #keepTime(): void {
-    const { hub, clock, progressNotifyMs } = this.#modules;
+    const { hub, clock, progressNotifyMs } = this.#deps;
     if (this.#timer !== undefined || this.#stopped || hub.metrics.streams === 0) return;
     const tickMs = Math.min(tickMsMax, Math.max(tickMsMin, Math.floor(progressNotifyMs / 10)));
     this.#timer = clock.after(tickMs, () => {
@@ -53,7 +53,7 @@ export class WatchPump {
   }
 
   async #run(): Promise<void> {
-    const { hub, state, clock } = this.#modules;
+    const { hub, state, clock } = this.#deps;
     let lease: PageLease | undefined;
     // Not in the current turn: the apply or request that caused it goes first.
     await clock.yield();

@@ -50,7 +50,7 @@ type UserChanges = Pick<
   Exclude<Extract<RequestKind, `auth${string}`>, "authenticate">
 >;
 
-interface UserModules {
+interface UserDeps {
   readonly state: Pick<LiveState, "auth" | "tokens" | "lessor">;
   readonly credentials: Omit<Credentials, "passwords">;
   readonly passwords: PasswordQueue;
@@ -66,12 +66,12 @@ interface UserModules {
 
 /** A user with a certificate or a simple token. Unlike a JWT, neither is tied to the auth revision of a login. */
 class CurrentUser implements Identity {
-  readonly #state: UserModules["state"];
+  readonly #state: UserDeps["state"];
   readonly user: string;
   /** Of the simple token, if there is one. */
   readonly letters: string | undefined;
 
-  constructor(state: UserModules["state"], user: string, letters?: string) {
+  constructor(state: UserDeps["state"], user: string, letters?: string) {
     this.#state = state;
     this.user = user;
     this.letters = letters;
@@ -86,26 +86,26 @@ class CurrentUser implements Identity {
 
 /** Identifies callers, logs users in, and changes users and roles. Rejections are `EtcdError`s. */
 export class MemberUsers {
-  readonly #modules: UserModules;
+  readonly #deps: UserDeps;
   /** By simple tokens that were valid once. It saves parsing them; each use still checks that they are valid. */
   readonly #owners = new Map<string, CurrentUser>();
   #newTokenWaits = 0;
 
-  constructor(modules: UserModules) {
-    this.#modules = modules;
+  constructor(deps: UserDeps) {
+    this.#deps = deps;
   }
 
   /** Whether authentication is enabled. */
   get areAsked(): boolean {
-    return this.#modules.state.auth.isEnabled;
+    return this.#deps.state.auth.isEnabled;
   }
 
   /** Identifies a caller while authentication is enabled. @throws {EtcdError} InvalidAuthToken */
   identify({ token, commonName }: Shown): Identity {
     if (token !== undefined) return this.#ownerOf(token);
-    if (!this.#modules.credentials.areCertificatesUsers) return nobody;
+    if (!this.#deps.credentials.areCertificatesUsers) return nobody;
     const name = commonName();
-    return name === undefined ? nobody : new CurrentUser(this.#modules.state, name);
+    return name === undefined ? nobody : new CurrentUser(this.#deps.state, name);
   }
 
   /**
@@ -113,7 +113,7 @@ export class MemberUsers {
    * @returns undefined if there is nothing to wait for
    */
   whenKnown(token: string | undefined): Promise<void> | undefined {
-    const { credentials, raft } = this.#modules;
+    const { credentials, raft } = this.#deps;
     if (token === undefined || credentials.tokens !== "simple") return undefined;
     if (this.#owners.has(token)) return undefined;
     const parsed = parseSimpleToken(token);
@@ -124,7 +124,7 @@ export class MemberUsers {
 
   /** A token comes with the entry at its index, or with the next one: see `authenticate`. */
   async #expect({ letters, index }: SimpleToken): Promise<void> {
-    const { state, appliedWait } = this.#modules;
+    const { state, appliedWait } = this.#deps;
     this.#newTokenWaits++;
     try {
       for (const last of [index, index + 1]) {
@@ -142,7 +142,7 @@ export class MemberUsers {
    * is not exposed for its sake.
    */
   async #clearPart(password: string, hashedPassword: string): Promise<string> {
-    const { cluster, oldestVersion } = this.#modules;
+    const { cluster, oldestVersion } = this.#deps;
     if (hashedPassword === "") return "";
     if (has34(await oldestVersion())) return password;
     return isDecided(cluster.version) ? "" : this.#randomLetters();
@@ -150,11 +150,11 @@ export class MemberUsers {
 
   /** While authentication is enabled. @throws {EtcdError} why it is refused */
   check(who: Identity, need: Need): void {
-    this.#modules.state.auth.check(who, need);
+    this.#deps.state.auth.check(who, need);
   }
 
   #ownerOf(token: string): Identity {
-    const { credentials, state } = this.#modules;
+    const { credentials, state } = this.#deps;
     if (credentials.tokens === "none") throw etcdError("InvalidAuthToken");
     if (credentials.tokens !== "simple") {
       const { user, revision } = known(credentials.tokens.verify(token));
@@ -172,7 +172,7 @@ export class MemberUsers {
 
   /** Checks a user's password and returns a token. */
   async authenticate(name: string, password: string, caller?: Cancellable): Promise<string> {
-    const { state, credentials, passwords, proposer, barrier, cluster } = this.#modules;
+    const { state, credentials, passwords, proposer, barrier, cluster } = this.#deps;
     await barrier.wait();
     for (;;) {
       const { auth } = state;
@@ -181,7 +181,7 @@ export class MemberUsers {
       const { revision } = auth;
       const hash = auth.passwordHash(name);
       if (!(await passwords.matches(password, hash, caller))) {
-        this.#modules.logger.warn("invalid authentication was requested", { user: name });
+        this.#deps.logger.warn("invalid authentication was requested", { user: name });
         throw etcdError("AuthFailed");
       }
       const simpleToken = credentials.tokens === "simple" ? this.#randomLetters() : "";
@@ -198,7 +198,7 @@ export class MemberUsers {
   }
 
   #randomLetters(): string {
-    const { random } = this.#modules;
+    const { random } = this.#deps;
     const letters = Array.from({ length: tokenLettersCount }, () => tokenLetters[random.below(tokenLetters.length)]);
     return letters.join("");
   }
@@ -223,7 +223,7 @@ export class MemberUsers {
 
   #hash(password: string): Promise<string> {
     if (Buffer.byteLength(password) > passwordBytesMax) throw etcdError("PasswordTooLong");
-    return hashForStore(this.#modules.passwords, password);
+    return hashForStore(this.#deps.passwords, password);
   }
 
   /**
@@ -232,9 +232,9 @@ export class MemberUsers {
    * @throws {EtcdError} why it is refused
    */
   confirm(who: Identity, fields: Partial<etcdserverpb.InternalRaftRequest>): void | Promise<void> {
-    const { state, barrier } = this.#modules;
-    const isRefused = (need: Need): boolean => state.auth.refusal(who, need) !== undefined;
-    if (!state.auth.isEnabled || !needsOf(fields, state.lessor).some(isRefused)) return;
+    const { state, barrier } = this.#deps;
+    const isRejected = (need: Need): boolean => state.auth.refusal(who, need) !== undefined;
+    if (!state.auth.isEnabled || !needsOf(fields, state.lessor).some(isRejected)) return;
     return Promise.resolve(barrier.wait()).then(() => {
       for (const need of needsOf(fields, state.lessor)) state.auth.check(who, need);
     });
@@ -244,22 +244,22 @@ export class MemberUsers {
   async change(fields: Partial<UserChanges>, who: Identity): Promise<void> {
     // Applying the entry does not reject an expired JWT, and this member may not have applied the change that made it
     // expire.
-    if (who.expiresWithRevision) await this.#modules.barrier.wait();
+    if (who.expiresWithRevision) await this.#deps.barrier.wait();
     await this.confirm(who, fields);
     const mistake = mistakeIn(fields);
     if (mistake !== undefined) throw etcdError(mistake);
-    await this.#modules.proposer.request(fields, who);
+    await this.#deps.proposer.request(fields, who);
   }
 
   /** Whether authentication is enabled, and its revision. Needs no token, but an invalid one is refused. */
   async status(_who: Identity): Promise<Pick<AuthStore, "isEnabled" | "revision">> {
-    await this.#modules.barrier.wait();
-    return this.#modules.state.auth;
+    await this.#deps.barrier.wait();
+    return this.#deps.state.auth;
   }
 
   /** A linearizable read of users and roles, if the caller has the permission `need`. */
-  async ask<Answer>(who: Identity, need: Need, answer: (auth: AuthStore) => Answer): Promise<Answer> {
-    const { state, barrier } = this.#modules;
+  async ask<Response>(who: Identity, need: Need, answer: (auth: AuthStore) => Response): Promise<Response> {
+    const { state, barrier } = this.#deps;
     await barrier.wait();
     state.auth.check(who, need);
     return answer(state.auth);

@@ -2,11 +2,11 @@ import type { Clock, Logger, Timer } from "../../../platform/base/index.ts";
 import { unixNs, type V2Store } from "../../../store/v2store/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { RaftView } from "../consensus/raft-view.ts";
-import { proposeV2, type V2ProposalModules } from "./propose-v2.ts";
+import { proposeV2, type V2ProposalDeps } from "./propose-v2.ts";
 
 const { Request } = etcdserverpb;
 
-interface ExpiryModules extends V2ProposalModules {
+interface ExpiryDeps extends V2ProposalDeps {
   readonly state: { readonly v2: Pick<V2Store, "nextExpirationNs"> };
   readonly raft: Pick<RaftView, "isLeader">;
   readonly clock: Clock;
@@ -24,20 +24,20 @@ const nsPerMs = 1_000_000n;
  * point.
  */
 export class V2Expiry {
-  readonly #modules: ExpiryModules;
+  readonly #deps: ExpiryDeps;
   #timer: Timer | undefined;
   /** The expiration that the timer is for. */
   #nextNs: bigint | undefined;
   #isAsking = false;
   #stopped = false;
 
-  constructor(modules: ExpiryModules) {
-    this.#modules = modules;
+  constructor(deps: ExpiryDeps) {
+    this.#deps = deps;
   }
 
   /** Call this when entries were applied. */
   applied(): void {
-    const next = this.#modules.state.v2.nextExpirationNs;
+    const next = this.#deps.state.v2.nextExpirationNs;
     if (next === this.#nextNs || this.#isAsking || this.#stopped) return;
     this.#arm(0);
   }
@@ -50,7 +50,7 @@ export class V2Expiry {
   #arm(atLeastMs: number): void {
     this.#timer?.cancel();
     this.#timer = undefined;
-    const { state, clock } = this.#modules;
+    const { state, clock } = this.#deps;
     this.#nextNs = state.v2.nextExpirationNs;
     if (this.#nextNs === undefined || this.#stopped) return;
     const leftMs = Number((this.#nextNs - unixNs(clock)) / nsPerMs) + 1;
@@ -59,14 +59,14 @@ export class V2Expiry {
   }
 
   async #look(): Promise<void> {
-    const { state, raft, clock, logger } = this.#modules;
+    const { state, raft, clock, logger } = this.#deps;
     const next = state.v2.nextExpirationNs;
     const time = unixNs(clock);
     const patienceNs = raft.isLeader ? 0n : BigInt(followerPatienceMs) * nsPerMs;
     if (next !== undefined && next + patienceNs <= time) {
       this.#isAsking = true;
       try {
-        await proposeV2(this.#modules, Request.create({ method: "SYNC", time }));
+        await proposeV2(this.#deps, Request.create({ method: "SYNC", time }));
       } catch (error) {
         logger.warn("failed to expire keys of the v2 store", { error: String(error) });
       }

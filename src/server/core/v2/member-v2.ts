@@ -2,9 +2,9 @@ import type { Clock } from "../../../platform/base/index.ts";
 import { Reading, unixNs, V2Error, type V2Event, type V2Store, type V2Watcher } from "../../../store/v2store/index.ts";
 import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { PasswordQueue } from "../users/password-queue.ts";
-import { proposeV2, type V2ProposalModules } from "./propose-v2.ts";
+import { proposeV2, type V2ProposalDeps } from "./propose-v2.ts";
 
-interface V2Modules extends V2ProposalModules {
+interface V2Deps extends V2ProposalDeps {
   readonly state: { readonly v2: V2Store };
   readonly clock: Clock;
   readonly passwords: PasswordQueue;
@@ -12,29 +12,29 @@ interface V2Modules extends V2ProposalModules {
 
 /** The v2 store as the API sees it. */
 export class MemberV2 {
-  readonly #modules: V2Modules;
+  readonly #deps: V2Deps;
   /** The last expiration that was given to a node. */
   #lastNs = 0n;
 
-  constructor(modules: V2Modules) {
-    this.#modules = modules;
+  constructor(deps: V2Deps) {
+    this.#deps = deps;
   }
 
   get index(): number {
-    return this.#modules.state.v2.index;
+    return this.#deps.state.v2.index;
   }
 
   get counts(): V2Store["counts"] {
-    return this.#modules.state.v2.counts;
+    return this.#deps.state.v2.counts;
   }
 
   get passwords(): PasswordQueue {
-    return this.#modules.passwords;
+    return this.#deps.passwords;
   }
 
   /** Reads from this member's local state. @throws {V2Error} */
   read(...args: Parameters<V2Store["read"]>): Reading {
-    return this.#modules.state.v2.read(...args);
+    return this.#deps.state.v2.read(...args);
   }
 
   /** Reads through the log. @throws {V2Error | EtcdError} */
@@ -52,18 +52,18 @@ export class MemberV2 {
   }
 
   async #propose(request: etcdserverpb.Request): Promise<V2Event | Reading | undefined> {
-    const result = await proposeV2(this.#modules, request);
+    const result = await proposeV2(this.#deps, request);
     if (result instanceof V2Error) throw result;
     return result;
   }
 
   /** @throws {V2Error} */
   watch(watcher: V2Watcher): void {
-    this.#modules.state.v2.watch(watcher);
+    this.#deps.state.v2.watch(watcher);
   }
 
   unwatch(watcher: V2Watcher): void {
-    this.#modules.state.v2.unwatch(watcher);
+    this.#deps.state.v2.unwatch(watcher);
   }
 
   /**
@@ -71,7 +71,7 @@ export class MemberV2 {
    * the program that removes them. Very long TTLs overflow as in upstream etcd.
    */
   expirationAfter(ttlSeconds: bigint): bigint {
-    const nowNs = unixNs(this.#modules.clock);
+    const nowNs = unixNs(this.#deps.clock);
     this.#lastNs = nowNs > this.#lastNs ? nowNs : this.#lastNs + 1n;
     return BigInt.asIntN(64, this.#lastNs + BigInt.asIntN(64, ttlSeconds * 1_000_000_000n));
   }

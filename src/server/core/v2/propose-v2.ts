@@ -4,14 +4,14 @@ import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { proposeHidden, type V2Proposer } from "../consensus/hidden-v2.ts";
 import type { OldestVersion } from "../membership/member-versions.ts";
 
-export interface V2ProposalModules {
+export interface V2ProposalDeps {
   readonly proposer: V2Proposer;
   readonly oldestVersion: OldestVersion;
 }
 
 /** Upstream members up to 3.5 have a v2 store and need the request in its own form. Later ones panic on that form. */
 export async function proposeV2(
-  { proposer, oldestVersion }: V2ProposalModules,
+  { proposer, oldestVersion }: V2ProposalDeps,
   request: etcdserverpb.Request,
 ): Promise<V2Result> {
   const version = await oldestVersion();

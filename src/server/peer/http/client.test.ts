@@ -8,9 +8,9 @@ import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { until } from "../testing/test-peer.ts";
 import { exchange, peerDialer, peerUrl } from "./client.ts";
 
-const options = { method: "GET", headers: {}, timeoutMs: 1_000, answerBytesMax: 100 } as const;
+const options = { method: "GET", headers: {}, timeoutMs: 1_000, responseBytesMax: 100 } as const;
 
-function modules(t: TestContext) {
+function deps(t: TestContext) {
   const { dial, close } = peerDialer();
   t.after(close);
   return { dial, clock: new ManualClock() };
@@ -32,8 +32,8 @@ async function serve(t: TestContext, answer: (path: string) => string, host = "1
 test("a response of limited size is read, also from IPv6 addresses", async (t) => {
   for (const host of ["127.0.0.1", "::1"]) {
     const url = await serve(t, (path) => `at ${path}`, host);
-    const answer = await exchange(modules(t), new URL("/here", url), options);
-    assert.deepEqual([answer.status, String(answer.body)], [200, "at /here"]);
+    const response = await exchange(deps(t), new URL("/here", url), options);
+    assert.deepEqual([response.status, String(response.body)], [200, "at /here"]);
   }
 });
 
@@ -47,15 +47,15 @@ test("a unix socket is dialled by its name", async (t) => {
     server.closeAllConnections();
     server.close();
   });
-  const answer = await exchange(modules(t), peerUrl(`unix://${path}`, "/here"), options);
-  assert.equal(String(answer.body), "at /here");
+  const response = await exchange(deps(t), peerUrl(`unix://${path}`, "/here"), options);
+  assert.equal(String(response.body), "at /here");
 });
 
 test("a response that is too long or too late is an error that names the URL", async (t) => {
   const url = await serve(t, () => "x".repeat(101));
-  const long = exchange(modules(t), new URL("/long", url), options);
+  const long = exchange(deps(t), new URL("/long", url), options);
   await assert.rejects(long, /GET http:.*\/long: the answer is over 100 bytes/);
-  const { dial, clock } = modules(t);
+  const { dial, clock } = deps(t);
   const hung = createServer(() => {});
   t.after(() => {
     hung.closeAllConnections();

@@ -8,7 +8,7 @@ import {
   request,
 } from "node:http";
 import type { Clock } from "../../../platform/base/index.ts";
-import { connectionsPerAddressMax, pooledIdleMaxMs, queryAnswerBytesMax, queryTimeoutMs } from "../limits.ts";
+import { connectionsPerAddressMax, pooledIdleMaxMs, queryResponseBytesMax, queryTimeoutMs } from "../limits.ts";
 
 /**
  * Opens an HTTP request to a member.
@@ -59,7 +59,7 @@ interface ExchangeOptions {
   readonly body?: Buffer;
   readonly timeoutMs: number;
   /** A longer response is an error. */
-  readonly answerBytesMax: number;
+  readonly responseBytesMax: number;
 }
 
 export interface PeerResponse {
@@ -75,7 +75,7 @@ export function exchange(
   options: ExchangeOptions,
 ): Promise<PeerResponse> {
   return new Promise((resolve, reject) => {
-    const { method, body, timeoutMs, answerBytesMax } = options;
+    const { method, body, timeoutMs, responseBytesMax } = options;
     const headers = { ...options.headers, "Content-Length": body?.length ?? 0 };
     const outgoing = dial(url, { method, headers, pooled: true });
     const timer = clock.after(timeoutMs, () => {
@@ -92,11 +92,11 @@ export function exchange(
       incoming.on("error", fail);
       incoming.on("data", (chunk: Buffer) => {
         size += chunk.length;
-        if (size <= answerBytesMax) {
+        if (size <= responseBytesMax) {
           chunks.push(chunk);
           return;
         }
-        fail(new Error(`the answer is over ${answerBytesMax} bytes`));
+        fail(new Error(`the answer is over ${responseBytesMax} bytes`));
         outgoing.destroy();
       });
       incoming.on("end", () => {
@@ -161,14 +161,14 @@ export interface AskOptions extends Omit<ExchangeOptions, "answerBytesMax"> {
   readonly name: string;
 }
 
-export interface AskModules {
+export interface AskDeps {
   readonly clock: Clock;
   readonly dial: PeerDialer;
 }
 
 /** Asks one URL after another until one responds, whatever the response. */
 export async function askAny(
-  modules: AskModules,
+  deps: AskDeps,
   urls: readonly string[],
   options: Partial<AskOptions> & Pick<AskOptions, "path" | "name">,
 ): Promise<PeerResponse> {
@@ -176,11 +176,11 @@ export async function askAny(
   let cause: unknown;
   for (const url of urls) {
     try {
-      return await exchange(modules, peerUrl(url, path), {
+      return await exchange(deps, peerUrl(url, path), {
         method,
         headers,
         timeoutMs,
-        answerBytesMax: queryAnswerBytesMax,
+        responseBytesMax: queryResponseBytesMax,
         ...(body === undefined ? {} : { body }),
       });
     } catch (error) {
@@ -192,7 +192,7 @@ export async function askAny(
 }
 
 /** Parses a response with `read`. @throws {Error} that names its sender, whatever `read` throws */
-export async function readAnswer<T>(
+export async function readResponse<T>(
   name: string,
   { body }: PeerResponse,
   read: (body: Buffer) => T | Promise<T>,

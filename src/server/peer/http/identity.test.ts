@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import { test } from "node:test";
 import { idFromText, idText } from "../../../platform/base/index.ts";
 import { strangerUrlsMax } from "../limits.ts";
-import { headerOf, type PeerIdentity, refusalOf, requestHeaders, senderUrls } from "./identity.ts";
+import { headerOf, type PeerIdentity, rejectionOf, requestHeaders, senderUrls } from "./identity.ts";
 
 const own: PeerIdentity = {
   memberId: 0xabcn,
@@ -19,20 +19,20 @@ function received(headers: NodeJS.Dict<number | string | string[]>): IncomingHtt
 
 test("two members of one cluster accept each other", () => {
   const headers = received(requestHeaders(own));
-  assert.equal(refusalOf(headers, own), undefined);
+  assert.equal(rejectionOf(headers, own), undefined);
   assert.equal(headerOf(headers, "X-Server-From"), "abc");
   assert.equal(headerOf(headers, "X-Etcd-Cluster-ID"), "123456789abcdef");
   assert.deepEqual(senderUrls(headers), ["http://a:1", "http://[::1]:2"]);
 });
 
 test("versions are compared by major and minor, in both directions", () => {
-  const refusal = (server: string | undefined, minimum: string | undefined) => {
+  const rejection = (server: string | undefined, minimum: string | undefined) => {
     const headers = received(requestHeaders(own));
     if (server === undefined) delete headers["x-server-version"];
     else headers["x-server-version"] = server;
     if (minimum === undefined) delete headers["x-min-cluster-version"];
     else headers["x-min-cluster-version"] = minimum;
-    return refusalOf(headers, own);
+    return rejectionOf(headers, own);
   };
   const accepted = [
     ["3.0.0", "2.3.0"],
@@ -41,7 +41,7 @@ test("versions are compared by major and minor, in both directions", () => {
     ["4.0.0", "3.5.99"],
     ["3.5.17", undefined],
   ] as const;
-  for (const [server, minimum] of accepted) assert.equal(refusal(server, minimum), undefined);
+  for (const [server, minimum] of accepted) assert.equal(rejection(server, minimum), undefined);
   const refused = [
     ["2.3.8", "2.0.0"],
     ["3.6.0", "3.6.0"],
@@ -51,15 +51,15 @@ test("versions are compared by major and minor, in both directions", () => {
     ["three", "3.0.0"],
   ] as const;
   for (const [server, minimum] of refused) {
-    assert.equal(refusal(server, minimum), "incompatible version", `${server} ${minimum}`);
+    assert.equal(rejection(server, minimum), "incompatible version", `${server} ${minimum}`);
   }
 });
 
 test("a member of another cluster is refused", () => {
   const theirs = received(requestHeaders({ ...own, clusterId: 1n }));
-  assert.equal(refusalOf(theirs, own), "cluster ID mismatch");
+  assert.equal(rejectionOf(theirs, own), "cluster ID mismatch");
   delete theirs["x-etcd-cluster-id"];
-  assert.equal(refusalOf(theirs, own), "cluster ID mismatch");
+  assert.equal(rejectionOf(theirs, own), "cluster ID mismatch");
 });
 
 test("a limited number of the sender's URLs is used, and only valid ones", () => {

@@ -26,11 +26,11 @@ const minClusterVersion = "3.0.0";
 /** Assumed if a request has no version headers. */
 const unknownVersion = "2.0.0";
 
-export const refusals = {
+export const rejections = {
   incompatibleVersion: "incompatible version",
   clusterIdMismatch: "cluster ID mismatch",
 } as const;
-type Refusal = (typeof refusals)[keyof typeof refusals];
+type Rejection = (typeof rejections)[keyof typeof rejections];
 
 export function requestHeaders(own: PeerIdentity): OutgoingHttpHeaders {
   return {
@@ -71,10 +71,10 @@ function isCompatible(headers: IncomingHttpHeaders, serverVersion: string): bool
 }
 
 /** Why a request does not belong to this cluster; undefined if it does. */
-export function refusalOf(headers: IncomingHttpHeaders, own: PeerIdentity): Refusal | undefined {
-  if (!isCompatible(headers, own.serverVersion)) return refusals.incompatibleVersion;
+export function rejectionOf(headers: IncomingHttpHeaders, own: PeerIdentity): Rejection | undefined {
+  if (!isCompatible(headers, own.serverVersion)) return rejections.incompatibleVersion;
   const isOurs = headerOf(headers, clusterIdHeader) === idText(own.clusterId);
-  return isOurs ? undefined : refusals.clusterIdMismatch;
+  return isOurs ? undefined : rejections.clusterIdMismatch;
 }
 
 /** Only a member of the same cluster can say that this one was removed from it. */

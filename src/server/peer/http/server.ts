@@ -187,7 +187,7 @@ export function answer(response: ServerResponse, contentType: string, body: Buff
   response.end(body);
 }
 
-export function answerJson(response: ServerResponse, json: string): void {
+export function responseJson(response: ServerResponse, json: string): void {
   answer(response, "application/json", `${json}\n`);
 }
 

@@ -7,7 +7,7 @@ import {
   clusterIdHeader,
   headerOf,
   type PeerIdentity,
-  refusalOf,
+  rejectionOf,
   senderUrls,
   serverVersionHeader,
   takesFiles,
@@ -51,7 +51,7 @@ export function admit(
   response: ServerResponse,
 ): void {
   response.setHeader(clusterIdHeader, idText(own.clusterId));
-  const refusal = refusalOf(request.headers, own);
+  const refusal = rejectionOf(request.headers, own);
   if (refusal === undefined) return;
   const from = headerOf(request.headers, "X-Server-From") ?? "unknown";
   complaints.warn("refused a request of another member", `${from} ${refusal}`, {

@@ -26,7 +26,7 @@ import { Reachability } from "./reachability.ts";
 import { type StreamKind, StreamReader } from "./stream-reader.ts";
 import { StreamWriter } from "./stream-writer.ts";
 
-export interface LinkModules {
+export interface LinkDeps {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly dial: PeerDialer;
@@ -44,7 +44,7 @@ interface LinkOptions {
   /** The member has no running process. */
   readonly onGone: () => void;
   readonly onRemoved: () => void;
-  readonly modules: LinkModules;
+  readonly deps: LinkDeps;
 }
 
 /** All connections with one member: two streams that it reads, two that this member reads, and the pipeline. */
@@ -62,11 +62,11 @@ export class PeerLink {
   asked: { readonly atMs: MonotonicMs; readonly index: number; readonly term: number } | undefined;
 
   constructor(urls: readonly string[], options: LinkOptions) {
-    const { modules, own, peerId, frames, onGone, onRemoved } = options;
+    const { deps, own, peerId, frames, onGone, onRemoved } = options;
     const hex = idText(peerId);
     this.#options = options;
     this.picker = new UrlPicker(urls);
-    this.#reachability = new Reachability(hex, { ...modules, picker: this.picker, onGone });
+    this.#reachability = new Reachability(hex, { ...deps, picker: this.picker, onGone });
     this.#writers = {
       msgapp: this.#writer("msgapp", () => new MsgAppEncoder(frames)),
       message: this.#writer("message", () => messageStreamEncoder),
@@ -74,9 +74,9 @@ export class PeerLink {
     this.#pipeline = new Pipeline({
       own,
       picker: this.picker,
-      modules,
+      deps,
       onRemoved,
-      onSent: (bytes) => modules.metrics.sentBytes(hex, bytes),
+      onSent: (bytes) => deps.metrics.sentBytes(hex, bytes),
       onFailed: () => this.#dropped(),
     });
     const ends = { from: peerId, to: own.memberId };
@@ -103,8 +103,8 @@ export class PeerLink {
   /** The member reads a stream; the head of `response` has been sent. */
   attach(kind: StreamKind, response: ServerResponse): void {
     this.#writers[kind].attach(response);
-    const { modules, peerId } = this.#options;
-    modules.complaints.info(
+    const { deps, peerId } = this.#options;
+    deps.complaints.info(
       "established TCP streaming connection with remote peer",
       `${kind} ${idText(peerId)}`,
       this.#writerFields(kind),
@@ -128,19 +128,19 @@ export class PeerLink {
   }
 
   #dropped(): void {
-    this.#options.modules.metrics.sendFailed(idText(this.#options.peerId));
+    this.#options.deps.metrics.sendFailed(idText(this.#options.peerId));
     this.#options.onUnreachable();
   }
 
   #writer(kind: StreamKind, encoder: () => StreamEncoder): StreamWriter {
-    const { modules, peerId } = this.#options;
+    const { deps, peerId } = this.#options;
     return new StreamWriter({
       encoder,
-      clock: modules.clock,
-      onSent: (bytes) => modules.metrics.sentBytes(idText(peerId), bytes),
+      clock: deps.clock,
+      onSent: (bytes) => deps.metrics.sentBytes(idText(peerId), bytes),
       onClosed: (reason, lost) => {
         // A close by this member is not a loss.
-        modules.complaints[this.#isStopping ? "info" : "warn"](
+        deps.complaints[this.#isStopping ? "info" : "warn"](
           "lost TCP streaming connection with remote peer",
           `${kind} ${idText(peerId)}`,
           { ...this.#writerFields(kind), error: reason },
@@ -159,7 +159,7 @@ export class PeerLink {
   }
 
   #reader(kind: StreamKind, decoder: () => StreamDecoder): StreamReader {
-    const { modules, own, peerId, receive, onRemoved } = this.#options;
+    const { deps, own, peerId, receive, onRemoved } = this.#options;
     return new StreamReader({
       kind,
       own,
@@ -171,15 +171,15 @@ export class PeerLink {
       onTakesFiles: (takes) => {
         this.takesFiles = takes;
       },
-      onReceived: (bytes) => modules.metrics.receivedBytes(idText(peerId), bytes),
+      onReceived: (bytes) => deps.metrics.receivedBytes(idText(peerId), bytes),
       onRemoved,
-      modules,
+      deps,
     });
   }
 }
 
 /** A response has at most a reason. */
-const answerBytesMax = 64 * 1024;
+const responseBytesMax = 64 * 1024;
 
 interface PipelineOptions {
   readonly own: PeerIdentity;
@@ -188,7 +188,7 @@ interface PipelineOptions {
   readonly onFailed: (reason: string) => void;
   /** The member says that this one was removed from the cluster. */
   readonly onRemoved: () => void;
-  readonly modules: { readonly clock: Clock; readonly dial: PeerDialer };
+  readonly deps: { readonly clock: Clock; readonly dial: PeerDialer };
 }
 
 /** Later versions of 3.5 also respond with 403 to a message for another member. */
@@ -241,22 +241,22 @@ export class Pipeline {
 
   /** @returns what went wrong */
   async #post(body: Buffer): Promise<string | undefined> {
-    const { own, picker, modules, onRemoved } = this.#options;
+    const { own, picker, deps, onRemoved } = this.#options;
     const url = picker.pick();
     if (url === undefined) return "the member has no peer URL";
     try {
-      const answer = await exchange(modules, peerUrl(url, "/raft"), {
+      const response = await exchange(deps, peerUrl(url, "/raft"), {
         method: "POST",
         headers: { ...requestHeaders(own), ...takesFilesHeader, "Content-Type": "application/protobuf" },
         body,
         timeoutMs: pipelineTimeoutMs,
-        answerBytesMax,
+        responseBytesMax,
       });
-      if (answer.status === 204) return undefined;
+      if (response.status === 204) return undefined;
       picker.failed(url);
-      const reason = answer.body.toString("latin1").trim();
-      if (isRemoval(answer.status, reason) && speaksForCluster(answer.headers, own)) onRemoved();
-      return `answered ${answer.status}: ${reason}`;
+      const reason = response.body.toString("latin1").trim();
+      if (isRemoval(response.status, reason) && speaksForCluster(response.headers, own)) onRemoved();
+      return `answered ${response.status}: ${reason}`;
     } catch (error) {
       picker.failed(url);
       return error instanceof Error ? error.message : String(error);

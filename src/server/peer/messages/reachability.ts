@@ -5,7 +5,7 @@ import type { PeerMetrics } from "../port.ts";
 /** Both streams that this member reads. */
 const streamsWhenReachable = 2;
 
-interface ReachabilityModules {
+interface ReachabilityDeps {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: PeerMetrics;
@@ -20,7 +20,7 @@ interface ReachabilityModules {
  */
 export class Reachability {
   readonly #peerId: string;
-  readonly #modules: ReachabilityModules;
+  readonly #deps: ReachabilityDeps;
   #openStreams = 0;
   #sinceMs: MonotonicMs | undefined;
   /**
@@ -29,9 +29,9 @@ export class Reachability {
    */
   #refusing: Set<string> | undefined;
 
-  constructor(peerId: string, modules: ReachabilityModules) {
+  constructor(peerId: string, deps: ReachabilityDeps) {
     this.#peerId = peerId;
-    this.#modules = modules;
+    this.#deps = deps;
   }
 
   get sinceMs(): MonotonicMs | undefined {
@@ -41,7 +41,7 @@ export class Reachability {
   streamOpened(): void {
     this.#refusing = undefined;
     if (++this.#openStreams < streamsWhenReachable) return;
-    const { clock, metrics, logger } = this.#modules;
+    const { clock, metrics, logger } = this.#deps;
     this.#sinceMs = clock.monotonicMs();
     metrics.active(this.#peerId, true);
     logger.info("peer became active", { "peer-id": this.#peerId });
@@ -51,7 +51,7 @@ export class Reachability {
   streamClosed(reason?: string): void {
     if (--this.#openStreams === 0 && reason !== undefined) this.#refusing = new Set();
     if (this.#sinceMs === undefined) return;
-    const { metrics, logger } = this.#modules;
+    const { metrics, logger } = this.#deps;
     this.#sinceMs = undefined;
     metrics.active(this.#peerId, false);
     if (reason === undefined) return;
@@ -67,7 +67,7 @@ export class Reachability {
       return;
     }
     refusing.add(url);
-    const { picker, logger, onGone } = this.#modules;
+    const { picker, logger, onGone } = this.#deps;
     if (!picker.all.every((one) => refusing.has(one))) return;
     this.#refusing = undefined;
     logger.warn("peer is gone: nobody listens at any of its URLs", { "peer-id": this.#peerId });

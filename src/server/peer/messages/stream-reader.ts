@@ -16,7 +16,7 @@ import {
   clusterIdHeader,
   headerOf,
   type PeerIdentity,
-  refusals,
+  rejections,
   requestHeaders,
   speaksForCluster,
   takesFiles,
@@ -50,7 +50,7 @@ interface StreamReaderOptions {
   readonly onTakesFiles: (takes: boolean) => void;
   /** The member says that this one was removed from the cluster. */
   readonly onRemoved: () => void;
-  readonly modules: { readonly clock: Clock; readonly logger: Logger; readonly dial: PeerDialer };
+  readonly deps: { readonly clock: Clock; readonly logger: Logger; readonly dial: PeerDialer };
 }
 
 /** One connection, from the dial to its end. */
@@ -93,7 +93,7 @@ export class StreamReader {
 
   constructor(options: StreamReaderOptions) {
     this.#options = options;
-    this.#sinceMs = options.modules.clock.monotonicMs();
+    this.#sinceMs = options.deps.clock.monotonicMs();
     this.#dial();
   }
 
@@ -108,7 +108,7 @@ export class StreamReader {
   }
 
   #dial(): void {
-    const { picker, modules } = this.#options;
+    const { picker, deps } = this.#options;
     const url = picker.pick();
     if (url === undefined) {
       this.#retry(dialRetryLongestMs);
@@ -117,7 +117,7 @@ export class StreamReader {
     const request = this.#request(url);
     if (request === undefined) return;
     const attempt: Attempt = { request, url };
-    const timer = modules.clock.after(dialTimeoutMs, () => {
+    const timer = deps.clock.after(dialTimeoutMs, () => {
       this.#ended(attempt, `no answer within ${dialTimeoutMs} ms`);
     });
     this.#state = { kind: "dialling", attempt, timer };
@@ -129,9 +129,9 @@ export class StreamReader {
 
   /** undefined if this URL cannot be used: the next one is tried */
   #request(url: string): ClientRequest | undefined {
-    const { kind, own, peerId, picker, modules } = this.#options;
+    const { kind, own, peerId, picker, deps } = this.#options;
     try {
-      return modules.dial(peerUrl(url, `/raft/stream/${kind}/${idText(own.memberId)}`), {
+      return deps.dial(peerUrl(url, `/raft/stream/${kind}/${idText(own.memberId)}`), {
         method: "GET",
         headers: { ...requestHeaders(own), ...takesFilesHeader, "X-Raft-To": idText(peerId) },
         pooled: false,
@@ -165,10 +165,10 @@ export class StreamReader {
     if (statusCode === 410 && speaksForCluster(headers, own)) {
       this.#ended(attempt, "this member was removed from the cluster", dialRetryRefusedMs);
       onRemoved();
-    } else if (reason === refusals.clusterIdMismatch) {
+    } else if (reason === rejections.clusterIdMismatch) {
       const theirs = headerOf(headers, clusterIdHeader) ?? "unknown";
       this.#ended(attempt, `${reason}: the remote's is ${theirs}`, dialRetryRefusedMs);
-    } else if (reason === refusals.incompatibleVersion) {
+    } else if (reason === rejections.incompatibleVersion) {
       this.#ended(attempt, reason, dialRetryRefusedMs);
     } else {
       this.#ended(attempt, `answered ${statusCode}: ${reason}`);
@@ -176,24 +176,24 @@ export class StreamReader {
   }
 
   #opened(attempt: Attempt, response: IncomingMessage): void {
-    const { modules, decoder, reachability, onReceived } = this.#options;
+    const { deps, decoder, reachability, onReceived } = this.#options;
     this.#cancelTimer();
     const reading: State = {
       kind: "reading",
       attempt,
       timer: this.#silenceTimer(attempt, silenceMaxMs),
-      openedMs: modules.clock.monotonicMs(),
-      lastReadMs: modules.clock.monotonicMs(),
+      openedMs: deps.clock.monotonicMs(),
+      lastReadMs: deps.clock.monotonicMs(),
     };
     this.#state = reading;
     this.#complained.clear();
     this.#wasOpen = true;
-    modules.logger.info("established TCP streaming connection with remote peer", this.#fields());
+    deps.logger.info("established TCP streaming connection with remote peer", this.#fields());
     reachability.streamOpened();
     this.#options.onTakesFiles(takesFiles(response.headers));
     const decode = decoder();
     response.on("data", (chunk: Buffer) => {
-      reading.lastReadMs = modules.clock.monotonicMs();
+      reading.lastReadMs = deps.clock.monotonicMs();
       onReceived(chunk.length);
       this.#take(attempt, decode, chunk);
     });
@@ -214,14 +214,14 @@ export class StreamReader {
 
   /** If this process was suspended, whatever has arrived meanwhile is read before the stream counts as silent. */
   #silenceTimer(attempt: Attempt, waitMs: number): Timer {
-    const { clock } = this.#options.modules;
+    const { clock } = this.#options.deps;
     return clock.after(waitMs, () => clock.soon(() => this.#judgeSilence(attempt)));
   }
 
   #judgeSilence(attempt: Attempt): void {
     const state = this.#state;
     if (state.kind !== "reading" || state.attempt !== attempt) return;
-    const silentMs = this.#options.modules.clock.monotonicMs() - state.lastReadMs;
+    const silentMs = this.#options.deps.clock.monotonicMs() - state.lastReadMs;
     if (silentMs >= silenceMaxMs) this.#ended(attempt, `silent for ${silenceMaxMs} ms`);
     else state.timer = this.#silenceTimer(attempt, silenceMaxMs - silentMs);
   }
@@ -247,11 +247,11 @@ export class StreamReader {
 
   /** Dialling at once soon shows whether the member is still there. */
   #broke(openedMs: MonotonicMs, reason: string, retryMs: number): void {
-    const { modules, reachability } = this.#options;
-    modules.logger.warn("lost TCP streaming connection with remote peer", { ...this.#fields(), error: reason });
+    const { deps, reachability } = this.#options;
+    deps.logger.warn("lost TCP streaming connection with remote peer", { ...this.#fields(), error: reason });
     reachability.streamClosed(reason);
     // A stream that breaks right after opening is dialled no more often than one that cannot be opened.
-    if (modules.clock.monotonicMs() - openedMs < dialRetryLongestMs) {
+    if (deps.clock.monotonicMs() - openedMs < dialRetryLongestMs) {
       this.#retry(retryMs);
       return;
     }
@@ -261,7 +261,7 @@ export class StreamReader {
 
   /** The other process may not have started to listen yet. */
   #isExpected(): boolean {
-    const { clock } = this.#options.modules;
+    const { clock } = this.#options.deps;
     return !this.#wasOpen && clock.monotonicMs() - this.#sinceMs < firstContactMs;
   }
 
@@ -269,19 +269,19 @@ export class StreamReader {
     if (this.#isMentioned) return;
     this.#isMentioned = true;
     const fields = { ...this.#fields(), url, error };
-    this.#options.modules.logger.info("waiting for a remote peer to listen", fields);
+    this.#options.deps.logger.info("waiting for a remote peer to listen", fields);
   }
 
   #complain(url: string, error: string): void {
     if (this.#complained.has(error) || this.#complained.size >= complaintsPerOutageMax) return;
     this.#complained.add(error);
     const fields = { ...this.#fields(), url, error };
-    this.#options.modules.logger.warn("failed to open a stream of a remote peer", fields);
+    this.#options.deps.logger.warn("failed to open a stream of a remote peer", fields);
   }
 
   #retry(waitMs: number): void {
     this.#retryMs = Math.min(2 * this.#retryMs, dialRetryLongestMs);
-    const timer = this.#options.modules.clock.after(waitMs, () => this.#dial());
+    const timer = this.#options.deps.clock.after(waitMs, () => this.#dial());
     this.#state = { kind: "waiting", timer };
   }
 

@@ -12,11 +12,11 @@ import {
 } from "../../../wire/protobuf/index.ts";
 import { identifyCaller } from "../http/caller.ts";
 import { clusterIdHeader } from "../http/identity.ts";
-import { answer, answerJson, notFound, RequestError, readBody, requireMethod } from "../http/server.ts";
+import { answer, notFound, RequestError, readBody, requireMethod, responseJson } from "../http/server.ts";
 import { queryRequestBytesMax } from "../limits.ts";
 import type { RaftEndpointOptions } from "../messages/endpoints.ts";
 import type { PeerLease } from "../port.ts";
-import { leaseAnswerTag, queryTexts } from "./queries.ts";
+import { leaseResponseTag, queryTexts } from "./queries.ts";
 
 type Options = Pick<RaftEndpointOptions, "own" | "handler" | "directory" | "clock" | "bodies">;
 
@@ -37,11 +37,11 @@ export function serveVersion({ own, handler }: Options, request: IncomingMessage
 type Endpoint = (options: Options, request: IncomingMessage, response: ServerResponse) => Promise<void>;
 
 /** A GET endpoint without parameters. The response carries the cluster ID. */
-function told(contentType: string, answerOf: (options: Options) => string | Promise<string>): Endpoint {
+function told(contentType: string, responseOf: (options: Options) => string | Promise<string>): Endpoint {
   return async (options, request, response) => {
     requireMethod(request, response, "GET");
     response.setHeader(clusterIdHeader, idText(options.own.clusterId));
-    answer(response, contentType, await answerOf(options));
+    answer(response, contentType, await responseOf(options));
   };
 }
 
@@ -77,7 +77,7 @@ export async function servePromotion(
   const isId = /^\d{1,20}$/.test(text) && BigInt(text) <= 0xffff_ffff_ffff_ffffn;
   if (!isId) throw new RequestError(404, `member ${text} not found in cluster`);
   const members = await answered(promotionFailures, () => handler.promote(BigInt(text), identifyCaller(request)));
-  answerJson(response, members);
+  responseJson(response, members);
 }
 
 const promotionFailures: FailureTable = {
@@ -178,7 +178,7 @@ async function leaseParts(
   });
   const parts = [LeaseTimeToLiveResponse.encode(fixed), ...list];
   const length = parts.reduce((sum, part) => sum + part.length, 0);
-  const tag = Buffer.alloc(1 + sizeVarint(length), leaseAnswerTag);
+  const tag = Buffer.alloc(1 + sizeVarint(length), leaseResponseTag);
   writeVarint(length, tag, 1);
   return [tag, ...parts];
 }

@@ -44,12 +44,12 @@ test("before it has joined, a member can ask by URL", async (t) => {
   const two = await TestPeer.start(t, 2n, { clusterId: 0xfedc_ba98_7654_3210n });
   const { dial, close } = peerDialer();
   t.after(close);
-  const modules = { dial, clock: two.clock };
+  const deps = { dial, clock: two.clock };
   const versions = { server: "3.5.17", cluster: "3.5.0", isFlexible: true };
-  assert.deepEqual(await fetchVersion(two.url, modules), versions);
-  assert.deepEqual(await fetchMembers(two.url, modules), { clusterId: 0xfedc_ba98_7654_3210n, membersJson: "[]\n" });
+  assert.deepEqual(await fetchVersion(two.url, deps), versions);
+  assert.deepEqual(await fetchMembers(two.url, deps), { clusterId: 0xfedc_ba98_7654_3210n, membersJson: "[]\n" });
   const dead = await listen(t, (socket) => socket.destroy());
-  await assert.rejects(fetchMembers(dead, modules), new RegExp(dead));
+  await assert.rejects(fetchMembers(dead, deps), new RegExp(dead));
 });
 
 test("leases are renewed and looked up at another member", async (t) => {

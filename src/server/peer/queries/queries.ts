@@ -10,14 +10,14 @@ import {
 } from "../../../platform/base/index.ts";
 import { decodeInParts, etcdserverpb, leasepb, Reader } from "../../../wire/protobuf/index.ts";
 import {
-  type AskModules,
+  type AskDeps,
   type AskOptions,
   askAny,
   exchange,
   type PeerDialer,
   type PeerResponse,
   peerUrl,
-  readAnswer,
+  readResponse,
   type UrlPicker,
 } from "../http/client.ts";
 import { clusterIdHeader, headerOf, type PeerIdentity, requestHeaders } from "../http/identity.ts";
@@ -30,7 +30,7 @@ const protobuf = { "Content-Type": "application/protobuf" };
 const json = { "Content-Type": "application/json" };
 
 /** Tag of the only field of a LeaseInternalResponse. */
-export const leaseAnswerTag = 0x0a;
+export const leaseResponseTag = 0x0a;
 
 const noLease: PeerLease = { ttl: -1n, grantedTtl: 0n, keys: [] };
 
@@ -39,15 +39,15 @@ export function createQueries(toMember: ToMember): PeerQueries {
     askMember(toMember, id, options);
   return {
     async version(id) {
-      const answer = await ask(id, { path: "/version", timeoutMs: versionTimeoutMs });
-      return readAnswer(nameOf(id), answer, versionsFrom);
+      const response = await ask(id, { path: "/version", timeoutMs: versionTimeoutMs });
+      return readResponse(nameOf(id), response, versionsFrom);
     },
     async renewLease(id, leaseId) {
       const { LeaseKeepAliveRequest, LeaseKeepAliveResponse } = etcdserverpb;
       const body = LeaseKeepAliveRequest.encode(LeaseKeepAliveRequest.create({ id: leaseId }));
       const sent = { path: "/leases", method: "POST", headers: protobuf, body } as const;
-      return readAnswer(nameOf(id), await ask(id, sent), (answer) => {
-        const renewed = LeaseKeepAliveResponse.decode(answer);
+      return readResponse(nameOf(id), await ask(id, sent), (response) => {
+        const renewed = LeaseKeepAliveResponse.decode(response);
         if (renewed.id !== leaseId) throw new Error("lease: renew id mismatch");
         return renewed.ttl;
       });
@@ -56,9 +56,9 @@ export function createQueries(toMember: ToMember): PeerQueries {
       const body = timeToLiveRequest(leaseId, keys);
       const sent = { path: "/leases/internal", method: "POST", headers: protobuf, body } as const;
       try {
-        const answer = await ask(id, sent);
+        const response = await ask(id, sent);
         const pause = (): Promise<void> => toMember.clock.yield();
-        return await readAnswer(nameOf(id), answer, (bytes) => leaseFrom(bytes, leaseId, pause));
+        return await readResponse(nameOf(id), response, (bytes) => leaseFrom(bytes, leaseId, pause));
       } catch (error) {
         if (error instanceof EtcdError && error.kind === "LeaseNotFound") return noLease;
         throw error;
@@ -75,7 +75,7 @@ export function createQueries(toMember: ToMember): PeerQueries {
     async hashKv(id, revision) {
       const body = Buffer.from(JSON.stringify({ revision }));
       const sent = { path: "/members/hashkv", headers: json, body, timeoutMs: hashTimeoutMs };
-      return readAnswer(nameOf(id), await ask(id, sent), hashFrom);
+      return readResponse(nameOf(id), await ask(id, sent), hashFrom);
     },
   };
 }
@@ -86,18 +86,18 @@ function nameOf(id: bigint): string {
 
 /** @throws {EtcdError} The member's own error, if it is one. */
 async function askMember(
-  { own, urlsOf, ...modules }: ToMember,
+  { own, urlsOf, ...deps }: ToMember,
   id: bigint,
   options: Partial<AskOptions> & { readonly path: string },
 ): Promise<PeerResponse> {
   const urls = urlsOf(id)?.all ?? [];
   const headers = { ...requestHeaders(own), ...options.headers };
   const name = nameOf(id);
-  const answer = await askAny(modules, urls, { ...options, headers, name });
-  if (answer.status === 200) return answer;
-  const text = answer.body.toString("utf8").trim();
+  const response = await askAny(deps, urls, { ...options, headers, name });
+  if (response.status === 200) return response;
+  const text = response.body.toString("utf8").trim();
   throw (
-    errorFromText(text) ?? new Error(`${name} answered ${options.path} with ${answer.status}: ${text.slice(0, 256)}`)
+    errorFromText(text) ?? new Error(`${name} answered ${options.path} with ${response.status}: ${text.slice(0, 256)}`)
   );
 }
 
@@ -110,7 +110,7 @@ function timeToLiveRequest(id: bigint, keys: boolean): Buffer {
 async function leaseFrom(body: Buffer, leaseId: bigint, pause: () => Promise<void>): Promise<PeerLease> {
   const { LeaseInternalResponse } = leasepb;
   const reader = new Reader(body);
-  const isLease = body.length > 0 && reader.tag(LeaseInternalResponse.name) === leaseAnswerTag;
+  const isLease = body.length > 0 && reader.tag(LeaseInternalResponse.name) === leaseResponseTag;
   const encoded = isLease ? reader.bytes(LeaseInternalResponse.name) : body;
   const found = { id: 0n, ttl: 0n, grantedTtl: 0n };
   const keys: string[] = [];
@@ -148,7 +148,7 @@ function numberIn(value: unknown, name: string): number {
 }
 
 /** A probe response is little more than a timestamp. */
-const answerBytesMax = 4 * 1024;
+const responseBytesMax = 4 * 1024;
 
 interface ProberOptions {
   readonly own: PeerIdentity;
@@ -197,7 +197,7 @@ export class Prober {
         method: "GET",
         headers: requestHeaders(own),
         timeoutMs: probeIntervalMs,
-        answerBytesMax,
+        responseBytesMax,
       });
       if (status === 200) metrics.roundTrip(idText(id), (clock.monotonicMs() - startMs) / 1000);
     } catch {
@@ -237,7 +237,7 @@ function errorFromText(text: string): EtcdError | undefined {
 
 // Queries made before a member joins a cluster. They are addressed by URL, not by member ID.
 
-interface FetchOptions extends AskModules {
+interface FetchOptions extends AskDeps {
   /** @default 2 s */
   readonly timeoutMs?: number;
 }
@@ -250,22 +250,22 @@ interface FetchedMembers {
 
 /** `GET /members` at a peer URL. Rejects with an Error that names the URL. */
 export async function fetchMembers(url: string, options: FetchOptions): Promise<FetchedMembers> {
-  const answer = await fetchOk(url, "/members", options);
-  const clusterId = idFromText(headerOf(answer.headers, clusterIdHeader));
+  const response = await fetchOk(url, "/members", options);
+  const clusterId = idFromText(headerOf(response.headers, clusterIdHeader));
   if (clusterId === undefined) throw new Error(`${url}/members names no cluster ID`);
-  return { clusterId, membersJson: answer.body.toString() };
+  return { clusterId, membersJson: response.body.toString() };
 }
 
 /** `GET /version` at a peer URL. Rejects with an Error that names the URL. */
 export async function fetchVersion(url: string, options: FetchOptions): Promise<PeerVersions> {
-  return readAnswer(url, await fetchOk(url, "/version", options), versionsFrom);
+  return readResponse(url, await fetchOk(url, "/version", options), versionsFrom);
 }
 
 async function fetchOk(url: string, path: string, options: FetchOptions) {
-  const { timeoutMs = versionTimeoutMs, ...modules } = options;
-  const answer = await askAny(modules, [url], { path, name: url, timeoutMs });
-  if (answer.status === 200) return answer;
-  throw new Error(`${url}${path} answered ${answer.status}`);
+  const { timeoutMs = versionTimeoutMs, ...deps } = options;
+  const response = await askAny(deps, [url], { path, name: url, timeoutMs });
+  if (response.status === 200) return response;
+  throw new Error(`${url}${path} answered ${response.status}`);
 }
 
 /** @throws {Error} If the bytes are not a response of `/version`. */

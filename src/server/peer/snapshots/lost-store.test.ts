@@ -56,11 +56,11 @@ test("a store goes to members of the cluster only", async (t) => {
     copyStore: () => assert.fail("opened the store for a stranger"),
     isRemoved: (id: bigint) => id === 5n,
   };
-  const refusal = (who: { memberId?: bigint; clusterId?: bigint }, status: number) =>
+  const rejection = (who: { memberId?: bigint; clusterId?: bigint }, status: number) =>
     assert.rejects(asking(t, handler, who), new RegExp(`answered ${status} to member ${idText(who.memberId ?? 1n)}$`));
-  await refusal({ memberId: 3n }, 404);
-  await refusal({ memberId: 5n }, 410);
-  await refusal({ clusterId: 0xc2n }, 412);
+  await rejection({ memberId: 3n }, 404);
+  await rejection({ memberId: 5n }, 410);
+  await rejection({ clusterId: 0xc2n }, 412);
 });
 
 test("a store that cannot be read to its end is reported to its receiver", async (t) => {

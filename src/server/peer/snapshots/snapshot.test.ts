@@ -306,12 +306,12 @@ test("reading the body fails if the sender is silent or closes it early", async 
 });
 
 async function post(peer: TestPeer, body: Buffer): Promise<readonly [number, string]> {
-  const answer = await fetch(`${peer.url}/raft/snapshot`, {
+  const response = await fetch(`${peer.url}/raft/snapshot`, {
     method: "POST",
     headers: Object.fromEntries(headers.slice(1).map((line) => line.split(": "))),
     body: new Uint8Array(body),
   });
-  return [answer.status, (await answer.text()).trim()];
+  return [response.status, (await response.text()).trim()];
 }
 
 test("anything but a snapshot for this member is refused", async (t) => {
@@ -341,5 +341,5 @@ test("each sender sends one snapshot at a time, and their total number is limite
   assert.equal((await send(11))[0], 503);
   assert.equal((await send(99))[0], 503);
   for (const resolve of waiting) resolve();
-  for (const answer of first) assert.equal((await answer)[0], 204);
+  for (const response of first) assert.equal((await response)[0], 204);
 });

@@ -6,7 +6,7 @@ import { peerUrl, type UrlPicker } from "../http/client.ts";
 import { formatHeader, type PeerIdentity, requestHeaders, speaksForCluster } from "../http/identity.ts";
 import { Watchdog } from "../http/request-body.ts";
 import { snapshotKeepAliveMs, snapshotResponseTimeoutMs, snapshotSilenceMaxMs } from "../limits.ts";
-import type { LinkModules } from "../messages/peer-link.ts";
+import type { LinkDeps } from "../messages/peer-link.ts";
 import { isRemoval } from "../messages/peer-link.ts";
 import type { SnapshotBody } from "../port.ts";
 
@@ -14,7 +14,7 @@ interface UploaderOptions {
   readonly own: PeerIdentity;
   /** undefined if it is not a member */
   readonly urlsOf: (id: bigint) => UrlPicker | undefined;
-  readonly modules: LinkModules;
+  readonly deps: LinkDeps;
   readonly onSent: (id: bigint, ok: boolean) => void;
   /** The member says that this one was removed from the cluster. */
   readonly onRemoved: () => void;
@@ -43,7 +43,7 @@ export class SnapshotUploader {
   }
 
   send(message: Message, body: SnapshotBody): void {
-    const { urlsOf, modules, onSent } = this.#options;
+    const { urlsOf, deps, onSent } = this.#options;
     const id = message.to;
     const picker = urlsOf(id);
     const url = picker?.pick();
@@ -52,10 +52,10 @@ export class SnapshotUploader {
     if (request === undefined) {
       picker?.failed(url);
       body.close();
-      modules.clock.soon(() => onSent(id, false));
+      deps.clock.soon(() => onSent(id, false));
       return;
     }
-    const upload = new SnapshotUpload(request, modules.clock);
+    const upload = new SnapshotUpload(request, deps.clock);
     const ended = this.#deliver(message, upload, { head, body }).then((ok) => {
       if (!ok) picker?.failed(url);
       this.#deliveries.delete(id);
@@ -78,7 +78,7 @@ export class SnapshotUploader {
 
   /** undefined if the member has no usable URL */
   #request(url: string | undefined, { head, body: { format, sizeBytes } }: Parts): ClientRequest | undefined {
-    const { own, modules } = this.#options;
+    const { own, deps } = this.#options;
     if (url === undefined) return undefined;
     const headers = {
       ...requestHeaders(own),
@@ -89,9 +89,9 @@ export class SnapshotUploader {
     };
     try {
       const target = peerUrl(url, "/raft/snapshot");
-      return modules.dial(target, { method: "POST", headers, pooled: false });
+      return deps.dial(target, { method: "POST", headers, pooled: false });
     } catch (error) {
-      modules.logger.warn("failed to send database snapshot", {
+      deps.logger.warn("failed to send database snapshot", {
         url,
         error: error instanceof Error ? error.message : String(error),
       });
@@ -100,7 +100,7 @@ export class SnapshotUploader {
   }
 
   async #deliver(message: Message, upload: SnapshotUpload, { head, body }: Parts): Promise<boolean> {
-    const { clock, logger, metrics } = this.#options.modules;
+    const { clock, logger, metrics } = this.#options.deps;
     const to = idText(message.to);
     const fields: LogFields = {
       "snapshot-index": message.snapshot?.metadata.index,
@@ -137,7 +137,7 @@ export class SnapshotUploader {
   }
 }
 
-interface UploadAnswer {
+interface UploadResponse {
   readonly status: number;
   readonly headers: IncomingMessage["headers"];
   /** The start of the response's body. */
@@ -151,7 +151,7 @@ const reasonCharactersMax = 1024;
 class SnapshotUpload {
   readonly #request: ClientRequest;
   readonly #watchdog: Watchdog;
-  readonly #answer: Promise<UploadAnswer>;
+  readonly #answer: Promise<UploadResponse>;
   #isAnswered = false;
   #bodyBytes = 0;
   /** Continues the upload, which waits for its last write. */
@@ -181,7 +181,7 @@ class SnapshotUpload {
    * Rejects if the body cannot be read or the receiver cannot be reached. The response may come before the end of the
    * body.
    */
-  async run(head: Buffer, body: SnapshotBody): Promise<UploadAnswer> {
+  async run(head: Buffer, body: SnapshotBody): Promise<UploadResponse> {
     try {
       await this.#write(head);
       let sent = 0;
@@ -216,8 +216,8 @@ class SnapshotUpload {
     this.#watchdog.moved();
   }
 
-  #listen(): Promise<UploadAnswer> {
-    return new Promise<UploadAnswer>((resolve, reject) => {
+  #listen(): Promise<UploadResponse> {
+    return new Promise<UploadResponse>((resolve, reject) => {
       this.#request.on("error", reject);
       this.#request.on("close", () => reject(new Error("closed by the remote")));
       this.#request.on("response", (response) => {

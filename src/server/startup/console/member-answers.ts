@@ -32,13 +32,13 @@ const memberList = { path: "cluster/member/list", response: services["etcdserver
 const userList = { path: "auth/user/list", response: services["etcdserverpb.Auth"].UserList.response };
 const status = { path: "maintenance/status", response: services["etcdserverpb.Maintenance"].Status.response };
 
-export interface MemberConsoleModules {
+export interface MemberConsoleDeps {
   readonly member: Member;
   readonly settings: Settings;
   readonly clock: Clock;
 }
 
-interface AnswersModules extends MemberConsoleModules {
+interface AnswersDeps extends MemberConsoleDeps {
   readonly gateway: HttpHandler;
   readonly reports: typeof import("../../../console/backend/reports.ts");
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -57,14 +57,14 @@ function writersCommand({ auditLog }: Settings): string {
 }
 
 export class MemberAnswers implements ConsoleAnswers {
-  readonly #modules: AnswersModules;
+  readonly #deps: AnswersDeps;
 
-  constructor(modules: AnswersModules) {
-    this.#modules = modules;
+  constructor(deps: AnswersDeps) {
+    this.#deps = deps;
   }
 
   async host(): Promise<ConsoleHost> {
-    const { member, settings } = this.#modules;
+    const { member, settings } = this.#deps;
     const endpoints = settings.advertiseClientUrls.map(({ href }) => href).join(",");
     return {
       servedBy: "member",
@@ -77,7 +77,7 @@ export class MemberAnswers implements ConsoleAnswers {
   }
 
   async members(visitor: Visitor): Promise<ConsoleMembers> {
-    const { member, gateway, settings } = this.#modules;
+    const { member, gateway, settings } = this.#deps;
     const { members } = await askGateway(gateway, memberList, visitor);
     const own = await askGateway(gateway, status, visitor);
     const tls = tlsAsClient(settings);
@@ -92,7 +92,7 @@ export class MemberAnswers implements ConsoleAnswers {
 
   /** Runs with the visitor's permissions. */
   async doctor(visitor: Visitor): Promise<ConsoleFindings> {
-    const { gateway, settings, reports } = this.#modules;
+    const { gateway, settings, reports } = this.#deps;
     const { members } = await askGateway(gateway, memberList, visitor);
     const isAdmitted = await this.#admitRoot(visitor).then(
       () => true,
@@ -110,13 +110,13 @@ export class MemberAnswers implements ConsoleAnswers {
   /** Requires the root role, like taking a snapshot. */
   async backups(visitor: Visitor): Promise<ConsoleBackups> {
     await this.#admitRoot(visitor);
-    const { reports } = this.#modules;
+    const { reports } = this.#deps;
     return reports.backupsIn(this.#backupDirectory, { setting: reports.backupVariableName });
   }
 
   /** Requires the root role: the response reveals the names of other users. */
   async writers(visitor: Visitor, request: ConsoleWritersRequest): Promise<ConsoleWriters> {
-    const { settings, reports } = this.#modules;
+    const { settings, reports } = this.#deps;
     await this.#admitRoot(visitor);
     if (!this.#hasAuditFile) {
       throw new StatusError(StatusCode.unimplemented, writersCommand(settings));
@@ -125,17 +125,17 @@ export class MemberAnswers implements ConsoleAnswers {
   }
 
   get #backupDirectory(): string {
-    const { settings, reports, env } = this.#modules;
+    const { settings, reports, env } = this.#deps;
     return reports.backupDirectoryOf(settings.dataDir, env);
   }
 
   get #hasAuditFile(): boolean {
-    return this.#modules.settings.auditLog.includes("/");
+    return this.#deps.settings.auditLog.includes("/");
   }
 
   /** @throws {StatusError} unless the visitor has the root role or authentication is disabled */
   async #admitRoot(visitor: Visitor): Promise<void> {
-    const { member, gateway } = this.#modules;
+    const { member, gateway } = this.#deps;
     const { users } = member;
     // Every user's page sends this request. Check here first: a refusal by the gateway would be audited as an attempt
     // by the user.
@@ -147,13 +147,13 @@ export class MemberAnswers implements ConsoleAnswers {
   }
 
   async member(id: bigint): Promise<HttpHandler> {
-    if (id === this.#modules.member.id) return this.#modules.gateway;
+    if (id === this.#deps.member.id) return this.#deps.gateway;
     throw new StatusError(StatusCode.unimplemented, elsewhere);
   }
 
   /** Requires permission to list members, which every authenticated user has. */
   async certificates(visitor: Visitor): Promise<ConsoleCertificates> {
-    const { gateway, settings } = this.#modules;
+    const { gateway, settings } = this.#deps;
     await askGateway(gateway, memberList, visitor);
     const { certFile, peerCertFile, trustedCaFile, peerTrustedCaFile } = settings;
     const wanted = new Map<string, ConsoleCertificate["kind"]>([
@@ -175,7 +175,7 @@ export class MemberAnswers implements ConsoleAnswers {
   }
 
   #certificate(bytes: Buffer, kind: ConsoleCertificate["kind"]): ConsoleCertificate {
-    const { clock, settings } = this.#modules;
+    const { clock, settings } = this.#deps;
     const certificate = new X509Certificate(bytes);
     const { dns, ip } = namesOf(certificate);
     const subject = certificate.subject.replaceAll("\n", ", ");
@@ -188,7 +188,7 @@ export class MemberAnswers implements ConsoleAnswers {
 const { Status } = services["etcdserverpb.Maintenance"];
 
 /** Status timeout. A member that exceeds it is shown without its state. */
-const answerMs = 3_000;
+const responseMs = 3_000;
 
 /** The status of another member, which is available to any client that can connect. */
 async function statusOf(
@@ -199,7 +199,7 @@ async function statusOf(
   const client = new LightClient({ endpoints: member.clientUrls, tls, whenUnreachable: "fail" });
   try {
     const request = etcdserverpb.StatusRequest.create();
-    return { status: await client.unary(Status, request, { timeoutMs: answerMs }) };
+    return { status: await client.unary(Status, request, { timeoutMs: responseMs }) };
   } catch (error) {
     const { cause, message } = error as Error;
     return { failure: cause instanceof Error ? cause.message : message };

@@ -1,13 +1,13 @@
-import { consoleHandler, PageFiles, pageFolder } from "../../../console/index.ts";
+import { consoleHandler, PageFiles, pageDirectory } from "../../../console/index.ts";
 import type { HttpHandler } from "../../../wire/http/index.ts";
-import { MemberAnswers, type MemberConsoleModules } from "./member-answers.ts";
+import { MemberAnswers, type MemberConsoleDeps } from "./member-answers.ts";
 
 /** The console at the member's client URLs. @throws {Error} without the page */
-export async function openConsole(modules: MemberConsoleModules): Promise<(gateway: HttpHandler) => HttpHandler> {
+export async function openConsole(deps: MemberConsoleDeps): Promise<(gateway: HttpHandler) => HttpHandler> {
   const [files, reports] = await Promise.all([
-    pageFolder().then((folder) => PageFiles.read(folder)),
+    pageDirectory().then((directory) => PageFiles.read(directory)),
     import("../../../console/backend/reports.ts"),
   ]);
-  const answersFor = (gateway: HttpHandler) => new MemberAnswers({ ...modules, gateway, reports, env: process.env });
+  const answersFor = (gateway: HttpHandler) => new MemberAnswers({ ...deps, gateway, reports, env: process.env });
   return (gateway) => consoleHandler({ files, answers: answersFor(gateway) });
 }

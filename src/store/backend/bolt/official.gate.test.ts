@@ -9,10 +9,10 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { promisify } from "node:util";
 import {
-  officialEtcdctl,
-  officialSnapshotTool,
-  requireOfficial,
-  startOfficialEtcd,
+  requireUpstream,
+  startUpstreamEtcd,
+  upstreamEtcdctl,
+  upstreamSnapshotTool,
 } from "../../../../test/support/official.ts";
 import { crc32c } from "../../../platform/base/index.ts";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
@@ -46,14 +46,14 @@ async function temporaryDir(t: TestContext): Promise<string> {
   return dir;
 }
 
-async function etcdctl(args: readonly string[], program = officialEtcdctl): Promise<string> {
+async function etcdctl(args: readonly string[], program = upstreamEtcdctl): Promise<string> {
   const env = { ...process.env, ETCDCTL_API: "3" };
   const { stdout } = await run(program, args, { env, maxBuffer: 2 ** 28 });
   return stdout;
 }
 
 function snapshotTool(args: readonly string[]): Promise<string> {
-  return etcdctl(["snapshot", ...args], officialSnapshotTool);
+  return etcdctl(["snapshot", ...args], upstreamSnapshotTool);
 }
 
 interface SnapshotStatus {
@@ -105,8 +105,8 @@ function putRecord(revision: number, value: Buffer): BoltPair {
 }
 
 test("upstream etcd starts from an image and writes to it", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  if (requireOfficial(t, "etcdctl") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcdctl") === undefined) return;
   const random = new SeededRandom(1);
   const pairs = Array.from({ length: 5_000 }, (_, n) => {
     const valueBytes = n % 500 === 0 ? 400_000 : random.below(n % 10 === 0 ? 9_000 : 300);
@@ -125,7 +125,7 @@ test("upstream etcd starts from an image and writes to it", async (t) => {
   });
   const dataDir = join(dir, "data");
   await snapshotTool(["restore", image, "--skip-hash-check", "--data-dir", dataDir]);
-  const { child, clientUrl } = await startOfficialEtcd(t, ["--data-dir", dataDir]);
+  const { child, clientUrl } = await startUpstreamEtcd(t, ["--data-dir", dataDir]);
   const endpoint = ["--endpoints", clientUrl];
   const found = await etcdctl([...endpoint, "get", "key/", "--prefix", "--print-value-only"]);
   const values = pairs.map(({ value }) => `${KeyValue.decode(value).value}\n`);
@@ -143,10 +143,10 @@ test("upstream etcd starts from an image and writes to it", async (t) => {
 });
 
 test("files of upstream etcd are read to the last byte", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  if (requireOfficial(t, "etcdctl") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcdctl") === undefined) return;
   const random = new SeededRandom(2);
-  const { child, clientUrl, dataDir } = await startOfficialEtcd(t);
+  const { child, clientUrl, dataDir } = await startUpstreamEtcd(t);
   const expected = new Map<string, string>();
   for (let n = 0; n < 600; n++) {
     const key = random.bytes(1 + random.below(2)).toString("base64");

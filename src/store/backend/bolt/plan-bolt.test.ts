@@ -159,11 +159,11 @@ test("planning and writing yield to other work", async () => {
 
 test("a bucket that returns other records the second time is an error", async () => {
   for (const second of [numberedPairs(10, 100), numberedPairs(1_000, 100)]) {
-    const answers = [numberedPairs(100, 100), second];
+    const responses = [numberedPairs(100, 100), second];
     const bucket: BoltBucket = {
       name: "key",
       async *pairs() {
-        yield answers.shift()!;
+        yield responses.shift()!;
       },
     };
     const image = await planBolt([bucket], { clock });

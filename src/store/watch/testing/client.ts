@@ -23,8 +23,8 @@ export class WatchClient implements WatchSink {
 
   send(pieces: WatchPieces): boolean {
     const response = WatchResponse.decode(Buffer.concat(pieces));
-    const isAnswer = response.events.length === 0;
-    assert.ok(this.#room > 0 || isAnswer, "no events are sent to a client that is full");
+    const isResponse = response.events.length === 0;
+    assert.ok(this.#room > 0 || isResponse, "no events are sent to a client that is full");
     this.responses.push(response);
     return --this.#room > 0;
   }

@@ -1,5 +1,5 @@
 import { StatusCode, type StatusError } from "../../grpc/index.ts";
-import type { HttpAnswer } from "../http-handler.ts";
+import type { HttpResponse } from "../http-handler.ts";
 
 /** From grpc-gateway's HTTPStatusFromCode. All other codes are 500. */
 const httpStatuses: Readonly<Partial<Record<StatusCode, number>>> = {
@@ -28,7 +28,7 @@ export function errorText({ code, message }: Pick<StatusError, "code" | "message
   return JSON.stringify({ code, ...(message !== "" && { message }) });
 }
 
-export function errorAnswer(error: Pick<StatusError, "code" | "message">): HttpAnswer {
+export function errorResponse(error: Pick<StatusError, "code" | "message">): HttpResponse {
   const { code, message } = error;
   return {
     status: httpStatusOf(code),

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { LocalCalls, unary } from "../../grpc/index.ts";
 import { mvccpb, services } from "../../protobuf/index.ts";
-import type { HttpAnswer, HttpRequest } from "../http-handler.ts";
+import type { HttpRequest, HttpResponse } from "../http-handler.ts";
 import { jsonGateway } from "./gateway.ts";
 
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
@@ -54,7 +54,7 @@ function peerNamed(name: string | undefined): HttpRequest["peer"] {
   };
 }
 
-function shown({ status, body }: HttpAnswer): unknown {
+function shown({ status, body }: HttpResponse): unknown {
   return [status, body];
 }
 

@@ -12,10 +12,17 @@ import {
 import type { HeaderField } from "../../http2/index.ts";
 import { JsonError } from "../../json/index.ts";
 import type { MethodDescriptor } from "../../protobuf/index.ts";
-import { type HttpAnswer, type HttpHandler, type HttpRequest, isCutOff, isWhole, textAnswer } from "../http-handler.ts";
+import {
+  type HttpHandler,
+  type HttpRequest,
+  type HttpResponse,
+  isCutOff,
+  isWhole,
+  textResponse,
+} from "../http-handler.ts";
 import { pieceBytes } from "../limits.ts";
 import { escapedForHtml, messageText } from "./answer-text.ts";
-import { errorAnswer, errorText, httpStatusOf } from "./errors.ts";
+import { errorResponse, errorText, httpStatusOf } from "./errors.ts";
 import { RequestDecoder } from "./request-decoder.ts";
 import { routes } from "./routes.ts";
 
@@ -32,7 +39,7 @@ interface CallOptions extends GatewayOptions {
   readonly decoder: RequestDecoder;
 }
 
-const answerHeaders = { "Content-Type": "application/json", "Grpc-Metadata-Content-Type": "application/grpc" };
+const responseHeaders = { "Content-Type": "application/json", "Grpc-Metadata-Content-Type": "application/grpc" };
 
 export function jsonGateway(options: GatewayOptions): HttpHandler {
   const shared = { ...options, decoder: new RequestDecoder(options) };
@@ -40,7 +47,7 @@ export function jsonGateway(options: GatewayOptions): HttpHandler {
 }
 
 /** For clients that have disconnected. */
-const nobodyThere: HttpAnswer = { status: 499, headers: {}, body: "" };
+const nobodyThere: HttpResponse = { status: 499, headers: {}, body: "" };
 
 /** undefined for an unexpected error. */
 function findStatus(error: unknown): Pick<StatusError, "code" | "message"> | undefined {
@@ -51,9 +58,9 @@ function findStatus(error: unknown): Pick<StatusError, "code" | "message"> | und
 }
 
 /** The gateway ignores names in certificates. Upstream refuses such requests, so that nobody relies on the name. */
-function refuseCertificate({ isTls, peer }: HttpRequest, { isAuthEnabled }: GatewayOptions): HttpAnswer | undefined {
+function rejectCertificate({ isTls, peer }: HttpRequest, { isAuthEnabled }: GatewayOptions): HttpResponse | undefined {
   if (!isTls || !isAuthEnabled() || !peer.certificate()?.subject?.CN) return undefined;
-  return textAnswer(
+  return textResponse(
     400,
     "CommonName of client sending a request against gateway will be ignored and not used as expected\n",
   );
@@ -89,11 +96,11 @@ class GatewayCall {
     this.#options = options;
   }
 
-  async respond(): Promise<HttpAnswer> {
-    const refusal = refuseCertificate(this.#request, this.#options);
-    if (refusal !== undefined) {
+  async respond(): Promise<HttpResponse> {
+    const rejection = rejectCertificate(this.#request, this.#options);
+    if (rejection !== undefined) {
       this.#reportRejection(StatusCode.invalidArgument);
-      return refusal;
+      return rejection;
     }
     try {
       const response = await this.#run(methodFor(this.#request));
@@ -107,7 +114,7 @@ class GatewayCall {
       const isGone = isCutOff(this.#request.body);
       if (this.#call !== undefined) this.#call.cancel();
       else this.#reportRejection(status?.code ?? (isGone ? StatusCode.cancelled : StatusCode.unknown));
-      if (status !== undefined) return errorAnswer(status);
+      if (status !== undefined) return errorResponse(status);
       if (isGone) return nobodyThere;
       throw error;
     }
@@ -120,7 +127,7 @@ class GatewayCall {
   }
 
   /** @throws {StatusError | JsonError} */
-  async #run(method: MethodDescriptor): Promise<HttpAnswer> {
+  async #run(method: MethodDescriptor): Promise<HttpResponse> {
     const timeoutMs = timeoutOf(this.#request);
     const messages = this.#options.decoder.messages(this.#request.body, method.request);
     const { value: first } = await messages.next();
@@ -154,23 +161,23 @@ class GatewayCall {
     call.finishRequests();
   }
 
-  async #whole(call: LocalCall, { response }: MethodDescriptor): Promise<HttpAnswer> {
+  async #whole(call: LocalCall, { response }: MethodDescriptor): Promise<HttpResponse> {
     const message = await call.next();
     if (message === undefined) return nobodyThere;
     // Throws if the call failed after its response.
     await call.next();
     const text = messageText(response, message, this.#options.clock);
-    if (message.length > pieceBytes) return { status: 200, headers: answerHeaders, body: text };
+    if (message.length > pieceBytes) return { status: 200, headers: responseHeaders, body: text };
     let body = "";
     for await (const piece of text) body += piece;
-    return { status: 200, headers: answerHeaders, body };
+    return { status: 200, headers: responseHeaders, body };
   }
 
-  async #stream(call: LocalCall, method: MethodDescriptor): Promise<HttpAnswer> {
+  async #stream(call: LocalCall, method: MethodDescriptor): Promise<HttpResponse> {
     try {
       const first = await call.next();
       if (first === undefined) return { status: 200, headers: {}, body: nothing() };
-      return { status: 200, headers: answerHeaders, body: this.#lines(call, { method, first }) };
+      return { status: 200, headers: responseHeaders, body: this.#lines(call, { method, first }) };
     } catch (error) {
       if (!(error instanceof StatusError)) throw error;
       const headers = { "Content-Type": "application/json" };

@@ -23,8 +23,8 @@ if (outcome.succeeded) {
 const first: IteratorResult<WatchEvent, undefined> = await changes.next();
 if (first.done !== true && first.value.type === "put") console.log("seen", first.value.value);
 
-const answer: number = await client.lock("one", (signal: AbortSignal) => (signal.aborted ? 0 : 42));
-console.log("locked", answer);
+const response: number = await client.lock("one", (signal: AbortSignal) => (signal.aborted ? 0 : 42));
+console.log("locked", response);
 try {
   await client.get("stock/tea", { revision: 1_000 });
 } catch (error) {

@@ -20,8 +20,8 @@ export async function renewTogether(t: TestContext): Promise<number> {
     assert.equal(outcome.kind, "answered");
     return outcome.kind === "answered" ? outcome.response.ttl : undefined;
   };
-  const answers = await Promise.all(Array.from({ length: 300 }, renew));
-  assert.deepEqual([...new Set(answers)], [60n]);
+  const responses = await Promise.all(Array.from({ length: 300 }, renew));
+  assert.deepEqual([...new Set(responses)], [60n]);
   const { body = "" } = (await getText(`http://${member.endpoint}/metrics`)) ?? {};
   const renewed = Number(/^etcd_debugging_lease_renewed_total (\d+)/m.exec(body)?.[1]);
   await client.ask(LeaseRevoke, etcdserverpb.LeaseRevokeRequest.create({ id }));

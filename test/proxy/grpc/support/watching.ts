@@ -8,14 +8,14 @@ type WatchResponse = etcdserverpb.WatchResponse;
 /** One stream of a client, which must never be cut, and everything that arrives on it. */
 export class WatchingClient {
   readonly #stream: ReturnType<typeof this.open>;
-  readonly #answers: WatchResponse[] = [];
+  readonly #responses: WatchResponse[] = [];
   #failure: Error | undefined;
   #wake = (): void => undefined;
 
   constructor(client: EtcdClient, metadata: Readonly<Record<string, string>> = {}) {
     this.#stream = this.open(client, metadata);
-    this.#stream.on("data", (answer: WatchResponse) => {
-      this.#answers.push(answer);
+    this.#stream.on("data", (response: WatchResponse) => {
+      this.#responses.push(response);
       this.#wake();
     });
     this.#stream.on("error", (error: Error) => {
@@ -35,9 +35,9 @@ export class WatchingClient {
   }
 
   /** The first answer so far or to come that fits. @throws {Error} if the stream ends before */
-  async answer(fits: (answer: WatchResponse) => boolean): Promise<WatchResponse> {
+  async answer(fits: (response: WatchResponse) => boolean): Promise<WatchResponse> {
     for (;;) {
-      const found = this.#answers.find(fits);
+      const found = this.#responses.find(fits);
       if (found !== undefined) return found;
       if (this.#failure !== undefined) throw this.#failure;
       await new Promise<void>((resolve) => {
@@ -47,7 +47,7 @@ export class WatchingClient {
   }
 
   created(count = 1): Promise<WatchResponse> {
-    return this.answer(() => this.#answers.filter(({ created }) => created).length >= count);
+    return this.answer(() => this.#responses.filter(({ created }) => created).length >= count);
   }
 
   /** Resolves when an event of this revision has arrived. */
@@ -61,7 +61,7 @@ export class WatchingClient {
   }
 
   events(watchId = 0n): mvccpb.Event[] {
-    return this.#answers.filter((one) => one.watchId === watchId).flatMap(({ events }) => events);
+    return this.#responses.filter((one) => one.watchId === watchId).flatMap(({ events }) => events);
   }
 
   close(): void {

@@ -22,7 +22,7 @@ export function requireBalancers(t: TestContext): boolean {
 
 interface BalancerOptions {
   readonly program: ProgramName;
-  readonly folder: string;
+  readonly directory: string;
   /** `host:port` */
   readonly listen: string;
   /** The configuration, without what every test needs. */
@@ -32,9 +32,9 @@ interface BalancerOptions {
 /** Resolves when it listens. It ends with the test. */
 export async function startBalancer(
   t: TestContext,
-  { program, folder, listen, configuration }: BalancerOptions,
+  { program, directory, listen, configuration }: BalancerOptions,
 ): Promise<void> {
-  const own = join(folder, `${program}-${listen}`);
+  const own = join(directory, `${program}-${listen}`);
   await mkdir(own);
   const file = join(own, "conf");
   await writeFile(file, around[program](configuration, own));
@@ -59,22 +59,22 @@ export async function startBalancer(
   });
 }
 
-const around: Readonly<Record<ProgramName, (inner: string, folder: string) => string>> = {
+const around: Readonly<Record<ProgramName, (inner: string, directory: string) => string>> = {
   haproxy: (inner) => `defaults
   timeout connect 5s
   timeout client 1h
   timeout server 1h
 ${inner}`,
-  nginx: (inner, folder) => `daemon off;
-pid ${folder}/pid;
+  nginx: (inner, directory) => `daemon off;
+pid ${directory}/pid;
 events {}
 http {
   access_log off;
-  client_body_temp_path ${folder}/body;
-  proxy_temp_path ${folder}/proxy;
-  fastcgi_temp_path ${folder}/fastcgi;
-  uwsgi_temp_path ${folder}/uwsgi;
-  scgi_temp_path ${folder}/scgi;
+  client_body_temp_path ${directory}/body;
+  proxy_temp_path ${directory}/proxy;
+  fastcgi_temp_path ${directory}/fastcgi;
+  uwsgi_temp_path ${directory}/uwsgi;
+  scgi_temp_path ${directory}/scgi;
 ${inner}
 }
 `,

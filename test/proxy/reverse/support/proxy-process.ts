@@ -24,7 +24,7 @@ export class ProxyProcess {
   readonly dataDir: string;
   readonly client: EtcdClient;
   /** For tests that treat it like a member. */
-  readonly isOfficial = false;
+  readonly isUpstream = false;
   readonly #options: ProxyOptions;
   readonly #log = new ServerLog();
   #process: EtcdProcess | undefined;

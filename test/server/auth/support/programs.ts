@@ -186,9 +186,9 @@ export class ProgramRun {
       }
       // While authentication is disabled, 3.4 refuses invalid tokens.
       if (method === (Auth.AuthDisable as MethodDescriptor)) this.#tokens.clear();
-      const { header: _, token: given, ...answer } = plainOf(method.response, outcome.response);
-      if (Array.isArray(answer.perm)) return { ...answer, perm: inAnyOrder(answer.perm) };
-      if (typeof given !== "string") return answer;
+      const { header: _, token: given, ...response } = plainOf(method.response, outcome.response);
+      if (Array.isArray(response.perm)) return { ...response, perm: inAnyOrder(response.perm) };
+      if (typeof given !== "string") return response;
       this.#tokens.set((request as etcdserverpb.AuthenticateRequest).name, given);
       return "a token";
     }

@@ -25,14 +25,14 @@ export interface PodmanSpec {
 export class Podman {
   readonly #options: readonly string[];
 
-  constructor(folder: string) {
+  constructor(directory: string) {
     this.#options = [
       "--root",
-      join(folder, "storage"),
+      join(directory, "storage"),
       "--runroot",
-      join(folder, "run"),
+      join(directory, "run"),
       "--tmpdir",
-      join(folder, "tmp"),
+      join(directory, "tmp"),
       // crun refuses machines with both versions of cgroups.
       "--storage-driver=vfs",
       "--runtime=runc",

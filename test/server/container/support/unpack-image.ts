@@ -8,9 +8,9 @@ interface Described {
 }
 
 /** Unpacks an image as a runtime does: one layer over the other. Needs root, to give files their owners. */
-export function unpackImage(archive: string, folder: string): Image {
-  const layout = join(folder, "layout");
-  const root = join(folder, "root");
+export function unpackImage(archive: string, directory: string): Image {
+  const layout = join(directory, "layout");
+  const root = join(directory, "root");
   for (const path of [layout, root]) mkdirSync(path, { recursive: true });
   execFileSync("tar", ["-xf", archive, "-C", layout]);
   const pathOf = ({ digest }: Described): string => join(layout, "blobs", digest.replace(":", "/"));

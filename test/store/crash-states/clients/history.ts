@@ -67,7 +67,7 @@ export class History {
   }
 
   get acknowledged(): number {
-    return this.#writes.filter(({ answer }) => answer !== undefined).length;
+    return this.#writes.filter(({ answer: response }) => response !== undefined).length;
   }
 
   /** What is wrong with a store found after a cut; [] if nothing is. */
@@ -95,9 +95,9 @@ export class History {
 
   revisionAcknowledged(cutMs: number): number {
     let revision = 1;
-    for (const { answer } of this.#writes) {
-      if (answer !== undefined && answer.atMs < cutMs) {
-        revision = Math.max(revision, answer.revision);
+    for (const { answer: response } of this.#writes) {
+      if (response !== undefined && response.atMs < cutMs) {
+        revision = Math.max(revision, response.revision);
       }
     }
     return revision;
@@ -118,12 +118,12 @@ export class History {
   #pairsAt(revision: number): Map<string, FoundPair> {
     const pairs = new Map<string, FoundPair>();
     const done = this.#writes
-      .filter(({ answer }) => answer !== undefined && answer.revision <= revision)
+      .filter(({ answer: response }) => response !== undefined && response.revision <= revision)
       .sort((a, b) => a.answer!.revision - b.answer!.revision);
-    for (const { changes, answer } of done) {
+    for (const { changes, answer: response } of done) {
       for (const { key, value, lease } of changes) {
         if (value === undefined) pairs.delete(key);
-        else pairs.set(key, { value, lease, modRevision: answer!.revision });
+        else pairs.set(key, { value, lease, modRevision: response!.revision });
       }
     }
     return pairs;
@@ -132,8 +132,8 @@ export class History {
   /** Whether a write that was never answered explains what was found. */
   #mayBe(key: string, found: FoundPair | undefined, cutMs: number): boolean {
     return this.#writes.some(
-      ({ answer, sentMs, changes }) =>
-        answer === undefined &&
+      ({ answer: response, sentMs, changes }) =>
+        response === undefined &&
         sentMs < cutMs &&
         changes.some(
           (change) =>

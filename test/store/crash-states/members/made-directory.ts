@@ -55,8 +55,8 @@ export async function recordMaking(
       if (mayBeUnfinished && isNothing(dataDir)) return [];
       const cut = { history, cutMs: Number.POSITIVE_INFINITY };
       const complaints = await checkAlone(dataDir, { bin, flags: [], ...cut });
-      const isRefused = complaints.some((complaint) => complaint.startsWith(doesNotStart));
-      return mayBeUnfinished && isRefused ? [] : complaints;
+      const isRejected = complaints.some((complaint) => complaint.startsWith(doesNotStart));
+      return mayBeUnfinished && isRejected ? [] : complaints;
     },
   };
 }

@@ -187,13 +187,13 @@ export class RecordedCluster {
 
   #prepare(url: string, { flags, independentMs }: Pick<ClusterMember, "flags" | "independentMs">): RecordedMember {
     const place = this.#members.length;
-    const folder = join(this.#workbench.scratch, `m${place}`);
-    mkdirSync(folder);
+    const directory = join(this.#workbench.scratch, `m${place}`);
+    mkdirSync(directory);
     const peers = ["--listen-peer-urls", url, "--initial-advertise-peer-urls", url];
     const member: RecordedMember = {
       url,
       flags: ["--name", `m${place}`, ...peers, ...flags, ...pace, ...forgetful, ...bold],
-      directory: new RecordedDirectory(this.#workbench.recorder, folder),
+      directory: new RecordedDirectory(this.#workbench.recorder, directory),
       server: undefined,
       independentMs,
       id: "",

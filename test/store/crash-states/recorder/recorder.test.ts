@@ -60,8 +60,8 @@ function recordedTree(directory: RecordedDirectory): Tree {
 
 test("a directory can be rebuilt from its recording", async (t) => {
   if (!hasCompiler()) return skipOutsideCi(t, "there is no C compiler (cc): apt-get install gcc");
-  const folder = await temporaryDirectory(t);
-  const recorded = new RecordedDirectory(compileRecorder(folder), join(folder, "recorded"));
+  const directory = await temporaryDirectory(t);
+  const recorded = new RecordedDirectory(compileRecorder(directory), join(directory, "recorded"));
   const args = ["--input-type=module", "--eval", program, recorded.path];
   const env = { ...process.env, ...recorded.env };
   const { status, stderr } = spawnSync(process.execPath, args, { env, encoding: "utf8" });
@@ -69,17 +69,17 @@ test("a directory can be rebuilt from its recording", async (t) => {
 
   const tree = recordedTree(recorded);
   assert.deepEqual(differences(tree, recorded.path), []);
-  const again = join(folder, "again");
+  const again = join(directory, "again");
   writeTree(tree, again);
   assert.deepEqual(differences(tree, again), []);
 });
 
 test("the recording of a killed program includes its last write", async (t) => {
   if (!hasCompiler()) return skipOutsideCi(t, "there is no C compiler (cc): apt-get install gcc");
-  const folder = await temporaryDirectory(t);
-  const library = compileRecorder(folder);
+  const directory = await temporaryDirectory(t);
+  const library = compileRecorder(directory);
   for (let kill = 0; kill < kills; kill++) {
-    const recorded = new RecordedDirectory(library, join(folder, `${kill}`));
+    const recorded = new RecordedDirectory(library, join(directory, `${kill}`));
     const args = ["--input-type=module", "--eval", busyProgram, recorded.path];
     const child = spawn(process.execPath, args, { env: { ...process.env, ...recorded.env } });
     await once(child.stdout, "data");

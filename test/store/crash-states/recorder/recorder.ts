@@ -16,8 +16,8 @@ export function hasCompiler(): boolean {
 }
 
 /** @throws {Error} With the compiler's message */
-export function compileRecorder(folder: string): string {
-  const library = join(folder, "record-files.so");
+export function compileRecorder(directory: string): string {
+  const library = join(directory, "record-files.so");
   const flags = ["-O1", "-Wall", "-Wextra", "-Werror", "-shared", "-fPIC"];
   const { status, stderr } = spawnSync("cc", [...flags, "-o", library, source, "-ldl"], { encoding: "utf8" });
   if (status !== 0) throw new Error(`Cannot compile ${source}:\n${stderr}`);
@@ -40,12 +40,12 @@ export class RecordedDirectory {
   readonly #trace: string;
   readonly #adopted: FileOperation[] = [];
 
-  /** @param folder where it is created, next to its trace */
-  constructor(library: string, folder: string) {
-    mkdirSync(join(folder, "files"), { recursive: true });
-    this.path = realpathSync(join(folder, "files"));
+  /** @param directory where it is created, next to its trace */
+  constructor(library: string, directory: string) {
+    mkdirSync(join(directory, "files"), { recursive: true });
+    this.path = realpathSync(join(directory, "files"));
     this.inode = statSync(this.path).ino;
-    this.#trace = join(folder, "trace");
+    this.#trace = join(directory, "trace");
     writeFileSync(this.#trace, "");
     this.env = { LD_PRELOAD: library, RECORD_DIRECTORY: this.path, RECORD_TRACE: this.#trace, UV_USE_IO_URING: "0" };
   }

@@ -1,11 +1,11 @@
 import { dirname } from "node:path";
-import { officialEtcd } from "../../../support/official.ts";
+import { upstreamEtcd } from "../../../support/official.ts";
 import { History } from "../clients/history.ts";
 import { LoneMember } from "../members/lone-member.ts";
 import { filledMember, recordMaking } from "../members/made-directory.ts";
 import type { Workload } from "../workload.ts";
 
-const upstream = dirname(officialEtcd);
+const upstream = dirname(upstreamEtcd);
 
 /** `etcdutl import` creates a data directory from upstream etcd's. */
 export const importing: Workload = {

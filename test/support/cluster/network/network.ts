@@ -113,9 +113,9 @@ export class Network {
 
   async #apply(rules: Record<string, Link>): Promise<void> {
     this.#rules = rules;
-    const answer = this.#answer();
+    const response = this.#answer();
     this.#wire.stdin!.write(`${JSON.stringify(rules)}\n`);
-    await answer;
+    await response;
   }
 
   #answer(): Promise<void> {

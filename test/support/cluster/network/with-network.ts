@@ -1,5 +1,5 @@
 import type { TestContext } from "node:test";
-import { requireOfficial } from "../../official.ts";
+import { requireUpstream } from "../../official.ts";
 import { Cluster } from "../cluster.ts";
 import { Load, type LoadOptions } from "../load.ts";
 import type { MemberKind } from "../member.ts";
@@ -15,9 +15,9 @@ export const slowElections = [
   "--election-timeout",
   `${slowElectionTimeoutMs}`,
 ] as const;
-export const slowLoad = { clients: 16, answerWithinMs: 5_000 } as const;
+export const slowLoad = { clients: 16, responseWithinMs: 5_000 } as const;
 
-export interface World {
+export interface Deps {
   readonly t: TestContext;
   readonly network: Network;
   readonly cluster: Cluster;
@@ -32,9 +32,9 @@ export async function withNetwork(
     args,
     load: loadOptions = {},
   }: { kinds: readonly MemberKind[]; args: readonly string[]; load?: LoadOptions },
-  work: (world: World) => Promise<void>,
+  work: (deps: Deps) => Promise<void>,
 ): Promise<void> {
-  if (requireOfficial(t, "etcd") === undefined || !requireNamespaces(t)) return;
+  if (requireUpstream(t, "etcd") === undefined || !requireNamespaces(t)) return;
   const network = await Network.create(kinds.length);
   try {
     const members = kinds.map((kind, place) => ({ kind, place: network.place(place + 1) }));

@@ -177,13 +177,13 @@ export class V2Accounts {
   /** @throws {AccountError} */
   async createRole(role: V2Role): Promise<void> {
     const { role: name } = role;
-    refuseRootRole(name);
+    rejectRootRole(name);
     await this.#create(`roles/${name}`, roleJson(role), `Role ${name} already exists.`);
   }
 
   /** Grants and revokes permissions. @throws {AccountError} */
   async changeRole({ role: name, grant, revoke }: V2Role): Promise<V2Role> {
-    refuseRootRole(name);
+    rejectRootRole(name);
     const old = await this.#roleAgreed(name);
     const permissions = revoked(granted(old.permissions, grant), revoke);
     const changed = { role: name, permissions, grant: undefined, revoke: undefined };
@@ -196,7 +196,7 @@ export class V2Accounts {
 
   /** @throws {AccountError} */
   async deleteRole(name: string): Promise<void> {
-    refuseRootRole(name);
+    rejectRootRole(name);
     await this.#delete(`roles/${name}`, `Role ${name} doesn't exist.`);
   }
 
@@ -308,7 +308,7 @@ function withRootRole(user: V2User): V2User {
   return isComplete ? user : { ...user, roles: [...roles, rootRole.role] };
 }
 
-function refuseRootRole(name: string): void {
+function rejectRootRole(name: string): void {
   if (name !== rootRole.role) return;
   throw new AccountError(403, `Cannot modify role ${name}: is root role.`);
 }

@@ -1,6 +1,6 @@
 import { EtcdError, goJsonString } from "../../../../platform/base/index.ts";
 import { errorJson, keysRoot, V2Error } from "../../../../store/v2store/index.ts";
-import { type HttpAnswer, textAnswer } from "../../../../wire/http/index.ts";
+import { type HttpResponse, textResponse } from "../../../../wire/http/index.ts";
 import type { Member } from "../../../core/index.ts";
 
 /** Headers of every answer of the v2 API that is about the cluster. */
@@ -19,7 +19,7 @@ export function raftHeaders(
 }
 
 /** JSON with a line feed, as Go's encoder writes it. */
-export function jsonLine(status: number, json: string, headers: Headers = {}): HttpAnswer {
+export function jsonLine(status: number, json: string, headers: Headers = {}): HttpResponse {
   return { status, headers: { ...headers, "Content-Type": "application/json" }, body: `${json}\n` };
 }
 
@@ -27,16 +27,16 @@ export function jsonLine(status: number, json: string, headers: Headers = {}): H
  * An `EtcdError` becomes "Raft Internal Error", with its text.
  * @throws {Error} if it is neither that nor a `V2Error`
  */
-export function keyError(error: unknown, headers: Headers): HttpAnswer {
-  const refusal = error instanceof EtcdError ? new V2Error("raftInternal", error.message) : error;
-  if (!(refusal instanceof V2Error)) throw error;
-  const { httpStatus, index } = refusal;
+export function keyError(error: unknown, headers: Headers): HttpResponse {
+  const rejection = error instanceof EtcdError ? new V2Error("raftInternal", error.message) : error;
+  if (!(rejection instanceof V2Error)) throw error;
+  const { httpStatus, index } = rejection;
   const indexHeader = { "X-Etcd-Index": String(index) };
-  return jsonLine(httpStatus, errorJson(refusal, keysRoot), { ...headers, ...indexHeader });
+  return jsonLine(httpStatus, errorJson(rejection, keysRoot), { ...headers, ...indexHeader });
 }
 
 /** The error format of all endpoints except /v2/keys. */
-export function messageAnswer(status: number, message: string, headers: Headers = {}): HttpAnswer {
+export function messageResponse(status: number, message: string, headers: Headers = {}): HttpResponse {
   return {
     status,
     headers: { ...headers, "Content-Type": "application/json" },
@@ -45,8 +45,8 @@ export function messageAnswer(status: number, message: string, headers: Headers 
 }
 
 /** undefined if the method is one of these. */
-export function refuseMethod(method: string, ...allowed: string[]): HttpAnswer | undefined {
+export function rejectMethod(method: string, ...allowed: string[]): HttpResponse | undefined {
   if (allowed.includes(method)) return undefined;
-  const answer = textAnswer(405, "Method Not Allowed\n");
-  return { ...answer, headers: { ...answer.headers, Allow: allowed.join(",") } };
+  const response = textResponse(405, "Method Not Allowed\n");
+  return { ...response, headers: { ...response.headers, Allow: allowed.join(",") } };
 }

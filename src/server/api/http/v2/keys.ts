@@ -11,10 +11,10 @@ import {
   type V2Event,
 } from "../../../../store/v2store/index.ts";
 import { StatusError } from "../../../../wire/grpc/index.ts";
-import type { HttpAnswer, HttpRequest } from "../../../../wire/http/index.ts";
+import type { HttpRequest, HttpResponse } from "../../../../wire/http/index.ts";
 import { etcdserverpb } from "../../../../wire/protobuf/index.ts";
 import type { Member } from "../../../core/index.ts";
-import { type Headers, jsonLine, keyError, messageAnswer, raftHeaders, refuseMethod } from "./answers.ts";
+import { type Headers, jsonLine, keyError, messageResponse, raftHeaders, rejectMethod } from "./answers.ts";
 import { type Form, readForm } from "./form.ts";
 import type { KeyMetrics } from "./key-metrics.ts";
 import { formBytesPerRequestByte, keyLevelsMax } from "./limits.ts";
@@ -32,7 +32,7 @@ export interface V2UserLimits {
   admitV2(user: string, request: { readonly bytes: number; readonly isWatch: boolean }): () => void;
 }
 
-interface KeyModules {
+interface KeyDeps {
   readonly member: Pick<Member, "clusterId" | "limits" | "raft" | "v2">;
   readonly users: Pick<V2Users, "authorizeKey">;
   /** undefined: there is no limits file. */
@@ -50,10 +50,10 @@ interface Asked {
 }
 
 /** @param path - decoded and clean */
-export async function serveKeys(modules: KeyModules, request: HttpRequest, path: string): Promise<HttpAnswer> {
-  const refusal = refuseMethod(request.method, "HEAD", "GET", "PUT", "POST", "DELETE");
-  if (refusal !== undefined) return refusal;
-  const { member, users, waits, metrics } = modules;
+export async function serveKeys(deps: KeyDeps, request: HttpRequest, path: string): Promise<HttpResponse> {
+  const rejection = rejectMethod(request.method, "HEAD", "GET", "PUT", "POST", "DELETE");
+  if (rejection !== undefined) return rejection;
+  const { member, users, waits, metrics } = deps;
   const headers = { "X-Etcd-Cluster-Id": idText(member.clusterId) };
   let release: (() => void) | undefined;
   try {
@@ -66,28 +66,28 @@ export async function serveKeys(modules: KeyModules, request: HttpRequest, path:
       return keyError(new V2Error("unauthorized", "Insufficient credentials"), headers);
     }
     const isWatch = wait && !quorum;
-    release = modules.userLimits?.admitV2(user, { bytes: key.length + asked.request.val.length, isWatch });
+    release = deps.userLimits?.admitV2(user, { bytes: key.length + asked.request.val.length, isWatch });
     if (isWatch) {
       metrics.waits();
       return { ...waits.answer(asked.request, request, headers), ...(release && { release }) };
     }
     const answered = metrics.received(asked.request);
-    const answer = await answerOf(asked, modules, headers).catch((error: unknown) => keyError(error, headers));
-    answered(answer.status);
+    const response = await responseOf(asked, deps, headers).catch((error: unknown) => keyError(error, headers));
+    answered(response.status);
     release?.();
-    return answer;
+    return response;
   } catch (error) {
     release?.();
-    if (error instanceof StatusError) return messageAnswer(429, error.message, headers);
+    if (error instanceof StatusError) return messageResponse(429, error.message, headers);
     return keyError(error, headers);
   }
 }
 
-async function answerOf(
+async function responseOf(
   { request, isBrief }: Asked,
-  { member, readings }: KeyModules,
+  { member, readings }: KeyDeps,
   headers: Headers,
-): Promise<HttpAnswer> {
+): Promise<HttpResponse> {
   const { method, path, recursive: isRecursive, sorted: isSorted } = request;
   if (method === "GET" || method === "HEAD") {
     const isAgreed = method === "GET" && request.quorum;
@@ -109,7 +109,7 @@ function isShortened({ action }: V2Event): boolean {
 /** @throws {V2Error} */
 function askedFor(
   form: Form,
-  { method, key, member }: { readonly method: string; readonly key: string; readonly member: KeyModules["member"] },
+  { method, key, member }: { readonly method: string; readonly key: string; readonly member: KeyDeps["member"] },
 ): Asked {
   const prevIndex = numberIn(form, "prevIndex", "indexNotNumber");
   const since = numberIn(form, "waitIndex", "indexNotNumber");

@@ -1,14 +1,14 @@
 // /v2/members: the members of the cluster, and changes of them.
 import { EtcdError, goJsonString, goJsonStrings, idText } from "../../../../platform/base/index.ts";
-import { type HttpAnswer, type HttpRequest, textAnswer } from "../../../../wire/http/index.ts";
+import { type HttpRequest, type HttpResponse, textResponse } from "../../../../wire/http/index.ts";
 import type { ClusterMember, Member } from "../../../core/index.ts";
-import { type Headers, jsonLine, messageAnswer, refuseMethod } from "./answers.ts";
-import { peerUrlsIn, refusalOf } from "./peer-urls.ts";
+import { type Headers, jsonLine, messageResponse, rejectMethod } from "./answers.ts";
+import { peerUrlsIn, rejectionOf } from "./peer-urls.ts";
 import type { V2Users } from "./users.ts";
 
 export const membersPath = "/v2/members";
 
-interface MembersModules {
+interface MembersDeps {
   readonly member: Pick<Member, "clusterId" | "members" | "raft"> & {
     readonly users: Pick<Member["users"], "areAsked">;
   };
@@ -16,39 +16,39 @@ interface MembersModules {
 }
 
 /** @param path - decoded and clean */
-export async function serveMembers(modules: MembersModules, request: HttpRequest, path: string): Promise<HttpAnswer> {
-  const { member, users } = modules;
-  const refusal = refuseMethod(request.method, "GET", "POST", "DELETE", "PUT");
-  if (refusal !== undefined) return refusal;
+export async function serveMembers(deps: MembersDeps, request: HttpRequest, path: string): Promise<HttpResponse> {
+  const { member, users } = deps;
+  const rejection = rejectMethod(request.method, "GET", "POST", "DELETE", "PUT");
+  if (rejection !== undefined) return rejection;
   if (request.method !== "GET" && !(await users.mayAdminister(request))) {
-    return messageAnswer(401, "Insufficient credentials");
+    return messageResponse(401, "Insufficient credentials");
   }
   const headers = { "X-Etcd-Cluster-Id": idText(member.clusterId) };
   const name = path.slice(membersPath.length).replace(/^\//, "");
   if (request.method === "GET") return show(member, name, headers);
   if (request.method === "POST") return add(member, request, headers);
   if (name === "") {
-    const answer = textAnswer(405, "Method Not Allowed\n");
-    return { ...answer, headers: { ...answer.headers, ...headers } };
+    const response = textResponse(405, "Method Not Allowed\n");
+    return { ...response, headers: { ...response.headers, ...headers } };
   }
-  const missing = messageAnswer(404, `No such member: ${name}`, headers);
+  const missing = messageResponse(404, `No such member: ${name}`, headers);
   const id = idOf(name);
   if (id === undefined) return missing;
   return request.method === "PUT" ? update(member, id, { request, headers }) : remove(member, id, headers);
 }
 
-async function show({ members, raft }: MembersModules["member"], name: string, headers: Headers): Promise<HttpAnswer> {
+async function show({ members, raft }: MembersDeps["member"], name: string, headers: Headers): Promise<HttpResponse> {
   const all = await members.list({ linearizable: false });
   if (name === "") return jsonLine(200, `{"members":[${all.map(memberJson)}]}`, headers);
-  if (name !== "leader") return messageAnswer(404, "Not found", headers);
+  if (name !== "leader") return messageResponse(404, "Not found", headers);
   const leader = all.find(({ id }) => id === raft.leader);
-  if (leader === undefined) return messageAnswer(503, "During election", headers);
+  if (leader === undefined) return messageResponse(503, "During election", headers);
   return jsonLine(200, memberJson(leader), headers);
 }
 
-async function add(member: MembersModules["member"], request: HttpRequest, headers: Headers): Promise<HttpAnswer> {
+async function add(member: MembersDeps["member"], request: HttpRequest, headers: Headers): Promise<HttpResponse> {
   const peerUrls = await peerUrlsIn(request);
-  if (!Array.isArray(peerUrls)) return messageAnswer(...refusalOf(peerUrls), headers);
+  if (!Array.isArray(peerUrls)) return messageResponse(...rejectionOf(peerUrls), headers);
   return changed(member, { headers }, async () => {
     const { member: added } = await member.members.add({ peerUrls, isLearner: false });
     return jsonLine(201, memberJson(added), headers);
@@ -56,19 +56,19 @@ async function add(member: MembersModules["member"], request: HttpRequest, heade
 }
 
 async function update(
-  member: MembersModules["member"],
+  member: MembersDeps["member"],
   id: bigint,
   { request, headers }: { readonly request: HttpRequest; readonly headers: Headers },
-): Promise<HttpAnswer> {
+): Promise<HttpResponse> {
   const peerUrls = await peerUrlsIn(request);
-  if (!Array.isArray(peerUrls)) return messageAnswer(...refusalOf(peerUrls), headers);
+  if (!Array.isArray(peerUrls)) return messageResponse(...rejectionOf(peerUrls), headers);
   return changed(member, { headers, id }, async () => {
     await member.members.update(id, peerUrls);
     return { status: 204, headers, body: "" };
   });
 }
 
-function remove(member: MembersModules["member"], id: bigint, headers: Headers): Promise<HttpAnswer> {
+function remove(member: MembersDeps["member"], id: bigint, headers: Headers): Promise<HttpResponse> {
   return changed(member, { headers, id }, async () => {
     await member.members.remove(id);
     return { status: 204, headers, body: "" };
@@ -77,11 +77,11 @@ function remove(member: MembersModules["member"], id: bigint, headers: Headers):
 
 /** Runs a membership change. Refused while v3 authentication is enabled, as v2 clients cannot log in as v3 users. */
 async function changed(
-  { members, users }: MembersModules["member"],
+  { members, users }: MembersDeps["member"],
   { headers, id }: { readonly headers: Headers; readonly id?: bigint },
-  work: () => Promise<HttpAnswer>,
-): Promise<HttpAnswer> {
-  const failure = messageAnswer(500, "Internal Server Error", headers);
+  work: () => Promise<HttpResponse>,
+): Promise<HttpResponse> {
+  const failure = messageResponse(500, "Internal Server Error", headers);
   if (users.areAsked) return failure;
   try {
     return await work();
@@ -89,14 +89,14 @@ async function changed(
     if (!(error instanceof EtcdError)) throw error;
     switch (error.kind) {
       case "MemberExist":
-        return messageAnswer(409, "membership: ID exists", headers);
+        return messageResponse(409, "membership: ID exists", headers);
       case "PeerURLExist":
-        return messageAnswer(409, "membership: peerURL exists", headers);
+        return messageResponse(409, "membership: peerURL exists", headers);
       case "MemberNotFound": {
         const name = idText(id ?? 0n);
         return members.wasRemoved(id ?? 0n)
-          ? messageAnswer(410, `Member permanently removed: ${name}`, headers)
-          : messageAnswer(404, `No such member: ${name}`, headers);
+          ? messageResponse(410, `Member permanently removed: ${name}`, headers)
+          : messageResponse(404, `No such member: ${name}`, headers);
       }
       default:
         return failure;

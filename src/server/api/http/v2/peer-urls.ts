@@ -4,17 +4,17 @@ import { readBody } from "./form.ts";
 import { jsonBytesMax } from "./limits.ts";
 
 /** Why a body is not accepted. */
-interface Refusal {
+interface Rejection {
   readonly status: 400 | 415;
   readonly message: string;
 }
 
-export function refusalOf({ status, message }: Refusal): readonly [number, string] {
+export function rejectionOf({ status, message }: Rejection): readonly [number, string] {
   return [status, message];
 }
 
 /** The URLs in order, or what is wrong with them. */
-export async function peerUrlsIn(request: HttpRequest): Promise<string[] | Refusal> {
+export async function peerUrlsIn(request: HttpRequest): Promise<string[] | Rejection> {
   const sent = request.headers.get("content-type") ?? "";
   const type = sent.includes(";") ? sent.split(";", 1)[0]!.toLowerCase().trim() : sent;
   if (type !== "application/json") {

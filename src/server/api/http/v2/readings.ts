@@ -1,6 +1,6 @@
 import { type Clock, etcdError } from "../../../../platform/base/index.ts";
 import type { Reading } from "../../../../store/v2store/index.ts";
-import type { HttpAnswer } from "../../../../wire/http/index.ts";
+import type { HttpResponse } from "../../../../wire/http/index.ts";
 import { textInTurns } from "../../../../wire/http/index.ts";
 import { type Headers, jsonLine } from "./answers.ts";
 import { longReadingsMax } from "./limits.ts";
@@ -15,7 +15,7 @@ export class Readings {
   }
 
   /** @throws {EtcdError} RequestTooManyRequests */
-  answer(reading: Reading, headers: Headers): HttpAnswer {
+  answer(reading: Reading, headers: Headers): HttpResponse {
     if (reading.isShort) return jsonLine(200, [...reading.json()].join(""), headers);
     if (this.#long >= longReadingsMax) throw etcdError("RequestTooManyRequests");
     return { status: 200, headers: { ...headers, "Content-Type": "application/json" }, body: this.#text(reading) };

@@ -1,9 +1,9 @@
 // The v2 API, which upstream etcd had up to 3.5 (`--enable-v2`).
 import { type Clock, EtcdError } from "../../../../platform/base/index.ts";
 import type { Metrics } from "../../../../platform/host/index.ts";
-import { type HttpAnswer, type HttpHandler, notFound, textAnswer } from "../../../../wire/http/index.ts";
+import { type HttpHandler, type HttpResponse, notFound, textResponse } from "../../../../wire/http/index.ts";
 import type { Member } from "../../../core/index.ts";
-import { messageAnswer, refuseMethod } from "./answers.ts";
+import { messageResponse, rejectMethod } from "./answers.ts";
 import { KeyMetrics } from "./key-metrics.ts";
 import { keysPath, serveKeys, type V2UserLimits } from "./keys.ts";
 import { membersPath, serveMembers } from "./members.ts";
@@ -12,7 +12,7 @@ import { serveStats, statsPath } from "./stats.ts";
 import { usersPath, V2Users } from "./users.ts";
 import { KeyWaits } from "./waits.ts";
 
-interface V2Modules {
+interface V2Deps {
   /** `--name` */
   readonly name: string;
   readonly member: Member;
@@ -25,43 +25,43 @@ interface V2Modules {
 }
 
 /** Handles paths below `/v2/`. */
-export function v2Endpoints(modules: V2Modules): HttpHandler {
-  const { member, clock } = modules;
-  const users = new V2Users(modules);
+export function v2Endpoints(deps: V2Deps): HttpHandler {
+  const { member, clock } = deps;
+  const users = new V2Users(deps);
   member.appendStats.begin();
-  const metrics = new KeyMetrics(modules.metrics.etcd, modules);
+  const metrics = new KeyMetrics(deps.metrics.etcd, deps);
   const keys = {
     metrics,
     member,
     users,
-    userLimits: modules.userLimits,
+    userLimits: deps.userLimits,
     waits: new KeyWaits(member),
     readings: new Readings(clock),
   };
   return async (request) => {
     const path = decoded(request.path);
-    if (path === undefined) return textAnswer(400, "400 Bad Request");
+    if (path === undefined) return textResponse(400, "400 Bad Request");
     const clean = cleaned(path);
     if (clean !== path) return moved(request.method, clean, request.rawQuery);
     const isAt = (root: string): boolean => path === root || path.startsWith(`${root}/`);
     if (isAt(keysPath)) return serveKeys(keys, request, path);
     if (isAt(membersPath)) return serveMembers({ member, users }, request, path).catch(unavailable);
     if (isAt(usersPath)) return (await users.serve(request, path).catch(unavailable)) ?? notFound;
-    if (isAt(statsPath)) return serveStats(modules, request, path);
+    if (isAt(statsPath)) return serveStats(deps, request, path);
     if (path === "/v2/machines") return serveMachines(member, request.method);
     return notFound;
   };
 }
 
 /** For a request whose password could not be checked, as too many wait. */
-function unavailable(error: unknown): HttpAnswer {
-  if (error instanceof EtcdError) return messageAnswer(503, error.message);
+function unavailable(error: unknown): HttpResponse {
+  if (error instanceof EtcdError) return messageResponse(503, error.message);
   throw error;
 }
 
-async function serveMachines({ members }: Member, method: string): Promise<HttpAnswer> {
-  const refusal = refuseMethod(method, "GET", "HEAD");
-  if (refusal !== undefined) return refusal;
+async function serveMachines({ members }: Member, method: string): Promise<HttpResponse> {
+  const rejection = rejectMethod(method, "GET", "HEAD");
+  if (rejection !== undefined) return rejection;
   const all = await members.list({ linearizable: false });
   const urls = all.flatMap(({ clientUrls }) => clientUrls).sort();
   const headers = { "Content-Type": "text/plain; charset=utf-8" };
@@ -88,7 +88,7 @@ function cleaned(path: string): string {
 }
 
 /** Redirects to the clean path, like Go's ServeMux. */
-function moved(method: string, path: string, query: string): HttpAnswer {
+function moved(method: string, path: string, query: string): HttpResponse {
   const escaped = encodeURI(path).replace(/[#?]/g, encodeURIComponent);
   const target = query === "" ? escaped : `${escaped}?${query}`;
   if (method !== "GET" && method !== "HEAD") {

@@ -1,12 +1,12 @@
 // /v2/stats: what this member has done.
 import { type Clock, formatGoDuration, idText } from "../../../../platform/base/index.ts";
-import { type HttpAnswer, type HttpRequest, notFound } from "../../../../wire/http/index.ts";
+import { type HttpRequest, type HttpResponse, notFound } from "../../../../wire/http/index.ts";
 import type { Member } from "../../../core/index.ts";
-import { messageAnswer, refuseMethod } from "./answers.ts";
+import { messageResponse, rejectMethod } from "./answers.ts";
 
 export const statsPath = "/v2/stats";
 
-interface StatsModules {
+interface StatsDeps {
   readonly member: Pick<Member, "appendStats" | "id" | "raft" | "v2"> & {
     readonly members: Pick<Member["members"], "list">;
   };
@@ -14,17 +14,17 @@ interface StatsModules {
   readonly clock: Clock;
 }
 
-export async function serveStats(modules: StatsModules, { method }: HttpRequest, path: string): Promise<HttpAnswer> {
+export async function serveStats(deps: StatsDeps, { method }: HttpRequest, path: string): Promise<HttpResponse> {
   const name = path.slice(statsPath.length + 1);
   if (!Object.hasOwn(shown, name)) return notFound;
-  return refuseMethod(method, "GET") ?? shown[name]!(modules);
+  return rejectMethod(method, "GET") ?? shown[name]!(deps);
 }
 
-const shown: Readonly<Record<string, (modules: StatsModules) => HttpAnswer | Promise<HttpAnswer>>> = {
+const shown: Readonly<Record<string, (deps: StatsDeps) => HttpResponse | Promise<HttpResponse>>> = {
   store: ({ member }) => json(JSON.stringify(member.v2.counts)),
-  self: (modules) => json(ownJson(modules)),
+  self: (deps) => json(ownJson(deps)),
   async leader({ member }) {
-    if (!member.raft.isLeader) return messageAnswer(403, "not current leader");
+    if (!member.raft.isLeader) return messageResponse(403, "not current leader");
     const members = await member.members.list({ linearizable: false });
     const others = members.filter(({ id }) => id !== member.id);
     const followers = others.map(({ id }) => `"${idText(id)}":${followerJson(member, id)}`);
@@ -32,12 +32,12 @@ const shown: Readonly<Record<string, (modules: StatsModules) => HttpAnswer | Pro
   },
 };
 
-function json(body: string): HttpAnswer {
+function json(body: string): HttpResponse {
   return { status: 200, headers: { "Content-Type": "application/json" }, body };
 }
 
 /** Rates are left out if there are none. */
-function ownJson({ member, name, clock }: StatsModules): string {
+function ownJson({ member, name, clock }: StatsDeps): string {
   const { appendStats, id, raft } = member;
   const { leader, startedMs, sent, received } = appendStats;
   const rates = appendStats.rates();
@@ -64,7 +64,7 @@ function ownJson({ member, name, clock }: StatsModules): string {
 /** Go's initial minimum, which stays until a follower has answered. */
 const noMinimum = "9223372036854775808";
 
-function followerJson({ appendStats }: StatsModules["member"], id: bigint): string {
+function followerJson({ appendStats }: StatsDeps["member"], id: bigint): string {
   const stats = appendStats.follower(id);
   const latency = [
     `"current":${stats.currentMs}`,

@@ -1,7 +1,7 @@
 // /v2/auth: users, roles, enabling authentication, and permission checks.
 import { EtcdError, goJsonString, idText } from "../../../../platform/base/index.ts";
 import { V2Error } from "../../../../store/v2store/index.ts";
-import type { HttpAnswer, HttpRequest } from "../../../../wire/http/index.ts";
+import type { HttpRequest, HttpResponse } from "../../../../wire/http/index.ts";
 import type { Member } from "../../../core/index.ts";
 import {
   guestRole,
@@ -16,25 +16,25 @@ import {
   type V2User,
 } from "./account-types.ts";
 import { AccountError, V2Accounts } from "./accounts.ts";
-import { type Headers, jsonLine, keyError, messageAnswer, refuseMethod } from "./answers.ts";
+import { type Headers, jsonLine, keyError, messageResponse, rejectMethod } from "./answers.ts";
 import { readBody } from "./form.ts";
 import { jsonBytesMax } from "./limits.ts";
 
 export const usersPath = "/v2/auth";
 
-interface UsersModules {
+interface UsersDeps {
   readonly member: Pick<Member, "clusterId" | "v2">;
   /** `--client-cert-auth`: a client that does not log in is identified by its certificate. */
   readonly areCertificatesUsers: boolean;
 }
 
 export class V2Users {
-  readonly #modules: UsersModules;
+  readonly #deps: UsersDeps;
   readonly #accounts: V2Accounts;
 
-  constructor(modules: UsersModules) {
-    this.#modules = modules;
-    this.#accounts = new V2Accounts(modules.member.v2);
+  constructor(deps: UsersDeps) {
+    this.#deps = deps;
+    this.#accounts = new V2Accounts(deps.member.v2);
   }
 
   // Permission checks
@@ -64,7 +64,7 @@ export class V2Users {
   /** undefined for an anonymous client. */
   async #userOf(request: HttpRequest): Promise<V2User | "refused" | undefined> {
     const sent = request.headers.get("authorization") ?? "";
-    if (sent === "") return this.#modules.areCertificatesUsers ? this.#namedBy(request) : undefined;
+    if (sent === "") return this.#deps.areCertificatesUsers ? this.#namedBy(request) : undefined;
     const [, name, password] = /^([^:]*):(.*)$/s.exec(basicCredentials(sent)) ?? [];
     if (name === undefined || password === undefined) return "refused";
     const caller = { onCancel: (listener: () => void) => request.onGone(listener) };
@@ -91,7 +91,7 @@ export class V2Users {
   // Requests
 
   /** @param path - decoded and clean */
-  async serve(request: HttpRequest, path: string): Promise<HttpAnswer | undefined> {
+  async serve(request: HttpRequest, path: string): Promise<HttpResponse | undefined> {
     const [what, name, ...more] = path
       .slice(usersPath.length + 1)
       .replace(/\/$/, "")
@@ -102,31 +102,31 @@ export class V2Users {
       const list = what === "users" ? this.#listUsers : this.#listRoles;
       return this.#guarded(request, list, ["GET"]);
     }
-    if (more.length > 0) return messageAnswer(400, "Invalid path");
+    if (more.length > 0) return messageResponse(400, "Invalid path");
     const serve = what === "users" ? this.#serveUser : this.#serveRole;
     return this.#guarded(request, (headers) => serve(request, name, headers));
   }
 
   async #guarded(
     request: HttpRequest,
-    work: (headers: Headers, request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>,
+    work: (headers: Headers, request: HttpRequest) => HttpResponse | Promise<HttpResponse>,
     methods: readonly string[] = ["GET", "PUT", "DELETE"],
-  ): Promise<HttpAnswer> {
-    const refusal = refuseMethod(request.method, ...methods);
-    if (refusal !== undefined) return refusal;
+  ): Promise<HttpResponse> {
+    const rejection = rejectMethod(request.method, ...methods);
+    if (rejection !== undefined) return rejection;
     const isOpen = work === this.#serveSwitch && isRead(request);
     if (!isOpen && !(await this.mayAdminister(request))) {
-      return messageAnswer(401, "Insufficient credentials");
+      return messageResponse(401, "Insufficient credentials");
     }
-    const headers = { "X-Etcd-Cluster-Id": idText(this.#modules.member.clusterId) };
+    const headers = { "X-Etcd-Cluster-Id": idText(this.#deps.member.clusterId) };
     try {
       return await work(headers, request);
     } catch (error) {
       if (error instanceof AccountError) {
-        return messageAnswer(error.httpStatus, error.message, headers);
+        return messageResponse(error.httpStatus, error.message, headers);
       }
       if (error instanceof V2Error) return keyError(error, headers);
-      if (error instanceof EtcdError) return messageAnswer(500, "Internal Server Error", headers);
+      if (error instanceof EtcdError) return messageResponse(500, "Internal Server Error", headers);
       throw error;
     }
   }
@@ -139,12 +139,12 @@ export class V2Users {
     return done(headers);
   };
 
-  readonly #listUsers = (headers: Headers): HttpAnswer => {
+  readonly #listUsers = (headers: Headers): HttpResponse => {
     const users = this.#accounts.userNames().map((name) => this.#shown(this.#accounts.user(name)));
     return jsonLine(200, `{"users":${users.length === 0 ? "null" : `[${users}]`}}`, headers);
   };
 
-  readonly #listRoles = (headers: Headers): HttpAnswer => {
+  readonly #listRoles = (headers: Headers): HttpResponse => {
     const roles = this.#accounts.roleNames().map((name) => roleJson(this.#accounts.role(name)));
     return jsonLine(200, `{"roles":[${roles}]}`, headers);
   };
@@ -167,12 +167,12 @@ export class V2Users {
       return done(headers);
     }
     const asked = await bodyAs(request, parseUser);
-    if (asked === undefined) return messageAnswer(400, notJson, headers);
+    if (asked === undefined) return messageResponse(400, notJson, headers);
     if (asked.user !== name) {
-      return messageAnswer(400, "User JSON name does not match the name in the URL", headers);
+      return messageResponse(400, "User JSON name does not match the name in the URL", headers);
     }
     if (hasBoth(asked)) {
-      return messageAnswer(400, "User JSON contains both roles and grant/revoke", headers);
+      return messageResponse(400, "User JSON contains both roles and grant/revoke", headers);
     }
     const { user, isNew } = await this.#putUser(asked);
     return jsonLine(isNew ? 201 : 200, userJson({ ...user, password: "" }), headers);
@@ -193,9 +193,9 @@ export class V2Users {
       return done(headers);
     }
     const asked = await bodyAs(request, parseRole);
-    if (asked === undefined) return messageAnswer(400, notJson, headers);
+    if (asked === undefined) return messageResponse(400, notJson, headers);
     if (asked.role !== name) {
-      return messageAnswer(400, "Role JSON name does not match the name in the URL", headers);
+      return messageResponse(400, "Role JSON name does not match the name in the URL", headers);
     }
     if (isEmpty(asked.grant) && isEmpty(asked.revoke)) {
       await this.#accounts.createRole(asked);
@@ -203,7 +203,7 @@ export class V2Users {
     }
     if (!isEmpty(asked.permissions)) {
       const text = "Role JSON contains both permissions and grant/revoke";
-      return messageAnswer(400, text, headers);
+      return messageResponse(400, text, headers);
     }
     return jsonLine(200, roleJson(await this.#accounts.changeRole(asked)), headers);
   };
@@ -219,7 +219,7 @@ function hasBoth(user: V2User): boolean {
   return isChange(user) && Boolean(user.roles?.length);
 }
 
-function done(headers: Headers): HttpAnswer {
+function done(headers: Headers): HttpResponse {
   return { status: 200, headers: { ...headers, "Content-Type": "application/json" }, body: "" };
 }
 

@@ -1,6 +1,6 @@
 import { etcdError } from "../../../../platform/base/index.ts";
 import { eventJson, keysRoot, type V2Event, type V2Watcher } from "../../../../store/v2store/index.ts";
-import type { HttpAnswer, HttpRequest } from "../../../../wire/http/index.ts";
+import type { HttpRequest, HttpResponse } from "../../../../wire/http/index.ts";
 import type { etcdserverpb } from "../../../../wire/protobuf/index.ts";
 import type { Member } from "../../../core/index.ts";
 import { type Headers, raftHeaders } from "./answers.ts";
@@ -20,7 +20,7 @@ export class KeyWaits {
     { path, recursive, stream, since }: etcdserverpb.Request,
     { onGone }: Pick<HttpRequest, "onGone">,
     headers: Headers,
-  ): HttpAnswer {
+  ): HttpResponse {
     if (this.#open >= waitsMax) throw etcdError("RequestTooManyRequests");
     const { v2 } = this.#member;
     const { index } = v2;
