@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { performance } from "node:perf_hooks";
 import { fileURLToPath } from "node:url";
-import { upstreamDirectory } from "../scripts/official/build-official.ts";
+import { upstreamDirectory } from "../scripts/upstream/build-upstream.ts";
 import { reservePort } from "../src/platform/base/testing/reserve-port.ts";
 
 export type ServerKind = "upstream" | "appliance";

@@ -6,10 +6,10 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { buildUpstream } from "./official/build-official.ts";
 import { runFiles } from "./test/run-files.ts";
 import { Steps } from "./test/steps.ts";
 import { findTestFiles } from "./test/tiers.ts";
+import { buildUpstream } from "./upstream/build-upstream.ts";
 
 const root = join(import.meta.dirname, "..");
 const versionsDefault = ["3.5.35", "3.6.16", "3.7.4"];

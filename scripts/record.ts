@@ -4,7 +4,7 @@
 // into the repository. 3.4.23 is Debian's; 3.7.4 is built if it is not in the cache.
 import { spawnSync } from "node:child_process";
 import { join, resolve } from "node:path";
-import { buildUpstream } from "./official/build-official.ts";
+import { buildUpstream } from "./upstream/build-upstream.ts";
 
 const root = join(import.meta.dirname, "..");
 const target = resolve(process.argv[2] ?? root);

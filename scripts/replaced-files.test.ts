@@ -10,7 +10,7 @@ import { test } from "node:test";
 import { runEtcdctl } from "../src/bin/etcdctl/index.ts";
 import { Client } from "../src/client/core/index.ts";
 import { reservePort } from "../src/platform/base/testing/reserve-port.ts";
-import { fakeIo } from "../src/platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../src/platform/cli/testing/fake-io.ts";
 import { etcdserverpb, services, v3electionpb, v3lockpb } from "../src/wire/protobuf/index.ts";
 import { temporaryDirectory } from "../test/support/temporary-directory.ts";
 import { buildPrograms } from "./build.ts";
@@ -139,7 +139,7 @@ const lazy: Readonly<Record<string, string>> = {
   "src/server/startup/open-store.ts": "a damaged store is rebuilt, at the start",
   "src/bin/etcd/run-etcd.ts": "chosen by the command line",
   "src/server/startup/run-member.ts": "data of upstream etcd, at the start",
-  "src/server/limits-file/keep-limits.ts": "limits are read at the start, too",
+  "src/server/limits-file/watch-limits-file.ts": "limits are read at the start, too",
   "src/server/bootstrap/open-discovery.ts": "a new member looks for its cluster",
   "src/platform/config/readers/config-file.ts": "settings are read",
   "src/proxy/tcp/command.ts": "chosen by the command line",

@@ -114,13 +114,13 @@ switch (task) {
     step(node, ["test/sim/replicas/run.ts", ...args]);
     break;
   case "sim:mistakes":
-    step(node, ["scripts/sim-mistakes.ts", ...args]);
+    step(node, ["scripts/sim-mutants.ts", ...args]);
     break;
   case "crash-states":
     step(node, ["test/store/crash-states/run.ts", ...args]);
     break;
   case "upstream":
-    step(node, ["scripts/official-versions.ts", ...args]);
+    step(node, ["scripts/upstream-versions.ts", ...args]);
     break;
   case "mixed-versions":
     step(node, ["scripts/mixed-versions.ts", ...args]);

@@ -10,7 +10,7 @@ import { build } from "esbuild";
  * What the flags in src/client/test-member/throw-away-member.ts never lead to, and large packages that are loaded when
  * they are needed.
  */
-const leftOut = /\/(run-proxy|sub-programs|check-config|open-console|settings-mistake|take-over-official-data)\.ts$/;
+const leftOut = /\/(run-proxy|sub-programs|check-config|open-console|config-error|import-upstream-data)\.ts$/;
 const packagesApart = /^(node-forge|@grpc\/grpc-js|yaml|sd-notify|classic-level\/package\.json)$/;
 
 const memberAlone = {

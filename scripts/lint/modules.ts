@@ -204,7 +204,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "peers",
     "leadership",
     "snapshots",
-    "upkeep",
+    "maintenance",
     "member",
     "runtime",
     "start",

@@ -7,9 +7,9 @@ import { type TestContext, test } from "node:test";
 import { SeededRandom } from "../../src/platform/base/testing/seeded-random.ts";
 import { startOn } from "../../test/bin/etcdutl/etcdutl.ts";
 import type { FoundHash } from "../../test/bin/etcdutl/filling.ts";
-import { requireUpstream } from "../../test/support/official.ts";
 import { ownCommand } from "../../test/support/own-command.ts";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
+import { requireUpstream } from "../../test/support/upstream.ts";
 import { root } from "./identity.ts";
 
 interface Machine {

@@ -57,7 +57,7 @@ async function full(steps: Steps): Promise<void> {
   await steps.run("lint and types", lint);
   using cache = mkdtempDisposableSync(join(tmpdir(), "etcd-packages-"));
   const testPackages = preparePackages(cache.path, "all");
-  const mutants = startInBackground(process.execPath, ["scripts/sim-mistakes.ts"]);
+  const mutants = startInBackground(process.execPath, ["scripts/sim-mutants.ts"]);
   await steps.run(`tests with ${seed}`, () => runFiles(filesOf("quick", "gate", "full")));
   await steps.run("mixed versions", () => succeeds(process.execPath, ["scripts/mixed-versions.ts"]));
   await steps.run("packages under systemd (all)", testPackages);

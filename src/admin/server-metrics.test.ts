@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { parseMetrics, quantileOf } from "./ask-http.ts";
+import { parseMetrics, quantileOf } from "./server-metrics.ts";
 
 const page = `# HELP d Distribution.
 # TYPE d histogram

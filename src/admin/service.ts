@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { basename, dirname } from "node:path";
 import { serviceFiles } from "../platform/config/index.ts";
-import { changed } from "./lasting-changes.ts";
+import { changed } from "./durable-changes.ts";
 
 export interface Service {
   /** `etcd` or `etcd@NAME` */

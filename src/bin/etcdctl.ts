@@ -1,6 +1,6 @@
 // argv -> command table -> exit code. No top-level await: the built program is CommonJS, which starts faster.
-import { keepSecrets, processIo, runToEnd } from "../platform/cli/index.ts";
+import { processIo, redactSecrets, runToEnd } from "../platform/cli/index.ts";
 import { runEtcdctl } from "./etcdctl/index.ts";
 
 // All output is written by now, so open handles, such as an unread standard input, do not matter.
-runToEnd(runEtcdctl(keepSecrets(), processIo()), (exitCode) => process.exit(exitCode));
+runToEnd(runEtcdctl(redactSecrets(), processIo()), (exitCode) => process.exit(exitCode));

@@ -1,7 +1,7 @@
 // argv -> command table -> exit code. No top-level await: the built program is CommonJS, which starts faster.
-import { keepSecrets, processIo, runToEnd } from "../platform/cli/index.ts";
+import { processIo, redactSecrets, runToEnd } from "../platform/cli/index.ts";
 import { runEtcdutl } from "./etcdutl/index.ts";
 
-runToEnd(runEtcdutl(keepSecrets(), processIo()), (exitCode) => {
+runToEnd(runEtcdutl(redactSecrets(), processIo()), (exitCode) => {
   process.exitCode = exitCode;
 });

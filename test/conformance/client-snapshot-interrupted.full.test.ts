@@ -9,11 +9,11 @@ import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { mayMount, SmallDisk } from "../store/durability/small-disk.ts";
 import { type CommandResult, Conversation, runCommand } from "../support/command.ts";
 import { EtcdClient } from "../support/etcd-client.ts";
-import { requireUpstream } from "../support/official.ts";
 import { ownCommand } from "../support/own-command.ts";
 import { type ServerKind, TestServer } from "../support/server.ts";
 import { skipOutsideCi } from "../support/skip.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { requireUpstream } from "../support/upstream.ts";
 
 const { Put } = services["etcdserverpb.KV"];
 const [program, ...own] = ownCommand("etcdctl");

@@ -10,16 +10,16 @@ import { type BoltFile, openBolt } from "../../src/store/backend/bolt/index.ts";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { runCommand } from "../support/command.ts";
 import { GrpcClient } from "../support/grpc-client.ts";
+import { onBoth, startPair, stopPair } from "../support/pair.ts";
+import { TestServer } from "../support/server.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 import {
   requireUpstream,
   startUpstreamEtcd,
   upstreamEtcdctl,
   upstreamMinor,
   upstreamSnapshotTool,
-} from "../support/official.ts";
-import { onBoth, startPair, stopPair } from "../support/pair.ts";
-import { TestServer } from "../support/server.ts";
-import { temporaryDirectory } from "../support/temporary-directory.ts";
+} from "../support/upstream.ts";
 
 const { CompactionRequest, DeleteRangeRequest, LeaseGrantRequest, PutRequest, RequestOp, TxnRequest } = etcdserverpb;
 const { Compact, DeleteRange, Put, Txn } = services["etcdserverpb.KV"];

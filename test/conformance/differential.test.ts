@@ -4,8 +4,8 @@
 //     TEST_SEED=<seed> ETCD_DIFFERENTIAL_PATH=<path> npm test -- test/conformance/differential.test.ts
 import { test } from "node:test";
 import { byTier } from "../../src/platform/base/testing/test-run.ts";
-import { requireUpstream } from "../support/official.ts";
 import { startPair, stopPair } from "../support/pair.ts";
+import { requireUpstream } from "../support/upstream.ts";
 import { type ComparedPair, compareSequences } from "./compare-sequences.ts";
 import { sequences } from "./random-sequences.ts";
 

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { getText } from "../support/get-text.ts";
-import { requireUpstream } from "../support/official.ts";
 import { type ServerKind, TestServer } from "../support/server.ts";
+import { requireUpstream } from "../support/upstream.ts";
 
 /** Names and labels; the order of labels has no meaning. */
 async function seriesOf(t: TestContext, kind: ServerKind, metrics: string): Promise<Set<string>> {

@@ -6,7 +6,7 @@ import { promisify } from "node:util";
 import { createMemoryBackend } from "../../src/store/backend/testing/memory-backend.ts";
 import { openStore, type Store } from "../../src/store/mvcc/index.ts";
 import { EagerClock } from "../../src/store/mvcc/testing/eager-clock.ts";
-import { requireUpstream, startUpstreamEtcd } from "../support/official.ts";
+import { requireUpstream, startUpstreamEtcd } from "../support/upstream.ts";
 
 type Operation =
   | { readonly put: string; readonly value: string; readonly lease?: string }

@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { etcdserverpb, type MethodDescriptor, services } from "../../src/wire/protobuf/index.ts";
 import type { GrpcClient } from "../support/grpc-client.ts";
-import { requireUpstream } from "../support/official.ts";
 import { startPair, stopPair } from "../support/pair.ts";
 import type { PlainMessage } from "../support/plain-message.ts";
+import { requireUpstream } from "../support/upstream.ts";
 import { Lockstep } from "./lockstep.ts";
 
 const KV = services["etcdserverpb.KV"];

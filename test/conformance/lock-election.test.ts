@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdserverpb, services, v3electionpb, v3lockpb } from "../../src/wire/protobuf/index.ts";
 import type { Answer, GrpcClient } from "../support/grpc-client.ts";
-import { requireUpstream } from "../support/official.ts";
 import { startPair, stopPair } from "../support/pair.ts";
 import type { PlainMessage } from "../support/plain-message.ts";
+import { requireUpstream } from "../support/upstream.ts";
 import { Lockstep } from "./lockstep.ts";
 
 const Lock = services["v3lockpb.Lock"];

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { reservePort } from "../../src/platform/base/testing/reserve-port.ts";
 import { runCommand } from "../support/command.ts";
-import { requireUpstream } from "../support/official.ts";
+import { requireUpstream } from "../support/upstream.ts";
 
 const repository = join(import.meta.dirname, "../..");
 const startWithinMs = 30_000;

@@ -7,8 +7,8 @@ import { type TestContext, test } from "node:test";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { etcdctlOf } from "../bin/etcdctl/session.ts";
 import { EtcdClient } from "../support/etcd-client.ts";
-import { upstreamMinor } from "../support/official.ts";
 import { type ServerKind, TestServer } from "../support/server.ts";
+import { upstreamMinor } from "../support/upstream.ts";
 
 const { Compact, Put, Range, RangeStream, Txn } = services["etcdserverpb.KV"];
 const { CompactionRequest, PutRequest, RangeRequest, RangeResponse } = etcdserverpb;

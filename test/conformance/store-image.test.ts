@@ -25,14 +25,14 @@ import {
 import { silentLogger } from "../../src/store/apply/testing/key-space.ts";
 import { EagerClock } from "../../src/store/mvcc/testing/eager-clock.ts";
 import { planStoreImage } from "../../src/store/snapshot/index.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 import {
   requireUpstream,
   startUpstreamEtcd,
   type UpstreamEtcd,
   upstreamMinor,
   upstreamSnapshotTool,
-} from "../support/official.ts";
-import { temporaryDirectory } from "../support/temporary-directory.ts";
+} from "../support/upstream.ts";
 
 const run = promisify(execFile);
 const clock = new EagerClock();

@@ -5,8 +5,8 @@
 import assert from "node:assert/strict";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import type { Answer, GrpcClient, GrpcStream } from "../support/grpc-client.ts";
-import { upstreamMinor } from "../support/official.ts";
 import { type PlainMessage, plainOf } from "../support/plain-message.ts";
+import { upstreamMinor } from "../support/upstream.ts";
 import type { Lockstep } from "./lockstep.ts";
 
 const { Watch } = services["etcdserverpb.Watch"];

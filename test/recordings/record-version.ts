@@ -2,7 +2,7 @@
 // scripts/record.ts starts it.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { upstreamEtcd, upstreamVersion } from "../support/official.ts";
+import { upstreamEtcd, upstreamVersion } from "../support/upstream.ts";
 import { recordings } from "./recordings.ts";
 
 const [version, directory] = process.argv.slice(2);

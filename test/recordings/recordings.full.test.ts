@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { assertSameTranscript } from "../conformance/same-transcript.ts";
 import { runCommand } from "../support/command.ts";
-import { requireUpstream } from "../support/official.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { requireUpstream } from "../support/upstream.ts";
 import { recordings } from "./recordings.ts";
 
 const root = join(import.meta.dirname, "../..");

@@ -2,7 +2,7 @@
 import { join, relative } from "node:path";
 import { etcdctlRecordingFile, recordEtcdctl } from "../bin/etcdctl/transcripts.ts";
 import { grpcRecordingFile, grpcTranscript } from "../conformance/grpc-transcript.ts";
-import { gatewayRecordingFile, recordGateway } from "../server/json-gateway/recorded-answers.ts";
+import { gatewayRecordingFile, recordGateway } from "../server/json-gateway/recorded-responses.ts";
 
 interface Recording {
   readonly version: string;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { requireUpstream } from "../support/official.ts";
 import { onBoth, startPair, stopPair } from "../support/pair.ts";
+import { requireUpstream } from "../support/upstream.ts";
 
 test("/debug/vars has the variables of upstream etcd", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;

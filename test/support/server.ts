@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { freeAddress } from "./addresses.ts";
 import { type Addresses, EtcdProcess, fastDataParent, loneMemberFlags, withQuickPasswords } from "./etcd-process.ts";
 import { getText } from "./get-text.ts";
-import { upstreamEtcd } from "./official.ts";
 import { ownCommand } from "./own-command.ts";
+import { upstreamEtcd } from "./upstream.ts";
 
 export type ServerKind = "ours" | "upstream";
 

@@ -1,6 +1,6 @@
 // Makes one backup: the snapshot, its test restore, the removal of old ones, and the metrics.
 
-import { type Setting, withClosed } from "../../bin/etcdctl/connection.ts";
+import type { Setting } from "../../bin/etcdctl/connection.ts";
 import { tell } from "../../bin/etcdctl/log-line.ts";
 import { saveWithSum } from "../../bin/etcdctl/snapshot.ts";
 import { Client } from "../../client/core/index.ts";
@@ -9,6 +9,7 @@ import { CliError, type CliIo } from "../../platform/cli/index.ts";
 import { actAs, asOwnerOfName, replaceFile } from "../../platform/host/index.ts";
 import type { TestRestore } from "../../store/datadir/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { withAuthenticated } from "../connection.ts";
 import {
   type Backup,
   type BackupDirectory,
@@ -211,7 +212,7 @@ async function downloadFrom(
     attemptsMax,
     onFailedAttempt: () => {},
   } as const;
-  return withClosed(
+  return withAuthenticated(
     { clientOptions: own, options },
     () => new Client(own),
     async (client) => {

@@ -6,8 +6,8 @@ import type { Output } from "../../bin/etcdctl/print.ts";
 import { type ClientOptions, LightClient } from "../../client/light/index.ts";
 import { badArguments, CliError, type CliInvocation, exitCodes, unsupported } from "../../platform/cli/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { askHttp } from "../ask-http.ts";
-import { Ca, type HolderRequest, type Issued } from "./authority.ts";
+import { fetchPage } from "../fetch-page.ts";
+import { Ca, type HolderRequest, type Issued } from "./ca.ts";
 import { Deliveries, isDue, type Outcome, provide } from "./deliveries.ts";
 import { type HostSettings, readHostSettings, tlsSettings, withOwnHosts } from "./host-settings.ts";
 
@@ -337,7 +337,7 @@ async function membersOf(options: ClientOptions): Promise<Asked[]> {
       client.close();
     }
   };
-  const { members } = await patiently(list).catch(({ message }: Error) => {
+  const { members } = await pollUntil(list).catch(({ message }: Error) => {
     throw notReady(`${options.endpoints.join(", ")}: ${message}`);
   });
   return members.map(({ name, id, clientUrls: [url] }) => {
@@ -348,10 +348,10 @@ async function membersOf(options: ClientOptions): Promise<Asked[]> {
 }
 
 async function untilAnswered(options: ClientOptions): Promise<undefined> {
-  await patiently(() => askHttp(options, { path: "/version", timeoutMs: responseMs }));
+  await pollUntil(() => fetchPage(options, { path: "/version", timeoutMs: responseMs }));
 }
 
-async function patiently<T>(ask: () => Promise<T>): Promise<T> {
+async function pollUntil<T>(ask: () => Promise<T>): Promise<T> {
   const deadlineMs = performance.now() + patienceMs;
   for (;;) {
     try {

@@ -17,7 +17,7 @@ import {
   replaceFile,
 } from "../../platform/host/index.ts";
 import { isRevocationListOf, readCertificates } from "../../platform/tls/index.ts";
-import type { Ca, HolderRequest, Issued, MadeCertificate } from "./authority.ts";
+import type { Ca, HolderRequest, Issued, MadeCertificate } from "./ca.ts";
 import { certificateDirectory, filesIn, type HostSettings, type MemberFiles } from "./host-settings.ts";
 
 type OwnMember = Pick<HostSettings, "name" | "files">;

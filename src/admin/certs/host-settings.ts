@@ -12,7 +12,7 @@ import {
   serviceFiles,
 } from "../../platform/config/index.ts";
 import { isThere } from "../../platform/host/index.ts";
-import { memberMark } from "./authority.ts";
+import { memberMark } from "./ca.ts";
 
 interface MemberHosts {
   readonly name: string;

@@ -16,7 +16,7 @@ import { serviceFiles } from "../../platform/config/index.ts";
 import { isThere } from "../../platform/host/index.ts";
 import { namesOf } from "../../platform/tls/index.ts";
 import { checkConf } from "../check-conf.ts";
-import { Ca, type Issued, memberMark } from "./authority.ts";
+import { Ca, type Issued, memberMark } from "./ca.ts";
 import { caDirectory } from "./certs.ts";
 import { type HostSettings, readHostSettings } from "./host-settings.ts";
 

@@ -1,11 +1,13 @@
 // The cluster as seen from this machine: its members, their reachable endpoints and their status.
 import { setTimeout as pause } from "node:timers/promises";
-import { type Setting, settingOf, withEndpoint } from "../../bin/etcdctl/connection.ts";
+import { type Setting, settingOf } from "../../bin/etcdctl/connection.ts";
 import { ClientError, Status as StatusCode, type UnaryCaller, upstreamText } from "../../client/light/index.ts";
 import { CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
 import { etcdserverpb, type MethodDescriptor, services } from "../../wire/protobuf/index.ts";
-import { askHttp, readMetrics } from "../ask-http.ts";
-import { changed } from "../lasting-changes.ts";
+import { withEndpoint } from "../connection.ts";
+import { changed } from "../durable-changes.ts";
+import { fetchPage } from "../fetch-page.ts";
+import { readMetrics } from "../server-metrics.ts";
 
 const { MemberList } = services["etcdserverpb.Cluster"];
 const { Alarm, HashKV, MoveLeader, Status } = services["etcdserverpb.Maintenance"];
@@ -89,7 +91,7 @@ export class ClusterAccess {
 
   /** Like `ask`, but retries transient errors. @throws {CliError} */
   async change<Request, Response>(method: MethodDescriptor<Request, Response>, request: Request): Promise<Response> {
-    const outcome = await patiently({
+    const outcome = await pollUntil({
       what: "the cluster to accept the change",
       withinMs: 30_000,
       look: async () => {
@@ -142,7 +144,7 @@ export class ClusterAccess {
 
   /** Waits until the member responds at `endpoint`. @throws {CliError} */
   answersAt(endpoint: string, { id, shown }: MemberReport, withinMs: number): Promise<true> {
-    return patiently({
+    return pollUntil({
       what: `${shown} to answer at ${endpoint}`,
       withinMs,
       look: async () => {
@@ -178,7 +180,7 @@ export class ClusterAccess {
   /** The version that all members have in common, `3.7.0`. @throws {Error} */
   async clusterVersion(endpoint: string): Promise<string> {
     const [options, timeoutMs] = this.#http(endpoint);
-    const { text } = await askHttp(options, { path: "/version", timeoutMs });
+    const { text } = await fetchPage(options, { path: "/version", timeoutMs });
     return (JSON.parse(text) as { etcdcluster: string }).etcdcluster;
   }
 
@@ -220,7 +222,7 @@ export class ClusterAccess {
     withinMs: number,
     except: (member: MemberReport) => boolean = () => false,
   ): Promise<readonly MemberReport[]> {
-    return patiently({
+    return pollUntil({
       what: "all members to be healthy and caught up",
       withinMs,
       look: async () => {
@@ -234,7 +236,7 @@ export class ClusterAccess {
 
   /** Waits until the start time of the member's process differs from `startedAtSeconds`. @throws {CliError} */
   restarted(member: MemberReport, startedAtSeconds: number, withinMs: number): Promise<ProcessFacts> {
-    return patiently({
+    return pollUntil({
       what: `${member.shown} to come back`,
       withinMs,
       look: async () => {
@@ -249,7 +251,7 @@ export class ClusterAccess {
     const others = members.filter(({ id, isLearner }) => id !== from.id && !isLearner);
     const [to] = others.toSorted((a, b) => appliedOf(b) - appliedOf(a));
     if (to === undefined) throw new CliError(exitCodes.error, "there is no other voter");
-    return patiently({
+    return pollUntil({
       what: `another member than ${from.shown} to lead`,
       withinMs: 30_000,
       look: async () => {
@@ -268,7 +270,7 @@ export class ClusterAccess {
     const revisionOf = ({ status }: MemberReport) => status!.header!.revision;
     const revision = Math.min(revisionOf(one), revisionOf(other));
     const request = etcdserverpb.HashKVRequest.create({ revision: BigInt(revision) });
-    const hashes = await patiently({
+    const hashes = await pollUntil({
       what: `${one.shown} and ${other.shown} to tell their hashes`,
       withinMs: 60_000,
       look: async () => {
@@ -326,7 +328,7 @@ interface Patience<T> {
 }
 
 /** Polls until `look` returns a value. @throws {CliError} on timeout, with the last error */
-export async function patiently<T>({ what, withinMs, look }: Patience<T>): Promise<T> {
+export async function pollUntil<T>({ what, withinMs, look }: Patience<T>): Promise<T> {
   const deadlineMs = performance.now() + withinMs;
   for (let reason = ""; ; ) {
     try {

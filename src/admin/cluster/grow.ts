@@ -4,7 +4,7 @@ import { isIP } from "node:net";
 import { badArguments, CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
 import { certificateDirectory } from "../certs/host-settings.ts";
 import { type Host, parseHosts, readPorts } from "../init/plan.ts";
-import { bringInStep, recordPeerUrls } from "./bring-in.ts";
+import { bringInStep, recordPeerUrls } from "./add-member.ts";
 import { ClusterAccess, type MemberReport } from "./cluster-access.ts";
 import { type JoinFile, peerUrlOf, urlAt } from "./join-file.ts";
 import { filesStep, newcomerOf } from "./machine-files.ts";

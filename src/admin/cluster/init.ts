@@ -6,14 +6,14 @@ import { clientOptions, endpointsOf, prepare } from "../../bin/etcdctl/connectio
 import { badArguments, CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
 import { accountOf, isThere, makeDurableDirectory, replaceFile } from "../../platform/host/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { type ListedMember, membersAt } from "../ask-http.ts";
+import { changed } from "../durable-changes.ts";
 import { init } from "../init/init.ts";
 import { joinedAs } from "../init/join-cluster.ts";
 import { type JoinPlan, readPlan, url } from "../init/plan.ts";
 import { secureJoining } from "../init/secure-cluster.ts";
-import { changed } from "../lasting-changes.ts";
-import { addLearner, findByPeerUrl, hasStarted, promoted, removeUnstarted } from "./bring-in.ts";
-import { ClusterAccess, leaderOf, type MemberReport, patiently } from "./cluster-access.ts";
+import { type ListedMember, membersAt } from "../peer-queries.ts";
+import { addLearner, findByPeerUrl, hasStarted, promoted, removeUnstarted } from "./add-member.ts";
+import { ClusterAccess, leaderOf, type MemberReport, pollUntil } from "./cluster-access.ts";
 import { type JoinFile, joinPlanOf, readJoinFile, tlsOfMember } from "./join-file.ts";
 import { returnSteps } from "./move.ts";
 import {
@@ -131,7 +131,7 @@ async function writeCertificates(
 async function joinWhenAdded(invocation: CliInvocation, file: JoinFile, plan: JoinPlan): Promise<string> {
   const { flags } = invocation;
   const peerUrl = url(plan, { host: plan.address, port: plan.ports.peer });
-  const members = await patiently({
+  const members = await pollUntil({
     what: `the cluster to add ${plan.name}`,
     withinMs: flags.durationMs("wait"),
     look: async () => {

@@ -4,8 +4,8 @@ import { readFile } from "node:fs/promises";
 import { badArguments, CliError, exitCodes } from "../../platform/cli/index.ts";
 import { type MovedPeers, replaceFile } from "../../platform/host/index.ts";
 import { certificateDirectory, filesIn } from "../certs/host-settings.ts";
+import { changed } from "../durable-changes.ts";
 import { type JoinPlan, type Ports, parseHosts, url } from "../init/plan.ts";
-import { changed } from "../lasting-changes.ts";
 import type { MemberReport } from "./cluster-access.ts";
 import { portOf } from "./own-member.ts";
 

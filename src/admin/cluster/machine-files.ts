@@ -4,12 +4,12 @@ import { readFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import type { CliInvocation } from "../../platform/cli/index.ts";
 import { isThere } from "../../platform/host/index.ts";
-import { Ca } from "../certs/authority.ts";
+import { Ca } from "../certs/ca.ts";
 import { caDirectory } from "../certs/certs.ts";
 import { Deliveries, provide } from "../certs/deliveries.ts";
 import { readHostSettings, withOwnHosts } from "../certs/host-settings.ts";
-import { changed } from "../lasting-changes.ts";
-import type { Newcomer } from "./bring-in.ts";
+import { changed } from "../durable-changes.ts";
+import type { Newcomer } from "./add-member.ts";
 import { type JoinFile, peerUrlOf, writeJoinFile } from "./join-file.ts";
 import type { Step } from "./steps.ts";
 

@@ -6,12 +6,12 @@ import { join } from "node:path";
 import { badArguments, CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import { actAs, isRoot, type MovedPeers, movedPeersPath, replaceFile } from "../../platform/host/index.ts";
-import { type ListedMember, membersAt, ownPeerUrls, type PeerTls, peerTlsOf, stateAt } from "../ask-http.ts";
 import { readMemberSettings } from "../certs/host-settings.ts";
+import { changed } from "../durable-changes.ts";
 import { type Host, parseHosts } from "../init/plan.ts";
-import { changed } from "../lasting-changes.ts";
-import { recordPeerUrls } from "./bring-in.ts";
-import { ClusterAccess, type MemberReport, patiently } from "./cluster-access.ts";
+import { type ListedMember, membersAt, ownPeerUrls, type PeerTls, peerTlsOf, stateAt } from "../peer-queries.ts";
+import { recordPeerUrls } from "./add-member.ts";
+import { ClusterAccess, type MemberReport, pollUntil } from "./cluster-access.ts";
 import { type JoinFile, joinPlanOf, movedFile, peerUrlOf, tlsOfMember, urlAt } from "./join-file.ts";
 import { adviceFor, filesStep, issueForMachines } from "./machine-files.ts";
 import { addressSettings, changeSettings, type Own, ownMember, putText, startOwn } from "./own-member.ts";
@@ -202,7 +202,7 @@ async function recordedMembers(settings: Settings, hosts: readonly Host[]): Prom
   const tls = peerTlsOf(settings);
   const address = hosts.find(({ name }) => name === settings.name)?.address;
   const { DataInUseError, stoppedMembers } = await import("../../store/datadir/index.ts");
-  return patiently({
+  return pollUntil({
     what: "the member of this machine to tell the others",
     withinMs: startMs,
     async look() {
@@ -306,7 +306,7 @@ async function writeMoved(dataDir: string, moved: MovedPeers): Promise<void> {
 function majority(file: JoinFile, tls: PeerTls | undefined, withinMs: number): Promise<string> {
   const moved = new Map(Object.entries(file.moved!));
   const peerUrl = peerUrlOf(file);
-  return patiently({
+  return pollUntil({
     what: "a majority of the members",
     withinMs,
     async look() {

@@ -6,6 +6,8 @@ import { badArguments, CliError, type CliInvocation, exitCodes } from "../../pla
 import { etcdVersion, type Settings } from "../../platform/config/index.ts";
 import { replaceFile } from "../../platform/host/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { readMemberSettings } from "../certs/host-settings.ts";
+import { changed } from "../durable-changes.ts";
 import {
   type ListedMember,
   membersAt,
@@ -15,11 +17,9 @@ import {
   peerTlsOf,
   stateAt,
   upstreamVersionAt,
-} from "../ask-http.ts";
-import { readMemberSettings } from "../certs/host-settings.ts";
-import { changed } from "../lasting-changes.ts";
-import { bringInStep } from "./bring-in.ts";
-import { ClusterAccess, type MemberReport, patiently, shownAs } from "./cluster-access.ts";
+} from "../peer-queries.ts";
+import { bringInStep } from "./add-member.ts";
+import { ClusterAccess, type MemberReport, pollUntil, shownAs } from "./cluster-access.ts";
 import { type JoinFile, movedFile, peerUrlOf } from "./join-file.ts";
 import { filesStep, newcomerOf } from "./machine-files.ts";
 import { changeSettings } from "./own-member.ts";
@@ -162,7 +162,7 @@ async function aloneStep(work: Work): Promise<Step> {
       changed(`${notePath} is written`);
       await changeSettings(file, new Map([[forcing, "true"]]));
       await restarter.restart(own);
-      await patiently({
+      await pollUntil({
         what: `${own.shown} to come back`,
         withinMs: flags.durationMs("wait"),
         look: async () => (await isAlone(settings)) || undefined,
@@ -263,7 +263,7 @@ function lowerStep(access: ClusterAccess, wanted: number, withinMs: number): Ste
   };
   return {
     text: `lower the version of the cluster to 3.${wanted}, for upstream etcd`,
-    run: () => patiently({ what: `the cluster to have version 3.${wanted}`, withinMs, look }),
+    run: () => pollUntil({ what: `the cluster to have version 3.${wanted}`, withinMs, look }),
   };
 }
 
@@ -307,7 +307,7 @@ const betweenLooksMs = 200;
 
 /** @throws {CliError} unless a member runs on this machine */
 function surveyFrom(settings: Settings): Promise<Survey> {
-  return patiently({
+  return pollUntil({
     what: `${settings.name}, the member of this machine, to answer`,
     withinMs: startMs,
     look: () => lookFrom(settings),

@@ -7,8 +7,8 @@ import {
   exitCodes,
   QuietExit,
 } from "../../platform/cli/index.ts";
+import { changedBy } from "../durable-changes.ts";
 import { ask, oneOf } from "../init/plan.ts";
-import { changedBy } from "../lasting-changes.ts";
 
 export interface Step {
   /** An imperative sentence without its full stop: "restart m2 (10.0.0.2)". */

@@ -1,4 +1,4 @@
-import { clusterEndpoints, type Reaching, type Setting, settingOf, withCaller } from "../../bin/etcdctl/connection.ts";
+import { clusterEndpoints, type Setting, settingOf } from "../../bin/etcdctl/connection.ts";
 import { ClientError, parseEndpoint, type UnaryCaller, upstreamText } from "../../client/light/index.ts";
 import { type Finding, findingText, worstFirst } from "../../platform/base/index.ts";
 import {
@@ -10,7 +10,9 @@ import {
   unsupported,
 } from "../../platform/cli/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { askHttp, type HttpResponse, parseMetrics } from "../ask-http.ts";
+import { type ConnectOptions, withCaller } from "../connection.ts";
+import { fetchPage, type Page } from "../fetch-page.ts";
+import { parseMetrics } from "../server-metrics.ts";
 import {
   type ClusterFacts,
   examineBackups,
@@ -65,7 +67,7 @@ export async function findingsAt(
 /** Queries every endpoint, and the cluster through any of them. Read-only. */
 export async function gatherFacts(
   io: Pick<CliIo, "date">,
-  setting: Reaching,
+  setting: ConnectOptions,
   endpoints: readonly string[],
 ): Promise<ClusterFacts> {
   const servers = await Promise.all(endpoints.map((endpoint) => gatherServer(io, setting, endpoint)));
@@ -74,11 +76,11 @@ export async function gatherFacts(
 }
 
 /** Failed attempts are findings here, and need no log lines. */
-function quiet(setting: Reaching): Reaching {
+function quiet(setting: ConnectOptions): ConnectOptions {
   return { ...setting, clientOptions: { ...setting.clientOptions, onFailedAttempt: () => {} } };
 }
 
-async function gatherCluster(caller: UnaryCaller, { options }: Reaching) {
+async function gatherCluster(caller: UnaryCaller, { options }: ConnectOptions) {
   const listRequest = etcdserverpb.MemberListRequest.create();
   const alarmRequest = etcdserverpb.AlarmRequest.create();
   // The key need not exist. A permission error also proves that there is a quorum.
@@ -107,7 +109,7 @@ async function unlessRejected<T>(call: Promise<T>): Promise<Outcome<T>> {
   }
 }
 
-async function gatherServer(io: Pick<CliIo, "date">, setting: Reaching, endpoint: string): Promise<ServerFacts> {
+async function gatherServer(io: Pick<CliIo, "date">, setting: ConnectOptions, endpoint: string): Promise<ServerFacts> {
   const { options } = setting;
   const request = etcdserverpb.StatusRequest.create();
   const status = await withCaller(quiet(setting), [endpoint], (caller) =>
@@ -131,12 +133,12 @@ const dateResolutionMs = 1_000;
 
 async function metricsPage(
   io: Pick<CliIo, "date">,
-  { clientOptions, options }: Reaching,
+  { clientOptions, options }: ConnectOptions,
   endpoint: string,
-): Promise<(HttpResponse & { readonly clockAheadMs: number | undefined }) | undefined> {
+): Promise<(Page & { readonly clockAheadMs: number | undefined }) | undefined> {
   const askedAt = io.date().getTime();
   try {
-    const response = await askHttp(
+    const response = await fetchPage(
       { ...clientOptions, endpoints: [endpoint] },
       { path: "/metrics", timeoutMs: options.timeoutMs ?? 5_000 },
     );

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Finding } from "../../platform/base/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
-import { parseMetrics } from "../ask-http.ts";
+import { parseMetrics } from "../server-metrics.ts";
 import type { ClusterFacts, ServerFacts } from "./examine.ts";
 import { examineCluster, examineServer } from "./examine.ts";
 

@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { examineEnd, type Finding, fine, found, humanBytes } from "../../platform/base/index.ts";
 import type { FlagValues } from "../../platform/cli/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
-import { type Metrics, quantileOf } from "../ask-http.ts";
 import { backupDirectoryDefault } from "../backup/settings.ts";
+import { type Metrics, quantileOf } from "../server-metrics.ts";
 
 const { AlarmType } = etcdserverpb;
 

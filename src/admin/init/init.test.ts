@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { runEtcdctl } from "../../bin/etcdctl/commands.ts";
 import { answering, FakeServer } from "../../client/core/testing/fake-server.ts";
-import { fakeIo } from "../../platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../platform/cli/testing/fake-io.ts";
 import { PowerCut } from "../../platform/host/testing/power-cut.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { fillConf, quotedValue, StagedConf } from "./conf-file.ts";

@@ -1,9 +1,10 @@
 // Gets the members from the running cluster, and adds this one if requested.
 
-import { clientOptions, endpointsOf, withCaller } from "../../bin/etcdctl/connection.ts";
+import { clientOptions, endpointsOf } from "../../bin/etcdctl/connection.ts";
 import type { Output } from "../../bin/etcdctl/print.ts";
 import { CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { withCaller } from "../connection.ts";
 import { type JoinPlan, url } from "./plan.ts";
 
 const { MemberAdd, MemberList } = services["etcdserverpb.Cluster"];

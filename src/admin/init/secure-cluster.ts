@@ -3,7 +3,7 @@
 import { basename, join } from "node:path";
 import { badArguments, CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
 import { isThere, makeDurableDirectory, replaceFile } from "../../platform/host/index.ts";
-import { Ca } from "../certs/authority.ts";
+import { Ca } from "../certs/ca.ts";
 import { caDirectory } from "../certs/certs.ts";
 import { Deliveries, provide } from "../certs/deliveries.ts";
 import { filesIn, readHostSettings } from "../certs/host-settings.ts";

@@ -30,7 +30,7 @@ import {
   replaceFile,
   restoreNotePath,
 } from "../../platform/host/index.ts";
-import { changed } from "../lasting-changes.ts";
+import { changed } from "../durable-changes.ts";
 
 const unfinishedName = "restored";
 

@@ -16,10 +16,10 @@ import { type ChosenPoint, timeText } from "../backup/recorded.ts";
 import { readMemberSettings } from "../certs/host-settings.ts";
 import { ask, oneOf } from "../init/plan.ts";
 import { findService, type Service, serviceOf } from "../service.ts";
-import { MemberAddress, rejectOtherData, restoreLike } from "./ask-members.ts";
 import { findPoint } from "./backup-settings.ts";
 import { MemberData, type Replacement, type RestoreNote } from "./member-data.ts";
-import { wantedPoint } from "./wanted.ts";
+import { MemberAddress, rejectOtherData, restoreLike } from "./query-members.ts";
+import { wantedPoint } from "./target.ts";
 
 /** Restores this machine's member, as its settings describe it. */
 export async function restore(invocation: CliInvocation): Promise<void> {

@@ -16,7 +16,7 @@ import { asOwnerOf, removeAsOwner } from "../../platform/host/index.ts";
 import { etcdserverpb, type mvccpb, services } from "../../wire/protobuf/index.ts";
 import { ask, oneOf } from "../init/plan.ts";
 import { findPoint } from "./backup-settings.ts";
-import { wantedPoint } from "./wanted.ts";
+import { wantedPoint } from "./target.ts";
 
 // Limits of undo.
 

@@ -1,6 +1,6 @@
 // argv -> settings -> start -> exit code. Code for more than the settings is loaded only when a member starts.
 import { readFile, writeFile } from "node:fs/promises";
-import { keepSecrets } from "../../platform/cli/index.ts";
+import { redactSecrets } from "../../platform/cli/index.ts";
 import { ConfigError, resolveSettings } from "../../platform/config/index.ts";
 
 /** First arguments that select a subprogram instead of a member. */
@@ -10,7 +10,7 @@ const untilExit = new Promise<never>(() => undefined);
 
 /** Resolves with the exit code, unless a server runs: that exits the process itself. */
 export async function runEtcd(): Promise<number> {
-  const argv = keepSecrets();
+  const argv = redactSecrets();
   if (subPrograms.includes(argv[0])) {
     const { runSubProgram } = await import("./sub-programs.ts");
     // A start that fails may leave listeners and timers behind.
@@ -41,7 +41,7 @@ export async function runEtcd(): Promise<number> {
     return untilExit;
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    const { reportMistake } = await import("./settings-mistake.ts");
+    const { reportMistake } = await import("./config-error.ts");
     return reportMistake(error, input, canHeal);
   }
 }

@@ -154,7 +154,7 @@ async function optionsOf(
   };
 }
 
-interface Surroundings {
+interface Environment {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: Metrics;
@@ -162,7 +162,7 @@ interface Surroundings {
   readonly file: string;
 }
 
-function depsOf(settings: Settings, { clock, logger, metrics, tls, file }: Surroundings): ProxyDeps {
+function depsOf(settings: Settings, { clock, logger, metrics, tls, file }: Environment): ProxyDeps {
   const { dialPeer, ...connections } = memberConnections(tls, process.env);
   const resolver = new Resolver();
   // The lookup repeats every second while no member is reachable, so it logs at debug level. The proxy logs each

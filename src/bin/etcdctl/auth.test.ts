@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { answering, FakeServer, Rejection } from "../../client/core/testing/fake-server.ts";
-import { fakeIo } from "../../platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../platform/cli/testing/fake-io.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { runEtcdctl } from "./commands.ts";
 

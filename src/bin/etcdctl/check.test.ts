@@ -4,7 +4,7 @@ import { type TestContext, test } from "node:test";
 import { answering, FakeServer, Rejection } from "../../client/core/testing/fake-server.ts";
 import { ClientError, type UnaryCaller } from "../../client/light/index.ts";
 import { type CliInvocation, type Command, FlagValues, QuietExit, TextOutput } from "../../platform/cli/index.ts";
-import { fakeIo } from "../../platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../platform/cli/testing/fake-io.ts";
 import { etcdserverpb, mvccpb, services } from "../../wire/protobuf/index.ts";
 import { checkDatascale, checkPerf, type WriteLoad, writeLoad } from "./check.ts";
 import { check } from "./commands/cluster.ts";

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { readMetrics } from "../../admin/ask-http.ts";
+import { readMetrics } from "../../admin/server-metrics.ts";
 import {
   type CallOptions,
   ClientError,

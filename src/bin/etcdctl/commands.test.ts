@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { reservePort } from "../../platform/base/testing/reserve-port.ts";
 import { type Command, commandPath } from "../../platform/cli/index.ts";
-import { fakeIo } from "../../platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../platform/cli/testing/fake-io.ts";
 import { etcdctl, runEtcdctl } from "./commands.ts";
 
 function pathsBelow(path: readonly Command[]): (readonly Command[])[] {

@@ -10,6 +10,7 @@ import {
   runProgram,
   versionCommand,
 } from "../../platform/cli/index.ts";
+import { fromAdminError } from "./admin-adapter.ts";
 import {
   alarm,
   backup,
@@ -24,8 +25,8 @@ import {
   snapshot,
 } from "./commands/cluster.ts";
 import { compaction, du, elect, history, lease, lock, ls, makeMirror, tree, txn, watch } from "./commands/keys.ts";
+import { del, get, put } from "./commands/nested.ts";
 import { certs, cluster, restore, undo, webConsole } from "./commands/operations.ts";
-import { del, get, put } from "./commands/typed-within.ts";
 import { auth, role, user } from "./commands/users.ts";
 import { globalFlags } from "./global-flags.ts";
 
@@ -97,5 +98,5 @@ export async function runEtcdctl(argv: readonly string[], io: CliIo): Promise<nu
     io.stderr.write(`${text}\n`);
     return exitCodes.error;
   }
-  return runProgram({ root: etcdctl, version: etcdVersion, apiVersion }, argv, io);
+  return runProgram({ root: etcdctl, version: etcdVersion, apiVersion, convertError: fromAdminError }, argv, io);
 }

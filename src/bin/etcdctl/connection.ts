@@ -1,10 +1,9 @@
+import { type ConnectOptions, withAuthenticated, withCaller } from "../../admin/connection.ts";
 import type { Client } from "../../client/core/index.ts";
 import {
-  type CallOptions,
   ClientError,
   type ClientOptions,
   type FailedAttempt,
-  LightClient,
   Status,
   statusText,
   type TlsOptions,
@@ -32,12 +31,8 @@ import type { Output } from "./print.ts";
 const { MemberList } = services["etcdserverpb.Cluster"];
 
 /** The command line's settings for servers and output. */
-export interface Setting {
+export interface Setting extends ConnectOptions {
   readonly output: Output;
-  /** For a client of all endpoints. */
-  readonly clientOptions: ClientOptions;
-  /** The limit of `--command-timeout`, for each call. */
-  readonly options: CallOptions;
 }
 
 /** @throws {CliError} */
@@ -54,9 +49,6 @@ export async function settingOf(invocation: CliInvocation): Promise<Setting> {
   };
 }
 
-/** How servers are reached. */
-export type Reaching = Pick<Setting, "clientOptions" | "options">;
-
 /** What most commands need. */
 export interface Connection extends Setting {
   readonly caller: UnaryCaller;
@@ -71,67 +63,10 @@ export async function withConnection(
   await withCaller(setting, setting.clientOptions.endpoints, (caller) => work({ ...setting, caller }));
 }
 
-/** Runs the work with a client for other endpoints than those of the command line. @throws {CliError} */
-export function withCaller<T>(
-  setting: Reaching,
-  endpoints: readonly string[],
-  work: (caller: UnaryCaller) => Promise<T>,
-): Promise<T> {
-  return withClosed(setting, () => new LightClient({ ...setting.clientOptions, endpoints }), work);
-}
-
 /** Fails if credentials are given and no server accepts them. @throws {CliError} */
 export async function checkCredentials(setting: Setting): Promise<void> {
   const { credentials, endpoints } = setting.clientOptions;
   if (credentials !== undefined) await withCaller(setting, endpoints, async () => {});
-}
-
-/** Runs the work with a client for one endpoint. If that refuses the user, the calls fail. @throws {CliError} */
-export async function withEndpoint<T>(
-  { clientOptions }: Setting,
-  endpoint: string,
-  work: (caller: UnaryCaller) => Promise<T>,
-): Promise<T> {
-  const caller = openOr(() => new LightClient({ ...clientOptions, endpoints: [endpoint] }));
-  try {
-    return await work(caller);
-  } finally {
-    caller.close();
-  }
-}
-
-/** Opens a client, authenticates if a user is given, runs the work and closes it. @throws {CliError} */
-export async function withClosed<C extends UnaryCaller, T>(
-  { clientOptions: { credentials }, options }: Reaching,
-  open: () => C,
-  work: (client: C) => Promise<T>,
-): Promise<T> {
-  const client = openOr(open);
-  try {
-    if (credentials !== undefined) await authenticate(client, options);
-    return await work(client);
-  } catch (error) {
-    throw asCliError(error);
-  } finally {
-    client.close();
-  }
-}
-
-function openOr<C>(open: () => C): C {
-  try {
-    return open();
-  } catch (error) {
-    throw badArguments((error as Error).message, { cause: error });
-  }
-}
-
-/** Upstream etcdctl gets its token while connecting, and reports a failure as a connection error. */
-async function authenticate(client: UnaryCaller, options: CallOptions): Promise<void> {
-  try {
-    await client.authenticate(options);
-  } catch (error) {
-    throw asCliError(error, { exitCode: exitCodes.badConnection });
-  }
 }
 
 interface CliErrorOptions {
@@ -218,7 +153,7 @@ export async function withClientFor(
   work: (connection: StreamingConnection) => Promise<void>,
 ): Promise<void> {
   const { Client } = await import("../../client/core/index.ts");
-  await withClosed(
+  await withAuthenticated(
     setting,
     () => new Client(setting.clientOptions),
     (client) => work({ ...setting, client }),

@@ -1,3 +1,4 @@
+import { withEndpoint } from "../../admin/connection.ts";
 import { ClientError, Status as StatusCode, type UnaryCaller, upstreamText } from "../../client/light/index.ts";
 import { formatGoDuration, goJsonString, humanBytes } from "../../platform/base/index.ts";
 import {
@@ -11,7 +12,7 @@ import {
   type TextOutput,
 } from "../../platform/cli/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { asCliError, checkCredentials, clusterEndpoints, type Setting, settingOf, withEndpoint } from "./connection.ts";
+import { asCliError, checkCredentials, clusterEndpoints, type Setting, settingOf } from "./connection.ts";
 import { headerFields, messageJson, type Output, printReport } from "./print.ts";
 
 const {

@@ -1,3 +1,4 @@
+import { withCaller, withEndpoint } from "../../admin/connection.ts";
 import { ClientError, upstreamText } from "../../client/light/index.ts";
 import {
   badArguments,
@@ -10,15 +11,7 @@ import {
 import { actAs } from "../../platform/host/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { loadV2Migration } from "../etcdutl/index.ts";
-import {
-  checkCredentials,
-  clusterEndpoints,
-  type Setting,
-  settingOf,
-  withCaller,
-  withConnection,
-  withEndpoint,
-} from "./connection.ts";
+import { checkCredentials, clusterEndpoints, type Setting, settingOf, withConnection } from "./connection.ts";
 import { printResponse } from "./print.ts";
 
 const { Defragment, MoveLeader, Status, Downgrade } = services["etcdserverpb.Maintenance"];

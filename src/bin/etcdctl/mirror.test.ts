@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ClientError, Status, type UnaryCaller } from "../../client/light/index.ts";
-import { fakeIo } from "../../platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../platform/cli/testing/fake-io.ts";
 import { type etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
 import { putOf, writeAtDestination } from "./mirror.ts";
 

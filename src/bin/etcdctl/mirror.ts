@@ -1,4 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
+import { withAuthenticated } from "../../admin/connection.ts";
 import type { Client } from "../../client/core/index.ts";
 import {
   type CallOptions,
@@ -21,7 +22,7 @@ import {
   readCredentials,
 } from "../../platform/cli/index.ts";
 import { etcdserverpb, mvccpb, services } from "../../wire/protobuf/index.ts";
-import { withClient, withClosed } from "./connection.ts";
+import { withClient } from "./connection.ts";
 
 const { Range, Txn } = services["etcdserverpb.KV"];
 const { RangeRequest, DeleteRangeRequest, PutRequest, RequestOp } = etcdserverpb;
@@ -41,7 +42,7 @@ export async function makeMirror(invocation: CliInvocation): Promise<void> {
   await withClient(invocation, async ({ client, options, clientOptions }) => {
     const toDestination = await destinationOptions(invocation, endpoint, clientOptions);
     const setting = { clientOptions: toDestination, options };
-    await withClosed(
+    await withAuthenticated(
       setting,
       () => new LightClient(toDestination),
       async (caller) => {

@@ -15,6 +15,7 @@ import {
 import { type Account, actAs, findOwnerOfName, hostDisk, makeNamesDurable } from "../../platform/host/index.ts";
 import type { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { snapshotRestore, snapshotStatus } from "../etcdutl/index.ts";
+import { fromAdminError } from "./admin-adapter.ts";
 import { asCliError, prepare, type StreamingConnection, withClient } from "./connection.ts";
 import { logInfo } from "./log-line.ts";
 
@@ -26,7 +27,7 @@ export async function saveSnapshot(invocation: CliInvocation): Promise<void> {
   try {
     await withClient(invocation, (connection) => save(path, invocation, connection));
   } catch (error) {
-    throw asFailedSave(error);
+    throw asFailedSave(fromAdminError(error));
   }
 }
 

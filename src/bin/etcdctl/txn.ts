@@ -12,7 +12,7 @@ import {
   type TextOutput,
 } from "../../platform/cli/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { del, get, put } from "./commands/typed-within.ts";
+import { del, get, put } from "./commands/nested.ts";
 import { withConnection } from "./connection.ts";
 import {
   deleteFields,

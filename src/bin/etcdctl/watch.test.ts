@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Command, parseCommandLine } from "../../platform/cli/index.ts";
-import { fakeIo } from "../../platform/cli/testing/fake-world.ts";
-import { watchFlags } from "./commands/typed-within.ts";
+import { fakeIo } from "../../platform/cli/testing/fake-io.ts";
+import { watchFlags } from "./commands/nested.ts";
 import { watchedByEnvironment, watchOrderOf } from "./watch.ts";
 
 const commands: Command = { name: "", short: "", commands: [{ name: "watch", short: "", flags: watchFlags }] };

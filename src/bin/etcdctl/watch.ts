@@ -17,7 +17,7 @@ import {
   type TextOutput,
 } from "../../platform/cli/index.ts";
 import { etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
-import { watchFlags } from "./commands/typed-within.ts";
+import { watchFlags } from "./commands/nested.ts";
 import { withClient } from "./connection.ts";
 import { headerFields, keyValueFields, keyValueLines, messageJson, type Output, printResponse } from "./print.ts";
 import { wordsOf } from "./txn.ts";

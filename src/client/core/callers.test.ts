@@ -10,7 +10,7 @@ import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { ClientError, type FailedAttempt, Status, statusText, upstreamText } from "../light/index.ts";
 import { testEachCaller } from "./testing/each-caller.ts";
 import { answering, type FakeMethod, FakeServer, Rejection } from "./testing/fake-server.ts";
-import { ManualDeps } from "./testing/manual-world.ts";
+import { ManualDeps } from "./testing/manual-deps.ts";
 import { RawServer } from "./testing/raw-server.ts";
 
 const { Put, Range } = services["etcdserverpb.KV"];

@@ -7,7 +7,7 @@ import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { ClientError, Status } from "../light/index.ts";
 import { Client } from "./client.ts";
 import { FakeServer, streaming } from "./testing/fake-server.ts";
-import { ManualDeps } from "./testing/manual-world.ts";
+import { ManualDeps } from "./testing/manual-deps.ts";
 
 const { Watch } = services["etcdserverpb.Watch"];
 const { Snapshot } = services["etcdserverpb.Maintenance"];

@@ -13,7 +13,7 @@ import {
 } from "../light/index.ts";
 import type { ClientStream } from "./client-stream.ts";
 import { GrpcConnection } from "./grpc-connection.ts";
-import { LeaseKeeper } from "./lease/lease-keeper.ts";
+import { LeaseRenewer } from "./lease/lease-renewer.ts";
 import { type StreamMethod, StreamOpener } from "./stream-opener.ts";
 import type { WatchOptions } from "./watch/watch-options.ts";
 import { Watcher } from "./watch/watcher.ts";
@@ -34,7 +34,7 @@ export class Client implements UnaryCaller {
   readonly #deps: ClientDeps;
   readonly #caller: Caller<GrpcConnection>;
   readonly #streams: StreamOpener;
-  readonly #leases: LeaseKeeper;
+  readonly #leases: LeaseRenewer;
   readonly #watcher: Watcher;
   /** Watches that end if there is no leader. They need a separate stream. */
   readonly #leaderWatcher: Watcher;
@@ -54,7 +54,7 @@ export class Client implements UnaryCaller {
     this.#watcher = this.#makeWatcher({ requiresLeader: false, leavesLeaderless: false });
     this.#leaderWatcher = this.#makeWatcher({ requiresLeader: true, leavesLeaderless: false });
     this.#movingWatcher = this.#makeWatcher({ requiresLeader: true, leavesLeaderless: true });
-    this.#leases = new LeaseKeeper({
+    this.#leases = new LeaseRenewer({
       deps: this.#deps,
       openStream: (signal) => this.stream(LeaseKeepAlive, { signal }),
       abandonStream: (stream, reason) => {

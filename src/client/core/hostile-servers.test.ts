@@ -6,7 +6,7 @@ import { Flag, FrameType, type HeaderPair } from "../../wire/http2/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { ClientError, Status } from "../light/index.ts";
 import { testEachCaller } from "./testing/each-caller.ts";
-import { ManualDeps } from "./testing/manual-world.ts";
+import { ManualDeps } from "./testing/manual-deps.ts";
 import {
   dataFrame,
   frameBytes,

@@ -1,7 +1,7 @@
 import type { Timer } from "../../platform/base/index.ts";
 import { type ClientError, canceledError, deadlineError } from "./client-error.ts";
 import type { CallOptions } from "./client-options.ts";
-import type { ClientDeps } from "./world.ts";
+import type { ClientDeps } from "./deps.ts";
 
 /**
  * The time limit of a call: its deadline, or the moment when the caller gives up. Release it when the call has ended. A

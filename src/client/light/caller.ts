@@ -14,7 +14,7 @@ import type { Connection } from "./connection.ts";
 import { Dialer } from "./dialer.ts";
 import { attemptPauseMs, isWorthRetry, wantsNewToken } from "./retry-rules.ts";
 import { Status } from "./status.ts";
-import { TokenKeeper } from "./token-keeper.ts";
+import { TokenSource } from "./token-source.ts";
 
 const { Authenticate } = services["etcdserverpb.Auth"];
 
@@ -35,7 +35,7 @@ export class Caller<C extends Connection> implements UnaryCaller {
   readonly endpoints: readonly string[];
   readonly #settings: ClientSettings;
   readonly #dialer: Dialer<C>;
-  readonly #tokens: TokenKeeper | undefined;
+  readonly #tokens: TokenSource | undefined;
   readonly #limits = new Set<CallLimit>();
   #isClosed = false;
 
@@ -46,7 +46,7 @@ export class Caller<C extends Connection> implements UnaryCaller {
     this.#dialer = new Dialer(connections, settings);
     const { credentials } = settings;
     if (credentials !== undefined) {
-      this.#tokens = new TokenKeeper(credentials, (request) => this.#authenticate(request));
+      this.#tokens = new TokenSource(credentials, (request) => this.#authenticate(request));
     }
   }
 
@@ -109,7 +109,7 @@ export class Caller<C extends Connection> implements UnaryCaller {
   async #retried<T>(
     path: string,
     limit: CallLimit,
-    how: { options: CallOptions; attempt: Attempt<C, T>; tokens: TokenKeeper | undefined },
+    how: { options: CallOptions; attempt: Attempt<C, T>; tokens: TokenSource | undefined },
   ): Promise<T> {
     const { attemptsMax, deps } = this.#settings;
     const endpoints = this.endpoints.length;

@@ -1,9 +1,9 @@
 import type { MethodDescriptor } from "../../wire/protobuf/index.ts";
 import type { ClientError } from "./client-error.ts";
+import { type ClientDeps, systemDeps } from "./deps.ts";
 import { type Endpoint, parseEndpoint } from "./endpoint.ts";
 import { clientLimits } from "./limits.ts";
 import { readTlsFiles, TlsFiles, type TlsMaterial, type TlsOptions } from "./tls-files.ts";
-import { type ClientDeps, systemDeps } from "./world.ts";
 
 export interface Credentials {
   readonly user: string;

@@ -1,11 +1,11 @@
 import { ClientError } from "./client-error.ts";
+import type { ClientDeps } from "./deps.ts";
 import { dialSocket } from "./dial-socket.ts";
 import { dialText } from "./dial-text.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { Http2Session, type Patience } from "./http2-session.ts";
 import { Status } from "./status.ts";
 import type { TlsMaterial } from "./tls-files.ts";
-import type { ClientDeps } from "./world.ts";
 
 export interface SessionPlan {
   readonly endpoint: Endpoint;

@@ -1,5 +1,6 @@
-import { connect, isIP, type NetConnectOpts, type Socket } from "node:net";
+import { connect, type NetConnectOpts, type Socket } from "node:net";
 import type { Endpoint } from "./endpoint.ts";
+import { tlsConnectOptions } from "./tls-connect.ts";
 import type { TlsMaterial } from "./tls-files.ts";
 import { tlsText } from "./tls-text.ts";
 
@@ -57,15 +58,6 @@ function opened(socket: Socket, event: "connect" | "secureConnect"): Promise<Soc
 
 async function startTls(plain: Socket, endpoint: Endpoint, tls: TlsMaterial): Promise<Socket> {
   // TLS takes a millisecond to load, which plain connections save.
-  const { checkServerIdentity, connect: connectTls } = await import("node:tls");
-  const name = tls.serverName ?? endpoint.serverName;
-  return connectTls({
-    socket: plain,
-    secureContext: tls.secureContext,
-    ALPNProtocols: ["h2"],
-    rejectUnauthorized: !tls.isUnverified,
-    checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate),
-    // An IP address is not a valid server name (RFC 6066 section 3).
-    ...(isIP(name) === 0 ? { servername: name } : {}),
-  });
+  const { connect: connectTls } = await import("node:tls");
+  return connectTls({ socket: plain, ALPNProtocols: ["h2"], ...tlsConnectOptions(endpoint, tls) });
 }

@@ -1,6 +1,6 @@
 import { ClientError } from "./client-error.ts";
 import { prefixBytes } from "./framed.ts";
-import { type Fields, failureOf, flawOfHeaders } from "./grpc-answer.ts";
+import { type Fields, failureOf, flawOfHeaders } from "./grpc-response.ts";
 import { Status } from "./status.ts";
 
 /** A request on its stream, and the response so far. */

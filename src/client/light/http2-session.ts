@@ -20,15 +20,15 @@ import {
   uint32,
 } from "../../wire/http2/index.ts";
 import { ClientError } from "./client-error.ts";
+import type { ClientDeps } from "./deps.ts";
 import type { Exchange } from "./exchange.ts";
 import { FrameWriter } from "./frame-writer.ts";
-import { failureOfReset, fieldsOf } from "./grpc-answer.ts";
+import { failureOfReset, fieldsOf } from "./grpc-response.ts";
 import { checkSize, headerFragment, type IncomingFrame, unpadded } from "./incoming-frame.ts";
 import { clientLimits } from "./limits.ts";
 import { RequestBodies } from "./request-bodies.ts";
 import { Status } from "./status.ts";
 import { tlsText } from "./tls-text.ts";
-import type { ClientDeps } from "./world.ts";
 
 const { receiveWindowBytes } = clientLimits;
 

@@ -19,8 +19,10 @@ export {
   type UnaryCaller,
 } from "./client-options.ts";
 export type { Connection, UnaryRequest } from "./connection.ts";
+export type { ClientDeps } from "./deps.ts";
 export { dialFailure } from "./dial-failure.ts";
 export { authorityOf, type Endpoint, parseEndpoint } from "./endpoint.ts";
+export { httpGet } from "./http-get.ts";
 export { type KeyRange, prefixEnd, prefixRange } from "./key-range.ts";
 export { LightClient } from "./light-client.ts";
 export { readInParts } from "./read-in-parts.ts";
@@ -28,4 +30,3 @@ export { isRepeatable } from "./retry-rules.ts";
 export { Status } from "./status.ts";
 export { TlsFileError, type TlsMaterial, type TlsOptions } from "./tls-files.ts";
 export { tlsOfFlags } from "./tls-flags.ts";
-export type { ClientDeps } from "./world.ts";

@@ -1,6 +1,6 @@
 import type { Flag } from "./flag.ts";
 import type { FlagValues } from "./flag-values.ts";
-import type { CliIo } from "./world.ts";
+import type { CliIo } from "./io.ts";
 
 /** A command as data, for help, completion and lookup; its code is loaded when it runs. */
 export interface Command {
@@ -46,6 +46,8 @@ export interface Program {
   readonly apiVersion: string;
   /** Form of the help: that of etcd's tools, or that of the server's subcommands. @default "tool" */
   readonly help?: "tool" | "plain";
+  /** Converts the errors of libraries to `CliError`s, and returns other errors unchanged. */
+  readonly convertError?: (error: unknown) => unknown;
 }
 
 /** `etcdctl member add` */

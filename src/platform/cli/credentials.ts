@@ -1,4 +1,4 @@
-import type { CliIo } from "./world.ts";
+import type { CliIo } from "./io.ts";
 
 interface CredentialFlags {
   readonly user: string;

@@ -1,7 +1,7 @@
 import { exitCodes, QuietExit } from "./cli-error.ts";
 import type { Flag } from "./flag.ts";
 import type { FlagValues } from "./flag-values.ts";
-import type { CliIo } from "./world.ts";
+import type { CliIo } from "./io.ts";
 
 interface EnvironmentOptions {
   /** `ETCDCTL`, without the underscore. */

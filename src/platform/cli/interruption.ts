@@ -1,4 +1,4 @@
-import type { CliIo } from "./world.ts";
+import type { CliIo } from "./io.ts";
 
 /** Aborts when a signal asks the program to end; the program must then end by itself. */
 export function interruption(deps: Pick<CliIo, "interrupted">): AbortSignal {

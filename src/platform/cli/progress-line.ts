@@ -1,4 +1,4 @@
-import type { CliOutput } from "./world.ts";
+import type { CliOutput } from "./io.ts";
 
 /** Minimum time between two updates. */
 const redrawMs = 200;

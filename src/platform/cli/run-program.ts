@@ -3,15 +3,16 @@ import { type Command, flagsOf, type Program } from "./command.ts";
 import { type FoundCommand, findCommand, UnknownCommandError } from "./find-command.ts";
 import type { Flag } from "./flag.ts";
 import { FlagValues } from "./flag-values.ts";
+import type { CliIo } from "./io.ts";
 import { type Operands, parseFlags } from "./parse-flags.ts";
-import type { CliIo } from "./world.ts";
 
 /** Runs a command line, without the program's name, and returns the exit code. */
 export async function runProgram(program: Program, argv: readonly string[], io: CliIo): Promise<number> {
   try {
     await runCommandLine(program, argv, io);
     return exitCodes.success;
-  } catch (error) {
+  } catch (thrown) {
+    const error = program.convertError?.(thrown) ?? thrown;
     if (error instanceof QuietExit) return error.exitCode;
     if (!(error instanceof CliError)) throw error;
     io.stderr.write(`Error: ${error.message}\n`);

@@ -1,4 +1,4 @@
-import type { CliOutput } from "./world.ts";
+import type { CliOutput } from "./io.ts";
 
 const newline = Buffer.from("\n");
 /** Size at which collected output is written. */

@@ -2,7 +2,7 @@
 
 import { ConfigError } from "./config-error.ts";
 import type { Merged } from "./merge.ts";
-import type { ConfigWarning } from "./readers/reading.ts";
+import type { ConfigWarning } from "./readers/parsed-source.ts";
 import type { Provenance, Settings } from "./settings.ts";
 import type { SettingName, SettingValues } from "./table/settings-table.ts";
 import { type AutoCompactionRetention, parseRetention, retentionAllowed } from "./values/auto-compaction.ts";

@@ -3,7 +3,7 @@ export * from "./effective-log.ts";
 export * from "./plain-listeners.ts";
 export type { ReadFile } from "./readers/config-file.ts";
 export { decodeFileText } from "./readers/file-text.ts";
-export type { ConfigWarning } from "./readers/reading.ts";
+export type { ConfigWarning } from "./readers/parsed-source.ts";
 export { scanAssignments } from "./readers/systemd-assignments.ts";
 export * from "./resolve.ts";
 export { bootstrapError, type LookupHost } from "./rules/bootstrap.ts";

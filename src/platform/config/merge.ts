@@ -1,7 +1,7 @@
 // Chooses between several values of one setting, and reports the others.
 import { assert } from "../base/index.ts";
 import { ConfigError, quote } from "./config-error.ts";
-import type { ConfigWarning, Given } from "./readers/reading.ts";
+import type { ConfigWarning, Given } from "./readers/parsed-source.ts";
 import { type Origin, type Provenance, shownText } from "./settings.ts";
 import { describeSource } from "./source.ts";
 import { rowOf, type SettingName, type SettingValues, settingNames, settingsTable } from "./table/settings-table.ts";

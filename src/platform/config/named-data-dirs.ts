@@ -1,7 +1,7 @@
 // Every data directory that is named anywhere. One of them is used. But if that would create a new member while another
 // directory already has one, the settings are probably wrong.
 import { bareText } from "./leftovers.ts";
-import type { Given, Reading } from "./readers/reading.ts";
+import type { Given, ParsedSource } from "./readers/parsed-source.ts";
 import { describeSource } from "./source.ts";
 
 export interface NamedDataDir {
@@ -22,7 +22,7 @@ export function namedDataDirs(givens: readonly Given[]): NamedDataDir[] {
  * From a configuration file. Upstream etcd then reads nothing else, so without a directory in the file, its member uses
  * the default.
  */
-export function dataDirsOfFile({ givens }: Reading, path: string): NamedDataDir[] {
+export function dataDirsOfFile({ givens }: ParsedSource, path: string): NamedDataDir[] {
   const named = givens.filter(({ setting }) => setting === "dataDir").flatMap(asNamed);
   if (named.length > 0) return named;
   const name = givens.findLast(({ setting }) => setting === "name");

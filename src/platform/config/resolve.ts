@@ -6,7 +6,7 @@ import { merge, parseGiven } from "./merge.ts";
 import { dataDirsOfFile, type NamedDataDir, namedDataDirs } from "./named-data-dirs.ts";
 import { type ReadFile, readConfigFile } from "./readers/config-file.ts";
 import { readCommandLine } from "./readers/flags.ts";
-import type { ConfigWarning, Given, Reading } from "./readers/reading.ts";
+import type { ConfigWarning, Given, ParsedSource } from "./readers/parsed-source.ts";
 import { readEnvironment } from "./readers/variables.ts";
 import type { Resolved } from "./rules/rule.ts";
 import { idleSettings, unsupported } from "./rules/unsupported.ts";
@@ -44,7 +44,7 @@ export type Resolution =
   /** Check the settings with `checkSettings`. */
   | { readonly kind: "check"; readonly form: Exclude<CheckForm, "off"> };
 
-const nothing: Reading = { givens: [], warnings: [] };
+const nothing: ParsedSource = { givens: [], warnings: [] };
 
 /**
  * Determines every setting: flag before file before environment before default.
@@ -64,7 +64,7 @@ export async function resolveSettings(input: SettingsInput): Promise<Resolution>
   return resolution;
 }
 
-function checkFormOf({ givens }: Reading): CheckForm {
+function checkFormOf({ givens }: ParsedSource): CheckForm {
   const given = givens.findLast(({ setting }) => setting === "checkConfig");
   if (given === undefined) return "off";
   parseGiven(given);
@@ -87,7 +87,7 @@ export interface SettingsCheck {
  */
 export async function checkSettings(
   input: SettingsInput,
-  environment: Reading = readEnvironment(input.env),
+  environment: ParsedSource = readEnvironment(input.env),
 ): Promise<SettingsCheck> {
   try {
     const commandLine = readCommandLine(input.argv);
@@ -116,9 +116,9 @@ function mistakeOf(parse: () => void): ConfigError[] {
 }
 
 interface Sources {
-  readonly file: Reading;
-  readonly environment: Reading;
-  readonly commandLine: Reading;
+  readonly file: ParsedSource;
+  readonly environment: ParsedSource;
+  readonly commandLine: ParsedSource;
   readonly dataDirs: readonly NamedDataDir[];
 }
 
@@ -132,7 +132,7 @@ function givensOf({ environment, file, commandLine }: Omit<Sources, "dataDirs">)
  * The variables beside a configuration file. Upstream etcd then reads none, so one that is invalid, or contradicts the
  * file, does not stop the start. But variables about security are never ignored.
  */
-function withoutObstacles(sources: Sources): Reading {
+function withoutObstacles(sources: Sources): ParsedSource {
   let { environment } = sources;
   const firstMistake = (givens: readonly Given[]) =>
     mistakesIn({ ...sources, environment: { ...environment, givens } })[0]?.message;
@@ -167,7 +167,7 @@ function mistakesIn(sources: Sources): readonly ConfigError[] {
 }
 
 async function readSources(
-  commandLine: Reading,
+  commandLine: ParsedSource,
   { env, readFile }: SettingsInput,
   environment = readEnvironment(env),
 ): Promise<Sources> {
@@ -213,7 +213,7 @@ function settle(sources: Sources, options: DeriveOptions): Settled {
   };
 }
 
-function nestedFileWarnings(file: Reading): ConfigWarning[] {
+function nestedFileWarnings(file: ParsedSource): ConfigWarning[] {
   return file.givens
     .filter(({ setting }) => setting === "configFile")
     .map(({ text }) => ({ message: "ignored config-file inside a configuration file", fields: { given: text } }));

@@ -3,7 +3,7 @@
 import { ConfigError } from "./config-error.ts";
 import { type NamedDataDir, namedDataDirs } from "./named-data-dirs.ts";
 import { passedOverAdvice, readEnvironmentFile } from "./readers/env-file.ts";
-import type { ConfigWarning, Given, Reading } from "./readers/reading.ts";
+import type { ConfigWarning, Given, ParsedSource } from "./readers/parsed-source.ts";
 import { scanAssignments } from "./readers/systemd-assignments.ts";
 
 /** In the order in which the unit reads them: if a variable is in both, the later one counts. */
@@ -17,7 +17,7 @@ export interface ServiceFile {
 }
 
 export interface ServiceSettings {
-  readonly environment: Reading;
+  readonly environment: ParsedSource;
   readonly argv: readonly string[];
   /** Every data directory that the files name, even if a later line overrides it or systemd ignores the line. */
   readonly dataDirs: readonly NamedDataDir[];

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { test } from "node:test";
-import { requireUpstream } from "../../../test/support/official.ts";
+import { requireUpstream } from "../../../test/support/upstream.ts";
 import type { Logger } from "../base/index.ts";
 import { ManualClock } from "../base/testing/manual-clock.ts";
 import { SystemdNotify } from "./sd-notify.ts";

@@ -10,7 +10,7 @@ import { ManualClock } from "../base/testing/manual-clock.ts";
 import type { AcceptorOptions } from "./acceptor.ts";
 import { issueCertificate } from "./issue-certificate.ts";
 import { handshakesPerTurn } from "./limits.ts";
-import { aroundNow, type IssuedFiles, TestCa } from "./testing/test-authority.ts";
+import { aroundNow, type IssuedFiles, TestCa } from "./testing/test-ca.ts";
 import { heard, openKeeper, openTlsPort } from "./testing/tls-port.ts";
 
 /** A port that requires certificates of its authority. */

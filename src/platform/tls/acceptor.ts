@@ -2,7 +2,7 @@ import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import type { Clock, Logger, MonotonicMs, Timer } from "../base/index.ts";
-import { RepeatGuard } from "../host/index.ts";
+import { LogRateLimiter } from "../host/index.ts";
 import {
   type AllowedNames,
   addressRejection,
@@ -11,8 +11,8 @@ import {
   revokedAmong,
   serialsOf,
 } from "./admission.ts";
+import type { CertReloader } from "./cert-reloader.ts";
 import { namesOf } from "./certificate-names.ts";
-import type { CredentialsKeeper } from "./credentials-keeper.ts";
 import { handshakeText, verificationText } from "./handshake-text.ts";
 import { type HandshakeSocket, HandshakeTurns } from "./handshake-turns.ts";
 import {
@@ -28,7 +28,7 @@ import {
 import { ProvenConnections } from "./proven-connections.ts";
 
 export interface AcceptorOptions {
-  readonly keeper: CredentialsKeeper;
+  readonly keeper: CertReloader;
   /** For the log. */
   readonly side: "client" | "peer";
   /** Clients must present a certificate. */
@@ -92,7 +92,7 @@ const sweepMs = 250;
  */
 export class TlsAcceptor {
   readonly #options: AcceptorOptions;
-  readonly #complaints: RepeatGuard;
+  readonly #complaints: LogRateLimiter;
   readonly #waiting: { readonly raw: Socket; readonly onSocket: (socket: TLSSocket) => void }[] = [];
   readonly #handshakes = new Set<Handshake>();
   readonly #turns: HandshakeTurns;
@@ -104,7 +104,7 @@ export class TlsAcceptor {
   constructor(options: AcceptorOptions) {
     this.#options = options;
     this.#atOnceMax = options.atOnceMax ?? handshakesMax;
-    this.#complaints = new RepeatGuard(options.clock);
+    this.#complaints = new LogRateLimiter(options.clock);
     this.#turns = new HandshakeTurns(options.clock);
     this.#proven = new ProvenConnections(options.keeper, (socket, reason) => {
       this.#complain(visitorOf(socket), reason);

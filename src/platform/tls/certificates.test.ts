@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { generateKeyPairSync } from "node:crypto";
 import { test } from "node:test";
 import { identityOf, readCertificates, readKey } from "./certificates.ts";
-import { TestCa } from "./testing/test-authority.ts";
+import { TestCa } from "./testing/test-ca.ts";
 
 const file = { setting: "--cert-file", path: "a.crt" };
 

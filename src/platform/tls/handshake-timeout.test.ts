@@ -5,7 +5,7 @@ import { connect } from "node:net";
 import { type TestContext, test } from "node:test";
 import { handshakesMsPerTurn } from "./limits.ts";
 import { HeldClock } from "./testing/held-clock.ts";
-import { TestCa } from "./testing/test-authority.ts";
+import { TestCa } from "./testing/test-ca.ts";
 import { heard, openKeeper, openTlsPort } from "./testing/tls-port.ts";
 
 /** Every tick uses up its time for handshakes. */

@@ -1,9 +1,9 @@
 export { TlsAcceptor } from "./acceptor.ts";
 export type { AllowedNames, NameService } from "./admission.ts";
+export { CertReloader } from "./cert-reloader.ts";
 export { isFor, namesOf } from "./certificate-names.ts";
 export { readCertificates, readKey } from "./certificates.ts";
 export type { TlsFiles } from "./credentials.ts";
-export { CredentialsKeeper } from "./credentials-keeper.ts";
 export { fingerprintOf } from "./file-fingerprint.ts";
 export { guardKeys } from "./guard-keys.ts";
 export {

@@ -1,14 +1,14 @@
 import type { TLSSocket } from "node:tls";
 import { revokedAmong, serialsOf } from "./admission.ts";
-import type { CredentialsKeeper } from "./credentials-keeper.ts";
+import type { CertReloader } from "./cert-reloader.ts";
 
 /** Connections whose other side presented a certificate: they end when it is revoked. */
 export class ProvenConnections {
-  readonly #keeper: CredentialsKeeper;
+  readonly #keeper: CertReloader;
   /** With the serial numbers; only kept while there is a revocation list. */
   readonly #open = new Map<TLSSocket, readonly string[]>();
 
-  constructor(keeper: CredentialsKeeper, onRevoked: (socket: TLSSocket, reason: string) => void = () => {}) {
+  constructor(keeper: CertReloader, onRevoked: (socket: TLSSocket, reason: string) => void = () => {}) {
     this.#keeper = keeper;
     keeper.onChange(({ revoked }) => {
       for (const [socket, serials] of this.#open) {

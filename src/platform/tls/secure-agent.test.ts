@@ -8,7 +8,7 @@ import { type TestContext, test } from "node:test";
 import { createServer, type TlsOptions } from "node:tls";
 import { RealClock } from "../host/index.ts";
 import { SecureAgent } from "./secure-agent.ts";
-import { aroundNow, type IssuedFiles, TestCa } from "./testing/test-authority.ts";
+import { aroundNow, type IssuedFiles, TestCa } from "./testing/test-ca.ts";
 import { revocationList } from "./testing/test-revocations.ts";
 import { openKeeper } from "./testing/tls-port.ts";
 

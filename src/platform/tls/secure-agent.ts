@@ -4,13 +4,13 @@ import type { Duplex } from "node:stream";
 import { type ConnectionOptions, connect, type PeerCertificate, type TLSSocket } from "node:tls";
 import type { Clock } from "../base/index.ts";
 import { type AllowedNames, nameRejection, revokedAmong, serialsOf, shownNames } from "./admission.ts";
+import type { CertReloader } from "./cert-reloader.ts";
 import { isFor } from "./certificate-names.ts";
-import type { CredentialsKeeper } from "./credentials-keeper.ts";
 import { handshakeText, verificationText } from "./handshake-text.ts";
 import { ProvenConnections } from "./proven-connections.ts";
 
 interface DialingOptions {
-  readonly keeper: CredentialsKeeper;
+  readonly keeper: CertReloader;
   /** Accepts any server certificate, for members that create their own. */
   readonly isUnverified: boolean;
   /** The name that server certificates must be for. @default the one in the URL */

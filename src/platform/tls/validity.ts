@@ -1,9 +1,9 @@
 import type { X509Certificate } from "node:crypto";
 import type { Clock, Logger, Timer } from "../base/index.ts";
+import type { CertReloader } from "./cert-reloader.ts";
 import { lacksUsage, subjectText } from "./certificate-names.ts";
 import type { Identity } from "./certificates.ts";
 import type { TlsFiles } from "./credentials.ts";
-import type { CredentialsKeeper } from "./credentials-keeper.ts";
 import { expiryWarningDays } from "./limits.ts";
 import type { TlsFile } from "./pem.ts";
 
@@ -33,7 +33,7 @@ interface ValidityOptions {
  */
 export function watchValidity(
   files: TlsFiles,
-  keeper: CredentialsKeeper,
+  keeper: CertReloader,
   { isMember, clock, logger, report }: ValidityOptions,
 ): Timer {
   let timer: Timer;
@@ -55,7 +55,7 @@ export function watchValidity(
   return { cancel: () => timer.cancel() };
 }
 
-function passingOf({ cert, clientCert, caBundle, revoked }: TlsFiles, { current }: CredentialsKeeper): Passing[] {
+function passingOf({ cert, clientCert, caBundle, revoked }: TlsFiles, { current }: CertReloader): Passing[] {
   const all: Passing[] = [];
   const add = (file: TlsFile | undefined, certificate: X509Certificate | undefined): void => {
     if (file === undefined || certificate === undefined) return;
@@ -97,7 +97,7 @@ function warnOfTime({ file, what, from, end }: Passing, nowMs: number, logger: L
 
 function usageTroubles(
   { cert, clientCert }: TlsFiles,
-  { current }: CredentialsKeeper,
+  { current }: CertReloader,
   isMember: boolean,
 ): { readonly file: TlsFile; readonly text: string }[] {
   const look = (file: TlsFile | undefined, identity: Identity | undefined, usage: "serverAuth" | "clientAuth") => {

@@ -1,7 +1,5 @@
 // The plain HTTP side of the proxy's port.
-import { request as requestPlain } from "node:http";
-import { Agent, request as requestSecure } from "node:https";
-import { parseEndpoint, type TlsMaterial, tlsFor } from "../../client/light/index.ts";
+import { httpGet, parseEndpoint, type TlsMaterial } from "../../client/light/index.ts";
 import { etcdErrors } from "../../platform/base/index.ts";
 import type { Metrics } from "../../platform/host/index.ts";
 import {
@@ -108,38 +106,13 @@ async function clusterMetrics(cluster: Cluster): Promise<HttpResponse> {
 }
 
 /** @throws {Error} */
-function memberMetrics(text: string, given: TlsMaterial | undefined): Promise<string> {
-  const endpoint = parseEndpoint(text);
-  const tls = tlsFor(endpoint, given);
-  const to = endpoint.kind === "unix" ? { socketPath: endpoint.path } : { host: endpoint.host, port: endpoint.port };
-  const signal = AbortSignal.timeout(proxyLimits.memberMetricsMs);
-  const options = { ...to, path: "/metrics", signal };
-  return new Promise((resolve, reject) => {
-    const request =
-      tls === undefined
-        ? requestPlain({ ...options, agent: false })
-        : requestSecure({ ...options, agent: agentOf(tls, endpoint.serverName) });
-    request.on("error", reject);
-    request.on("response", (response) => {
-      let body = "";
-      response.setEncoding("utf8");
-      response.on("error", reject);
-      response.on("data", (piece: string) => {
-        body += piece;
-        if (body.length > proxyLimits.memberMetricsCharsMax) {
-          request.destroy(new Error("the page is too large"));
-        }
-      });
-      response.on("end", () => {
-        if (response.statusCode === 200) resolve(body);
-        else reject(new Error(`status ${response.statusCode}`));
-      });
-    });
-    request.end();
+async function memberMetrics(endpoint: string, tls: TlsMaterial | undefined): Promise<string> {
+  const { status, text } = await httpGet(parseEndpoint(endpoint), {
+    path: "/metrics",
+    tls,
+    timeoutMs: proxyLimits.memberMetricsMs,
+    bodyBytesMax: proxyLimits.memberMetricsBytesMax,
   });
-}
-
-function agentOf({ secureContext, serverName, isUnverified }: TlsMaterial, host: string): Agent {
-  const rejectUnauthorized = !isUnverified;
-  return new Agent({ secureContext, servername: serverName ?? host, rejectUnauthorized });
+  if (status !== 200) throw new Error(`status ${status}`);
+  return text;
 }

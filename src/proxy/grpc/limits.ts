@@ -55,7 +55,7 @@ export const proxyLimits = {
   healthWatchMs: 3_000,
   /** Time and size limits for a member's page of metrics. */
   memberMetricsMs: 10_000,
-  memberMetricsCharsMax: 64 * mib,
+  memberMetricsBytesMax: 64 * mib,
   /** Pause before the next attempt to register the proxy. */
   registerPauseMs: 1_000,
   /** Time for open calls to end when the proxy stops. */

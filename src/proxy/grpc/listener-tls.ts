@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { Clock, Logger } from "../../platform/base/index.ts";
 import type { Metrics } from "../../platform/host/index.ts";
 import {
-  CredentialsKeeper,
+  CertReloader,
   fingerprintOf,
   guardKeys,
   protocolOptions,
@@ -36,7 +36,7 @@ export async function openListenerTls(
   if (files === undefined) return undefined;
   await guardKeys(files, logger);
   const asksForCertificate = files.caBundle !== undefined;
-  const keeper = await CredentialsKeeper.open({
+  const keeper = await CertReloader.open({
     side: "client",
     protocol: protocolOptions(settings),
     files,

@@ -19,7 +19,7 @@ import {
 } from "../../platform/host/index.ts";
 import { createGrpcServer, type GrpcServer } from "../../wire/grpc/index.ts";
 import { http1Server, http2Handler, profileEndpoints } from "../../wire/http/index.ts";
-import { depsOf } from "./cluster/client-world.ts";
+import { depsOf } from "./cluster/client-deps.ts";
 import { Cluster } from "./cluster/cluster.ts";
 import { followFiles, followMembers, rejectNamedCertificate, reloadFiles } from "./cluster/follow.ts";
 import { credentialsIn, OwnCalls } from "./cluster/own-calls.ts";

@@ -1,6 +1,6 @@
 import { connect, type Socket } from "node:net";
 import type { Clock, Logger, Timer } from "../../platform/base/index.ts";
-import { RepeatGuard } from "../../platform/host/index.ts";
+import { LogRateLimiter } from "../../platform/host/index.ts";
 import { addressOf, type Endpoint, type Endpoints } from "./endpoints.ts";
 import { gatewayLimits } from "./limits.ts";
 
@@ -13,12 +13,12 @@ interface ForwarderDeps {
 /** Connects each client to an endpoint, and passes bytes in both directions. */
 export class Forwarder {
   readonly #deps: ForwarderDeps;
-  readonly #guard: RepeatGuard;
+  readonly #guard: LogRateLimiter;
   readonly #clients = new Set<Socket>();
 
   constructor(deps: ForwarderDeps) {
     this.#deps = deps;
-    this.#guard = new RepeatGuard(deps.clock);
+    this.#guard = new LogRateLimiter(deps.clock);
   }
 
   /** Takes over a client's socket, which must allow half-closed connections. */

@@ -18,7 +18,7 @@
 //
 // Never values, passwords or tokens.
 import type { KeyRange } from "../../store/auth/index.ts";
-import { rangesIn } from "./asked-keys.ts";
+import { rangesIn } from "./requested-keys.ts";
 
 /** Number of ranges in a line. */
 const listedMax = 16;

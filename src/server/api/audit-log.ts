@@ -8,11 +8,11 @@ import {
   type ServerCall,
 } from "../../wire/grpc/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { ResponseSource } from "./answer-source.ts";
 import { type AuditLine, type Subject, shownName, subjectOf } from "./audit-line.ts";
 import type { Gate } from "./gate.ts";
 import { ListSource } from "./long-lists.ts";
 import type { Caller, Exchange } from "./method.ts";
+import { ResponseSource } from "./response-source.ts";
 import { commonNameOf } from "./shown-identity.ts";
 
 const { WatchResponse } = etcdserverpb;

@@ -74,7 +74,7 @@ export function createClientServer(options: ClientServerOptions): ClientServer {
       clock,
       receiveBytesMax,
       calls: new LocalCalls(methods, calls),
-      isAuthEnabled: () => member.users.areAsked,
+      isAuthEnabled: () => member.users.isAuthEnabled,
     }),
   );
   const http1 = http1Server(endpoints, logger, { onInternalError });

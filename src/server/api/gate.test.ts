@@ -12,7 +12,7 @@ import { grpcMethods } from "./grpc-methods.ts";
 import { type Method, streaming } from "./method.ts";
 import { openCall } from "./testing/caller.ts";
 
-const voter = { isLearner: false, raft: { leader: 7n }, users: { areAsked: false } } as unknown as Member;
+const voter = { isLearner: false, raft: { leader: 7n }, users: { isAuthEnabled: false } } as unknown as Member;
 const learner = { ...voter, isLearner: true } as Member;
 const gateOf = (member: Member): Gate => new Gate({ member, metrics: new Metrics().etcd });
 

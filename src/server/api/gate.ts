@@ -26,7 +26,7 @@ const clientVersionsMax = 100;
 
 interface GateDeps {
   readonly member: Pick<Member, "isLearner" | "raft" | "onLeaderLoss"> & {
-    readonly users: Pick<Member["users"], "areAsked" | "identify" | "whenKnown" | "check">;
+    readonly users: Pick<Member["users"], "isAuthEnabled" | "identify" | "whenKnown" | "check">;
   };
   readonly metrics: Pick<EtcdMetrics, "etcd_server_client_requests_total">;
 }
@@ -62,19 +62,19 @@ export class Gate {
   /** See `MemberUsers.whenKnown`. */
   whenKnown({ metadata }: Pick<Caller, "metadata">): Promise<unknown> | undefined {
     const { users } = this.#deps.member;
-    return users.areAsked ? users.whenKnown(tokenIn(metadata)) : undefined;
+    return users.isAuthEnabled ? users.whenKnown(tokenIn(metadata)) : undefined;
   }
 
   /** The user whose permissions count for a call. @throws {EtcdError} InvalidAuthToken */
   identify(call: Pick<Caller, "metadata" | "peer">): Identity {
     const { users } = this.#deps.member;
-    return users.areAsked ? users.identify(shownBy(call)) : nobody;
+    return users.isAuthEnabled ? users.identify(shownBy(call)) : nobody;
   }
 
   /** @throws {EtcdError} if the caller may not use the method, whatever the request */
   admit(method: Method["shape"], caller: Pick<Caller, "who">): void {
     const { users } = this.#deps.member;
-    const need = users.areAsked ? needOf(method) : undefined;
+    const need = users.isAuthEnabled ? needOf(method) : undefined;
     if (need !== undefined) users.check(caller.who, need);
   }
 

@@ -4,8 +4,8 @@ import { fc } from "../../platform/base/testing/fast-check.ts";
 import type { MessageEncoder } from "../../wire/grpc/index.ts";
 import { etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
 import type { DeleteRangeResult, OperationResult, Payload, PutResult, RangeResult, TxnResult } from "../core/index.ts";
-import { ResponseSource } from "./answer-source.ts";
 import { deleteRangeResponse, type HeaderStamp, putResponse, rangeResponse, txnResponse } from "./kv-encoding.ts";
+import { ResponseSource } from "./response-source.ts";
 
 const { DeleteRangeResponse, PutResponse, RangeResponse, TxnResponse } = etcdserverpb;
 const { ResponseHeader, ResponseOp } = etcdserverpb;

@@ -2,7 +2,6 @@ import { type Clock, etcdError } from "../../platform/base/index.ts";
 import { LargeMessage, type MessageEncoder } from "../../wire/grpc/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import type { Member, OperationResult, Payload } from "../core/index.ts";
-import { type LargeResult, largeResponseBytes, ResponseSource, sliceBytes } from "./answer-source.ts";
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from "./check-kv.ts";
 import { checkRangeOnLearner } from "./gate.ts";
 import {
@@ -15,9 +14,10 @@ import {
 } from "./kv-encoding.ts";
 import { pendingSliceBytesMax } from "./limits.ts";
 import { type Caller, type Method, unary } from "./method.ts";
-import { PendingResponses } from "./pending-answers.ts";
+import { PendingResponses } from "./pending-responses.ts";
 import { rangeStreamMethod } from "./range-stream.ts";
 import { recorded, recordFailed } from "./recorded-write.ts";
+import { type LargeResult, largeResponseBytes, ResponseSource, sliceBytes } from "./response-source.ts";
 import type { SlowCallLog } from "./slow-calls.ts";
 import { boundedTxnCodec } from "./txn-request.ts";
 

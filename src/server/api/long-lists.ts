@@ -3,7 +3,7 @@ import { LargeMessage } from "../../wire/grpc/index.ts";
 import type { PullSource } from "../../wire/http2/index.ts";
 import { type Codec, encodeInParts } from "../../wire/protobuf/index.ts";
 import { longListItems, pendingListBytesMax } from "./limits.ts";
-import { PendingResponses } from "./pending-answers.ts";
+import { PendingResponses } from "./pending-responses.ts";
 
 interface List<Item, Response> {
   readonly items: readonly Item[];

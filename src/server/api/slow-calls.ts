@@ -1,5 +1,5 @@
 import type { Clock, Logger } from "../../platform/base/index.ts";
-import { RepeatGuard, type StageTimes } from "../../platform/host/index.ts";
+import { LogRateLimiter, type StageTimes } from "../../platform/host/index.ts";
 import type { CallReport } from "../../wire/grpc/index.ts";
 import type { MethodDescriptor } from "../../wire/protobuf/index.ts";
 
@@ -30,7 +30,7 @@ export interface SlowCallLog {
  * that took most of the time; for each method, once in a burst. Streams last as long as their clients like.
  */
 export function slowCallLog({ clock, logger, methods, stages, warnMs }: SlowCallDeps): SlowCallLog {
-  const complaints = new RepeatGuard(clock);
+  const complaints = new LogRateLimiter(clock);
   const streams = methods.filter((method) => method.requestStream || method.responseStream);
   const streamPaths = new Set(streams.map(({ path }) => path));
   const complain = (report: CallReport): void => {

@@ -7,7 +7,7 @@ import {
   type Registration,
   type Registrations,
 } from "./discover-cluster.ts";
-import { smallWorld } from "./testing/small-world.ts";
+import { fakeDeps } from "./testing/fake-deps.ts";
 
 /** A service in memory. */
 class Registry implements DiscoveryService {
@@ -53,7 +53,7 @@ class Registry implements DiscoveryService {
 }
 
 function discover(service: Registry, id: bigint) {
-  const deps = smallWorld({});
+  const deps = fakeDeps({});
   const registration = `m${id}=http://m${id}:2380`;
   const text = discoverCluster({ memberId: id, registration }, { ...deps, service });
   return { deps, text };

@@ -64,16 +64,16 @@ const retryLastMs = 256_000;
 export async function discoverCluster(newcomer: Newcomer, deps: DiscoveryDeps): Promise<string> {
   const { service, logger } = deps;
   const own = idText(newcomer.memberId);
-  const size = sizeOf(await patiently(deps, () => service.size()), service);
-  const before = await patiently(deps, () => service.registrations());
+  const size = sizeOf(await pollUntil(deps, () => service.size()), service);
+  const before = await pollUntil(deps, () => service.registrations());
   rejectFull(before, { own, size, service });
   const earlier = before.members.find(({ id }) => id === own);
   if (earlier?.value !== newcomer.registration) {
-    await patiently(deps, () => service.register(own, newcomer.registration));
+    await pollUntil(deps, () => service.register(own, newcomer.registration));
   }
   logger.info("registered at the discovery service", { service: service.name, "member-id": own });
   for (;;) {
-    const found = await patiently(deps, () => service.registrations());
+    const found = await pollUntil(deps, () => service.registrations());
     rejectFull(found, { own, size, service });
     const members = inOrder(found).slice(0, size);
     logger.info("found members at the discovery service", {
@@ -82,7 +82,7 @@ export async function discoverCluster(newcomer: Newcomer, deps: DiscoveryDeps): 
       wanted: size,
     });
     if (members.length === size) return complete(members, service);
-    await patiently(deps, () => service.changed(found.position));
+    await pollUntil(deps, () => service.changed(found.position));
   }
 }
 
@@ -123,7 +123,7 @@ function rejectFull(
 }
 
 /** Repeats queries while the service is unavailable. */
-async function patiently<T>({ service, clock, logger }: DiscoveryDeps, ask: () => Promise<T>): Promise<T> {
+async function pollUntil<T>({ service, clock, logger }: DiscoveryDeps, ask: () => Promise<T>): Promise<T> {
   for (let waitMs = retryFirstMs; ; waitMs = Math.min(2 * waitMs, retryLastMs)) {
     try {
       return await ask();

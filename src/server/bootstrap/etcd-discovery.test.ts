@@ -3,8 +3,8 @@ import { type TestContext, test } from "node:test";
 import { BootstrapError } from "./bootstrap-error.ts";
 import { type DiscoveryService, discoverCluster, PassingError } from "./discover-cluster.ts";
 import { openEtcdDiscovery } from "./etcd-discovery.ts";
+import { fakeDeps } from "./testing/fake-deps.ts";
 import { FakeEtcd } from "./testing/fake-etcd.ts";
-import { smallWorld } from "./testing/small-world.ts";
 
 const timeouts = { dialTimeoutMs: 2_000, requestTimeoutMs: 5_000 };
 
@@ -74,7 +74,7 @@ test("three members find one another", async (t) => {
   const texts = await Promise.all(
     [1n, 2n, 3n].map((memberId) => {
       const registration = `m${memberId}=http://m${memberId}:2380`;
-      return discoverCluster({ memberId, registration }, { ...smallWorld({}), service });
+      return discoverCluster({ memberId, registration }, { ...fakeDeps({}), service });
     }),
   );
   assert.equal(new Set(texts).size, 1);

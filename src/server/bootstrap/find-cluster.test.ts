@@ -4,11 +4,11 @@ import { ConfigError } from "../../platform/config/index.ts";
 import { runIn } from "../../platform/config/testing/resolve-in-test.ts";
 import { initialMembers } from "../../store/membership/index.ts";
 import { findCluster } from "./find-cluster.ts";
+import { type FakeDepsOptions, fakeDeps, memberOf } from "./testing/fake-deps.ts";
 import { FakeEtcd } from "./testing/fake-etcd.ts";
-import { memberOf, type SmallWorldOptions, smallWorld } from "./testing/small-world.ts";
 
-async function find(flags: string, options: SmallWorldOptions = {}) {
-  const deps = smallWorld(options);
+async function find(flags: string, options: FakeDepsOptions = {}) {
+  const deps = fakeDeps(options);
   return findCluster(await runIn({ argv: flags.split(" ") }), deps);
 }
 
@@ -27,7 +27,7 @@ test("a new cluster consists of the listed members", async () => {
 });
 
 test("a new member is refused if the others know it as started", async () => {
-  const { sha1 } = smallWorld({});
+  const { sha1 } = fakeDeps({});
   const [a, b] = initialMembers(two, { token: "etcd-cluster", sha1 });
   const known = [a!, b!].map(({ id, peerUrls, name }) => memberOf(id, peerUrls, name));
   const clusters = { "http://b:1": { clusterId: 1n, members: known } };

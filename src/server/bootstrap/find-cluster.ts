@@ -14,7 +14,7 @@ import { type DiscoveryService, discoverCluster } from "./discover-cluster.ts";
 import { type JoinDeps, type Joined, joinExisting, otherUrls } from "./join-existing.ts";
 import type { ListedMember } from "./match-members.ts";
 import { openDiscovery } from "./open-discovery.ts";
-import { rejectBootstrapped } from "./refuse-bootstrapped.ts";
+import { rejectBootstrapped } from "./reject-bootstrapped.ts";
 import { type LookupSrv, srvCluster } from "./srv-cluster.ts";
 
 export interface BootstrapDeps extends JoinDeps {

@@ -2,4 +2,4 @@
 export { FullClusterError } from "./bootstrap-error.ts";
 export { type FoundCluster, findCluster } from "./find-cluster.ts";
 export { listUrls } from "./list-urls.ts";
-export type { PeerQuestions } from "./peer-questions.ts";
+export type { BootstrapQueries } from "./peer-queries.ts";

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { BootstrapError } from "./bootstrap-error.ts";
 import { joinExisting } from "./join-existing.ts";
 import type { ListedMember } from "./match-members.ts";
-import { memberOf, type SmallWorldOptions, smallWorld } from "./testing/small-world.ts";
+import { type FakeDepsOptions, fakeDeps, memberOf } from "./testing/fake-deps.ts";
 
 const members = [
   memberOf(0xan, "http://a:1", "a"),
@@ -24,12 +24,12 @@ function list(text: string): ListedMember[] {
 
 const allListed = list("a=http://a:1,b=http://b:1,c=http://c:2,c=http://c:1");
 
-function join(listed: readonly ListedMember[], options: SmallWorldOptions, own = "c") {
-  const deps = smallWorld(options);
+function join(listed: readonly ListedMember[], options: FakeDepsOptions, own = "c") {
+  const deps = fakeDeps(options);
   return { deps, joined: joinExisting(listed, own, deps) };
 }
 
-function rejection(listed: readonly ListedMember[], options: SmallWorldOptions, message: RegExp) {
+function rejection(listed: readonly ListedMember[], options: FakeDepsOptions, message: RegExp) {
   return assert.rejects(join(listed, options).joined, (error) => {
     assert.ok(error instanceof BootstrapError, String(error));
     assert.match(error.message, /^Cannot join the cluster: /);

@@ -4,7 +4,7 @@ import { etcdVersion, type LookupHost } from "../../platform/config/index.ts";
 import { type ClusterMember, compareMinors, parseVersion } from "../../store/membership/index.ts";
 import { BootstrapError } from "./bootstrap-error.ts";
 import { type ListedMember, matchMembers } from "./match-members.ts";
-import { askAll, type PeerQuestions, type RunningCluster } from "./peer-questions.ts";
+import { askAll, type BootstrapQueries, type RunningCluster } from "./peer-queries.ts";
 import { AddressBook } from "./same-urls.ts";
 
 /** Timeout for a member's response (etcd: GetClusterFromRemotePeers). */
@@ -17,7 +17,7 @@ const clusterVersionMin = "3.0.0";
 export interface JoinDeps {
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly peers: PeerQuestions;
+  readonly peers: BootstrapQueries;
   readonly lookupHost: LookupHost;
 }
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { fc } from "../../platform/base/testing/fast-check.ts";
 import { matchMembers } from "./match-members.ts";
 import { AddressBook } from "./same-urls.ts";
-import { memberOf, smallWorld } from "./testing/small-world.ts";
+import { fakeDeps, memberOf } from "./testing/fake-deps.ts";
 
 const hosts = { a: ["10.0.0.1"], b: ["10.0.0.2"], all: ["10.0.0.1", "10.0.0.2"] };
 
@@ -14,7 +14,7 @@ async function match(
   const matched = await matchMembers(
     Object.entries(listed).map(([name, url]) => ({ name, peerUrls: [url] })),
     Object.entries(existing).map(([id, url]) => memberOf(BigInt(id), url)),
-    new AddressBook({ ...smallWorld({ hosts }), retryForMs: 0 }),
+    new AddressBook({ ...fakeDeps({ hosts }), retryForMs: 0 }),
   );
   return [...matched].map(([name, { id }]) => `${name}=${id}`).join();
 }

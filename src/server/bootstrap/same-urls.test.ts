@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { AddressBook, areEqual } from "./same-urls.ts";
-import { type SmallWorldOptions, smallWorld } from "./testing/small-world.ts";
+import { type FakeDepsOptions, fakeDeps } from "./testing/fake-deps.ts";
 
 const hosts = { a: ["10.0.0.1"], alias: ["10.0.0.1"], b: ["10.0.0.2", "fd00::2"], c: ["fd00::2"] };
 
-function bookOf(options: SmallWorldOptions) {
-  const deps = smallWorld(options);
+function bookOf(options: FakeDepsOptions) {
+  const deps = fakeDeps(options);
   return { deps, book: new AddressBook({ ...deps, retryForMs: 2_500 }) };
 }
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type SrvQuestion, srvCluster } from "./srv-cluster.ts";
-import { type SmallWorldOptions, smallWorld } from "./testing/small-world.ts";
+import { type FakeDepsOptions, fakeDeps } from "./testing/fake-deps.ts";
 
 const http = "_etcd-server._tcp.example.com";
 const https = "_etcd-server-ssl._tcp.example.com";
@@ -14,8 +14,8 @@ const records = {
   ],
 };
 
-function find(question: Partial<SrvQuestion>, options: SmallWorldOptions = { hosts, records }) {
-  const deps = smallWorld(options);
+function find(question: Partial<SrvQuestion>, options: FakeDepsOptions = { hosts, records }) {
+  const deps = fakeDeps(options);
   const asked = { domain: "example.com", serviceName: "", ownName: "m2", ownUrls: [], ...question };
   return srvCluster(asked, deps);
 }

@@ -5,7 +5,7 @@ import { type Finding, fine, found } from "../../platform/base/index.ts";
 import { type EtcdUrl, plainListeners, type Settings, type TcpUrl, type UnixUrl } from "../../platform/config/index.ts";
 import { type Account, ListenError, type Listener, openListener, rejectionOf } from "../../platform/host/index.ts";
 
-interface Surroundings {
+interface Environment {
   readonly account: Account;
   /** Whether a running member uses the data directory: it holds these addresses itself. */
   readonly isRunning: boolean;
@@ -16,7 +16,7 @@ const socketPathBytesMax = 107;
 /** Lower ports need a capability that the service does not have. */
 const privilegedPortsEnd = 1024;
 
-export async function examineListeners(settings: Settings, surroundings: Surroundings): Promise<Finding[]> {
+export async function examineListeners(settings: Settings, surroundings: Environment): Promise<Finding[]> {
   const wanted = (
     [
       ["--listen-peer-urls", settings.listenPeerUrls],
@@ -44,10 +44,7 @@ interface Address {
   readonly bound: Listener[];
 }
 
-async function examineAddress(
-  { about, url, bound }: Address,
-  { account, isRunning }: Surroundings,
-): Promise<Finding[]> {
+async function examineAddress({ about, url, bound }: Address, { account, isRunning }: Environment): Promise<Finding[]> {
   const { href, port } = url;
   try {
     bound.push(await openListener(href, { setting: about, onConnection: (socket) => socket.destroy() }));
@@ -78,7 +75,7 @@ function remedyOf(code: string): string {
 async function examineSocketPath(
   about: string,
   { href, socketPath }: UnixUrl,
-  { account }: Surroundings,
+  { account }: Environment,
 ): Promise<Finding> {
   if (Buffer.byteLength(socketPath) > socketPathBytesMax) {
     return found("problem", about, {

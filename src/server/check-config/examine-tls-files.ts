@@ -13,7 +13,7 @@ import {
   TlsFileError,
 } from "../../platform/tls/index.ts";
 
-interface Surroundings {
+interface Environment {
   readonly account: Account;
   readonly now: Date;
 }
@@ -26,7 +26,7 @@ interface ReadFile {
 
 export async function examineTlsFiles(
   { settings, provenance }: RunResolution,
-  surroundings: Surroundings,
+  surroundings: Environment,
 ): Promise<Finding[]> {
   const findings: Finding[] = [];
   const read = async (name: keyof typeof provenance & keyof Settings) => {
@@ -69,7 +69,7 @@ function advertisedWith(settings: Settings, cert: string): readonly EtcdUrl[] {
   return urls.filter(({ scheme }) => scheme === "https");
 }
 
-async function readOne(file: TlsFile, { account }: Surroundings, findings: Finding[]): Promise<ReadFile | undefined> {
+async function readOne(file: TlsFile, { account }: Environment, findings: Finding[]): Promise<ReadFile | undefined> {
   if (file.path === "") return undefined;
   const rejection = await rejectionOf(account, file.path, ["read"]);
   try {

@@ -8,7 +8,7 @@ import { type TestContext, test } from "node:test";
 import { TestCa } from "../../client/core/testing/certificates.ts";
 import type { Finding } from "../../platform/base/index.ts";
 import { parseEtcdUrl, type RunResolution, resolveSettings } from "../../platform/config/index.ts";
-import { TestCa as TlsAuthority } from "../../platform/tls/testing/test-authority.ts";
+import { TestCa as TlsAuthority } from "../../platform/tls/testing/test-ca.ts";
 import { examineBootstrap } from "./examine-bootstrap.ts";
 import { examineClock } from "./examine-clock.ts";
 import { examineContent, examineDataDir, examineRoom } from "./examine-data-dir.ts";

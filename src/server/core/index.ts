@@ -13,13 +13,13 @@ export { Member } from "./member/member.ts";
 export type { ClusterMember } from "./membership/cluster.ts";
 export type { Credentials } from "./options/credentials.ts";
 export { clientSnapshotsMax, grpcOverheadBytes } from "./options/limits.ts";
-export type { JoinedCluster, MemberOptions } from "./options/member-options.ts";
 export type {
   MemberDeps,
   MemberIdentity,
   MemberPlace,
-  StoreRenewal,
-} from "./options/member-world.ts";
+  StoreRecovery,
+} from "./options/member-deps.ts";
+export type { JoinedCluster, MemberOptions } from "./options/member-options.ts";
 export { noPeers } from "./peers/no-peers.ts";
 export type { RunningMember } from "./runtime/member-runtime.ts";
 export type { ClientSnapshot } from "./snapshots/client-snapshots.ts";

@@ -9,7 +9,7 @@ import { decode } from "../../store/apply/index.ts";
 import { silentLogger } from "../../store/apply/testing/key-space.ts";
 import { createMemoryDisk } from "../../store/backend/testing/memory-backend.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
-import { recoveryMs } from "./health/self-care.ts";
+import { recoveryMs } from "./health/stall-detector.ts";
 import type { Member } from "./member/member.ts";
 import type { RunningMember } from "./runtime/member-runtime.ts";
 import { startMember } from "./start/start-member.ts";

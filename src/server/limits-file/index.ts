@@ -1,1 +1,1 @@
-export { type KeptLimits, keepLimits, readLimits } from "./keep-limits.ts";
+export { readLimits, type WatchedLimits, watchLimitsFile } from "./watch-limits-file.ts";

@@ -2,5 +2,5 @@ export { type PeerDialer, peerDialer, type SecureAgentMaker } from "./http/clien
 export type * from "./port.ts";
 export type { PeerMetrics } from "./port.ts";
 export { fetchMembers, fetchVersion } from "./queries/queries.ts";
-export { fetchPeerStore } from "./snapshots/lost-store.ts";
+export { fetchPeerStore } from "./snapshots/store-recovery.ts";
 export { createTransport, type ServedTransport } from "./transport.ts";

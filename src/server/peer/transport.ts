@@ -34,7 +34,7 @@ import {
 } from "./queries/endpoints.ts";
 import { createQueries, Prober } from "./queries/queries.ts";
 import { SnapshotEndpoint, type SnapshotEndpointOptions } from "./snapshots/endpoint.ts";
-import { serveStore, storePath } from "./snapshots/lost-store.ts";
+import { serveStore, storePath } from "./snapshots/store-recovery.ts";
 import { SnapshotUploader } from "./snapshots/uploader.ts";
 
 interface TransportDeps {

@@ -10,6 +10,6 @@ export {
   tlsAsClient,
 } from "./member-tls.ts";
 export { otherMember } from "./other-member.ts";
-export { readSettingsFiles, type Surroundings } from "./settings-files.ts";
+export { type Environment, readSettingsFiles } from "./settings-files.ts";
 export { describeStart } from "./start-log.ts";
 export { storeDir } from "./store-dir.ts";

@@ -8,7 +8,7 @@ import type { EtcdUrl, RunResolution, Settings } from "../../platform/config/ind
 import type { EtcdMetrics } from "../../platform/host/index.ts";
 import {
   type AllowedNames,
-  CredentialsKeeper,
+  CertReloader,
   fingerprintOf,
   guardKeys,
   type NameService,
@@ -43,7 +43,7 @@ export type Resolved = Pick<RunResolution, "settings" | "provenance">;
 /** The settings and files of one side. */
 export interface Side {
   readonly side: "client" | "peer";
-  readonly keeper: CredentialsKeeper;
+  readonly keeper: CertReloader;
   /** The member created its certificate itself. */
   readonly isSelfSigned: boolean;
   readonly asksForCertificate: boolean;
@@ -146,7 +146,7 @@ export async function openSide(side: Side["side"], { settings, provenance }: Res
   }
   await guardKeys(files, logger);
   const asksForCertificate = files.caBundle !== undefined || (settings[askingSettings[side]] && !isSelfSigned);
-  const keeper = await CredentialsKeeper.open({
+  const keeper = await CertReloader.open({
     side,
     files,
     protocol: protocolOptions({

@@ -11,7 +11,7 @@ import { Log, Metrics, RealClock, restoreNotePath } from "../../platform/host/in
 import type { PeerHandler } from "../peer/index.ts";
 import { openMemberTls } from "../service/index.ts";
 import { connectPeers } from "./connect-peers.ts";
-import type { Doors } from "./doors.ts";
+import type { Listeners } from "./listeners.ts";
 import { MovedMembers } from "./moved-members.ts";
 
 const identity = { memberId: 0xa1n, clusterId: 0xc1n };
@@ -34,7 +34,7 @@ async function connect(t: TestContext, moved?: MovedMembers) {
     servePeers(take: typeof accept) {
       accept = take;
     },
-  } as unknown as Doors;
+  } as unknown as Listeners;
   const clock = new RealClock();
   const log = new Log({ clock, outputs: ["/dev/null"] });
   const metrics = new Metrics();

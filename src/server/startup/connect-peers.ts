@@ -5,7 +5,7 @@ import { internalErrorReporter, type Log, type Metrics, restoreNotePath } from "
 import type { MemberDeps } from "../core/index.ts";
 import { createTransport } from "../peer/index.ts";
 import type { MemberTls } from "../service/index.ts";
-import type { Doors } from "./doors.ts";
+import type { Listeners } from "./listeners.ts";
 import type { MovedMembers } from "./moved-members.ts";
 import { peerMetrics } from "./peer-metrics.ts";
 
@@ -13,7 +13,7 @@ interface PeerSurroundings {
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: Metrics;
-  readonly doors: Doors;
+  readonly doors: Listeners;
   readonly tls: MemberTls;
   readonly moved?: MovedMembers | undefined;
 }

@@ -4,7 +4,7 @@ import { lookup, Resolver } from "node:dns/promises";
 import type { Clock, Logger } from "../../platform/base/index.ts";
 import type { RunResolution } from "../../platform/config/index.ts";
 import { decodeMembers } from "../../store/membership/index.ts";
-import { type FoundCluster, findCluster, type PeerQuestions } from "../bootstrap/index.ts";
+import { type BootstrapQueries, type FoundCluster, findCluster } from "../bootstrap/index.ts";
 import { fetchMembers, fetchVersion, peerDialer, type SecureAgentMaker } from "../peer/index.ts";
 import { readPeersNote } from "./peers-note.ts";
 
@@ -43,7 +43,7 @@ export async function findClusterFor(
   }
 }
 
-function peerQuestions(deps: Parameters<typeof fetchVersion>[1]): PeerQuestions {
+function peerQuestions(deps: Parameters<typeof fetchVersion>[1]): BootstrapQueries {
   return {
     async members(peerUrl, timeoutMs) {
       const { clusterId, membersJson } = await fetchMembers(peerUrl, { ...deps, timeoutMs });

@@ -1,6 +1,6 @@
 import type { Clock } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
-import { type Log, type LogSink, type Metrics, RepeatGuard } from "../../platform/host/index.ts";
+import { type Log, LogRateLimiter, type LogSink, type Metrics } from "../../platform/host/index.ts";
 
 const setting = "--audit-log";
 
@@ -21,7 +21,7 @@ export function openAuditLog(
   if (auditLog === "") return undefined;
   const sink = log.openOutput(auditLog === "journal" ? "systemd/journal" : auditLog, setting);
   const logger = log.logger("bin/open-audit-log.ts");
-  const complaints = new RepeatGuard(clock);
+  const complaints = new LogRateLimiter(clock);
   let toldLines = 0;
   metrics.etcd.etcd_server_audit_lines_lost_total.readFrom(() => sink.lostLines);
   return {

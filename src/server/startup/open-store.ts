@@ -7,7 +7,7 @@ import {
   putAside,
   removeTree,
 } from "../../store/backend/index.ts";
-import type { MemberDeps, StoreRenewal } from "../core/index.ts";
+import type { MemberDeps, StoreRecovery } from "../core/index.ts";
 import type { StoreSources } from "./fetch-store.ts";
 import type { MovedMembers } from "./moved-members.ts";
 
@@ -25,7 +25,7 @@ interface StorePlace {
  * removes the damaged one.
  */
 export async function openStore(place: StorePlace): Promise<Pick<MemberDeps, "backend" | "renewal">> {
-  const renewal: StoreRenewal = {
+  const renewal: StoreRecovery = {
     putAside: () => openInstead(place),
     // Uses the library for streaming calls, which few members need.
     fetch: async function* fetch(own, from) {

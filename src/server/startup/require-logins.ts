@@ -27,7 +27,7 @@ export async function requireLogins(
 ): Promise<void> {
   const nobody = users.identify({ token: undefined, commonName: () => undefined });
   const root = { name: "root", password };
-  while (!users.areAsked && !isStopping()) {
+  while (!users.isAuthEnabled && !isStopping()) {
     try {
       if ((await users.status(nobody)).isEnabled) return;
       await users.add(AuthUserAddRequest.create(root), nobody).catch((error: unknown) => {
@@ -38,7 +38,7 @@ export async function requireLogins(
       await users.change({ authEnable: AuthEnableRequest.create() }, nobody);
       logger.info("enabled authentication, with the given password for the user root");
     } catch (error) {
-      if (users.areAsked) return;
+      if (users.isAuthEnabled) return;
       if (error instanceof EtcdError && error.kind === "PasswordTooLong") throw error;
       logger.warn("cannot enable authentication yet", { error: String(error) });
       await new Promise<void>((resolve) => clock.after(pauseMs, resolve));

@@ -24,14 +24,14 @@ import {
 import type { Profiler } from "../../wire/pprof/index.ts";
 import { type FoundCluster, FullClusterError } from "../bootstrap/index.ts";
 import { type Member, type RunningMember, startMember } from "../core/index.ts";
-import { keepLimits } from "../limits-file/index.ts";
+import { watchLimitsFile } from "../limits-file/index.ts";
 import {
   describeStart,
+  type Environment,
   type MemberTls,
   openMemberTls,
   otherMember,
   readSettingsFiles,
-  type Surroundings,
   startServer,
   storeDir,
   tlsAsClient,
@@ -39,8 +39,8 @@ import {
 import type { Tracing } from "../tracing/index.ts";
 import { connectPeers } from "./connect-peers.ts";
 import type { MemberConsoleDeps } from "./console/member-answers.ts";
-import { Doors } from "./doors.ts";
 import { findClusterFor } from "./find-cluster.ts";
+import { Listeners } from "./listeners.ts";
 import { memberOptions } from "./member-options.ts";
 import { MovedMembers } from "./moved-members.ts";
 import { openAuditLog } from "./open-audit-log.ts";
@@ -61,7 +61,7 @@ const stopGraceMs = 300;
  */
 export function runMember(
   resolution: RunResolution,
-  surroundings: Surroundings,
+  surroundings: Environment,
 ): Promise<undefined | "cluster is full"> {
   const { settings } = resolution;
   const start = { settings, env: surroundings.env, caller: "bin/run-member.ts" };
@@ -83,7 +83,7 @@ export function runMember(
 
 async function serve(
   resolution: RunResolution,
-  { clock, log, surroundings }: { readonly clock: Clock; readonly log: Log; readonly surroundings: Surroundings },
+  { clock, log, surroundings }: { readonly clock: Clock; readonly log: Log; readonly surroundings: Environment },
 ): Promise<void> {
   const { settings } = resolution;
   const logger = log.logger("bin/run-member.ts");
@@ -103,7 +103,7 @@ async function serve(
   const limits =
     settings.limitsFile === ""
       ? undefined
-      : await keepLimits(settings.limitsFile, { clock, logger: log.logger("bin/user-limits") });
+      : await watchLimitsFile(settings.limitsFile, { clock, logger: log.logger("bin/user-limits") });
   watchEventLoop(clock, metrics.stages);
   const fatal = (error: unknown): never => {
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
@@ -126,7 +126,7 @@ async function serve(
   });
   const makeSecureAgent = tls.makePeerAgent;
   const found = isNew ? await findClusterFor(resolution, { clock, logger, makeSecureAgent }) : undefined;
-  const doors = await Doors.bind(settings);
+  const doors = await Listeners.bind(settings);
   const lock = await lockDataDir(settings.dataDir, { clock, log: logger });
   const moved = isNew ? undefined : await MovedMembers.read(settings.dataDir);
   const running = await openMember(settings, { clock, log, metrics, doors, tls, moved, found, fatal });
@@ -242,8 +242,8 @@ async function checkDataDir(
   }
   if (report.holds === "proxy") throw new Error(`Cannot start: ${dataDir} holds a proxy`);
   if (report.holds === "upstream") {
-    const { takeOverUpstreamData } = await import("./take-over-official-data.ts");
-    await takeOverUpstreamData(settings, { clock, logger });
+    const { importUpstreamData } = await import("./import-upstream-data.ts");
+    await importUpstreamData(settings, { clock, logger });
   }
   if (report.holds === "empty") {
     if (report.notice !== undefined) throw new Error(`Cannot start: ${report.notice}`);
@@ -259,7 +259,7 @@ async function openMember(
     readonly clock: Clock;
     readonly log: Log;
     readonly metrics: Metrics;
-    readonly doors: Doors;
+    readonly doors: Listeners;
     readonly tls: MemberTls;
     readonly moved: MovedMembers | undefined;
     readonly found: FoundCluster | undefined;

@@ -1,6 +1,6 @@
 import { LightClient } from "../../client/light/index.ts";
 import type { Clock, Logger, Timer } from "../../platform/base/index.ts";
-import { RepeatGuard } from "../../platform/host/index.ts";
+import { LogRateLimiter } from "../../platform/host/index.ts";
 import { tracingLimits } from "./limits.ts";
 import { encodeSpans } from "./otlp.ts";
 import type { Span, SpanAttributes } from "./span.ts";
@@ -20,7 +20,7 @@ interface ExporterOptions {
 export class Exporter {
   readonly #options: ExporterOptions;
   readonly #client: LightClient;
-  readonly #guard: RepeatGuard;
+  readonly #guard: LogRateLimiter;
   #queue: Span[] = [];
   #dropped = 0;
   #timer: Timer | undefined;
@@ -30,7 +30,7 @@ export class Exporter {
   constructor(options: ExporterOptions) {
     this.#options = options;
     this.#client = new LightClient({ endpoints: [options.address], whenUnreachable: "fail" });
-    this.#guard = new RepeatGuard(options.clock);
+    this.#guard = new LogRateLimiter(options.clock);
   }
 
   add(span: Span): void {

@@ -15,7 +15,7 @@ import { isContent, isLog, removeDatabaseFiles } from "./database-files.ts";
 import type { LevelEngine, LevelPort } from "./level-port.ts";
 import { filesAtOnceMax } from "./limits.ts";
 import { ReceivedFiles } from "./received-files.ts";
-import { mendDatabase } from "./recovery/mend-database.ts";
+import { repairDatabase } from "./recovery/repair-database.ts";
 
 const inUseName = "IN-USE";
 const preparedName = "PREPARED";
@@ -192,7 +192,7 @@ export class Databases {
   }
 
   async #mend(path: string): Promise<void> {
-    const { droppedBytes } = await mendDatabase(this.#disk, path);
+    const { droppedBytes } = await repairDatabase(this.#disk, path);
     if (droppedBytes === 0) return;
     this.#logger?.warn("a power cut left gaps in the store; later changes are replayed from the log", {
       path,

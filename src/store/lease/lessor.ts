@@ -1,6 +1,7 @@
 import { assert, type Clock, etcdError, hashOfId, hashOfKey, ShardedMap } from "../../platform/base/index.ts";
 import { leasepb } from "../../wire/protobuf/index.ts";
 import type { Backend } from "../backend/index.ts";
+import { type Checkpoint, ExpiryQueue } from "./expiry-queue.ts";
 import type { Lease } from "./lease.ts";
 import {
   checkpointIntervalMsDefault,
@@ -8,10 +9,9 @@ import {
   expiredPerPassMax,
   leaseTtlSecondsMax,
 } from "./lease-limits.ts";
-import { type Checkpoint, PrimaryTimes } from "./primary-times.ts";
 import { SortedKeys } from "./sorted-keys.ts";
 
-export type { Checkpoint } from "./primary-times.ts";
+export type { Checkpoint } from "./expiry-queue.ts";
 
 export interface LessorOptions {
   readonly backend: Backend;
@@ -58,7 +58,7 @@ export interface LeaseLeft {
  * The leader is the primary and keeps the deadlines; the other members only have the leases. Deadlines are not
  * replicated: a new primary computes them anew.
  */
-type Role = { readonly kind: "secondary" } | { readonly kind: "primary"; readonly times: PrimaryTimes };
+type Role = { readonly kind: "secondary" } | { readonly kind: "primary"; readonly times: ExpiryQueue };
 
 /** Leases and the keys attached to them. Stored in bucket `lease`: 8 bytes of ID, big-endian, to a leasepb.Lease. */
 export class Lessor {
@@ -263,7 +263,7 @@ export class Lessor {
     const { clock, checkpointing } = this.#options;
     const intervalMs = this.#options.checkpointIntervalMs ?? checkpointIntervalMsDefault;
     const checkpointIntervalMs = checkpointing ? intervalMs : undefined;
-    const times = new PrimaryTimes({ clock, checkpointIntervalMs });
+    const times = new ExpiryQueue({ clock, checkpointIntervalMs });
     times.addAll(this.#leases.values(), extendMs);
     this.#role = { kind: "primary", times };
   }

@@ -9,7 +9,7 @@ import { V2Error } from "./errors.ts";
 import { eventJson } from "./event.ts";
 import { nodesPerTurn } from "./limits.ts";
 import { loadV2Store } from "./load.ts";
-import { Reading } from "./reading.ts";
+import { NodeSnapshot } from "./node-snapshot.ts";
 import { recordsIn, snapshotJson } from "./snapshot-json.ts";
 import type { V2Result, V2Store } from "./store.ts";
 
@@ -94,7 +94,7 @@ test("refusals are results, and change nothing", async () => {
   assert.deepEqual([refused.number, refused.subject, refused.index], [104, "/1/a", 1]);
   assert.equal(store.index, 1);
   const read = apply(store, { method: "QGET", path: "/1/a" });
-  assert.ok(read instanceof Reading);
+  assert.ok(read instanceof NodeSnapshot);
   assert.equal(read.value, "1");
 });
 

@@ -6,8 +6,8 @@ import { Expirations } from "./expirations.ts";
 import { type Interest, V2History } from "./history.ts";
 import { nodesPerTurn } from "./limits.ts";
 import { type ListingOptions, viewOf } from "./listing.ts";
+import { NodeSnapshot } from "./node-snapshot.ts";
 import { childPath, cleanPath, keysRoot, partsOf } from "./paths.ts";
-import { Reading } from "./reading.ts";
 import type { StoredForm, StoredRecord } from "./stored-form.ts";
 import { isNode, Tree, type TreeNode, walk } from "./tree.ts";
 import { type V2Watcher, Watchers } from "./watchers.ts";
@@ -15,7 +15,7 @@ import { type V2Watcher, Watchers } from "./watchers.ts";
 type Request = etcdserverpb.Request;
 
 /** The result of a request; undefined if no caller waits for it. */
-export type V2Result = V2Event | Reading | V2Error | undefined;
+export type V2Result = V2Event | NodeSnapshot | V2Error | undefined;
 
 /** Yields where it may be interrupted: the tree is changed by then, but not everything is passed to the backend. */
 type Steps<Result> = Generator<undefined, Result, undefined>;
@@ -115,11 +115,11 @@ export class V2Store {
   // Reading
 
   /** @throws {V2Error} */
-  read(path: string, options: Pick<ListingOptions, "isRecursive" | "isSorted">): Reading {
+  read(path: string, options: Pick<ListingOptions, "isRecursive" | "isSorted">): NodeSnapshot {
     const node = this.#counted("gets", () => this.#find(path));
     const nowNs = this.#nowNs();
     const freeze = (): void => this.#tree.freeze();
-    return new Reading({ path, node, index: this.#index, freeze }, { ...options, nowNs });
+    return new NodeSnapshot({ path, node, index: this.#index, freeze }, { ...options, nowNs });
   }
 
   /**

@@ -1,8 +1,8 @@
 // Writes batches to segment files, one after the other, and knows where the log ends on disk.
 import type { Clock, Disk, DiskFile, Logger } from "../../platform/base/index.ts";
 import { WalError } from "./errors.ts";
+import { FilePipeline } from "./file-pipeline.ts";
 import { recoverProbeBytes, writeBytesMax } from "./limits.ts";
-import { SegmentSupply } from "./segment-supply.ts";
 import type { LogPosition, WriteBatch } from "./write-batch.ts";
 import { ZeroAhead } from "./zero-ahead.ts";
 
@@ -26,7 +26,7 @@ interface LogWriterOptions {
 
 export class LogWriter {
   readonly #options: LogWriterOptions;
-  readonly #supply: SegmentSupply;
+  readonly #supply: FilePipeline;
   #file: DiskFile;
   #zeros: ZeroAhead;
   #durable: LogPosition;
@@ -36,7 +36,7 @@ export class LogWriter {
     this.#file = file;
     this.#durable = position;
     this.#options = options;
-    this.#supply = new SegmentSupply(options.disk, options);
+    this.#supply = new FilePipeline(options.disk, options);
     this.#zeros = this.#zerosFrom(position.offset);
   }
 

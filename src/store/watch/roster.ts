@@ -5,7 +5,7 @@ import { WatchRanges } from "./ranges.ts";
 import type { Watcher, WatcherStream, WatchGroup, WatchOptions } from "./watcher.ts";
 
 /** Synced watchers of a group that have fallen behind together. Their states change in `WatchRoster.gather`. */
-interface Flock {
+interface UnsyncedBatch {
   readonly watchers: Iterator<Watcher>;
   readonly nextRevision: number;
 }
@@ -15,7 +15,7 @@ export class WatchRoster {
   readonly ranges = new WatchRanges();
   /** Lagging watchers whose clients accept events. The others wait in `WatcherStream.parked`. */
   readonly lagging = new LaggingQueue();
-  readonly #flocks = new Set<Flock>();
+  readonly #flocks = new Set<UnsyncedBatch>();
   readonly #onLag: () => void;
   #isLagAnnounced = false;
   #size = 0;

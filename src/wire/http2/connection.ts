@@ -9,7 +9,6 @@ import { FrameReader, type FrameSink } from "./frame-reader.ts";
 import type { OnInternalError } from "./internal-error.ts";
 import type { Http2Limits } from "./limits.ts";
 import type { Slab } from "./outbox.ts";
-import { Patience } from "./patience.ts";
 import { type Peer, peerOf } from "./peer.ts";
 import { type KeepaliveOptions, PingPolicy } from "./ping-policy.ts";
 import type { QueuedOutput } from "./queued-output.ts";
@@ -19,6 +18,7 @@ import { Sender, type SenderHost } from "./sender.ts";
 import { decodeSettings, encodeSettings } from "./settings.ts";
 import type { SharedTurns } from "./shared-turns.ts";
 import type { Http2Stream } from "./stream.ts";
+import { Patience } from "./timeouts.ts";
 
 /** A frame counts as one more frame per this many bytes: it may hold a transaction of a hundred puts. */
 const countedFrameBytes = 512;

@@ -11,15 +11,15 @@ import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
 import { TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { answering, FakeServer, Rejection, streaming } from "../../../src/client/core/testing/fake-server.ts";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
-import { fakeIo } from "../../../src/platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { saidBy, sameMember, startOn, upstreamTool } from "../../bin/etcdutl/etcdutl.ts";
 import { mayMount, SmallDisk } from "../../store/durability/small-disk.ts";
 import { freeAddress } from "../../support/addresses.ts";
-import { requireUpstream } from "../../support/official.ts";
 import { skipOutsideCi } from "../../support/skip.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startTlsServer } from "../../support/tls-server.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { BackupPlace } from "./etcdctl-backup.ts";
 
 const { RangeResponse, SnapshotResponse } = etcdserverpb;

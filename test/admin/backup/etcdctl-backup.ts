@@ -3,7 +3,7 @@ import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
-import { fakeIo } from "../../../src/platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
 import type { CommandResult } from "../../support/command.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { parseChangeFileName, readFrames } from "../../../src/admin/backup/change-file.ts";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
-import { fakeIo } from "../../../src/platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
 
 export interface Recording {
   readonly stderrText: string;

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
 import { TestCa } from "../../../src/client/core/testing/certificates.ts";
-import { fakeIo } from "../../../src/platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
 import { loopbackHost } from "../../support/addresses.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
 import type { CliIo } from "../../../src/platform/cli/index.ts";
-import { fakeIo } from "../../../src/platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
 import { startOn } from "../../bin/etcdutl/etcdutl.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { BackupPlace } from "./etcdctl-backup.ts";

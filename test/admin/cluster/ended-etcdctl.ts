@@ -2,7 +2,7 @@
 // argument is a file with those that it has.
 import { appendFileSync, readFileSync } from "node:fs";
 import { flushCompileCache } from "node:module";
-import { onLastingChange } from "../../../src/admin/lasting-changes.ts";
+import { onLastingChange } from "../../../src/admin/durable-changes.ts";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
 import { processIo, runToEnd } from "../../../src/platform/cli/index.ts";
 import { ownScript } from "../../support/own-command.ts";

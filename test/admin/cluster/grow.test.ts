@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { Load } from "../../support/cluster/load.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
-import { requireUpstream } from "../../support/official.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { Operator } from "./cluster-command.ts";
 import { Machines } from "./machines.ts";
 

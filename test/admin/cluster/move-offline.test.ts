@@ -10,7 +10,7 @@ import { eventually } from "../../support/cluster/eventually.ts";
 import { Load } from "../../support/cluster/load.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
 import { fill } from "../../support/cluster/requests.ts";
-import { requireUpstream } from "../../support/official.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { Operator } from "./cluster-command.ts";
 import { Machines } from "./machines.ts";
 

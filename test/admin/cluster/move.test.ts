@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Load } from "../../support/cluster/load.ts";
-import { requireUpstream } from "../../support/official.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { Operator } from "./cluster-command.ts";
 import { Machines } from "./machines.ts";
 import { restartCommand } from "./restart-command.ts";

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { Load } from "../../support/cluster/load.ts";
-import { requireUpstream } from "../../support/official.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { Operator } from "./cluster-command.ts";
 import { restartCommand } from "./restart-command.ts";
 

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { runCommand } from "../../support/command.ts";
-import { requireUpstream } from "../../support/official.ts";
 import { onBoth, startPair, stopPair } from "../../support/pair.ts";
 import type { ServerKind, TestServer } from "../../support/server.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { perfResult, verdict } from "./check-output.ts";
 import { etcdctlOf, etcdctlProgramOf } from "./session.ts";
 

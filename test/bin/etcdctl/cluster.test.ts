@@ -4,8 +4,8 @@ import { test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
 import { allSay, ourMinor } from "../../support/cluster/versions.ts";
-import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import type { ServerKind } from "../../support/server.ts";
+import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { etcdctlOf } from "./session.ts";
 import { asNewer } from "./versions.ts";
 

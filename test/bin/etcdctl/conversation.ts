@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { byTier } from "../../../src/platform/base/testing/test-run.ts";
 import { Conversation } from "../../support/command.ts";
-import { requireUpstream } from "../../support/official.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { EtcdctlSession, etcdctlOf, etcdctlProgramOf } from "./session.ts";
 import { asNewer } from "./versions.ts";
 

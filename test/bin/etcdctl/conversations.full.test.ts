@@ -1,6 +1,6 @@
 // More commands that run until they are stopped: formats, errors and input of watch and lock, and leases, whose timers
 // take ten seconds.
-import { upstreamEtcdctl } from "../../support/official.ts";
+import { upstreamEtcdctl } from "../../support/upstream.ts";
 import { conversation } from "./conversation.ts";
 
 const watches = [

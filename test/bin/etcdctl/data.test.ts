@@ -7,10 +7,10 @@ import { type TestContext, test } from "node:test";
 import { CuttingProxy } from "../../../src/client/core/testing/cutting-proxy.ts";
 import { byTier } from "../../../src/platform/base/testing/test-run.ts";
 import { type CommandResult, Conversation } from "../../support/command.ts";
-import { requireUpstream, upstreamEtcdctl } from "../../support/official.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { requireUpstream, upstreamEtcdctl } from "../../support/upstream.ts";
 import { etcdctlOf } from "./session.ts";
 
 const kinds: readonly ServerKind[] = ["upstream", "ours"];

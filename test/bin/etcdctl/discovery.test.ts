@@ -7,10 +7,10 @@ import { requireNamespaces } from "../../support/cluster/network/ip.ts";
 import { runCommand } from "../../support/command.ts";
 import { withNamesOf, type Zone } from "../../support/dns-server.ts";
 import { maskOutput } from "../../support/masks.ts";
-import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startTlsServer, type TlsServer } from "../../support/tls-server.ts";
+import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { etcdctlProgramOf } from "./session.ts";
 import { asNewer } from "./versions.ts";
 

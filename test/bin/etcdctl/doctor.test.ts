@@ -7,9 +7,9 @@ import { type CertificateFiles, TestCa } from "../../../src/client/core/testing/
 import { etcdVersion } from "../../../src/platform/base/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { allSay, ourMinor } from "../../support/cluster/versions.ts";
-import { requireUpstream, upstreamMinor, upstreamVersion } from "../../support/official.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startTlsServer } from "../../support/tls-server.ts";
+import { requireUpstream, upstreamMinor, upstreamVersion } from "../../support/upstream.ts";
 import { etcdctlOf } from "./session.ts";
 
 interface Finding {

@@ -2,7 +2,7 @@
 // upstream etcd.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { requireUpstream } from "../../support/official.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { authScenarios } from "./auth-scenarios.ts";
 import { keyValueScenarios } from "./key-value-scenarios.ts";
 import { memberScenarios } from "./member-scenarios.ts";

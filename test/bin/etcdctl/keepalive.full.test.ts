@@ -5,8 +5,8 @@ import { test } from "node:test";
 import { CuttingProxy } from "../../../src/client/core/testing/cutting-proxy.ts";
 import { freeAddress } from "../../support/addresses.ts";
 import { Conversation } from "../../support/command.ts";
-import { requireUpstream } from "../../support/official.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { etcdctlOf, etcdctlProgramOf } from "./session.ts";
 
 const env = { ETCDCTL_API: "3" };

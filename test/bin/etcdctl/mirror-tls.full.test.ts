@@ -7,9 +7,9 @@ import { after, before, type TestContext, test } from "node:test";
 import { TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { byTier } from "../../../src/platform/base/testing/test-run.ts";
 import { Conversation } from "../../support/command.ts";
-import { requireUpstream } from "../../support/official.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
 import { startTlsServer, type TlsIdentity } from "../../support/tls-server.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { etcdctlOf, etcdctlProgramOf } from "./session.ts";
 
 const kinds: readonly ServerKind[] = ["upstream", "ours"];

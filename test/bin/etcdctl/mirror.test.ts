@@ -8,9 +8,9 @@ import { byTier } from "../../../src/platform/base/testing/test-run.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { type CommandResult, Conversation, runCommand } from "../../support/command.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
-import { requireUpstream, upstreamEtcdctl, upstreamMinor } from "../../support/official.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { requireUpstream, upstreamEtcdctl, upstreamMinor } from "../../support/upstream.ts";
 import { etcdctlProgramOf } from "./session.ts";
 
 const { CompactionRequest, DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;

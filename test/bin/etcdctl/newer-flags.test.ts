@@ -2,8 +2,8 @@
 // print on upstream etcd. If the installed upstream tools know these flags, they are compared as well.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
+import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { etcdctlOf, type Scenario, type Step, transcriptOf } from "./session.ts";
 
 interface ToldScenario extends Scenario {

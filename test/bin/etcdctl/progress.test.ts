@@ -4,8 +4,8 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { byTier } from "../../../src/platform/base/testing/test-run.ts";
 import { Conversation } from "../../support/command.ts";
-import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
+import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { etcdctlOf, etcdctlProgramOf } from "./session.ts";
 
 const kinds: readonly ServerKind[] = ["upstream", "ours"];

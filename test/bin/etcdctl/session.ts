@@ -1,12 +1,12 @@
 // One server's side of a scenario: runs etcdctl commands in turn and records their output.
 
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
-import { fakeIo } from "../../../src/platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
 import { type CommandOptions, type CommandResult, runCommand } from "../../support/command.ts";
 import { maskOutput } from "../../support/masks.ts";
-import { upstreamEtcdctl } from "../../support/official.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import type { ServerKind, TestServer } from "../../support/server.ts";
+import { upstreamEtcdctl } from "../../support/upstream.ts";
 
 /**
  * A command line without the word `etcdctl`. Words may be quoted with ' or ". With a leading "!" it must fail, without

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
-import { fakeIo } from "../../../src/platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
 import { TestServer } from "../../support/server.ts";
 
 test("a member cannot be added under the name of another one", async (t) => {

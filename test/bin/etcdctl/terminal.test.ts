@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { runCommand } from "../../support/command.ts";
-import { requireUpstream } from "../../support/official.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { Terminal, type TerminalEnd } from "../../support/terminal.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { EtcdctlSession, etcdctlOf, etcdctlProgramOf } from "./session.ts";
 import { scenariosByTier } from "./steps.ts";
 

@@ -6,8 +6,8 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import { type TestContext, test } from "node:test";
 import { byTier } from "../../../src/platform/base/testing/test-run.ts";
 import { freeAddress } from "../../support/addresses.ts";
-import { requireUpstream } from "../../support/official.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { etcdctlOf, type Scenario, type Step, transcriptOf } from "./session.ts";
 import { asNewer } from "./versions.ts";
 

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { buildUpstream } from "../../../scripts/official/build-official.ts";
+import { buildUpstream } from "../../../scripts/upstream/build-upstream.ts";
 import { runCommand } from "../../support/command.ts";
-import { requireUpstream } from "../../support/official.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import type { Etcdctl } from "./session.ts";
 import { recordedScenarios, recordedTranscript, runScenario, upstreamTranscript } from "./transcripts.ts";
 import { asNewer, withoutServerChanges } from "./versions.ts";

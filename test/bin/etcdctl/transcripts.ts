@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { upstreamVersion } from "../../support/official.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
+import { upstreamVersion } from "../../support/upstream.ts";
 import { authScenarios } from "./auth-scenarios.ts";
 import { keyValueScenarios } from "./key-value-scenarios.ts";
 import { memberScenarios } from "./member-scenarios.ts";

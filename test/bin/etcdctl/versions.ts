@@ -1,5 +1,5 @@
 // Output of upstream etcdctl 3.4 that differs from 3.5, which the appliance follows.
-import { upstreamMinor } from "../../support/official.ts";
+import { upstreamMinor } from "../../support/upstream.ts";
 
 export interface Rewriting {
   readonly why: string;

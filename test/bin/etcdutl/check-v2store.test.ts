@@ -5,8 +5,8 @@ import { readdir, rename } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { runCommand } from "../../support/command.ts";
-import { requireUpstream, upstreamEtcd, upstreamMinor } from "../../support/official.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { requireUpstream, upstreamEtcd, upstreamMinor } from "../../support/upstream.ts";
 import { etcdutl, startOn } from "./etcdutl.ts";
 
 const nothing = "No custom content found in both v2store and WAL records.\n";

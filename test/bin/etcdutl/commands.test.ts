@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
 import { runEtcdutl } from "../../../src/bin/etcdutl/index.ts";
-import { fakeIo } from "../../../src/platform/cli/testing/fake-world.ts";
+import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
 import { memberTools, takeDataDir } from "../../../src/store/datadir/data-dir.ts";
 import { firstMembers, restoreMember } from "../../../src/store/datadir/restore-member.ts";
 import { openStoreFile } from "../../../src/store/datadir/store-file.ts";

@@ -5,9 +5,9 @@ import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { promisify } from "node:util";
 import { runEtcdutl } from "../../../src/bin/etcdutl/index.ts";
-import { fakeIo } from "../../../src/platform/cli/testing/fake-world.ts";
-import { upstreamSnapshotTool } from "../../support/official.ts";
+import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
+import { upstreamSnapshotTool } from "../../support/upstream.ts";
 import { Filler } from "./filling.ts";
 
 const run = promisify(execFile);

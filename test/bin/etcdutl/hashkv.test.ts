@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { runCommand } from "../../support/command.ts";
-import { requireUpstream, upstreamMinor, upstreamSnapshotTool } from "../../support/official.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { requireUpstream, upstreamMinor, upstreamSnapshotTool } from "../../support/upstream.ts";
 import { etcdutl, startOn, storeOf } from "./etcdutl.ts";
 
 test("a store has the hash that its member returned, at every revision and in every format", async (t) => {

@@ -11,7 +11,7 @@ import { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { ClusterMember } from "../../support/cluster/member.ts";
 import { agreedLeader } from "../../support/cluster/observe.ts";
-import { requireUpstream } from "../../support/official.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { lease, Writers } from "./acknowledged-writes.ts";
 import { saidBy } from "./etcdutl.ts";
 

@@ -9,9 +9,9 @@ import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.t
 import { testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
-import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { lease, Writers, writesBeforeKill } from "./acknowledged-writes.ts";
 import { saidBy, startOn } from "./etcdutl.ts";
 

@@ -8,8 +8,8 @@ import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.t
 import { byTier, testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
 import { runCommand } from "../../support/command.ts";
 import { filesOf } from "../../support/files-of.ts";
-import { requireUpstream, upstreamEtcdctl, upstreamMinor } from "../../support/official.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { requireUpstream, upstreamEtcdctl, upstreamMinor } from "../../support/upstream.ts";
 import { etcdutl, saidBy, startOn } from "./etcdutl.ts";
 
 /** MOVED_KEYS=200000 moves more of them, besides three more megabytes. TEST_SEED repeats the data. */

@@ -5,8 +5,8 @@ import { cp, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
-import { requireUpstream } from "../../support/official.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { etcdutl, saidBy, startOn } from "./etcdutl.ts";
 
 test("the store that came with a snapshot is imported if the member's own ends before it", async (t) => {

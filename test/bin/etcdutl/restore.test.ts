@@ -9,9 +9,9 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { gzipSync, zstdCompressSync } from "node:zlib";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
-import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { etcdutl, saidBy, sameMember, startOn, storeOf, upstreamTool } from "./etcdutl.ts";
 import type { FoundHash } from "./filling.ts";
 

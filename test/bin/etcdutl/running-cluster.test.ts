@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { runCommand } from "../../support/command.ts";
-import { requireUpstream, upstreamEtcdctl } from "../../support/official.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startTlsServer } from "../../support/tls-server.ts";
+import { requireUpstream, upstreamEtcdctl } from "../../support/upstream.ts";
 import { etcdctlOf } from "../etcdctl/session.ts";
 import { etcdutl } from "./etcdutl.ts";
 

@@ -5,8 +5,8 @@ import { once } from "node:events";
 import { type TestContext, test } from "node:test";
 import { Client, compare, EtcdError, op } from "../../../src/client/library/index.ts";
 import { freeAddress } from "../../support/addresses.ts";
-import { requireUpstream } from "../../support/official.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 
 async function startClient(t: TestContext, kind: ServerKind): Promise<Client | undefined> {
   if (kind === "upstream" && requireUpstream(t, "etcd") === undefined) return undefined;

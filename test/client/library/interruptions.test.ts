@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { CuttingProxy } from "../../../src/client/core/testing/cutting-proxy.ts";
 import { Client } from "../../../src/client/library/index.ts";
-import { requireUpstream } from "../../support/official.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { connect, patient, placeFor, shown, startSilentServer, take } from "./interrupted-clients.ts";
 
 for (const kind of ["upstream", "ours"] as const) {

@@ -7,9 +7,9 @@ import { WebSocket } from "ws";
 import type { ConsoleHost, ConsoleMembers } from "../../../src/console/index.ts";
 import { freeAddress } from "../../support/addresses.ts";
 import { runCommand } from "../../support/command.ts";
-import { requireUpstream, upstreamEtcd, upstreamVersion } from "../../support/official.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
+import { requireUpstream, upstreamEtcd, upstreamVersion } from "../../support/upstream.ts";
 import { base64, type ConsoleAddress, type ConsoleProgram, startConsole } from "./console-program.ts";
 
 const key = base64("/a\r\nSet-Cookie: b=<script>alert(1)</script>");

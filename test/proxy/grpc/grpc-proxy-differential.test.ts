@@ -3,8 +3,8 @@ import { test } from "node:test";
 import { byTier } from "../../../src/platform/base/testing/test-run.ts";
 import { type ComparedPair, compareSequences } from "../../conformance/compare-sequences.ts";
 import { sequences } from "../../conformance/random-sequences.ts";
-import { requireUpstream } from "../../support/official.ts";
 import { TestServer } from "../../support/server.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { launchSubProgram } from "./support/sub-program.ts";
 
 /** A proxy in front of one member of upstream etcd, and another member. */

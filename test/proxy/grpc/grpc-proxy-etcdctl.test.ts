@@ -7,8 +7,8 @@ import { transcriptOf } from "../../bin/etcdctl/session.ts";
 import { scenariosByTier } from "../../bin/etcdctl/steps.ts";
 import { upstreamTranscript } from "../../bin/etcdctl/transcripts.ts";
 import { asNewer } from "../../bin/etcdctl/versions.ts";
-import { requireUpstream } from "../../support/official.ts";
 import { TestServer } from "../../support/server.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { startSubProgram } from "./support/sub-program.ts";
 
 for (const scenario of scenariosByTier(keyValueScenarios, proxiedInGate)) {

@@ -6,8 +6,8 @@ import { etcdserverpb, services, v3lockpb } from "../../../src/wire/protobuf/ind
 import { eventually } from "../../support/cluster/eventually.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
 import { getText } from "../../support/get-text.ts";
-import { requireUpstream } from "../../support/official.ts";
 import type { ServerKind } from "../../support/server.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { startProxiedMember } from "./support/proxied-member.ts";
 import { startSubProgram } from "./support/sub-program.ts";
 

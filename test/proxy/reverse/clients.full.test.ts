@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { cacheDirectory } from "../../../scripts/official/build-official.ts";
+import { cacheDirectory } from "../../../scripts/upstream/build-upstream.ts";
 import { buildGo } from "../../support/build-go.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { Conversation, runCommand } from "../../support/command.ts";

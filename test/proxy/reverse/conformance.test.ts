@@ -17,8 +17,8 @@ import { askJson } from "../../server/json-gateway/json-client.ts";
 import { chunkedStream, type LineStream, websocketStream } from "../../server/json-gateway/line-streams.ts";
 import { freeAddress } from "../../support/addresses.ts";
 import { runCommand } from "../../support/command.ts";
-import { requireUpstream } from "../../support/official.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { startHidden } from "./support/hidden-server.ts";
 
 const sequenceCount = byTier({ gate: 8, full: 75 });

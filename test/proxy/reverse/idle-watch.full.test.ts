@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
-import { requireUpstream } from "../../support/official.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { ProxyProcess } from "./support/proxy-process.ts";
 import { SteadyWatch } from "./support/steady-watch.ts";
 

@@ -1,7 +1,7 @@
 // Goal: HAProxy and nginx before and behind a proxy change nothing for clients, over gRPC and JSON.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type IssuedFiles, TestCa } from "../../../src/platform/tls/testing/test-authority.ts";
+import { type IssuedFiles, TestCa } from "../../../src/platform/tls/testing/test-ca.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { freeAddress, loopbackHost } from "../../support/addresses.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";

@@ -9,7 +9,7 @@ import { freeAddress } from "../../support/addresses.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { EtcdProcess, fastDataParent } from "../../support/etcd-process.ts";
 import { getText } from "../../support/get-text.ts";
-import { requireUpstream, upstreamEtcd } from "../../support/official.ts";
+import { requireUpstream, upstreamEtcd } from "../../support/upstream.ts";
 import { startHidden } from "./support/hidden-server.ts";
 import { SteadyWatch } from "./support/steady-watch.ts";
 

@@ -2,7 +2,7 @@
 // and tokens pass.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TestCa } from "../../../src/platform/tls/testing/test-authority.ts";
+import { TestCa } from "../../../src/platform/tls/testing/test-ca.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { verdictOf } from "../../server/auth/support/users.ts";
 import { loopbackHost } from "../../support/addresses.ts";

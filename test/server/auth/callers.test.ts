@@ -10,8 +10,8 @@ import {
   v3electionpb,
   v3lockpb,
 } from "../../../src/wire/protobuf/index.ts";
-import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { onBoth, startPair, stopPair } from "../../support/pair.ts";
+import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { startUsers, UserClient, type Verdict, verdictOf } from "./support/users.ts";
 
 const {

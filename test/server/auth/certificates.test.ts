@@ -4,10 +4,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { runCommand } from "../../support/command.ts";
-import { requireUpstream, upstreamEtcdctl } from "../../support/official.ts";
 import type { ServerKind } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startTlsServer } from "../../support/tls-server.ts";
+import { requireUpstream, upstreamEtcdctl } from "../../support/upstream.ts";
 
 /** The certificate that a command is run with, and the command. */
 const commands: readonly (readonly [name: string, command: string])[] = [

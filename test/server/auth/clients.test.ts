@@ -6,8 +6,8 @@ import { Etcd3 } from "etcd3";
 import { Client } from "../../../src/client/core/index.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { runCommand } from "../../support/command.ts";
-import { requireUpstream, upstreamEtcdctl } from "../../support/official.ts";
 import { TestServer } from "../../support/server.ts";
+import { requireUpstream, upstreamEtcdctl } from "../../support/upstream.ts";
 import { startUsers, type Users } from "./support/users.ts";
 
 const { AuthUserChangePasswordRequest, PutRequest } = etcdserverpb;

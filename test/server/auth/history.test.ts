@@ -6,10 +6,10 @@ import { test } from "node:test";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { runCommand } from "../../support/command.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
-import { requireUpstream } from "../../support/official.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { startUsers, UserClient } from "./support/users.ts";
 
 const { CompactionRequest, DeleteRangeRequest, PutRequest } = etcdserverpb;

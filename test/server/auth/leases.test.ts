@@ -4,8 +4,8 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { etcdserverpb, services, v3electionpb, v3lockpb } from "../../../src/wire/protobuf/index.ts";
-import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { onBoth, startPair, stopPair } from "../../support/pair.ts";
+import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { startUsers, type UserClient, type Users, verdictOf } from "./support/users.ts";
 
 const {

@@ -2,14 +2,14 @@
 // @mixed-versions
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TestCa } from "../../../src/platform/tls/testing/test-authority.ts";
+import { TestCa } from "../../../src/platform/tls/testing/test-ca.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { loopbackHost } from "../../support/addresses.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
 import { statusOf } from "../../support/cluster/observe.ts";
-import { requireUpstream } from "../../support/official.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { addUsers, UserClient } from "./support/users.ts";
 
 const { AuthEnable, Authenticate } = services["etcdserverpb.Auth"];

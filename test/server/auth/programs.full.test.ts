@@ -10,8 +10,8 @@ import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberKind } from "../../support/cluster/member.ts";
 import { allSay, ourMinor } from "../../support/cluster/versions.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
-import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { TestServer } from "../../support/server.ts";
+import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { describeStep, drawProgram, ProgramRun } from "./support/programs.ts";
 
 const steps = 400;

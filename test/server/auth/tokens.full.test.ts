@@ -10,10 +10,10 @@ import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { runCommand } from "../../support/command.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
-import { requireUpstream } from "../../support/official.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { addUsers, logIn, startUsers, UserClient, verdictOf } from "./support/users.ts";
 
 const { AuthEnableRequest, AuthenticateRequest, AuthStatusRequest, AuthUserDeleteRequest } = etcdserverpb;

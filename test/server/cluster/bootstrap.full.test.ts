@@ -10,7 +10,7 @@ import { Cluster, stableElections } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { ClusterMember, type MemberKind } from "../../support/cluster/member.ts";
 import { agreedLeader, statusOf } from "../../support/cluster/observe.ts";
-import { requireUpstream, upstreamMinor } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 
 const { PutRequest, RangeRequest, MemberAddRequest, MemberListRequest, MemberUpdateRequest } = etcdserverpb;
 const { Put, Range } = services["etcdserverpb.KV"];

@@ -9,7 +9,7 @@ import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { Cluster, type ClusterOptions } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
-import { requireUpstream, upstreamMinor } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 
 const { AlarmAction, AlarmRequest, AlarmType, CompactionRequest, PutRequest } = etcdserverpb;
 const { Alarm } = services["etcdserverpb.Maintenance"];

@@ -4,14 +4,14 @@ import assert from "node:assert/strict";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { TestCa } from "../../../src/platform/tls/testing/test-authority.ts";
+import { TestCa } from "../../../src/platform/tls/testing/test-ca.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { loopbackHost } from "../../support/addresses.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { ClusterMember, MemberKind } from "../../support/cluster/member.ts";
 import { agreement } from "../../support/cluster/observe.ts";
 import { fill, get, put } from "../../support/cluster/requests.ts";
-import { requireUpstream } from "../../support/official.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { addUsers, logIn, UserClient } from "../auth/support/users.ts";
 
 const { AuthDisableRequest, AuthEnableRequest, PutRequest, RangeRequest } = etcdserverpb;

@@ -6,7 +6,7 @@ import { Cluster, quickElections } from "../../support/cluster/cluster.ts";
 import { killLeader } from "../../support/cluster/kill-leader.ts";
 import { Load } from "../../support/cluster/load.ts";
 import type { ClusterMember, MemberKind } from "../../support/cluster/member.ts";
-import { requireUpstream } from "../../support/official.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 
 /** Ways to lose a leader; each returns how it comes back. */
 type Loss = (leader: ClusterMember) => Promise<() => void>;

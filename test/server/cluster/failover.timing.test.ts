@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { killLeader } from "../../support/cluster/kill-leader.ts";
-import { requireUpstream } from "../../support/official.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 
 /** Long enough to distinguish an election that waited for it from one that did not, on a busy machine. */
 const electionTimeoutMs = 4_000;

@@ -9,7 +9,7 @@ import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { ClusterMember, type MemberKind } from "../../support/cluster/member.ts";
 import { versionsOf } from "../../support/cluster/versions.ts";
-import { requireUpstream, upstreamMinor } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { askV2 } from "../v2/v2-client.ts";
 import { v2StateOf } from "../v2/v2-data.ts";
 

@@ -9,7 +9,7 @@ import { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import type { ClusterMember, MemberKind } from "../../support/cluster/member.ts";
 import { agreement, statusOf } from "../../support/cluster/observe.ts";
-import { requireUpstream, upstreamMinor } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 
 /** A learner and voters that are added and never started. */
 const nowhere = (port: number): string => `http://127.0.0.1:${port}`;

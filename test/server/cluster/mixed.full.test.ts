@@ -2,7 +2,7 @@
 import { type TestContext, test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberKind } from "../../support/cluster/member.ts";
-import { requireUpstream } from "../../support/official.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import {
   alarmsOfEveryMember,
   awayUntilSnapshot,

@@ -5,7 +5,7 @@ import { byTier, testSeed as seed } from "../../../src/platform/base/testing/tes
 import { Cluster, quickElections } from "../../support/cluster/cluster.ts";
 import { Load } from "../../support/cluster/load.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
-import { requireUpstream } from "../../support/official.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 
 /** CLUSTER_ROUNDS and TEST_SEED repeat a run, though its timing also depends on the machine. */
 const rounds = Number(process.env.CLUSTER_ROUNDS ?? byTier({ gate: 3, full: 8 }));

@@ -13,7 +13,7 @@ import { ClusterMember } from "../../support/cluster/member.ts";
 import { agreement, statusOf } from "../../support/cluster/observe.ts";
 import { put } from "../../support/cluster/requests.ts";
 import { type Poison, StreamAttacker } from "../../support/cluster/stream-attacker.ts";
-import { requireUpstream } from "../../support/official.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 
 const { Message, MessageType } = raftpb;
 

@@ -18,7 +18,7 @@ import { Cluster } from "../../support/cluster/cluster.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
 import { agreement } from "../../support/cluster/observe.ts";
 import { allSay } from "../../support/cluster/versions.ts";
-import { requireUpstream, upstreamMinor } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 
 const { Compact, DeleteRange, Put, Range, Txn } = services["etcdserverpb.KV"];
 const { LeaseGrant, LeaseRevoke } = services["etcdserverpb.Lease"];

@@ -2,11 +2,11 @@
 // migrated. Method: each leads in turn, each is written through, and all must have the same data.
 
 import { type TestContext, test } from "node:test";
-import { buildRelease, releases } from "../../../scripts/official/build-release.ts";
+import { buildRelease, releases } from "../../../scripts/upstream/build-release.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { agreement } from "../../support/cluster/observe.ts";
 import { allSay } from "../../support/cluster/versions.ts";
-import { requireUpstream, upstreamMinor } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { leasesThroughEveryMember, writesThroughEveryMember } from "./mixed-scenarios.ts";
 
 type Kind = "earlier" | "ours" | "upstream";

@@ -7,7 +7,7 @@ import { Cluster, quickElections } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import type { ClusterMember, MemberKind } from "../../support/cluster/member.ts";
 import { statusOf } from "../../support/cluster/observe.ts";
-import { requireUpstream, upstreamMinor } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 
 const KV = services["etcdserverpb.KV"];
 const Lease = services["etcdserverpb.Lease"];

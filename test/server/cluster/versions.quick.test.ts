@@ -8,7 +8,7 @@ import { Cluster } from "../../support/cluster/cluster.ts";
 import type { ClusterMember, MemberKind } from "../../support/cluster/member.ts";
 import { agreement, statusOf } from "../../support/cluster/observe.ts";
 import { allSay, makeRoomFor, ourMinor } from "../../support/cluster/versions.ts";
-import { requireUpstream, upstreamMinor } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 
 const { DowngradeAction, DowngradeRequest, PutRequest } = etcdserverpb;
 const { Downgrade } = services["etcdserverpb.Maintenance"];

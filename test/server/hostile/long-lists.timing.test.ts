@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { LongLists } from "../../../src/server/api/long-lists.ts";
-import { readLimits } from "../../../src/server/limits-file/keep-limits.ts";
+import { readLimits } from "../../../src/server/limits-file/watch-limits-file.ts";
 import type { Backend } from "../../../src/store/backend/index.ts";
 // Otherwise loaded on first use, and to strip its types would count as a hold. Builds have no types.
 import "../../../src/server/limits-file/read-in-thread.ts";

@@ -5,7 +5,7 @@ import { type TestContext, test } from "node:test";
 import { services } from "../../../src/wire/protobuf/index.ts";
 import { hideKnownDifferences } from "../../conformance/known-differences.ts";
 import type { Answer } from "../../support/grpc-client.ts";
-import { requireUpstream } from "../../support/official.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { badRequests, unnamedNumbers } from "./bad-requests.ts";
 import { badStreams, playStream } from "./bad-streams.ts";
 import { brokenMessages, overflowingLengths } from "./broken-messages.ts";

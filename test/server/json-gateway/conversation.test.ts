@@ -6,7 +6,7 @@ import { routes } from "../../../src/wire/http/gateway/routes.ts";
 import { conversation } from "./conversation.ts";
 import { holdConversation } from "./hold-conversation.ts";
 import type { JsonResponse } from "./json-client.ts";
-import { recordedResponses } from "./recorded-answers.ts";
+import { recordedResponses } from "./recorded-responses.ts";
 
 /** Each answer behind its request, so that a difference says which it is. */
 function shown(responses: readonly JsonResponse[]): readonly unknown[] {

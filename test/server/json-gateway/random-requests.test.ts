@@ -11,8 +11,8 @@ import { fc } from "../../../src/platform/base/testing/fast-check.ts";
 import { byTier, testSeed } from "../../../src/platform/base/testing/test-run.ts";
 import { hideKnownDifferences } from "../../conformance/known-differences.ts";
 import type { Deps } from "../../conformance/random-requests.ts";
-import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { onBoth, startPair, stopPair } from "../../support/pair.ts";
+import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { askJson, type JsonResponse, withoutWhims } from "./json-client.ts";
 import { type RandomJson, randomJson } from "./random-json.ts";
 

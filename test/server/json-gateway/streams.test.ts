@@ -5,9 +5,9 @@ import { createHash } from "node:crypto";
 import { connect } from "node:http2";
 import { text } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
-import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { onBoth, type ServerPair, startPair, stopPair } from "../../support/pair.ts";
 import { TestServer } from "../../support/server.ts";
+import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { askJson } from "./json-client.ts";
 import { chunkedStream, type LineStream, websocketStream } from "./line-streams.ts";
 

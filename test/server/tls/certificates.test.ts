@@ -7,13 +7,13 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { issueCertificate } from "../../../src/platform/tls/index.ts";
-import { TestCa } from "../../../src/platform/tls/testing/test-authority.ts";
+import { TestCa } from "../../../src/platform/tls/testing/test-ca.ts";
 import { heard, openKeeper, openTlsPort } from "../../../src/platform/tls/testing/tls-port.ts";
 import { loopbackHost } from "../../support/addresses.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
-import { requireUpstream } from "../../support/official.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { isServed } from "./is-served.ts";
-import { type MadeFiles, OpensslCa, openssl, type Profile } from "./openssl-authority.ts";
+import { type MadeFiles, OpensslCa, openssl, type Profile } from "./openssl-ca.ts";
 
 const names = "subjectAltName=DNS:localhost,IP:127.0.0.1";
 const members = `${names},IP:${loopbackHost}`;

@@ -10,8 +10,8 @@ import { runCommand } from "../../support/command.ts";
 import type { ClientTls } from "../../support/etcd-client.ts";
 import { EtcdProcess } from "../../support/etcd-process.ts";
 import { getText } from "../../support/get-text.ts";
-import { requireUpstream } from "../../support/official.ts";
 import { ownCommand } from "../../support/own-command.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { initialize, readAgain, revokeClient } from "./certs-cluster.ts";
 import { newConnections } from "./new-connections.ts";
 

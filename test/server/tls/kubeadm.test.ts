@@ -5,8 +5,8 @@ import { eventually } from "../../support/cluster/eventually.ts";
 import { ClusterMember } from "../../support/cluster/member.ts";
 import { runCommand } from "../../support/command.ts";
 import { getText } from "../../support/get-text.ts";
-import { requireUpstream } from "../../support/official.ts";
-import { OpensslCa } from "./openssl-authority.ts";
+import { requireUpstream } from "../../support/upstream.ts";
+import { OpensslCa } from "./openssl-ca.ts";
 
 test("the flags of a kubeadm manifest start a member that etcdctl uses with kubeadm's certificates", async (t) => {
   const etcdctl = requireUpstream(t, "etcdctl");

@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 import { connect, createSecureContext, type TLSSocket } from "node:tls";
 import { fileURLToPath } from "node:url";
-import { TestCa } from "../../../src/platform/tls/testing/test-authority.ts";
+import { TestCa } from "../../../src/platform/tls/testing/test-ca.ts";
 import { loopbackHost } from "../../support/addresses.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";

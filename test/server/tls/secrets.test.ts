@@ -9,7 +9,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { checkSettings, effectiveSettingsFields, usedVariables } from "../../../src/platform/config/index.ts";
-import { TestCa } from "../../../src/platform/tls/testing/test-authority.ts";
+import { TestCa } from "../../../src/platform/tls/testing/test-ca.ts";
 import { ProxyProcess } from "../../proxy/reverse/support/proxy-process.ts";
 import { freeAddress, loopbackHost } from "../../support/addresses.ts";
 import { eventually } from "../../support/cluster/eventually.ts";

@@ -7,8 +7,8 @@ import { test } from "node:test";
 import { freeAddress } from "../../support/addresses.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { Load } from "../../support/cluster/load.ts";
-import { requireUpstream } from "../../support/official.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 
 test("members with self-signed certificates are one cluster with upstream ones", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;

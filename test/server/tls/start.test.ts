@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { copyFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { type IssuedFiles, TestCa } from "../../../src/platform/tls/testing/test-authority.ts";
+import { type IssuedFiles, TestCa } from "../../../src/platform/tls/testing/test-ca.ts";
 import { ClusterMember } from "../../support/cluster/member.ts";
-import { openssl } from "./openssl-authority.ts";
+import { openssl } from "./openssl-ca.ts";
 
 test("unusable files stop the start, and the last line says which and why", async (t) => {
   const ca = await TestCa.create(t);

@@ -4,8 +4,8 @@ import { type TestContext, test } from "node:test";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { freeAddress } from "../../support/addresses.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
-import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
+import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { Collector, type ReceivedSpan } from "./collector.ts";
 
 const { Put, Range } = services["etcdserverpb.KV"];

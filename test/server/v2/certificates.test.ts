@@ -4,10 +4,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { runCommand } from "../../support/command.ts";
-import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import type { ServerKind } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startTlsServer } from "../../support/tls-server.ts";
+import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 
 const requests: readonly (readonly [name: string, path: string, ...flags: string[]])[] = [
   ["root", "auth/users/root", "-XPUT", "-d", '{"user":"root","password":"x"}'],

@@ -8,7 +8,7 @@ import { testSeed as seed } from "../../../src/platform/base/testing/test-run.ts
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import type { MemberKind } from "../../support/cluster/member.ts";
-import { requireUpstream, upstreamMinor } from "../../support/official.ts";
+import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { awayUntilSnapshot, mixedArgs, settingsOf } from "../cluster/mixed-scenarios.ts";
 import { askV2 } from "./v2-client.ts";
 import { v2StateOf, writeV2 } from "./v2-data.ts";

@@ -2,9 +2,9 @@
 // appliance.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { startPair, stopPair } from "../../support/pair.ts";
 import type { TestServer } from "../../support/server.ts";
+import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { comparable, levelIndexes } from "./comparable.ts";
 import { askV2, type V2Request, type V2Response } from "./v2-client.ts";
 

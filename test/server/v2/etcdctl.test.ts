@@ -4,7 +4,7 @@ import { type TestContext, test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { ClusterMember, MemberKind } from "../../support/cluster/member.ts";
 import { type CommandResult, Conversation, runCommand } from "../../support/command.ts";
-import { requireUpstream, upstreamEtcdctl, upstreamMinor } from "../../support/official.ts";
+import { requireUpstream, upstreamEtcdctl, upstreamMinor } from "../../support/upstream.ts";
 import { levelIndexes } from "./comparable.ts";
 
 const session: readonly string[] = [

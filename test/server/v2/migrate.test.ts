@@ -6,10 +6,10 @@ import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.t
 import { testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
 import { startOn } from "../../bin/etcdutl/etcdutl.ts";
 import { runCommand } from "../../support/command.ts";
-import { requireUpstream, upstreamEtcdctl, upstreamMinor } from "../../support/official.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import type { ServerKind } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { requireUpstream, upstreamEtcdctl, upstreamMinor } from "../../support/upstream.ts";
 import { levelIndexes } from "./comparable.ts";
 import { writeV2 } from "./v2-data.ts";
 

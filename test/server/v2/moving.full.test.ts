@@ -7,8 +7,8 @@ import { test } from "node:test";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
 import { etcdutl, saidBy, startOn } from "../../bin/etcdutl/etcdutl.ts";
-import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { v2StateOf, writeV2 } from "./v2-data.ts";
 
 /** Raft snapshots come often, and only some of the keys are in the last one. */

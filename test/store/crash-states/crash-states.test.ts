@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { after, type TestContext, test } from "node:test";
 import { byTier, testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
-import { requireUpstream } from "../../support/official.ts";
 import { skipOutsideCi } from "../../support/skip.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { type Laboratory, openLaboratory } from "./laboratory.ts";
 import { hasCompiler } from "./recorder/recorder.ts";
 import { runWorkloads } from "./run-workloads.ts";

@@ -13,11 +13,11 @@ import { etcdutl, saidBy, startOn, storeOf } from "../../bin/etcdutl/etcdutl.ts"
 import type { FoundHash } from "../../bin/etcdutl/filling.ts";
 import { type CommandResult, runCommand } from "../../support/command.ts";
 import { filesOf } from "../../support/files-of.ts";
-import { requireUpstream, upstreamMinor } from "../../support/official.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { TestServer } from "../../support/server.ts";
 import { skipOutsideCi } from "../../support/skip.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { mayMount, SmallDisk } from "./small-disk.ts";
 
 const triesAll = process.env.INTERRUPTED_STEPS === "all";

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { freeAddress } from "../../support/addresses.ts";
 import { EtcdProcess, loneMemberFlags } from "../../support/etcd-process.ts";
 import { getText } from "../../support/get-text.ts";
-import { upstreamEtcd } from "../../support/official.ts";
 import { ownCommand } from "../../support/own-command.ts";
+import { upstreamEtcd } from "../../support/upstream.ts";
 
 const readyWithinMs = 30_000;
 const readyPollMs = 5;

@@ -3,7 +3,7 @@
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { type CommandResult, runCommand } from "../command.ts";
 import type { EtcdClient } from "../etcd-client.ts";
-import { upstreamEtcdctl } from "../official.ts";
+import { upstreamEtcdctl } from "../upstream.ts";
 import { eventually } from "./eventually.ts";
 import { ClusterMember, type MemberKind, type MemberSpec } from "./member.ts";
 import { agreedLeader, statusOf } from "./observe.ts";

@@ -6,9 +6,9 @@ import { freeAddress } from "../addresses.ts";
 import { type ClientTls, EtcdClient } from "../etcd-client.ts";
 import { EtcdProcess, fastDataParent, type ProcessExit, withQuickPasswords } from "../etcd-process.ts";
 import { getText } from "../get-text.ts";
-import { upstreamEtcd } from "../official.ts";
 import { ownCommand } from "../own-command.ts";
 import { ServerLog } from "../server-log.ts";
+import { upstreamEtcd } from "../upstream.ts";
 import { eventually, type Patience } from "./eventually.ts";
 
 export type MemberKind = "upstream" | "ours";

@@ -1,5 +1,5 @@
 import type { TestContext } from "node:test";
-import { upstreamMinor } from "../official.ts";
+import { upstreamMinor } from "../upstream.ts";
 import { Cluster } from "./cluster.ts";
 import { Load } from "./load.ts";
 import type { MemberKind } from "./member.ts";

@@ -1,5 +1,5 @@
 import type { Command, Flag } from "../../../platform/cli/index.ts";
-import { watchFlags } from "./typed-within.ts";
+import { watchFlags } from "./nested.ts";
 
 export const txn: Command = {
   name: "txn",

@@ -1,7 +1,7 @@
 // The commands that upstream etcdctl lacks: certificates, tasks on a whole cluster, restore and undo, and the console.
 
 import { backupDirectoryDefault } from "../../../admin/backup/settings.ts";
-import { revisionFlag, timeFlag } from "../../../admin/restore/wanted.ts";
+import { revisionFlag, timeFlag } from "../../../admin/restore/target.ts";
 import type { Command, Flag } from "../../../platform/cli/index.ts";
 
 export const stepFlags: readonly Flag[] = [

@@ -1,9 +1,9 @@
 // Data about the cluster and this machine for `etcdctl console`.
 
-import { askHttp } from "../../../admin/ask-http.ts";
 import { backupDirectoryDefault } from "../../../admin/backup/settings.ts";
 import { certificatesHere } from "../../../admin/certs/show.ts";
 import { findingsAt } from "../../../admin/doctor/doctor.ts";
+import { fetchPage } from "../../../admin/fetch-page.ts";
 import type { ClusterGateway } from "../../../console/backend/cluster/index.ts";
 import { backupsIn, findWriters } from "../../../console/backend/reports.ts";
 import {
@@ -282,7 +282,7 @@ async function findCertificates(looking: Looking): Promise<ConsoleCertificates> 
 /** The certificate that a member presents; none without TLS. */
 async function shownBy(endpoint: string, { setting, invocation }: Looking): Promise<ConsoleCertificate[]> {
   const options = { ...setting.clientOptions, endpoints: [endpoint] };
-  const { certificate } = await askHttp(options, { path: "/version", timeoutMs: responseMs });
+  const { certificate } = await fetchPage(options, { path: "/version", timeoutMs: responseMs });
   if (certificate === undefined) return [];
   const { end, hosts } = certificate;
   const facts = { holder: endpoint, kind: "server", hosts, end } as const;

@@ -51,7 +51,7 @@ export async function serveConsole(invocation: CliInvocation): Promise<void> {
 }
 
 /** Where the page is served, and to whom. */
-interface Door {
+interface Listener {
   readonly url: string;
   /** The console's server certificate, for https. */
   readonly certificate: { readonly cert: Buffer; readonly key: Buffer } | undefined;
@@ -59,7 +59,7 @@ interface Door {
 }
 
 /** @throws {CliError} */
-async function doorOf(flags: FlagValues, { clientOptions }: Setting): Promise<Door> {
+async function doorOf(flags: FlagValues, { clientOptions }: Setting): Promise<Listener> {
   const [listen, certFile, keyFile, passwordFile] = [
     ...["listen", "cert-file", "key-file", "password-file"].map((name) => flags.text(name)),
   ] as [string, string, string, string];
@@ -115,7 +115,7 @@ async function read(file: string, setting: string): Promise<Buffer> {
 }
 
 /** @throws {CliError} */
-function acceptWith({ certificate }: Door, accept: (socket: Socket) => void): (socket: Socket) => void {
+function acceptWith({ certificate }: Listener, accept: (socket: Socket) => void): (socket: Socket) => void {
   if (certificate === undefined) return accept;
   try {
     const secure = createSecureServer({ ...certificate, ALPNProtocols: ["http/1.1"] }, accept);

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { type TestContext, test } from "node:test";
-import { requireUpstream, upstreamEtcdctl } from "../../../../test/support/official.ts";
 import { TestServer } from "../../../../test/support/server.ts";
+import { requireUpstream, upstreamEtcdctl } from "../../../../test/support/upstream.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import { ClientError, prefixEnd } from "../../light/index.ts";
 import { Client } from "../client.ts";

@@ -1,8 +1,8 @@
 // Watches at real servers whose connections are cut repeatedly: each event arrives once, in order.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { requireUpstream } from "../../../../test/support/official.ts";
 import { TestServer } from "../../../../test/support/server.ts";
+import { requireUpstream } from "../../../../test/support/upstream.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import { prefixEnd } from "../../light/index.ts";
 import { Client } from "../client.ts";

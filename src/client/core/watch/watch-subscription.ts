@@ -1,7 +1,7 @@
 import { assert } from "../../../platform/base/index.ts";
 import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { streamLimits } from "../limits.ts";
-import { responseBytes } from "./answer-bytes.ts";
+import { responseBytes } from "./response-bytes.ts";
 import type { WatchOptions } from "./watch-options.ts";
 
 type WatchResponse = etcdserverpb.WatchResponse;

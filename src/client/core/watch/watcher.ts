@@ -7,7 +7,7 @@ import { type ClientDeps, ClientError, Status } from "../../light/index.ts";
 import type { ClientStream } from "../client-stream.ts";
 import { streamLimits } from "../limits.ts";
 import { isHalting, isLeaderless, StreamLoop } from "../stream-loop.ts";
-import { responseBytes } from "./answer-bytes.ts";
+import { responseBytes } from "./response-bytes.ts";
 import { failureOfWatch, isStaleToken } from "./watch-failure.ts";
 import { createRequest, type WatchOptions } from "./watch-options.ts";
 import { WatchSubscription } from "./watch-subscription.ts";

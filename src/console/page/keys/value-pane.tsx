@@ -108,7 +108,7 @@ function useMistake(format: Format, text: string): string | undefined {
   useEffect(() => {
     if (format !== "yaml") return setYamlMistake(undefined);
     let isOld = false;
-    import("../editor/yaml-mistake.ts").then(({ yamlMistake }) => {
+    import("../editor/yaml-error.ts").then(({ yamlMistake }) => {
       if (!isOld) setYamlMistake(yamlMistake(text));
     });
     return () => {

@@ -1,7 +1,7 @@
 import { ConfigError } from "../config-error.ts";
 import { shownText } from "../settings.ts";
 import { decodeFileText, type FileText, lostCharacter } from "./file-text.ts";
-import type { Given, Reading } from "./reading.ts";
+import type { Given, ParsedSource } from "./parsed-source.ts";
 
 /** Largest configuration file, in bytes. Etcd's own sample with every setting is 6 KiB. */
 export const configFileBytesMax = 1024 * 1024;
@@ -27,7 +27,7 @@ export function configFileStyle(text: string): "yaml" | "environment" {
  * a start without a file does not pay for them.
  * @throws {ConfigError} If the file cannot be read or is invalid.
  */
-export async function readConfigFile(named: Given, readFile: ReadFile): Promise<Reading> {
+export async function readConfigFile(named: Given, readFile: ReadFile): Promise<ParsedSource> {
   const { text, isDamaged } = await readText(named, readFile);
   const reading = await readStyle(text, named.text);
   if (isDamaged) rejectLostCharacters(reading.givens);
@@ -36,7 +36,7 @@ export async function readConfigFile(named: Given, readFile: ReadFile): Promise<
   return { givens: [], warnings: [...reading.warnings, empty] };
 }
 
-async function readStyle(text: string, path: string): Promise<Reading> {
+async function readStyle(text: string, path: string): Promise<ParsedSource> {
   if (configFileStyle(text) === "environment") {
     const { readEnvironmentFile } = await import("./env-file.ts");
     return readEnvironmentFile(text, path);

@@ -4,7 +4,7 @@
 // sections and lists. So the text is first parsed by systemd's rules. Then each assignment goes through ini in the one
 // form that means the same to both: NAME="JSON string in ASCII", on a separate line.
 import { parse as parseIni } from "ini";
-import type { ConfigWarning, Reading } from "./reading.ts";
+import type { ConfigWarning, ParsedSource } from "./parsed-source.ts";
 import { type Assignment, scanAssignments } from "./systemd-assignments.ts";
 import { readVariables, type Variable } from "./variables.ts";
 
@@ -19,7 +19,7 @@ export type LineReader = "systemd" | "etcd";
  * Any text can be read; ignored lines cause a warning. In files that a shell reads as well, `export` may precede a
  * name: systemd ignores such a line, but here it counts.
  */
-export function readEnvironmentFile(text: string, path: string, reader: LineReader = "etcd"): Reading {
+export function readEnvironmentFile(text: string, path: string, reader: LineReader = "etcd"): ParsedSource {
   const variables: Variable[] = [];
   const warnings: ConfigWarning[] = [];
   for (const assignment of scanAssignments(text)) {

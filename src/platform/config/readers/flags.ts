@@ -6,9 +6,9 @@ import { ConfigError, type ConfigErrorFacts } from "../config-error.ts";
 import { nearestName } from "../nearest-name.ts";
 import { shownText } from "../settings.ts";
 import { ignoredFlags, rowOf, settingByFlag } from "../table/settings-table.ts";
-import type { ConfigWarning, Given, Reading } from "./reading.ts";
+import type { ConfigWarning, Given, ParsedSource } from "./parsed-source.ts";
 
-type CommandLine = { readonly kind: "help" } | ({ readonly kind: "flags" } & Reading);
+type CommandLine = { readonly kind: "help" } | ({ readonly kind: "flags" } & ParsedSource);
 
 const flagsAllowed = "the flags that etcd --help lists";
 

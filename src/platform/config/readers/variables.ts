@@ -3,7 +3,7 @@ import { nearestName } from "../nearest-name.ts";
 import type { Source } from "../source.ts";
 import { variableOf } from "../table/setting.ts";
 import { ignoredFlags, settingByVariable } from "../table/settings-table.ts";
-import type { ConfigWarning, Given, Reading } from "./reading.ts";
+import type { ConfigWarning, Given, ParsedSource } from "./parsed-source.ts";
 
 export interface Variable {
   readonly name: string;
@@ -25,7 +25,7 @@ const withoutEffect: ReadonlySet<string> = new Set([
 const backupPrefix = "ETCD_BACKUP_";
 
 /** As in upstream etcd, an empty value counts as not given, and an unknown name only causes a warning. */
-export function readVariables(variables: Iterable<Variable>): Reading {
+export function readVariables(variables: Iterable<Variable>): ParsedSource {
   const givens: Given[] = [];
   const warnings: ConfigWarning[] = [];
   for (const { name, value, source } of variables) {
@@ -46,7 +46,7 @@ export function readVariables(variables: Iterable<Variable>): Reading {
 }
 
 /** The process environment, sorted by name so that warnings have a fixed order. */
-export function readEnvironment(env: Readonly<Record<string, string | undefined>>): Reading {
+export function readEnvironment(env: Readonly<Record<string, string | undefined>>): ParsedSource {
   const variables = Object.keys(env)
     .sort()
     .map((name): Variable => ({ name, value: env[name] ?? "", source: { kind: "environment", variable: name } }));

@@ -18,7 +18,7 @@ import { ConfigError } from "../config-error.ts";
 import { nearestName } from "../nearest-name.ts";
 import { shownText } from "../settings.ts";
 import { type NamedSetting, rowOf, settingByYamlPath } from "../table/settings-table.ts";
-import type { ConfigWarning, Given, Reading } from "./reading.ts";
+import type { ConfigWarning, Given, ParsedSource } from "./parsed-source.ts";
 
 /** The key of a setting that is never shown. */
 const namesSecret = /(?:user(?:name)?|password)["']?\s*[:=]/i;
@@ -29,7 +29,7 @@ const aliasHopsMax = 10;
  * @throws {ConfigError} If the text is not YAML, its top is not a map, or the value of a setting is not a scalar or
  * list.
  */
-export function readYamlFile(text: string, path: string): Reading {
+export function readYamlFile(text: string, path: string): ParsedSource {
   return new YamlReader(withPlainSpaces(text), path).read();
 }
 
@@ -55,7 +55,7 @@ class YamlReader {
     this.#path = path;
   }
 
-  read(): Reading {
+  read(): ParsedSource {
     const document = this.#parse();
     const top = this.#resolved(document.contents, document);
     if (top !== null) {

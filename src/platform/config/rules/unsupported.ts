@@ -1,5 +1,5 @@
 import { ConfigError } from "../config-error.ts";
-import type { ConfigWarning } from "../readers/reading.ts";
+import type { ConfigWarning } from "../readers/parsed-source.ts";
 import { describeSource } from "../source.ts";
 import { rowOf, type SettingName, settingNames } from "../table/settings-table.ts";
 import type { Resolved } from "./rule.ts";

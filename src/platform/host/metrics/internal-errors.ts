@@ -1,5 +1,5 @@
 import type { Clock, Logger } from "../../base/index.ts";
-import { RepeatGuard } from "../repeat-guard.ts";
+import { LogRateLimiter } from "../log-rate-limiter.ts";
 import type { EtcdMetrics } from "./metrics.ts";
 
 /** Paths and messages may contain text that a client chose. */
@@ -20,7 +20,7 @@ type Report = (error: unknown, path?: string) => void;
  * interval.
  */
 export function internalErrorReporter({ clock, logger, metrics }: InternalErrorDeps): Report {
-  const guard = new RepeatGuard(clock);
+  const guard = new LogRateLimiter(clock);
   return (error, path) => {
     metrics?.etcd_server_internal_errors_total.inc();
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);

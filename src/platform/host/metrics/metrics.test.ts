@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { requireUpstream, startUpstreamEtcd } from "../../../../test/support/official.ts";
+import { requireUpstream, startUpstreamEtcd } from "../../../../test/support/upstream.ts";
 import { services } from "../../../wire/protobuf/index.ts";
 import { Metrics } from "./metrics.ts";
 

@@ -1,5 +1,5 @@
 import { issueRevocationList } from "../issue-revocation-list.ts";
-import { aroundNow, type TestCa } from "./test-authority.ts";
+import { aroundNow, type TestCa } from "./test-ca.ts";
 
 /** A certificate revocation list as DER, with these serial numbers in hexadecimal. */
 export function revocationList({ certificate, issuer }: TestCa, serialNumbers: readonly string[]): Buffer {

@@ -6,8 +6,8 @@ import { type ConnectionOptions, connect, type TLSSocket } from "node:tls";
 import type { Clock, LogFields, Logger } from "../../base/index.ts";
 import { RealClock } from "../../host/index.ts";
 import { type AcceptorOptions, TlsAcceptor } from "../acceptor.ts";
+import { CertReloader } from "../cert-reloader.ts";
 import type { TlsFiles } from "../credentials.ts";
-import { CredentialsKeeper } from "../credentials-keeper.ts";
 import { protocolOptions } from "../protocol.ts";
 
 /** Lines as `message {fields}`. */
@@ -41,9 +41,9 @@ export async function openKeeper(
   t: TestContext,
   paths: { readonly [name in keyof TlsFiles]: string },
   options: { readonly asksForCertificate?: boolean; readonly logger?: Logger; readonly clock?: Clock } = {},
-): Promise<CredentialsKeeper> {
+): Promise<CertReloader> {
   const files = Object.entries(paths).map(([name, path]) => [name, { setting: `--${name}`, path }]);
-  const keeper = await CredentialsKeeper.open({
+  const keeper = await CertReloader.open({
     side: "client",
     files: Object.fromEntries(files),
     protocol,
@@ -72,7 +72,7 @@ interface TlsPort {
 /** A port that says `hello` to the clients that it accepts. */
 export async function openTlsPort(
   t: TestContext,
-  keeper: CredentialsKeeper,
+  keeper: CertReloader,
   options: Partial<AcceptorOptions> = {},
 ): Promise<TlsPort> {
   const log = new LogLines();

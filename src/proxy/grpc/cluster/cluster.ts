@@ -8,7 +8,7 @@ import {
   type TlsMaterial,
 } from "../../../client/light/index.ts";
 import type { Clock, Logger } from "../../../platform/base/index.ts";
-import { RepeatGuard } from "../../../platform/host/index.ts";
+import { LogRateLimiter } from "../../../platform/host/index.ts";
 import { StatusCode, StatusError } from "../../../wire/grpc/index.ts";
 import { etcdserverpb, type MethodDescriptor, services } from "../../../wire/protobuf/index.ts";
 import { proxyLimits } from "../limits.ts";
@@ -62,7 +62,7 @@ export interface Hold {
 export class Cluster {
   readonly #options: Omit<ClientOptions, "endpoints">;
   readonly #deps: ClusterDeps;
-  readonly #guard: RepeatGuard;
+  readonly #guard: LogRateLimiter;
   readonly latest = new LatestHeader();
   #current: Connections;
 
@@ -70,7 +70,7 @@ export class Cluster {
   constructor(options: ClientOptions, deps: ClusterDeps) {
     this.#options = options;
     this.#deps = deps;
-    this.#guard = new RepeatGuard(deps.clock);
+    this.#guard = new LogRateLimiter(deps.clock);
     this.#current = this.#connect(options.endpoints);
   }
 

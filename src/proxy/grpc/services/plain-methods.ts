@@ -1,7 +1,7 @@
 import type { Clock } from "../../../platform/base/index.ts";
 import type { ServerMethod } from "../../../wire/grpc/index.ts";
 import { services } from "../../../wire/protobuf/index.ts";
-import { depsOf } from "../cluster/client-world.ts";
+import { depsOf } from "../cluster/client-deps.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { optionsOf } from "../cluster/credentials.ts";
 import { Namespace } from "../namespace/namespace.ts";

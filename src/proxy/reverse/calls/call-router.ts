@@ -11,7 +11,7 @@ import type {
 import type { ClientSession } from "../members/member-pool.ts";
 import { methodAt, type ProxiedMethod } from "../methods.ts";
 import { loopText } from "../upstream/upstream.ts";
-import { type CallDeps, type CallRequest, type CallStart, endCall, readonlyText } from "./call-world.ts";
+import { type CallDeps, type CallRequest, type CallStart, endCall, readonlyText } from "./call-deps.ts";
 import { ForwardedCall } from "./forwarded-call.ts";
 import { type HeaderForwarder, viaField } from "./headers.ts";
 import { ReadCheck } from "./read-check.ts";

@@ -2,7 +2,7 @@ import { type MonotonicMs, StatusCode } from "../../../platform/base/index.ts";
 import { ErrorCode, type ResponseHead } from "../../../wire/http2/index.ts";
 import { callLimits } from "../limits.ts";
 import type { Upstream } from "../upstream/upstream.ts";
-import { type CallDeps, type CallStart, lostText } from "./call-world.ts";
+import { type CallDeps, type CallStart, lostText } from "./call-deps.ts";
 import { copyBytes } from "./copy-bytes.ts";
 import { responseHeaders, withTimeout } from "./headers.ts";
 import { MemberStay, Relay } from "./relay.ts";

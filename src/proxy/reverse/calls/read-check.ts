@@ -2,7 +2,7 @@ import { StatusCode } from "../../../platform/base/index.ts";
 import type { StreamReceiver } from "../../../wire/http2/index.ts";
 import { ProtobufError } from "../../../wire/protobuf/index.ts";
 import { callLimits } from "../limits.ts";
-import { type CallDeps, type CallStart, endCall, readonlyText } from "./call-world.ts";
+import { type CallDeps, type CallStart, endCall, readonlyText } from "./call-deps.ts";
 import { ForwardedCall } from "./forwarded-call.ts";
 import { prefixBytes } from "./message-splitter.ts";
 

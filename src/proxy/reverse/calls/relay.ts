@@ -20,7 +20,7 @@ import {
   MemberWait,
   nobodyText,
   unfinishedText,
-} from "./call-world.ts";
+} from "./call-deps.ts";
 import { responseHeaders } from "./headers.ts";
 import { RequestBuffer, type RequestSink } from "./request-buffer.ts";
 

@@ -1,5 +1,5 @@
 import { callLimits } from "../limits.ts";
-import type { CallDeps, CallStart } from "./call-world.ts";
+import type { CallDeps, CallStart } from "./call-deps.ts";
 import { prefixBytes } from "./message-splitter.ts";
 import { type StreamFollower, StreamRelay } from "./stream-relay.ts";
 

@@ -2,7 +2,7 @@ import { type MonotonicMs, StatusCode } from "../../../platform/base/index.ts";
 import type { ResponseHead } from "../../../wire/http2/index.ts";
 import { callLimits } from "../limits.ts";
 import type { Movable, Upstream } from "../upstream/upstream.ts";
-import { type CallDeps, type CallStart, lostText } from "./call-world.ts";
+import { type CallDeps, type CallStart, lostText } from "./call-deps.ts";
 import { copyBytes } from "./copy-bytes.ts";
 import { responseHeaders } from "./headers.ts";
 import { type MessageSink, MessageSplitter, prefixBytes } from "./message-splitter.ts";

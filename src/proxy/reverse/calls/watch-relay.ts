@@ -1,5 +1,5 @@
 import { ProtobufError } from "../../../wire/protobuf/index.ts";
-import type { CallDeps, CallStart } from "./call-world.ts";
+import type { CallDeps, CallStart } from "./call-deps.ts";
 import { type StreamFollower, StreamRelay } from "./stream-relay.ts";
 import {
   cancelAgain,

@@ -1,4 +1,4 @@
-import { choose } from "../upstream/judge.ts";
+import { choose } from "../upstream/classify-health.ts";
 import { Upstream, type UpstreamDeps } from "../upstream/upstream.ts";
 
 /**

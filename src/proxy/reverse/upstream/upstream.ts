@@ -4,8 +4,8 @@ import { Http2ClientConnection, type OnInternalError } from "../../../wire/http2
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import { memberHttp2Limits, upstreamLimits } from "../limits.ts";
 import { ask, RejectionError } from "./ask.ts";
-import { type Fitness, judge } from "./judge.ts";
-import { Vitals } from "./vitals.ts";
+import { type Health, judge } from "./classify-health.ts";
+import { LivenessCheck } from "./liveness-check.ts";
 
 const { Status } = services["etcdserverpb.Maintenance"];
 const { StatusRequest } = etcdserverpb;
@@ -65,7 +65,7 @@ export class Upstream {
   readonly #deps: UpstreamDeps;
   readonly #events: UpstreamEvents;
   readonly #connections: Http2ClientConnection[] = [];
-  #fitness: Fitness = "unfit";
+  #fitness: Health = "unfit";
   #memberId = 0n;
   #urlTurn = 0;
   #isDialling = false;
@@ -77,7 +77,7 @@ export class Upstream {
   #dialTimer: Timer | undefined;
   #probeTimer: Timer | undefined;
   #redialAtMs: MonotonicMs = 0;
-  readonly #vitals = new WeakMap<Http2ClientConnection, Vitals>();
+  readonly #vitals = new WeakMap<Http2ClientConnection, LivenessCheck>();
 
   constructor(urls: readonly string[], deps: UpstreamDeps, events: UpstreamEvents) {
     this.urls = urls;
@@ -100,7 +100,7 @@ export class Upstream {
     return this.#connections.length > 0;
   }
 
-  get fitness(): Fitness {
+  get fitness(): Health {
     return this.isConnected && !this.#isStopped ? this.#fitness : "unfit";
   }
 
@@ -192,7 +192,7 @@ export class Upstream {
         attempt.timer?.cancel();
         this.#isDialling = false;
         this.#connections.push(connection);
-        this.#vitals.set(connection, new Vitals(connection, this.#deps));
+        this.#vitals.set(connection, new LivenessCheck(connection, this.#deps));
         if (this.#connections.length === 1) void this.#probe();
         else this.#events.changed();
       },
@@ -293,7 +293,7 @@ export class Upstream {
     }
   }
 
-  #judged(fitness: Fitness): void {
+  #judged(fitness: Health): void {
     const before = this.#fitness;
     this.#fitness = fitness;
     this.#failure = "";

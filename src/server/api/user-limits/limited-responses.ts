@@ -1,5 +1,5 @@
-import { largeResponseBytes } from "../answer-source.ts";
 import type { Caller, Method, Responses } from "../method.ts";
+import { largeResponseBytes } from "../response-source.ts";
 import { limitExceeded, type User } from "./user-load.ts";
 
 /**

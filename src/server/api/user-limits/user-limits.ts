@@ -2,9 +2,9 @@ import { type Clock, EtcdError } from "../../../platform/base/index.ts";
 import { LargeMessage, StatusError } from "../../../wire/grpc/index.ts";
 import { services } from "../../../wire/protobuf/index.ts";
 import type { Member } from "../../core/index.ts";
-import { largeResponseBytes } from "../answer-source.ts";
-import { putsIn } from "../asked-puts.ts";
 import { type Caller, type Method, serverStreaming, unary } from "../method.ts";
+import { putsIn } from "../requested-puts.ts";
+import { largeResponseBytes } from "../response-source.ts";
 import { commonNameOf, shownBy } from "../shown-identity.ts";
 import { limitResponses } from "./limited-responses.ts";
 import type { Limits, LimitsTable } from "./limits-table.ts";
@@ -43,7 +43,7 @@ const unlimited: Limits = {
 const usersMin = 1_000;
 
 interface LimitDeps {
-  readonly member: Pick<Member, "sizeBelow"> & { readonly users: Pick<Member["users"], "areAsked"> };
+  readonly member: Pick<Member, "sizeBelow"> & { readonly users: Pick<Member["users"], "isAuthEnabled"> };
   readonly clock: Clock;
 }
 
@@ -164,7 +164,7 @@ export class UserLimits {
 
   /** Empty without a user. While authentication is disabled, the name in the certificate counts. */
   #nameOf(caller: Caller): string {
-    if (!this.#deps.member.users.areAsked) {
+    if (!this.#deps.member.users.isAuthEnabled) {
       // A gateway or proxy hides the name, and so can any client. That must not shed the limits that the file gives
       // this name.
       const name = commonNameOf(caller.peer) ?? "";

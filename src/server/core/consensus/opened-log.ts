@@ -1,6 +1,6 @@
 import type { PersistedState } from "../../../raft/index.ts";
 import type { SnapshotFiles, Wal } from "../../../store/wal/index.ts";
-import type { MemberIdentity } from "../options/member-world.ts";
+import type { MemberIdentity } from "../options/member-deps.ts";
 
 /** A member's log as found at the start. */
 export interface OpenedLog {

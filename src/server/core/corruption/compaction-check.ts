@@ -1,6 +1,6 @@
 import { idText, type Logger } from "../../../platform/base/index.ts";
 import type { KeyValueHash } from "../../../store/mvcc/index.ts";
-import { type HashSources, hashesOfPeers, type PeerResponse } from "./peer-hashes.ts";
+import { type HashSources, hashesOfPeers, type PeerHashResponse } from "./peer-hashes.ts";
 
 export interface CompactionCheckDeps extends HashSources {
   /** Hashes of this member's last compactions, newest first. */
@@ -41,7 +41,7 @@ export class CompactionCheck {
     return verdict === "corrupt";
   }
 
-  #compare(own: KeyValueHash, peers: readonly PeerResponse[]): Verdict {
+  #compare(own: KeyValueHash, peers: readonly PeerHashResponse[]): Verdict {
     const { logger } = this.#deps;
     let agreed = 0;
     for (const { id, answer: response } of peers) {

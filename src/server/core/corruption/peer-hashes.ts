@@ -7,7 +7,7 @@ export interface HashSources {
 }
 
 /** The hash of another member's data at some revision, or why there is none. */
-export interface PeerResponse {
+export interface PeerHashResponse {
   readonly id: bigint;
   readonly answer: PeerHash | Error;
 }
@@ -16,10 +16,10 @@ export interface PeerResponse {
 export function hashesOfPeers(
   { ownId, cluster, queries }: HashSources,
   revision: number,
-): Promise<readonly PeerResponse[]> {
+): Promise<readonly PeerHashResponse[]> {
   const others = cluster.members().filter(({ id }) => id !== ownId);
   return Promise.all(
-    others.map(async ({ id }): Promise<PeerResponse> => {
+    others.map(async ({ id }): Promise<PeerHashResponse> => {
       try {
         return { id, answer: await queries.hashKv(id, revision) };
       } catch (error) {

@@ -3,7 +3,7 @@ import type { EtcdMetrics } from "../../../platform/host/index.ts";
 import type { RaftNode, SoftState } from "../../../raft/index.ts";
 import { LeaderWatch } from "../consensus/leader-watch.ts";
 import { electionTicksOf } from "../consensus/raft-view.ts";
-import { SelfCare } from "../health/self-care.ts";
+import { StallDetector } from "../health/stall-detector.ts";
 import type { Cluster } from "../membership/cluster.ts";
 import { longestConnected } from "../membership/longest-connected.ts";
 import type { MemberOptions } from "../options/member-options.ts";
@@ -39,7 +39,7 @@ export class Leadership {
   readonly loss: LeaderLoss;
   readonly #deps: LeadershipDeps;
   readonly #options: MemberOptions;
-  readonly #care: SelfCare;
+  readonly #care: StallDetector;
   readonly #gone: LeaderGone;
   #firstElection: FirstElection | undefined;
   /** When a leader last became known. */
@@ -57,10 +57,10 @@ export class Leadership {
     this.#gone = new LeaderGone({ ...options, ...deps });
   }
 
-  #createCare(): SelfCare {
+  #createCare(): StallDetector {
     const { raft, clock, logger, metrics, writingSinceMs, diskTrouble } = this.#deps;
     const successor = (): bigint | undefined => this.successor;
-    return new SelfCare({
+    return new StallDetector({
       clock,
       logger,
       electionTimeoutMs: this.#options.electionTimeoutMs,

@@ -8,7 +8,7 @@ import type { Backend } from "../../../store/backend/index.ts";
 import type { Lessor, Renewal, TimeToLive } from "../../../store/lease/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { PeerLease } from "../../peer/index.ts";
-import { LeaderQuestions } from "../consensus/leader-questions.ts";
+import { LeaderClient } from "../consensus/leader-client.ts";
 import { LeaderWatch } from "../consensus/leader-watch.ts";
 import type { Proposer } from "../consensus/proposer.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
@@ -60,7 +60,7 @@ function startLeases({ leader = 1n, committedIndex = 0 } = {}) {
     proposer: { request: propose, requestAsLeader: propose } as unknown as Proposer,
     barrier: { wait: async () => readings.shift()?.() } as unknown as ReadBarrier,
     ids: new RequestIds(1n, 0),
-    leaderQuestions: new LeaderQuestions({ ownId: 1n, leaderWatch, clock, logger: quiet, timeoutMs: 7_000 }),
+    leaderClient: new LeaderClient({ ownId: 1n, leaderWatch, clock, logger: quiet, timeoutMs: 7_000 }),
     queries: {
       renewLease: (id, lease) => ask(id, lease) as Promise<bigint>,
       leaseTimeToLive: (id, { leaseId }) => ask(id, leaseId) as Promise<PeerLease>,

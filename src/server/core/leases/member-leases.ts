@@ -5,7 +5,7 @@ import type { Checkpoint, LeaseLeft, Lessor } from "../../../store/lease/index.t
 import { Slicer } from "../../../store/mvcc/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { PeerLease, PeerQueries } from "../../peer/index.ts";
-import type { LeaderQuestions } from "../consensus/leader-questions.ts";
+import type { LeaderClient } from "../consensus/leader-client.ts";
 import type { Proposer } from "../consensus/proposer.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
 import type { RequestIds } from "../consensus/request-id.ts";
@@ -34,7 +34,7 @@ interface LeaseDeps {
   readonly proposer: Proposer;
   readonly barrier: ReadBarrier;
   readonly ids: RequestIds;
-  readonly leaderQuestions: LeaderQuestions;
+  readonly leaderClient: LeaderClient;
   readonly queries: Pick<PeerQueries, "renewLease" | "leaseTimeToLive">;
   readonly appliedWait: AppliedWait;
   readonly raft: { readonly committedIndex: number; readonly term: number };
@@ -133,10 +133,10 @@ export class MemberLeases {
 
   /** The lease's full time in seconds; 0 if it does not exist. Renewing an expired lease waits for its revocation. */
   async renew(id: bigint, who: Identity = nobody): Promise<bigint> {
-    const { leaderQuestions, queries, state } = this.#deps;
+    const { leaderClient, queries, state } = this.#deps;
     state.auth.check(who, { to: "enter" });
     state.auth.check(who, { to: "write all", keys: state.lessor.keysOf(id) });
-    return leaderQuestions.ask({
+    return leaderClient.ask({
       what: "renewal of a lease",
       here: () => this.#renewHere(id),
       there: (member) => queries.renewLease(member, id).catch(zeroIfGone),
@@ -189,9 +189,9 @@ export class MemberLeases {
 
   /** Also works for a lease granted a moment ago: the leader first applies its log. */
   async timeToLive(query: LeaseQuery, who: Identity = nobody): Promise<PeerLease> {
-    const { leaderQuestions, queries, barrier, state } = this.#deps;
+    const { leaderClient, queries, barrier, state } = this.#deps;
     state.auth.check(who, { to: "enter" });
-    const response = await leaderQuestions.ask({
+    const response = await leaderClient.ask({
       what: "time to live of a lease",
       here: async () => {
         if (!state.lessor.isPrimary) return undefined;

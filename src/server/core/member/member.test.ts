@@ -6,7 +6,7 @@ import { openState } from "../../../store/apply/testing/key-space.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { sliceRecordsMax } from "../kv/open-range.ts";
 import { largeReadsMax } from "../kv/read.ts";
-import { Member, type MemberDeps } from "./member.ts";
+import { Member, type MemberComponents } from "./member.ts";
 
 const { DeleteRangeRequest, InternalRaftRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;
 
@@ -19,7 +19,7 @@ test("a transaction that reads more than the page cache holds is answered for an
     applyRequest(state, InternalRaftRequest.create({ put }));
     await state.backend.commit({ sync: true });
   }
-  const member = new Member({ id: 1n, clusterId: 2n, state, clock } as unknown as MemberDeps);
+  const member = new Member({ id: 1n, clusterId: 2n, state, clock } as unknown as MemberComponents);
   const read = (key: Buffer, rangeEnd = Buffer.alloc(0)) =>
     member.txn(
       TxnRequest.create({
@@ -42,7 +42,7 @@ test("a read-only transaction waits for the end of a delete in progress", async 
     applyRequest(state, InternalRaftRequest.create({ put }));
   }
   const clock = new ManualClock();
-  const member = new Member({ id: 1n, clusterId: 2n, state, clock } as unknown as MemberDeps);
+  const member = new Member({ id: 1n, clusterId: 2n, state, clock } as unknown as MemberComponents);
   const range = { key: Buffer.from("a"), rangeEnd: Buffer.from("c") };
   const deleteRange = DeleteRangeRequest.create(range);
   const halfway = applyRequest(state, InternalRaftRequest.create({ deleteRange }));
@@ -61,7 +61,7 @@ test("a read-only transaction waits for the end of a delete in progress", async 
 
 test("an empty store reports the same size as upstream etcd's, and a larger one its own", async () => {
   const state = await openState();
-  const member = new Member({ id: 1n, clusterId: 2n, state } as unknown as MemberDeps);
+  const member = new Member({ id: 1n, clusterId: 2n, state } as unknown as MemberComponents);
   assert.deepEqual([member.sizeBytes, member.sizeInUseBytes], [20_480, 16_384]);
   const put = PutRequest.create({ key: Buffer.from("a"), value: Buffer.alloc(30_000) });
   applyRequest(state, InternalRaftRequest.create({ put }));
@@ -77,7 +77,7 @@ test("large reads that wait for their turn are dropped when their caller gives u
   }
   const clock = new ManualClock();
   const metrics = { stages: { took() {} } };
-  const member = new Member({ state, clock, metrics } as unknown as MemberDeps);
+  const member = new Member({ state, clock, metrics } as unknown as MemberComponents);
   const keys = { key: Buffer.from("k"), rangeEnd: Buffer.from("l") };
   const requestRange = RangeRequest.create({ ...keys, serializable: true });
   const txn = TxnRequest.create({ success: [RequestOp.create({ requestRange })] });

@@ -30,7 +30,7 @@ import type { KeyState, KeyValueHash } from "../../../store/mvcc/index.ts";
 import type { WatchHub, WatchSink, WatchStream } from "../../../store/watch/index.ts";
 import { etcdserverpb, PlainPuts } from "../../../wire/protobuf/index.ts";
 import type { PeerHash, PeerQueries } from "../../peer/index.ts";
-import type { LeaderQuestions } from "../consensus/leader-questions.ts";
+import type { LeaderClient } from "../consensus/leader-client.ts";
 import type { LeaderWatch } from "../consensus/leader-watch.ts";
 import type { Proposer } from "../consensus/proposer.ts";
 import type { RaftView } from "../consensus/raft-view.ts";
@@ -61,7 +61,7 @@ import { MemberAlarms } from "./member-alarms.ts";
 type Header = etcdserverpb.ResponseHeader;
 const { AlarmType, DeleteRangeRequest, ResponseHeader } = etcdserverpb;
 
-export interface MemberDeps {
+export interface MemberComponents {
   readonly id: bigint;
   readonly clusterId: bigint;
   readonly state: LiveState;
@@ -76,7 +76,7 @@ export interface MemberDeps {
   readonly credentials: Credentials;
   readonly raft: RaftView;
   readonly leaderWatch: LeaderWatch;
-  readonly leaderQuestions: LeaderQuestions;
+  readonly leaderClient: LeaderClient;
   readonly queries: PeerQueries;
   readonly appliedWait: AppliedWait;
   /** Time limit for requests to the cluster. */
@@ -120,10 +120,10 @@ export class Member {
   readonly snapshots: ClientSnapshots;
   readonly users: MemberUsers;
   readonly v2: MemberV2;
-  readonly #deps: MemberDeps;
+  readonly #deps: MemberComponents;
   readonly #largeReads = new Semaphore(largeReadsMax, largeReadsWaitingMax);
 
-  constructor(deps: MemberDeps) {
+  constructor(deps: MemberComponents) {
     this.#deps = deps;
     const { id: ownId, state } = deps;
     this.alarms = new MemberAlarms(deps);
@@ -153,7 +153,7 @@ export class Member {
     return this.#deps.appendStats;
   }
 
-  get limits(): Pick<MemberDeps, "txnOperationsMax" | "requestBytesMax"> {
+  get limits(): Pick<MemberComponents, "txnOperationsMax" | "requestBytesMax"> {
     return this.#deps;
   }
 

@@ -51,7 +51,7 @@ test("a promotion requested by a peer returns the resulting members", async () =
   const { services, begin } = serve();
   const promoted: bigint[] = [];
   begin({
-    users: { areAsked: false },
+    users: { isAuthEnabled: false },
     members: {
       async promoteForPeer(id: bigint) {
         promoted.push(id);

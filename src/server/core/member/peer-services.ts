@@ -20,7 +20,7 @@ export function peerServices({ member, cluster }: { member(): Member; readonly c
     promote: async (learnerId, caller = { isMember: false, token: undefined }) => {
       const { users } = member();
       // The follower may have applied the login before this member.
-      if (users.areAsked) await users.whenKnown(caller.token);
+      if (users.isAuthEnabled) await users.whenKnown(caller.token);
       requireAdministrator(member(), caller);
       return encodeMembers(await member().members.promoteForPeer(learnerId));
     },
@@ -47,7 +47,7 @@ export function peerServices({ member, cluster }: { member(): Member; readonly c
  * administrator
  */
 function requireAdministrator({ users }: Member, { isMember, token }: PeerCaller): void {
-  if (isMember || !users.areAsked) return;
+  if (isMember || !users.isAuthEnabled) return;
   users.check(users.identify({ token, commonName: () => undefined }), { to: "administer" });
 }
 

@@ -25,7 +25,7 @@ import {
   type StatedChange,
 } from "../../../store/membership/index.ts";
 import { type etcdserverpb, raftpb } from "../../../wire/protobuf/index.ts";
-import type { MemberIdentity } from "../options/member-world.ts";
+import type { MemberIdentity } from "../options/member-deps.ts";
 import { wasMade } from "./replayed-change.ts";
 
 export type { ClusterMember };

@@ -7,7 +7,7 @@ import { Metrics } from "../../../platform/host/index.ts";
 import type { FollowerStatus, RaftStatus } from "../../../raft/index.ts";
 import { computeMemberId, decodeConfChange } from "../../../store/membership/index.ts";
 import type { raftpb } from "../../../wire/protobuf/index.ts";
-import { LeaderQuestions } from "../consensus/leader-questions.ts";
+import { LeaderClient } from "../consensus/leader-client.ts";
 import { LeaderWatch } from "../consensus/leader-watch.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
 import type { Cluster, ClusterMember } from "./cluster.ts";
@@ -63,7 +63,7 @@ async function startChanges(situation: Situation = {}) {
     clock,
     sha1,
     metrics,
-    leaderQuestions: new LeaderQuestions({ ownId: 1n, leaderWatch, clock, logger: quiet, timeoutMs: 7_000 }),
+    leaderClient: new LeaderClient({ ownId: 1n, leaderWatch, clock, logger: quiet, timeoutMs: 7_000 }),
     leaderWatch,
     transfer: (target) => {
       transfers.push(target);

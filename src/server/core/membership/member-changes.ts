@@ -17,7 +17,7 @@ import {
   type Sha1,
 } from "../../../store/membership/index.ts";
 import type { PeerQueries } from "../../peer/index.ts";
-import type { LeaderQuestions } from "../consensus/leader-questions.ts";
+import type { LeaderClient } from "../consensus/leader-client.ts";
 import type { LeaderWatch } from "../consensus/leader-watch.ts";
 import type { Proposer } from "../consensus/proposer.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
@@ -32,7 +32,7 @@ interface ChangeDeps {
   readonly clock: Clock;
   readonly sha1: Sha1;
   readonly metrics: EtcdMetrics;
-  readonly leaderQuestions: LeaderQuestions;
+  readonly leaderClient: LeaderClient;
   readonly leaderWatch: LeaderWatch;
   /** Asks the leader to transfer leadership to another member; may fail silently. */
   transfer(target: bigint): void;
@@ -118,8 +118,8 @@ export class MemberChanges {
 
   /** Only the leader knows the progress of a learner: others forward the promotion to it, with the client's token. */
   promote(id: bigint, token?: string): Promise<Members> {
-    const { leaderQuestions, queries, barrier } = this.#deps;
-    return leaderQuestions.ask({
+    const { leaderClient, queries, barrier } = this.#deps;
+    return leaderClient.ask({
       what: "promotion of a learner",
       here: () => this.#promoteHere(id),
       there: async (member) => {

@@ -1,6 +1,6 @@
 import { type Clock, EtcdError, idText, type Logger } from "../../../platform/base/index.ts";
 import type { StatedChange } from "../../../store/membership/index.ts";
-import type { MemberIdentity } from "../options/member-world.ts";
+import type { MemberIdentity } from "../options/member-deps.ts";
 import type { Cluster, ClusterEvent } from "./cluster.ts";
 import { type ChangeProposer, proposeChange } from "./propose-change.ts";
 

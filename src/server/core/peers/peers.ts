@@ -3,7 +3,7 @@ import type { Message, RaftError, RaftNode, ReceivedMessage } from "../../../raf
 import type { PeerHandler, PeerQueries, PeerTransport, SnapshotBody } from "../../peer/index.ts";
 import type { RaftLoop } from "../consensus/raft-loop.ts";
 import type { Cluster } from "../membership/cluster.ts";
-import type { MemberIdentity } from "../options/member-world.ts";
+import type { MemberIdentity } from "../options/member-deps.ts";
 import { AppendStats } from "./append-stats.ts";
 import { Inbox } from "./inbox.ts";
 import { Roster } from "./roster.ts";

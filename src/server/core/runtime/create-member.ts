@@ -1,7 +1,7 @@
 import type { RaftNode } from "../../../raft/index.ts";
 import type { WatchHub } from "../../../store/watch/index.ts";
 import { guardRaft } from "../consensus/guard-raft.ts";
-import { LeaderQuestions } from "../consensus/leader-questions.ts";
+import { LeaderClient } from "../consensus/leader-client.ts";
 import type { Proposer } from "../consensus/proposer.ts";
 import type { RaftLoop } from "../consensus/raft-loop.ts";
 import { type RaftView, workInProgress } from "../consensus/raft-view.ts";
@@ -10,13 +10,13 @@ import type { RequestIds } from "../consensus/request-id.ts";
 import type { DiskState } from "../health/disk-state.ts";
 import { Liveness } from "../health/liveness.ts";
 import type { Leadership } from "../leadership/leadership.ts";
+import { progressIntervalMs } from "../maintenance/watch-pump.ts";
 import { Member } from "../member/member.ts";
 import type { OldestVersion } from "../membership/member-versions.ts";
 import type { MemberOptions } from "../options/member-options.ts";
 import type { Peers } from "../peers/peers.ts";
 import type { AppliedWait } from "../state-machine/applied-wait.ts";
-import { progressIntervalMs } from "../upkeep/watch-pump.ts";
-import type { RuntimeDeps } from "./runtime-modules.ts";
+import type { RuntimeDeps } from "./runtime-deps.ts";
 
 interface MemberParts extends RuntimeDeps {
   readonly raft: RaftNode;
@@ -53,7 +53,7 @@ export function createMember(options: MemberOptions, parts: MemberParts): Member
     transfer: (target) => guardRaft(() => leadership.handOver(target), parts.failed),
     leaderWatch,
     onLeaderLoss: (listener) => loss.onLoss(listener),
-    leaderQuestions: new LeaderQuestions({ ownId: id, leaderWatch, clock, logger, timeoutMs }),
+    leaderClient: new LeaderClient({ ownId: id, leaderWatch, clock, logger, timeoutMs }),
     queries: peers.queries,
     appendStats: peers.stats,
     activeSinceMs: (member) => peers.activeSinceMs(member),

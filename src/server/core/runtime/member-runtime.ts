@@ -11,6 +11,7 @@ import { RequestIds } from "../consensus/request-id.ts";
 import { Ticker } from "../consensus/ticker.ts";
 import { DiskState } from "../health/disk-state.ts";
 import { Leadership } from "../leadership/leadership.ts";
+import { Maintenance } from "../maintenance/maintenance.ts";
 import type { Member } from "../member/member.ts";
 import { peerServices } from "../member/peer-services.ts";
 import { findOldestVersion } from "../membership/member-versions.ts";
@@ -23,14 +24,13 @@ import { SnapshotTraffic } from "../snapshots/snapshot-traffic.ts";
 import { AppliedWait } from "../state-machine/applied-wait.ts";
 import { ApplyMeter } from "../state-machine/apply-meter.ts";
 import { EntryApplier } from "../state-machine/entry-applier.ts";
-import { Upkeep } from "../upkeep/upkeep.ts";
 import { hashForStore } from "../users/member-users.ts";
 import { V2Expiry } from "../v2/expiry.ts";
-import { ClusterCare } from "./cluster-care.ts";
-import { Consequences } from "./consequences.ts";
+import { ClusterMonitor } from "./cluster-monitor.ts";
 import { createMember } from "./create-member.ts";
+import { EventDispatcher } from "./event-dispatcher.ts";
 import { registerMemberMetrics } from "./member-metrics.ts";
-import type { RuntimeDeps } from "./runtime-modules.ts";
+import type { RuntimeDeps } from "./runtime-deps.ts";
 
 export interface RunningMember {
   readonly member: Member;
@@ -46,7 +46,7 @@ export interface RunningMember {
 export class MemberRuntime {
   readonly #options: MemberOptions;
   readonly #deps: RuntimeDeps;
-  readonly #consequences = new Consequences();
+  readonly #dispatcher = new EventDispatcher();
   readonly #timeoutMs: number;
   readonly #ids: RequestIds;
   readonly #disk: DiskState;
@@ -58,12 +58,12 @@ export class MemberRuntime {
   readonly #proposals: Proposals;
   readonly #snapshots: SnapshotTraffic;
   readonly #hub: WatchHub;
-  readonly #upkeep: Upkeep;
+  readonly #upkeep: Maintenance;
   readonly #leadership: Leadership;
   readonly #member: Member;
   readonly #peers: Peers;
   readonly #appliedWait: AppliedWait;
-  readonly #care: ClusterCare;
+  readonly #care: ClusterMonitor;
   readonly #ticker: Ticker;
   readonly #removal: Removal;
   readonly #v2Expiry: V2Expiry;
@@ -90,7 +90,7 @@ export class MemberRuntime {
     this.#proposals = new Proposals({
       clock,
       timeoutError: (startedMs) => this.#leadership.timeoutError(startedMs),
-      lost: (proposal) => this.#consequences.proposalLost(proposal),
+      lost: (proposal) => this.#dispatcher.proposalLost(proposal),
     });
     this.#applier = this.#createApplier();
     this.#proposer = this.#createProposer();
@@ -114,7 +114,7 @@ export class MemberRuntime {
       disk: this.#disk,
       timeoutMs: this.#timeoutMs,
     });
-    this.#upkeep = new Upkeep(options, {
+    this.#upkeep = new Maintenance(options, {
       state,
       hub: this.#hub,
       clock,
@@ -123,7 +123,7 @@ export class MemberRuntime {
       member: this.#member,
       failed: this.#fail,
     });
-    this.#care = new ClusterCare(options, {
+    this.#care = new ClusterMonitor(options, {
       ...deps,
       ownId,
       member: this.#member,
@@ -158,11 +158,11 @@ export class MemberRuntime {
       restoreSnapshot: (snapshot) => this.#snapshots.restore(snapshot),
       commit: (entries) => this.#applier.enqueue(entries),
       readAt: (index, context) => this.#barrier.confirmed(index, context),
-      roleChanged: (role) => this.#consequences.roleChanged(role),
+      roleChanged: (role) => this.#dispatcher.roleChanged(role),
       diskFull: (error) => this.#disk.full("log", error),
       diskFailed: this.#fail,
     });
-    this.#consequences.connect({
+    this.#dispatcher.connect({
       ownId,
       raft: this.#raft,
       loop: this.#loop,
@@ -187,13 +187,13 @@ export class MemberRuntime {
     this.#raft.tick();
     this.#leadership.tick();
     // After a failed transfer the leader accepts proposals again without an election.
-    if (this.#raft.canPropose) this.#consequences.retryProposals();
+    if (this.#raft.canPropose) this.#dispatcher.retryProposals();
     this.#loop.poke();
   }
 
   #createBarrier(): ReadBarrier {
     const { clock, log } = this.#deps;
-    const isAlone = (): boolean => this.#consequences.isLoneVoter;
+    const isAlone = (): boolean => this.#dispatcher.isLoneVoter;
     const source = readIndexSource(this.#raft, { loop: this.#loop, isAlone, failed: this.#fail });
     return new ReadBarrier(source, {
       clock,
@@ -215,7 +215,7 @@ export class MemberRuntime {
       services: peerServices({ member: () => this.#member, cluster }),
       connect,
       receiveSnapshot: (message, body) => this.#snapshots.receive(message, body),
-      gone: (id) => this.#consequences.memberGone(id),
+      gone: (id) => this.#dispatcher.memberGone(id),
       removed: () => this.#removal.begin(),
       failed: this.#fail,
     });
@@ -251,10 +251,10 @@ export class MemberRuntime {
       consistentIndex: state.backend.consistentIndex.index,
       appliedIndex: log.persisted.applied,
       hooks: {
-        confChange: (entry, isNew) => this.#consequences.confChange(entry, isNew),
-        applied: (index) => this.#consequences.applied(index),
-        spaceExhausted: () => this.#consequences.spaceExhausted(),
-        compacted: () => this.#consequences.compacted(),
+        confChange: (entry, isNew) => this.#dispatcher.confChange(entry, isNew),
+        applied: (index) => this.#dispatcher.applied(index),
+        spaceExhausted: () => this.#dispatcher.spaceExhausted(),
+        compacted: () => this.#dispatcher.compacted(),
         failed: this.#fail,
         took: (request, durationMs, rejection) => meter.took(request, durationMs, rejection),
       },
@@ -283,7 +283,7 @@ export class MemberRuntime {
       raft: this.#raft,
       applier: this.#applier,
       peers: this.#peers,
-      replaceState: (loaded) => this.#consequences.stateReplaced(loaded),
+      replaceState: (loaded) => this.#dispatcher.stateReplaced(loaded),
       poke: () => this.#loop.poke(),
       failed: this.#fail,
     });
@@ -295,7 +295,7 @@ export class MemberRuntime {
       store: state.store,
       identity: () => ({ ...log.identity, raftTerm: this.#raft.term }),
       requestBytesMax: this.#options.requestBytesMax,
-      onLag: () => this.#consequences.watchersLag(),
+      onLag: () => this.#dispatcher.watchersLag(),
     });
     state.onChanges((_revision, written) => {
       if (written === undefined) hub.replaceStore(state.store);
@@ -312,10 +312,10 @@ export class MemberRuntime {
 
   start(): RunningMember {
     const { cluster, log, clock, logger } = this.#deps;
-    this.#consequences.started();
+    this.#dispatcher.started();
     this.#ticker.start();
     this.#leadership.start();
-    this.#consequences.checkReplayed();
+    this.#dispatcher.checkReplayed();
     this.#loop.poke();
     this.#upkeep.start();
     this.#care.start();
@@ -329,7 +329,7 @@ export class MemberRuntime {
     };
     const deps = { cluster, identity, proposer: this.#proposer, catchUp, clock, logger };
     const publishing = new Publishing(deps, { name, clientUrls });
-    const ready = this.#consequences.replayed.then(() => publishing.publish());
+    const ready = this.#dispatcher.replayed.then(() => publishing.publish());
     const { due: removed } = this.#removal;
     return { member: this.#member, ready, removed, stop: () => this.#stop() };
   }

@@ -27,8 +27,8 @@ import {
 } from "../../../store/wal/index.ts";
 import { etcdserverpb, raftpb } from "../../../wire/protobuf/index.ts";
 import type { OpenedLog } from "../consensus/opened-log.ts";
+import type { MemberDeps, MemberDirs, MemberIdentity } from "../options/member-deps.ts";
 import type { MemberOptions } from "../options/member-options.ts";
-import type { MemberDeps, MemberDirs, MemberIdentity } from "../options/member-world.ts";
 import { StartError } from "./start-error.ts";
 
 const { Metadata } = etcdserverpb;

@@ -7,7 +7,7 @@ import { type Backend, isDamage } from "../../../store/backend/index.ts";
 import { type ClusterMember, decodeV2State } from "../../../store/membership/index.ts";
 import { CorruptPageError } from "../../../store/mvcc/index.ts";
 import type { OpenedLog } from "../consensus/opened-log.ts";
-import type { MemberIdentity, StoreRenewal } from "../options/member-world.ts";
+import type { MemberIdentity, StoreRecovery } from "../options/member-deps.ts";
 import { storeRetryMs, storeRoundsMax } from "../snapshots/limits.ts";
 import { successorOfOtherMember } from "../snapshots/make-successor.ts";
 import type { StoreFiles } from "../snapshots/store-files.ts";
@@ -18,7 +18,7 @@ import { StartError } from "./start-error.ts";
 interface StateParts {
   readonly backend: Backend;
   /** undefined: an unusable store is refused. */
-  readonly renewal: StoreRenewal | undefined;
+  readonly renewal: StoreRecovery | undefined;
   readonly storeFiles: StoreFiles;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -63,7 +63,7 @@ function othersOf({ identity, persisted }: OpenedLog): readonly ClusterMember[] 
 
 interface OtherStores extends Omit<StateParts, "backend"> {
   readonly identity: MemberIdentity;
-  readonly renewal: StoreRenewal;
+  readonly renewal: StoreRecovery;
   /** The log has no entries up to this index. */
   readonly begin: number;
   readonly others: readonly ClusterMember[];

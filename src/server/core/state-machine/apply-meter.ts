@@ -1,5 +1,5 @@
 import type { Clock, EtcdError, Logger } from "../../../platform/base/index.ts";
-import { type Histogram, type Metrics, RepeatGuard } from "../../../platform/host/index.ts";
+import { type Histogram, LogRateLimiter, type Metrics } from "../../../platform/host/index.ts";
 import { kindOf, type RequestKind } from "../../../store/apply/index.ts";
 import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
 
@@ -16,13 +16,13 @@ interface MeterDeps {
 /** Measures how long requests take to apply, and logs slow ones, once per burst. */
 export class ApplyMeter {
   readonly #deps: MeterDeps;
-  readonly #complaints: RepeatGuard;
+  readonly #complaints: LogRateLimiter;
   readonly #succeeded = new Map<RequestKind | undefined, Histogram>();
   readonly #failed = new Map<RequestKind | undefined, Histogram>();
 
   constructor(deps: MeterDeps) {
     this.#deps = deps;
-    this.#complaints = new RepeatGuard(deps.clock);
+    this.#complaints = new LogRateLimiter(deps.clock);
   }
 
   took(request: InternalRaftRequest, durationMs: number, rejection: EtcdError | undefined): void {

@@ -1,7 +1,7 @@
 import type { Clock } from "../../../platform/base/index.ts";
 import type { Message } from "../../../raft/index.ts";
 import type { PeerHandler, PeerTransport } from "../../peer/index.ts";
-import type { MemberIdentity } from "../options/member-world.ts";
+import type { MemberIdentity } from "../options/member-deps.ts";
 import { noPeers } from "../peers/no-peers.ts";
 
 /**

@@ -96,7 +96,7 @@ export class MemberUsers {
   }
 
   /** Whether authentication is enabled. */
-  get areAsked(): boolean {
+  get isAuthEnabled(): boolean {
     return this.#deps.state.auth.isEnabled;
   }
 

@@ -1,5 +1,12 @@
 import type { Clock } from "../../../platform/base/index.ts";
-import { Reading, unixNs, V2Error, type V2Event, type V2Store, type V2Watcher } from "../../../store/v2store/index.ts";
+import {
+  NodeSnapshot,
+  unixNs,
+  V2Error,
+  type V2Event,
+  type V2Store,
+  type V2Watcher,
+} from "../../../store/v2store/index.ts";
 import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { PasswordQueue } from "../users/password-queue.ts";
 import { proposeV2, type V2ProposalDeps } from "./propose-v2.ts";
@@ -33,25 +40,25 @@ export class MemberV2 {
   }
 
   /** Reads from this member's local state. @throws {V2Error} */
-  read(...args: Parameters<V2Store["read"]>): Reading {
+  read(...args: Parameters<V2Store["read"]>): NodeSnapshot {
     return this.#deps.state.v2.read(...args);
   }
 
   /** Reads through the log. @throws {V2Error | EtcdError} */
-  async readAgreed(request: etcdserverpb.Request): Promise<Reading> {
+  async readAgreed(request: etcdserverpb.Request): Promise<NodeSnapshot> {
     const result = await this.#propose({ ...request, method: "QGET" });
-    if (result instanceof Reading) return result;
+    if (result instanceof NodeSnapshot) return result;
     throw new Error("Cannot read the v2 store: the entry was of another kind");
   }
 
   /** @throws {V2Error | EtcdError} */
   async write(request: etcdserverpb.Request): Promise<V2Event> {
     const result = await this.#propose(request);
-    if (result !== undefined && !(result instanceof Reading)) return result;
+    if (result !== undefined && !(result instanceof NodeSnapshot)) return result;
     throw new Error("Cannot write to the v2 store: the entry was of another kind");
   }
 
-  async #propose(request: etcdserverpb.Request): Promise<V2Event | Reading | undefined> {
+  async #propose(request: etcdserverpb.Request): Promise<V2Event | NodeSnapshot | undefined> {
     const result = await proposeV2(this.#deps, request);
     if (result instanceof V2Error) throw result;
     return result;

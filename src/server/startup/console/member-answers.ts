@@ -70,7 +70,7 @@ export class MemberAnswers implements ConsoleAnswers {
       servedBy: "member",
       version: applianceVersion,
       memberId: String(member.id),
-      needsLogin: member.users.areAsked,
+      needsLogin: member.users.isAuthEnabled,
       command: `etcdctl --endpoints=${endpoints}`,
       unanswered: { otherMembers: elsewhere, ...(!this.#hasAuditFile && { writers: writersCommand(settings) }) },
     };
@@ -139,7 +139,7 @@ export class MemberAnswers implements ConsoleAnswers {
     const { users } = member;
     // Every user's page sends this request. Check here first: a refusal by the gateway would be audited as an attempt
     // by the user.
-    if (users.areAsked) {
+    if (users.isAuthEnabled) {
       const shown = { token: visitor.token, commonName: () => undefined };
       users.check(users.identify(shown), { to: "administer" });
     }

@@ -13,7 +13,7 @@ import {
   startUpstreamEtcd,
   upstreamEtcdctl,
   upstreamSnapshotTool,
-} from "../../../../test/support/official.ts";
+} from "../../../../test/support/upstream.ts";
 import { crc32c } from "../../../platform/base/index.ts";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { SeededRandom } from "../../../platform/base/testing/seeded-random.ts";

@@ -21,9 +21,9 @@ import {
   textResponse,
 } from "../http-handler.ts";
 import { pieceBytes } from "../limits.ts";
-import { escapedForHtml, messageText } from "./answer-text.ts";
 import { errorResponse, errorText, httpStatusOf } from "./errors.ts";
 import { RequestDecoder } from "./request-decoder.ts";
+import { escapedForHtml, messageText } from "./response-text.ts";
 import { routes } from "./routes.ts";
 
 interface GatewayOptions {

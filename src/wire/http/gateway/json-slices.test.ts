@@ -5,9 +5,9 @@ import { test } from "node:test";
 import { SliceMeter } from "../../../platform/base/testing/slice-meter.ts";
 import { type AnyCodec, etcdserverpb } from "../../protobuf/index.ts";
 import { textInTurns } from "../text-in-turns.ts";
-import { messageText } from "./answer-text.ts";
 import { jsonValues } from "./json-values.ts";
 import { RequestDecoder } from "./request-decoder.ts";
+import { messageText } from "./response-text.ts";
 
 const codec = etcdserverpb.TxnRequest as unknown as AnyCodec;
 const items = 10_000;

@@ -9,8 +9,8 @@ import {
   jsonBytesPerMessageByte,
   pieceBytes,
 } from "../limits.ts";
-import { unhurried } from "./answer-text.ts";
 import { jsonValues } from "./json-values.ts";
+import { unhurried } from "./response-text.ts";
 
 interface DecoderOptions {
   readonly clock: Clock;

@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import { upstreamEtcd } from "../../../support/official.ts";
+import { upstreamEtcd } from "../../../support/upstream.ts";
 import { History } from "../clients/history.ts";
 import { LoneMember } from "../members/lone-member.ts";
 import { filledMember, recordMaking } from "../members/made-directory.ts";

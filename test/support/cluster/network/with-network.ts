@@ -1,5 +1,5 @@
 import type { TestContext } from "node:test";
-import { requireUpstream } from "../../official.ts";
+import { requireUpstream } from "../../upstream.ts";
 import { Cluster } from "../cluster.ts";
 import { Load, type LoadOptions } from "../load.ts";
 import type { MemberKind } from "../member.ts";

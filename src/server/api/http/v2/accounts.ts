@@ -4,7 +4,7 @@
 //   /2/users/<name>   {"user":"alice","password":"$2a$10$...","roles":["writer"]}
 //   /2/roles/<name>   {"role":"writer","permissions":{"kv":{"read":["/*"],"write":["/app/*"]}}}
 import type { Cancellable } from "../../../../platform/base/index.ts";
-import { type Reading, V2Error } from "../../../../store/v2store/index.ts";
+import { type NodeSnapshot, V2Error } from "../../../../store/v2store/index.ts";
 import { etcdserverpb } from "../../../../wire/protobuf/index.ts";
 import type { Member } from "../../../core/index.ts";
 import {
@@ -202,11 +202,11 @@ export class V2Accounts {
 
   // The store
 
-  #read(name: string): Reading {
+  #read(name: string): NodeSnapshot {
     return this.#v2.read(`${root}/${name}`, { isRecursive: false, isSorted: false });
   }
 
-  #readAgreed(name: string): Promise<Reading> {
+  #readAgreed(name: string): Promise<NodeSnapshot> {
     return this.#v2.readAgreed(Request.create({ path: `${root}/${name}` }));
   }
 
@@ -283,7 +283,7 @@ async function settled<Result>(promise: Promise<Result>): Promise<() => Result> 
   }
 }
 
-function asUser(name: string, read: () => Reading): V2User {
+function asUser(name: string, read: () => NodeSnapshot): V2User {
   try {
     return withRootRole(parseUser(read().value ?? ""));
   } catch (error) {
@@ -292,7 +292,7 @@ function asUser(name: string, read: () => Reading): V2User {
   }
 }
 
-function asRole(name: string, read: () => Reading): V2Role {
+function asRole(name: string, read: () => NodeSnapshot): V2Role {
   try {
     return parseRole(read().value ?? "");
   } catch (error) {

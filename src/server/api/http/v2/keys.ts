@@ -14,11 +14,11 @@ import { StatusError } from "../../../../wire/grpc/index.ts";
 import type { HttpRequest, HttpResponse } from "../../../../wire/http/index.ts";
 import { etcdserverpb } from "../../../../wire/protobuf/index.ts";
 import type { Member } from "../../../core/index.ts";
-import { type Headers, jsonLine, keyError, messageResponse, raftHeaders, rejectMethod } from "./answers.ts";
 import { type Form, readForm } from "./form.ts";
 import type { KeyMetrics } from "./key-metrics.ts";
 import { formBytesPerRequestByte, keyLevelsMax } from "./limits.ts";
-import type { Readings } from "./readings.ts";
+import type { Readings } from "./node-snapshots.ts";
+import { type Headers, jsonLine, keyError, messageResponse, raftHeaders, rejectMethod } from "./responses.ts";
 import type { V2Users } from "./users.ts";
 import type { KeyWaits } from "./waits.ts";
 

@@ -2,15 +2,15 @@
 import { EtcdError, goJsonString, goJsonStrings, idText } from "../../../../platform/base/index.ts";
 import { type HttpRequest, type HttpResponse, textResponse } from "../../../../wire/http/index.ts";
 import type { ClusterMember, Member } from "../../../core/index.ts";
-import { type Headers, jsonLine, messageResponse, rejectMethod } from "./answers.ts";
 import { peerUrlsIn, rejectionOf } from "./peer-urls.ts";
+import { type Headers, jsonLine, messageResponse, rejectMethod } from "./responses.ts";
 import type { V2Users } from "./users.ts";
 
 export const membersPath = "/v2/members";
 
 interface MembersDeps {
   readonly member: Pick<Member, "clusterId" | "members" | "raft"> & {
-    readonly users: Pick<Member["users"], "areAsked">;
+    readonly users: Pick<Member["users"], "isAuthEnabled">;
   };
   readonly users: Pick<V2Users, "mayAdminister">;
 }
@@ -82,7 +82,7 @@ async function changed(
   work: () => Promise<HttpResponse>,
 ): Promise<HttpResponse> {
   const failure = messageResponse(500, "Internal Server Error", headers);
-  if (users.areAsked) return failure;
+  if (users.isAuthEnabled) return failure;
   try {
     return await work();
   } catch (error) {

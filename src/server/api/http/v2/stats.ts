@@ -2,7 +2,7 @@
 import { type Clock, formatGoDuration, idText } from "../../../../platform/base/index.ts";
 import { type HttpRequest, type HttpResponse, notFound } from "../../../../wire/http/index.ts";
 import type { Member } from "../../../core/index.ts";
-import { messageResponse, rejectMethod } from "./answers.ts";
+import { messageResponse, rejectMethod } from "./responses.ts";
 
 export const statsPath = "/v2/stats";
 

@@ -16,9 +16,9 @@ import {
   type V2User,
 } from "./account-types.ts";
 import { AccountError, V2Accounts } from "./accounts.ts";
-import { type Headers, jsonLine, keyError, messageResponse, rejectMethod } from "./answers.ts";
 import { readBody } from "./form.ts";
 import { jsonBytesMax } from "./limits.ts";
+import { type Headers, jsonLine, keyError, messageResponse, rejectMethod } from "./responses.ts";
 
 export const usersPath = "/v2/auth";
 

@@ -3,8 +3,8 @@ import { eventJson, keysRoot, type V2Event, type V2Watcher } from "../../../../s
 import type { HttpRequest, HttpResponse } from "../../../../wire/http/index.ts";
 import type { etcdserverpb } from "../../../../wire/protobuf/index.ts";
 import type { Member } from "../../../core/index.ts";
-import { type Headers, raftHeaders } from "./answers.ts";
 import { waitingBytesMax, waitingEventsMax, waitsMax } from "./limits.ts";
+import { type Headers, raftHeaders } from "./responses.ts";
 
 /** Answers clients that wait for changes of keys: with the next one, or with all as a stream of lines. */
 export class KeyWaits {

@@ -1,0 +1,68 @@
+// `npm run sim:mistakes [-- part of a name]`: plants known mistakes in the source, one at a time, and checks that the
+// simulation finds each. Prints a table; exit 1 if one was not found within its runs.
+import { spawn } from "node:child_process";
+import { fileURLToPath } from "node:url";
+import { allMutants } from "../test/sim/mutants/all.ts";
+import type { Mutant } from "../test/sim/mutants/mutant.ts";
+
+const root = fileURLToPath(new URL("..", import.meta.url));
+const workersMax = 2;
+const minutesPerRun = 0.5;
+const firstSeed = 1;
+
+interface Verdict {
+  readonly mutant: Mutant;
+  /** The check that found it; undefined: none did. */
+  readonly check: string | undefined;
+  readonly seed: string | undefined;
+  readonly seconds: number;
+}
+
+async function search(mutant: Mutant): Promise<Verdict> {
+  const startMs = Date.now();
+  const simulation =
+    mutant.simulation === "replicas"
+      ? ["test/sim/replicas/run.ts", "--minutes", "1"]
+      : ["test/sim/run.ts", "--until-failure", "--minutes", `${minutesPerRun}`];
+  const seeds = ["--seed", `${firstSeed}`, "--runs", `${mutant.seeds}`];
+  const run = ["--import", "./test/sim/mistakes/plant.ts", ...simulation, ...seeds];
+  const env = { ...process.env, MISTAKE: mutant.name };
+  const child = spawn(process.execPath, run, { cwd: root, env, stdio: ["ignore", "pipe", "pipe"] });
+  let output = "";
+  let complaints = "";
+  child.stdout.on("data", (chunk) => {
+    output += chunk;
+  });
+  child.stderr.on("data", (chunk) => {
+    complaints += chunk;
+  });
+  await new Promise((resolve) => child.on("close", resolve));
+  const found = output.match(/seed (\d+): (?:trace \w+ )?FAILED: (.*)/);
+  if (found === null && !/simulated hours|replicas agree/.test(output)) throw new Error(complaints);
+  const seconds = (Date.now() - startMs) / 1_000;
+  return { mutant, seed: found?.[1], check: found?.[2], seconds };
+}
+
+function row({ mutant, check = "NOT FOUND", seed, seconds }: Verdict): string {
+  const where = seed === undefined ? `in ${mutant.seeds} runs` : `seed ${seed}`;
+  return `| ${mutant.name} | ${check} | ${where} | ${seconds.toFixed(0)} s |`;
+}
+
+const wanted = process.argv[2] ?? "";
+const chosen = allMutants.filter(({ name }) => name.includes(wanted));
+const waiting = [...chosen];
+const verdicts = new Map<Mutant, Verdict>();
+const workers = Array.from({ length: workersMax }, async () => {
+  for (let mutant = waiting.shift(); mutant !== undefined; mutant = waiting.shift()) {
+    const verdict = await search(mutant);
+    verdicts.set(mutant, verdict);
+    console.error(row(verdict));
+  }
+});
+await Promise.all(workers);
+console.log("| mistake | found by the check | after | in |\n|---|---|---|---|");
+for (const mutant of chosen) {
+  const verdict = verdicts.get(mutant)!;
+  console.log(row(verdict));
+  if (verdict.check === undefined) process.exitCode = 1;
+}

@@ -1,0 +1,40 @@
+// Released versions of the appliance, built from this repository's history into the cache that has the upstream
+// programs.
+import { execFile } from "node:child_process";
+import { existsSync } from "node:fs";
+import { mkdir, mkdtemp, rename, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { cacheDirectory } from "./build-upstream.ts";
+
+const root = join(import.meta.dirname, "../..");
+const run = promisify(execFile);
+
+/** Oldest first. `minor` is that of the etcd version which the release reports. */
+export const releases = [
+  { commit: "64ca7fa", minor: 5 },
+  { commit: "fc7e11d0", minor: 7 },
+] as const;
+
+/**
+ * Returns the path of the release's `etcd`. The first call installs its dependencies and builds it, which takes about a
+ * minute.
+ * @throws {Error} If the commit is missing, as in a shallow clone, or the build fails; the cache is then unchanged.
+ */
+export async function buildRelease(commit: string): Promise<string> {
+  const directory = join(cacheDirectory(), `appliance-${commit}`);
+  if (!existsSync(directory)) {
+    await mkdir(cacheDirectory(), { recursive: true });
+    const work = await mkdtemp(join(cacheDirectory(), `building-${commit}-`));
+    try {
+      const archive = join(work, "source.tar");
+      await run("git", ["archive", "--output", archive, commit], { cwd: root });
+      await run("tar", ["--extract", "--file", archive], { cwd: work });
+      await run("npm", ["run", "build"], { cwd: work });
+      await rename(join(work, "dist"), directory);
+    } finally {
+      await rm(work, { recursive: true, force: true });
+    }
+  }
+  return join(directory, "bin/etcd");
+}

@@ -1,0 +1,34 @@
+import assert from "node:assert/strict";
+import { mkdir, readdir } from "node:fs/promises";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
+import { buildUpstream } from "./build-upstream.ts";
+
+async function withEnvironment(t: TestContext, path: string): Promise<string> {
+  const cache = await temporaryDirectory(t);
+  const before = { ...process.env };
+  t.after(() => {
+    process.env = before;
+  });
+  process.env = { ...before, ETCD_OFFICIAL_CACHE: cache, PATH: path };
+  return cache;
+}
+
+test("without Go the error says so, and the cache is unchanged", async (t) => {
+  const cache = await withEnvironment(t, "/nowhere");
+  assert.throws(() => buildUpstream("3.6.16"), /Cannot run go get .* takes Go 1\.24 or later/);
+  assert.deepEqual(await readdir(cache), []);
+});
+
+test("an existing build is reused", async (t) => {
+  const cache = await withEnvironment(t, "/nowhere");
+  await mkdir(join(cache, "3.6.16"));
+  assert.equal(buildUpstream("3.6.16"), join(cache, "3.6.16"));
+});
+
+test("an invalid version is refused by name", () => {
+  for (const version of ["3.4.23", "latest", "3.6", "3.6.16; rm -r /"]) {
+    assert.throws(() => buildUpstream(version), /wanted a version from 3\.5\.0 on/);
+  }
+});

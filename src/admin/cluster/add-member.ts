@@ -1,0 +1,125 @@
+// Adds a member as a learner, and promotes it once it has caught up. Each step is idempotent.
+import { setTimeout as pause } from "node:timers/promises";
+import { ClientError, upstreamText } from "../../client/light/index.ts";
+import { CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
+import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { changed } from "../durable-changes.ts";
+import { type ClusterAccess, type MemberReport, pollUntil } from "./cluster-access.ts";
+import type { Step } from "./steps.ts";
+
+const { MemberAdd, MemberPromote, MemberRemove, MemberUpdate } = services["etcdserverpb.Cluster"];
+
+const betweenAttemptsMs = 300;
+/** The learner has not started, or not caught up; or the cluster is changing. */
+const notYet =
+  /in sync with leader|unhealthy cluster|not enough started|timed out|no leader|leader changed|stopped|connect|deadline|transport|EOF/i;
+
+/** @returns the member ID, whether the member is new or was already added */
+export async function addLearner(access: ClusterAccess, peerUrl: string): Promise<bigint> {
+  const listed = await findByPeerUrl(access, peerUrl);
+  if (listed !== undefined) return listed.id;
+  const request = etcdserverpb.MemberAddRequest.create({ peerUrls: [peerUrl], isLearner: true });
+  try {
+    const { member } = await access.change(MemberAdd, request);
+    return member!.id;
+  } catch (error) {
+    // The answer to the first attempt may have been lost.
+    const added = await findByPeerUrl(access, peerUrl);
+    if (added !== undefined) return added.id;
+    throw error;
+  }
+}
+
+export async function findByPeerUrl(access: ClusterAccess, peerUrl: string): Promise<MemberReport | undefined> {
+  return (await access.members()).find(({ peerUrls }) => peerUrls.includes(peerUrl));
+}
+
+/** Updates the member's peer URLs in the cluster. @throws {CliError} */
+export async function recordPeerUrls(
+  access: ClusterAccess,
+  { id }: Pick<MemberReport, "id">,
+  peerUrls: readonly string[],
+): Promise<void> {
+  const request = etcdserverpb.MemberUpdateRequest.create({ id, peerUrls });
+  await access.change(MemberUpdate, request);
+}
+
+/** A running member responds to status requests before the cluster lists its name and client URLs. */
+export function hasStarted({ clientUrls, status }: MemberReport): boolean {
+  return clientUrls.length > 0 || status !== undefined;
+}
+
+/** Waits until the learner has started and caught up, then promotes it. @throws {CliError} */
+export async function promoted(access: ClusterAccess, id: bigint, withinMs: number): Promise<undefined> {
+  const deadlineMs = performance.now() + withinMs;
+  // It can catch up before it is listed as started. A repeated command would then take a voter for a new member, and
+  // set its data aside.
+  await pollUntil({
+    what: "the new member to start",
+    withinMs,
+    async look() {
+      const member = (await access.members()).find((listed) => listed.id === id);
+      return member === undefined || member.clientUrls.length > 0 ? true : undefined;
+    },
+  });
+  const request = etcdserverpb.MemberPromoteRequest.create({ id });
+  for (;;) {
+    try {
+      await access.ask(MemberPromote, request);
+      changed(`member ${id.toString(16)} votes`);
+      return;
+    } catch (error) {
+      if (!(error instanceof ClientError)) throw error;
+      const text = upstreamText(error);
+      if (!notYet.test(text)) {
+        if (/can only promote a learner/.test(text)) return;
+        throw new CliError(exitCodes.error, text, { cause: error });
+      }
+      if (performance.now() > deadlineMs) {
+        const seconds = Math.round(withinMs / 1_000);
+        throw new CliError(exitCodes.error, `it did not catch up within ${seconds} s: ${text}`);
+      }
+    }
+    await pause(betweenAttemptsMs);
+  }
+}
+
+export interface Newcomer {
+  readonly name: string;
+  readonly address: string;
+  readonly peerUrl: string;
+  /** Instructions for the operator to follow on the new machine. */
+  readonly advice: readonly string[];
+}
+
+/** The step that adds and promotes a learner while the operator sets up its machine. */
+export function bringInStep(
+  { flags, io }: CliInvocation,
+  access: ClusterAccess,
+  { name, address, peerUrl, advice }: Newcomer,
+): Step {
+  return {
+    text: `add ${name} (${address}) as a learner, and let it vote when it has caught up`,
+    async run() {
+      const id = await addLearner(access, peerUrl);
+      const isStarted = (await findByPeerUrl(access, peerUrl))?.status !== undefined;
+      if (!isStarted) for (const line of advice) io.stdout.write(`      ${line}\n`);
+      await promoted(access, id, flags.durationMs("wait"));
+      await access.settled(flags.durationMs("wait"));
+      return `${name} votes`;
+    },
+    undo: () => removeUnstarted(access, peerUrl, name),
+  };
+}
+
+/** Removes a learner that never started. One that has started is harmless and is kept for the next run. */
+export async function removeUnstarted(
+  access: ClusterAccess,
+  peerUrl: string,
+  name: string,
+): Promise<string | undefined> {
+  const member = await findByPeerUrl(access, peerUrl);
+  if (member === undefined || !member.isLearner || hasStarted(member)) return undefined;
+  await access.change(MemberRemove, etcdserverpb.MemberRemoveRequest.create({ id: member.id }));
+  return `${name} never started, and is removed from the cluster`;
+}

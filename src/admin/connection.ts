@@ -1,0 +1,72 @@
+// Clients for the duration of an operation.
+import {
+  type CallOptions,
+  ClientError,
+  type ClientOptions,
+  LightClient,
+  type UnaryCaller,
+  upstreamText,
+} from "../client/light/index.ts";
+import { AdminError, type AdminErrorKind, invalidArgument } from "./error.ts";
+
+/** How to reach a cluster. */
+export interface ConnectOptions {
+  /** For a client of all endpoints. */
+  readonly clientOptions: ClientOptions;
+  /** For each call. */
+  readonly options: CallOptions;
+}
+
+/** Runs `work` with an authenticated client for `endpoints`. @throws {AdminError} */
+export function withCaller<T>(
+  connect: ConnectOptions,
+  endpoints: readonly string[],
+  work: (caller: UnaryCaller) => Promise<T>,
+): Promise<T> {
+  return withAuthenticated(connect, () => new LightClient({ ...connect.clientOptions, endpoints }), work);
+}
+
+/** Runs `work` with a client for one endpoint. If that rejects the credentials, the calls fail. @throws {AdminError} */
+export async function withEndpoint<T>(
+  { clientOptions }: ConnectOptions,
+  endpoint: string,
+  work: (caller: UnaryCaller) => Promise<T>,
+): Promise<T> {
+  const caller = openClient(() => new LightClient({ ...clientOptions, endpoints: [endpoint] }));
+  try {
+    return await work(caller);
+  } finally {
+    caller.close();
+  }
+}
+
+/** Opens a client, authenticates if a user is given, runs `work` and closes the client. @throws {AdminError} */
+export async function withAuthenticated<C extends UnaryCaller, T>(
+  { clientOptions: { credentials }, options }: ConnectOptions,
+  open: () => C,
+  work: (client: C) => Promise<T>,
+): Promise<T> {
+  const client = openClient(open);
+  try {
+    if (credentials !== undefined)
+      await client.authenticate(options).catch((error) => rethrow(error, "authentication"));
+    return await work(client);
+  } catch (error) {
+    return rethrow(error, "failed");
+  } finally {
+    client.close();
+  }
+}
+
+function openClient<C>(open: () => C): C {
+  try {
+    return open();
+  } catch (error) {
+    throw invalidArgument((error as Error).message, { cause: error });
+  }
+}
+
+/** A failed call becomes an `AdminError` with upstream's message; other errors are unchanged. */
+function rethrow(error: unknown, kind: AdminErrorKind): never {
+  throw error instanceof ClientError ? new AdminError(upstreamText(error), { kind, cause: error }) : error;
+}

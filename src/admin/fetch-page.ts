@@ -1,0 +1,47 @@
+// HTTP requests to the client and peer URLs of a member.
+import type { X509Certificate } from "node:crypto";
+import { type ClientOptions, httpGet, settingsOf } from "../client/light/index.ts";
+import { namesOf } from "../platform/tls/index.ts";
+
+/** No server sends larger pages. */
+const pageBytesMax = 16 * 1024 * 1024;
+
+export interface Page {
+  readonly status: number;
+  readonly text: string;
+  /** The server's clock, in whole seconds; undefined if it does not send it. */
+  readonly date: Date | undefined;
+  /** The server's certificate; undefined without TLS. */
+  readonly certificate: ServerCertificate | undefined;
+  /** The cluster ID in lower-case hex, in responses from a peer address. */
+  readonly clusterId: string | undefined;
+}
+
+interface ServerCertificate {
+  readonly end: Date;
+  /** The SANs. */
+  readonly hosts: readonly string[];
+}
+
+/** Sends a GET request to the first endpoint of the options. @throws {Error} */
+export async function fetchPage(
+  options: ClientOptions,
+  { path, timeoutMs }: { readonly path: string; readonly timeoutMs: number },
+): Promise<Page> {
+  const { endpoints, tls } = settingsOf(options);
+  const request = { path, tls, timeoutMs, bodyBytesMax: pageBytesMax };
+  const { status, text, headers, certificate } = await httpGet(endpoints[0]!, request);
+  const { date, "x-etcd-cluster-id": clusterId } = headers;
+  return {
+    status,
+    text,
+    date: date === undefined ? undefined : new Date(date),
+    certificate: certificate && describeCertificate(certificate),
+    clusterId: typeof clusterId === "string" ? clusterId : undefined,
+  };
+}
+
+function describeCertificate(certificate: X509Certificate): ServerCertificate {
+  const { dns, ip } = namesOf(certificate);
+  return { end: certificate.validToDate, hosts: [...dns, ...ip] };
+}

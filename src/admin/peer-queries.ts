@@ -1,0 +1,98 @@
+// Queries members at their peer addresses, which respond even without a quorum. No user is needed: with TLS, the
+// certificate of this machine's member is enough.
+import type { Settings } from "../platform/config/index.ts";
+import { fetchPage, type Page } from "./fetch-page.ts";
+
+const queryTimeoutMs = 3_000;
+
+/** Only used for https. */
+export interface PeerTls {
+  readonly caFile: string;
+  readonly certFile: string;
+  readonly keyFile: string;
+}
+
+export function peerTlsOf({ peerCertFile, peerKeyFile, peerTrustedCaFile }: Settings): PeerTls {
+  return { caFile: peerTrustedCaFile, certFile: peerCertFile, keyFile: peerKeyFile };
+}
+
+/** @throws {Error} if there is no response */
+export function queryPeer(tls: PeerTls | undefined, peerUrl: string, path: string): Promise<Page> {
+  const isSecure = tls !== undefined && peerUrl.startsWith("https:");
+  const options = { endpoints: [peerUrl], ...(isSecure ? { tls } : {}) };
+  return fetchPage(options, { path, timeoutMs: queryTimeoutMs });
+}
+
+/**
+ * Peer URLs at which this machine's member may be listening.
+ * @param address - An additional address of this machine.
+ */
+export function ownPeerUrls({ listenPeerUrls }: Settings, address?: string): readonly string[] {
+  const places = listenPeerUrls.flatMap(({ href }) => {
+    const { hostname, port, protocol } = new URL(href);
+    const isEverywhere = hostname === "0.0.0.0" || hostname === "[::]";
+    const other = address?.includes(":") ? `[${address}]` : address;
+    const hosts = [isEverywhere ? "127.0.0.1" : hostname, ...(other === undefined ? [] : [other])];
+    return hosts.map((host) => `${protocol}//${host}:${port}`);
+  });
+  return [...new Set(places)];
+}
+
+export interface ListedMember {
+  readonly id: bigint;
+  /** Empty until the member has started. */
+  readonly name: string;
+  readonly peerUrls: readonly string[];
+  readonly clientUrls: readonly string[];
+  readonly isLearner: boolean;
+}
+
+/** The member list according to the member at `peerUrl`. @throws {Error} */
+export async function membersAt(tls: PeerTls | undefined, peerUrl: string): Promise<readonly ListedMember[]> {
+  const { status, text } = await queryPeer(tls, peerUrl, "/members");
+  if (status !== 200) throw new Error(`${peerUrl} returned status ${status}`);
+  return (await import("../store/membership/index.ts")).decodeMembers(text);
+}
+
+/** The state of a member's log and store. IDs are hex. */
+export interface PeerState {
+  readonly member: string;
+  /** "0" if no leader is known. */
+  readonly leader: string;
+  readonly lastTerm: number;
+  readonly lastIndex: number;
+  readonly revision: number;
+  /** The restore that produced the member's data. */
+  readonly restored?: {
+    readonly revision: number;
+    readonly raisedTo?: number;
+    readonly token: string;
+    readonly name: string;
+  };
+  /** Members that requested this member's vote, with their last log position at that time. Absent in older releases. */
+  readonly candidates?: readonly {
+    readonly member: string;
+    readonly lastTerm: number;
+    readonly lastIndex: number;
+    readonly agoMs: number;
+  }[];
+  readonly clusterId: string;
+}
+
+/** "silent": no response. "unknown": the member does not report its state, as with upstream etcd. */
+export async function stateAt(tls: PeerTls | undefined, peerUrl: string): Promise<PeerState | "silent" | "unknown"> {
+  try {
+    const { clusterId, status, text } = await queryPeer(tls, peerUrl, "/appliance/state");
+    if (status !== 200) return "unknown";
+    return { ...(JSON.parse(text) as PeerState), clusterId: clusterId! };
+  } catch {
+    return "silent";
+  }
+}
+
+/** The version of an upstream etcd member, such as `3.5.35`. Undefined for an appliance. @throws {Error} */
+export async function upstreamVersionAt(tls: PeerTls | undefined, peerUrl: string): Promise<string | undefined> {
+  const { text } = await queryPeer(tls, peerUrl, "/version");
+  const versions = JSON.parse(text) as { readonly etcdserver: string; readonly appliance?: string };
+  return versions.appliance === undefined ? versions.etcdserver : undefined;
+}

@@ -1,0 +1,182 @@
+// Keeps leases alive on one stream: each is renewed when a third of its time has passed. If there is no answer for
+// another third, the stream is reopened over another connection, as connections may be lost silently. A lease whose
+// time passes without an answer is given up.
+import type { Timer } from "../../../platform/base/index.ts";
+import { etcdserverpb } from "../../../wire/protobuf/index.ts";
+import { type ClientDeps, ClientError, Status } from "../../light/index.ts";
+import type { ClientStream } from "../client-stream.ts";
+import { streamLimits } from "../limits.ts";
+import { isHalting, isLeaderless, StreamLoop } from "../stream-loop.ts";
+import { isStaleToken } from "../watch/watch-failure.ts";
+import { type Renewal, RenewalReader } from "./renewal.ts";
+
+const { LeaseKeepAliveRequest } = etcdserverpb;
+type Response = etcdserverpb.LeaseKeepAliveResponse;
+type RenewalStream = ClientStream<etcdserverpb.LeaseKeepAliveRequest, Response>;
+
+/** How the keeper reaches a server. */
+interface LeaseServers {
+  readonly deps: ClientDeps;
+  /** Waits until a server is reached. @throws {ClientError} */
+  openStream(signal: AbortSignal): Promise<RenewalStream>;
+  /** Ends the stream, whose connection seems to be lost: the next one is opened over another. */
+  abandonStream(stream: RenewalStream, reason: ClientError): void;
+  /** The token has expired: the next stream needs a new one. */
+  renewToken(): Promise<void>;
+}
+
+/** Logins without a successful renewal in between. A new JWT expires at once if users are being changed. */
+const loginsMax = 5;
+
+export class LeaseRenewer {
+  readonly #servers: LeaseServers;
+  readonly #renewals = new Map<bigint, Renewal>();
+  /** Runs as long as there are leases to keep alive. */
+  readonly #loop: StreamLoop<RenewalStream>;
+  #stream: RenewalStream | undefined;
+  #timer: Timer | undefined;
+  #logins = 0;
+
+  constructor(servers: LeaseServers) {
+    this.#servers = servers;
+    this.#loop = new StreamLoop({
+      deps: servers.deps,
+      openStream: (signal) => servers.openStream(signal),
+      serve: (stream) => this.#serve(stream),
+      pauseMsAfter: async (error) => {
+        if (error !== undefined && isStaleToken(error.message) && this.#logins < loginsMax) {
+          await servers.renewToken();
+          return this.#logins++ === 0 ? 0 : streamLimits.keepAliveReopenMs;
+        }
+        this.#logins = 0;
+        if (error !== undefined && isLost(error)) throw error;
+        return error?.message === silence ? 0 : streamLimits.keepAliveReopenMs;
+      },
+      onFailure: (error) => this.close(error),
+    });
+  }
+
+  /** `endsMs`: when the lease ends unless it is renewed, on the client's clock; undefined if that is not known. */
+  add(leaseId: bigint, endsMs?: number): RenewalReader {
+    const reader = new RenewalReader();
+    const nowMs = this.#servers.deps.monotonicMs();
+    const deadlineMs = endsMs ?? nowMs + streamLimits.firstKeepAliveMs;
+    const renewal = this.#renewals.get(leaseId) ?? {
+      leaseId,
+      readers: new Set(),
+      dueMs: nowMs,
+      sentMs: undefined,
+      ttlMs: deadlineMs - nowMs,
+      deadlineMs,
+    };
+    renewal.readers.add(reader);
+    this.#renewals.set(leaseId, renewal);
+    if (!this.#loop.isRunning) this.#loop.begin();
+    this.#renewDue();
+    return reader;
+  }
+
+  remove(leaseId: bigint, reader: RenewalReader): void {
+    reader.end(undefined);
+    const renewal = this.#renewals.get(leaseId);
+    renewal?.readers.delete(reader);
+    if (renewal?.readers.size === 0) this.#drop(renewal, undefined);
+  }
+
+  close(error: Error): void {
+    for (const renewal of [...this.#renewals.values()]) this.#drop(renewal, error);
+  }
+
+  async #serve(stream: RenewalStream): Promise<void> {
+    this.#stream = stream;
+    try {
+      const nowMs = this.#servers.deps.monotonicMs();
+      // Requests without a response on the last stream are sent again.
+      for (const renewal of this.#renewals.values()) {
+        renewal.dueMs = nowMs;
+        renewal.sentMs = undefined;
+      }
+      this.#renewDue();
+      for await (const response of stream.responses()) this.#onResponse(response);
+    } finally {
+      stream.cancel();
+      if (this.#stream === stream) this.#stream = undefined;
+    }
+  }
+
+  #onResponse(response: Response): void {
+    this.#logins = 0;
+    const renewal = this.#renewals.get(response.id);
+    if (renewal === undefined) return;
+    const ttlMs = Number(response.ttl) * 1_000;
+    if (ttlMs <= 0) {
+      this.#drop(renewal, undefined);
+      return;
+    }
+    const renewedMs = renewal.sentMs ?? this.#servers.deps.monotonicMs();
+    renewal.sentMs = undefined;
+    renewal.ttlMs = ttlMs;
+    renewal.dueMs = renewedMs + ttlMs / 3;
+    renewal.deadlineMs = renewedMs + ttlMs;
+    for (const reader of renewal.readers) reader.push(response);
+    this.#schedule();
+  }
+
+  /** Sends due renewals, drops expired leases, and leaves a stream that does not answer. */
+  #renewDue(): void {
+    const nowMs = this.#servers.deps.monotonicMs();
+    for (const renewal of [...this.#renewals.values()]) {
+      if (renewal.deadlineMs <= nowMs) this.#drop(renewal, undefined);
+      else if (silentFromMs(renewal) <= nowMs && this.#stream !== undefined) {
+        const stream = this.#stream;
+        this.#stream = undefined;
+        const reason = new ClientError({ code: Status.unavailable, message: silence });
+        this.#servers.abandonStream(stream, reason);
+      } else if (renewal.dueMs <= nowMs && this.#stream !== undefined) {
+        // The response sets the time of the next renewal; until then it is not sent again on this stream.
+        renewal.dueMs = Number.POSITIVE_INFINITY;
+        renewal.sentMs = nowMs;
+        this.#stream.send(LeaseKeepAliveRequest.create({ id: renewal.leaseId }));
+      }
+    }
+    this.#schedule();
+  }
+
+  #schedule(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    let nextMs = Number.POSITIVE_INFINITY;
+    for (const renewal of this.#renewals.values()) {
+      nextMs = Math.min(nextMs, renewal.deadlineMs);
+      if (this.#stream !== undefined) nextMs = Math.min(nextMs, renewal.dueMs, silentFromMs(renewal));
+    }
+    if (nextMs === Number.POSITIVE_INFINITY) return;
+    const { deps } = this.#servers;
+    const delayMs = Math.max(0, nextMs - deps.monotonicMs());
+    this.#timer = deps.after(delayMs, () => this.#renewDue());
+  }
+
+  #drop(renewal: Renewal, error: Error | undefined): void {
+    this.#renewals.delete(renewal.leaseId);
+    for (const reader of renewal.readers) reader.end(error);
+    if (this.#renewals.size > 0) return;
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    this.#loop.stop();
+    this.#stream?.cancel();
+    this.#stream = undefined;
+  }
+}
+
+const silence = "lease renewals have no answer";
+
+/** When the stream counts as lost if the answer has not come. */
+function silentFromMs({ sentMs, ttlMs }: Renewal): number {
+  if (sentMs === undefined) return Number.POSITIVE_INFINITY;
+  return sentMs + Math.max(ttlMs / 3, streamLimits.keepAliveResponseMsMin);
+}
+
+/** Without a leader nothing is renewed, but leases do not expire either: waiting makes sense. */
+function isLost(error: ClientError): boolean {
+  return !isLeaderless(error) && isHalting(error);
+}

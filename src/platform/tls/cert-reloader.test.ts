@@ -1,0 +1,136 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { once } from "node:events";
+import { copyFile, mkdir, readFile, rename, rm, symlink, truncate, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { test } from "node:test";
+import { connect } from "node:tls";
+import { ManualClock } from "../base/testing/manual-clock.ts";
+import { fileLookMs } from "./limits.ts";
+import { TestCa } from "./testing/test-ca.ts";
+import { revocationList } from "./testing/test-revocations.ts";
+import { heard, LogLines, openKeeper, openTlsPort } from "./testing/tls-port.ts";
+
+const again = /read the TLS files again/;
+
+test("files that are replaced one after another are used once they match", async (t) => {
+  const authority = await TestCa.create(t);
+  const [first, second] = [await authority.issue("first"), await authority.issue("second")];
+  const logger = new LogLines();
+  const keeper = await openKeeper(t, { cert: first.cert, key: first.key }, { logger });
+  const { port } = await openTlsPort(t, keeper);
+  const ca = await readFile(authority.caFile);
+  assert.equal(await heard(port, { ca }), "hello");
+
+  await rename(second.cert, first.cert);
+  await keeper.reload();
+  await logger.matching(/the old ones stay in use.*first\.key .*it is not the key of the certificate in/);
+  assert.equal(keeper.current.identity?.leaf.subject, "CN=first");
+  assert.equal(await heard(port, { ca }), "hello");
+
+  await rename(second.key, first.key);
+  await logger.matching(again);
+  assert.equal(keeper.current.identity?.leaf.subject, "CN=second");
+  assert.equal(await heard(port, { ca }), "hello");
+});
+
+test("a link that changes to another folder is noticed, as Kubernetes replaces files", async (t) => {
+  const ca = await TestCa.create(t);
+  const { directory } = ca;
+  for (const name of ["first", "second"]) {
+    const { cert, key } = await ca.issue(name);
+    await mkdir(join(directory, name));
+    await rename(cert, join(directory, name, "tls.crt"));
+    await rename(key, join(directory, name, "tls.key"));
+  }
+  await symlink("first", join(directory, "..data"));
+  await symlink("..data/tls.crt", join(directory, "tls.crt"));
+  await symlink("..data/tls.key", join(directory, "tls.key"));
+  const logger = new LogLines();
+  const files = { cert: join(directory, "tls.crt"), key: join(directory, "tls.key") };
+  const keeper = await openKeeper(t, files, { logger });
+  await symlink("second", join(directory, "..data_tmp"));
+  await rename(join(directory, "..data_tmp"), join(directory, "..data"));
+  await logger.matching(again);
+  assert.equal(keeper.current.identity?.leaf.subject, "CN=second");
+});
+
+test("an incomplete or missing file changes nothing", async (t) => {
+  const ca = await TestCa.create(t);
+  const { cert, key } = await ca.issue("server");
+  const logger = new LogLines();
+  const keeper = await openKeeper(t, { cert, key }, { logger });
+  const before = keeper.server;
+  await copyFile(cert, `${cert}.whole`);
+  await truncate(cert, 100);
+  await keeper.reload();
+  await logger.matching(/the old ones stay in use.*server\.crt .*its end is missing/);
+  await rm(cert);
+  await keeper.reload();
+  await logger.matching(/the old ones stay in use.*server\.crt .*there is no such file/);
+  assert.equal(keeper.server, before);
+  await rename(`${cert}.whole`, cert);
+  await logger.matching(again);
+  assert.notEqual(keeper.server, before);
+});
+
+test("a revoked client is disconnected within a second and refused from then on; others stay", async (t) => {
+  const authority = await TestCa.create(t);
+  const { cert, key } = await authority.issue("server");
+  const [good, bad] = [await authority.issue("good"), await authority.issue("bad")];
+  const revoked = join(authority.directory, "revoked.crl");
+  await writeFile(revoked, revocationList(authority, []));
+  const files = { cert, key, caBundle: authority.caFile, revoked };
+  const clock = new ManualClock(Date.now());
+  const keeper = await openKeeper(t, files, { asksForCertificate: true, clock });
+  const { port, log, accepted } = await openTlsPort(t, keeper, { asksForCertificate: true });
+  const ca = await readFile(authority.caFile);
+  const open = async ({ cert, key }: { readonly cert: string; readonly key: string }) => {
+    const own = { ca, cert: await readFile(cert), key: await readFile(key) };
+    const socket = connect({ port, host: "127.0.0.1", servername: "localhost", ...own });
+    socket.on("error", () => {});
+    await once(socket, "data");
+    return socket;
+  };
+  const [kept, cut] = [await open(good), await open(bad)];
+  const isOver = once(cut, "close");
+  await writeFile(revoked, revocationList(authority, ["05", bad.certificate.serialNumber]));
+  while (clock.monotonicMs() + fileLookMs < 1_000) {
+    await clock.advance(fileLookMs);
+    // The next poll is scheduled when this one has finished.
+    while (clock.pendingTimers === 0) await clock.yield();
+  }
+  await isOver;
+  await log.matching(/the certificate with serial number \w+ is revoked/);
+  assert.equal(kept.destroyed, false);
+  assert.equal(accepted.filter((socket) => !socket.destroyed).length, 1);
+  const own = { ca, cert: await readFile(bad.cert), key: await readFile(bad.key) };
+  assert.notEqual(await heard(port, own), "hello");
+  kept.destroy();
+});
+
+test("revocation lists made by openssl are read, as DER and as PEM", async (t) => {
+  const authority = await TestCa.create(t);
+  const { directory } = authority;
+  const { cert, key, certificate } = await authority.issue("server");
+  const config = join(directory, "ca.cnf");
+  await writeFile(join(directory, "index.txt"), "");
+  await writeFile(
+    config,
+    `[ca]\ndefault_ca=a\n[a]\ndatabase=${directory}/index.txt\ndefault_md=sha256\ndefault_crl_days=1\n`,
+  );
+  const caKey = join(directory, "ca.key");
+  await writeFile(caKey, authority.issuer.privateKey.export({ type: "pkcs8", format: "pem" }));
+  const openssl = (...args: string[]) => execFileSync("openssl", args, { stdio: "pipe" });
+  const ca = ["-config", config, "-keyfile", caKey, "-cert", authority.caFile];
+  openssl("ca", ...ca, "-revoke", cert);
+  const pem = join(directory, "crl.pem");
+  openssl("ca", ...ca, "-gencrl", "-out", pem);
+  const der = join(directory, "crl.der");
+  openssl("crl", "-in", pem, "-outform", "der", "-out", der);
+  for (const revoked of [pem, der]) {
+    const keeper = await openKeeper(t, { cert, key, revoked });
+    assert.deepEqual([...keeper.current.revoked!.serials], [certificate.serialNumber]);
+    assert.ok(keeper.current.revoked!.nextUpdate!.getTime() > Date.now());
+  }
+});

@@ -1,0 +1,30 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { choose, type Health, judge } from "./classify-health.ts";
+
+const report = { leader: 1n, memberId: 2n, isLearner: false, committed: 100, applied: 100 };
+
+test("a member is judged by its leader and its progress", () => {
+  assert.equal(judge(report, 100), "fit");
+  assert.equal(judge({ ...report, leader: 0n }, 100), "leaderless");
+  assert.equal(judge({ ...report, isLearner: true }, 100), "unfit");
+  assert.equal(judge({ ...report, committed: 5_200 }, 100), "behind");
+  assert.equal(judge(report, 5_100), "fit");
+  assert.equal(judge(report, 5_101), "behind");
+});
+
+const member = (fitness: Health, openStreams = 0) => ({ fitness, openStreams });
+
+test("the fittest member with the fewest streams is chosen", () => {
+  const members = [member("leaderless"), member("fit", 3), member("fit", 2), member("behind")];
+  assert.equal(choose(members, 0), members[2]);
+  assert.equal(choose([member("unfit")], 0), undefined);
+  assert.equal(choose([], 5), undefined);
+  assert.deepEqual(choose([member("unfit"), member("leaderless", 9)], 1), member("leaderless", 9));
+});
+
+test("equal members take turns", () => {
+  const members = [member("fit"), member("fit"), member("fit")];
+  const chosen = [0, 1, 2, 3].map((turn) => members.indexOf(choose(members, turn)!));
+  assert.deepEqual(chosen, [0, 1, 2, 0]);
+});

@@ -1,0 +1,23 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { askAll } from "./peer-queries.ts";
+import { fakeDeps } from "./testing/fake-deps.ts";
+
+test("all members are asked at once, and failures are logged", async () => {
+  const { logger, complaints } = fakeDeps({});
+  const asked: string[] = [];
+  const responses = await askAll({
+    peerUrls: ["http://a:1", "http://b:1", "http://c:1"],
+    subject: "its name",
+    logger,
+    async ask(url) {
+      asked.push(url);
+      await Promise.resolve();
+      assert.equal(asked.length, 3);
+      if (url === "http://b:1") throw new Error("nobody there");
+      return url.at(7);
+    },
+  });
+  assert.deepEqual(responses, ["a", "c"]);
+  assert.deepEqual(complaints, ["cannot ask a member for its name"]);
+});

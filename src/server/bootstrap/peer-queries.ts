@@ -1,0 +1,36 @@
+// Queries of a member without data before it has joined: to the others' peer URLs, without an identity of its own.
+import type { Logger } from "../../platform/base/index.ts";
+import type { ClusterMember } from "../../store/membership/index.ts";
+import { reasonOf } from "./bootstrap-error.ts";
+
+/** A cluster as one of its members knows it. */
+export interface RunningCluster {
+  readonly clusterId: bigint;
+  readonly members: readonly ClusterMember[];
+}
+
+/** Each query goes to one peer URL, and rejects without a valid response after `timeoutMs`. */
+export interface BootstrapQueries {
+  members(peerUrl: string, timeoutMs: number): Promise<RunningCluster>;
+  /** The version of the cluster, `3.5.0`, or `not_decided`. */
+  clusterVersion(peerUrl: string, timeoutMs: number): Promise<string>;
+}
+
+interface Poll<T> {
+  readonly peerUrls: readonly string[];
+  /** The subject of the query, for log lines: "the members of the cluster". */
+  readonly subject: string;
+  readonly logger: Logger;
+  ask(peerUrl: string): Promise<T>;
+}
+
+/** All responses, in the order of the URLs. All members are asked at once, and failures are logged. */
+export async function askAll<T>({ peerUrls, subject, logger, ask }: Poll<T>): Promise<T[]> {
+  const responses = await Promise.allSettled(peerUrls.map(async (url) => ask(url)));
+  return responses.flatMap((response, n) => {
+    if (response.status === "fulfilled") return [response.value];
+    const error = reasonOf(response.reason);
+    logger.warn(`cannot ask a member for ${subject}`, { address: peerUrls[n], error });
+    return [];
+  });
+}

@@ -1,0 +1,48 @@
+// --initial-cluster-state new with an empty directory: the cluster may already run, and this member's data may be lost.
+import { idText, type Logger } from "../../platform/base/index.ts";
+import { BootstrapError } from "./bootstrap-error.ts";
+import type { BootstrapQueries } from "./peer-queries.ts";
+
+/**
+ * Members of a new cluster are mostly not up yet; those without a response within this time are skipped (etcd:
+ * bootstrapTimeout).
+ */
+const responseMs = 1_000;
+
+interface Newcomer {
+  readonly memberId: bigint;
+  readonly ownPeerUrls: readonly string[];
+  /** The peer URLs of all other members. */
+  readonly peerUrls: readonly string[];
+}
+
+/**
+ * A member that was removed and added again has a different ID than the settings yield, but the same peer URL.
+ * @throws {BootstrapError} if a running member knows this one, either as one that has run before or as one that it
+ * waits for.
+ */
+export async function rejectBootstrapped(
+  { memberId, ownPeerUrls, peerUrls }: Newcomer,
+  { peers, logger }: { readonly peers: BootstrapQueries; readonly logger: Logger },
+): Promise<void> {
+  const responses = await Promise.allSettled(peerUrls.map((url) => peers.members(url, responseMs)));
+  const known = responses
+    .flatMap((response) => (response.status === "fulfilled" ? response.value.members : []))
+    .find((member) => {
+      return member.id === memberId || member.peerUrls.some((url) => ownPeerUrls.includes(url));
+    });
+  logger.debug("asked the other members whether they know this one", {
+    asked: responses.length,
+    answered: responses.filter(({ status }) => status === "fulfilled").length,
+  });
+  if (known === undefined) return;
+  if (known.clientUrls.length === 0) {
+    if (known.id === memberId) return;
+    throw new BootstrapError(
+      `Cannot start a new cluster: the cluster runs and waits for this member, ${idText(known.id)}; start it with --initial-cluster-state existing`,
+    );
+  }
+  throw new BootstrapError(
+    `Cannot start a new cluster: member ${idText(known.id)} has already been bootstrapped; bring its data back, or remove the member, add it again and start it with --initial-cluster-state existing`,
+  );
+}

@@ -1,0 +1,85 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { etcdError, type Logger } from "../../../platform/base/index.ts";
+import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
+import { LeaderClient, type Question } from "./leader-client.ts";
+import { LeaderWatch } from "./leader-watch.ts";
+
+const ownId = 1n;
+const quiet: Logger = { debug() {}, info() {}, warn() {}, error() {} };
+
+function startQuestions(leader = 0n) {
+  const clock = new ManualClock();
+  const raft = { leader };
+  const leaderWatch = new LeaderWatch(() => raft.leader, clock);
+  const asked: bigint[] = [];
+  const responses: (string | Error)[] = [];
+  const question: Question<string> = {
+    what: "the time of day",
+    here: async () => (raft.leader === ownId ? "own answer" : undefined),
+    there: async (member) => {
+      asked.push(member);
+      const response = responses.shift() ?? new Error("no answer");
+      if (response instanceof Error) throw response;
+      return response;
+    },
+    isFinal: ({ kind }) => kind === "LearnerNotReady",
+  };
+  const questions = new LeaderClient({ ownId, leaderWatch, clock, logger: quiet, timeoutMs: 7_000 });
+  const elect = (to: bigint): void => {
+    raft.leader = to;
+    leaderWatch.changed();
+  };
+  return { clock, asked, answers: responses, elect, ask: () => questions.ask(question) };
+}
+
+test("the leader answers its own questions", async () => {
+  const { asked, ask } = startQuestions(ownId);
+  assert.equal(await ask(), "own answer");
+  assert.deepEqual(asked, []);
+});
+
+test("the current leader is asked again until it answers", async () => {
+  const { clock, asked, answers: responses, elect, ask } = startQuestions(2n);
+  responses.push(new Error("connection refused"), etcdError("NotLeader"), "its answer");
+  const response = ask();
+  await clock.yield();
+  await clock.advance(50);
+  elect(3n);
+  await clock.yield();
+  await clock.advance(50);
+  assert.equal(await response, "its answer");
+  assert.deepEqual(asked, [2n, 2n, 3n]);
+});
+
+test("a member that becomes the leader meanwhile answers itself", async () => {
+  const { clock, elect, ask } = startQuestions();
+  const response = ask();
+  await clock.yield();
+  await clock.advance(3_000);
+  elect(ownId);
+  await clock.yield();
+  await clock.advance(50);
+  assert.equal(await response, "own answer");
+});
+
+test("a question that the leader refuses is not repeated", async () => {
+  const { asked, answers: responses, ask } = startQuestions(2n);
+  responses.push(etcdError("LearnerNotReady"));
+  await assert.rejects(ask(), { kind: "LearnerNotReady" });
+  assert.deepEqual(asked, [2n]);
+});
+
+test("without a leader, or without its answer, a question times out", async () => {
+  const alone = startQuestions();
+  const unanswered = assert.rejects(alone.ask(), { kind: "NoLeader" });
+  await alone.clock.yield();
+  await alone.clock.advance(7_000);
+  await unanswered;
+  const unheard = startQuestions(2n);
+  const timedOut = assert.rejects(unheard.ask(), { kind: "Timeout" });
+  await unheard.clock.yield();
+  await unheard.clock.advance(7_100);
+  await timedOut;
+  assert.equal(unheard.clock.pendingTimers, 0);
+});

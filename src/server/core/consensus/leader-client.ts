@@ -1,0 +1,70 @@
+import { type Clock, EtcdError, etcdError, type Logger, type MonotonicMs } from "../../../platform/base/index.ts";
+import type { LeaderWatch } from "./leader-watch.ts";
+
+/** A request that only the leader can serve. */
+export interface Question<Response> {
+  /** Describes the request, for messages. */
+  readonly what: string;
+  /** The answer if this member is the leader; undefined if it is not. */
+  here(): Promise<Response | undefined>;
+  there(leader: bigint): Promise<Response>;
+  /** Whether the error is the leader's response. Other errors are retried. */
+  isFinal(error: EtcdError): boolean;
+}
+
+interface Deps {
+  readonly ownId: bigint;
+  readonly leaderWatch: LeaderWatch;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Timeout for a request. */
+  readonly timeoutMs: number;
+}
+
+/** Delay before a retry when the leader does not respond or has changed (etcd: 50 ms). */
+const retryMs = 50;
+
+/** Asks the current leader, which may be this member. */
+export class LeaderClient {
+  readonly #deps: Deps;
+
+  constructor(deps: Deps) {
+    this.#deps = deps;
+  }
+
+  /** @throws {EtcdError} the leader's error; NoLeader, Timeout, Stopped. */
+  async ask<Response>(question: Question<Response>): Promise<Response> {
+    const { clock, ownId, timeoutMs } = this.#deps;
+    const deadlineMs = clock.monotonicMs() + timeoutMs;
+    for (;;) {
+      const own = await question.here();
+      if (own !== undefined) return own;
+      const leader = await this.#leaderBefore(deadlineMs);
+      const response = leader === ownId ? undefined : await this.#tryOnce(question, leader);
+      if (response !== undefined) return response;
+      if (clock.monotonicMs() >= deadlineMs) throw etcdError("Timeout");
+      await new Promise<void>((resolve) => clock.after(retryMs, resolve));
+    }
+  }
+
+  async #leaderBefore(deadlineMs: MonotonicMs): Promise<bigint> {
+    const { leaderWatch, clock } = this.#deps;
+    const leftMs = Math.max(0, deadlineMs - clock.monotonicMs());
+    if (!(await leaderWatch.until((leader) => leader !== 0n, leftMs))) throw etcdError("NoLeader");
+    return leaderWatch.leader;
+  }
+
+  async #tryOnce<Response>(question: Question<Response>, leader: bigint): Promise<Response | undefined> {
+    try {
+      return await question.there(leader);
+    } catch (error) {
+      if (error instanceof EtcdError && question.isFinal(error)) throw error;
+      this.#deps.logger.debug("the leader did not answer, trying again", {
+        what: question.what,
+        leader: leader.toString(16),
+        error: error instanceof Error ? error.message : String(error),
+      });
+      return undefined;
+    }
+  }
+}

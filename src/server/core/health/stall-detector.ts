@@ -1,0 +1,117 @@
+import type { Clock, Logger, MonotonicMs } from "../../../platform/base/index.ts";
+
+/** What a leader's health depends on, and how it can transfer leadership. */
+interface StallDetectorDeps {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly electionTimeoutMs: number;
+  readonly isLeader: boolean;
+  /** When the log's write in progress began; undefined if there is none. */
+  readonly writingSinceMs: MonotonicMs | undefined;
+  /** Why nothing can be made durable at the moment: a full disk. */
+  readonly diskTrouble: string | undefined;
+  /** The voter that should lead instead; undefined while no other one could. */
+  readonly successor: bigint | undefined;
+  handOver(to: bigint): void;
+  /** For the metric: a transfer was started. */
+  steppedAside(cause: Cause): void;
+}
+
+type Cause = "disk" | "event-loop";
+
+type State =
+  | { readonly kind: "well" }
+  /** `lastSeenMs`: when the symptom was seen last. */
+  | { readonly kind: "unwell"; readonly cause: Cause; readonly symptom: string; readonly lastSeenMs: MonotonicMs };
+
+/** A symptom that was not seen for this long is over. */
+export const recoveryMs = 10_000;
+/** Minimum time between two transfers; doubled each time, as the others may not be better. */
+export const pauseMinMs = 30_000;
+const pauseMaxMs = 600_000;
+
+/**
+ * Detects a member that is too slow: its disk delays a write, or its event loop was blocked, for half an election
+ * timeout. A leader in that state transfers leadership before its followers time out, and logs it; once the symptom is
+ * gone it is a candidate like any other.
+ */
+export class StallDetector {
+  readonly #deps: StallDetectorDeps;
+  readonly #stallMs: number;
+  #state: State = { kind: "well" };
+  #dueMs: MonotonicMs | undefined;
+  #pauseMs = pauseMinMs;
+  #handedOverMs: MonotonicMs | undefined;
+
+  constructor(deps: StallDetectorDeps) {
+    this.#deps = deps;
+    this.#stallMs = deps.electionTimeoutMs / 2;
+  }
+
+  /** What is wrong with this member; undefined for a healthy one. */
+  get trouble(): string | undefined {
+    return this.#state.kind === "unwell" ? this.#state.symptom : undefined;
+  }
+
+  /**
+   * Call this at every tick.
+   * @param nextInMs - expected time until the next call: a later one shows how long the event loop was blocked
+   */
+  check(nextInMs: number): void {
+    const nowMs = this.#deps.clock.monotonicMs();
+    const lateMs = this.#dueMs === undefined ? 0 : nowMs - this.#dueMs;
+    this.#dueMs = nowMs + nextInMs;
+    const found = this.#examine(nowMs, lateMs);
+    if (found !== undefined) this.#fallIll({ ...found, lastSeenMs: nowMs });
+    else this.#recover(nowMs);
+    if (this.#state.kind === "unwell") this.#stepAside(nowMs, this.#state);
+  }
+
+  #examine(nowMs: MonotonicMs, lateMs: number): { readonly cause: Cause; readonly symptom: string } | undefined {
+    const { diskTrouble, writingSinceMs } = this.#deps;
+    if (diskTrouble !== undefined) return { cause: "disk", symptom: diskTrouble };
+    const writingMs = writingSinceMs === undefined ? 0 : nowMs - writingSinceMs;
+    if (writingMs >= this.#stallMs) {
+      return { cause: "disk", symptom: `a write to the log takes ${Math.round(writingMs)} ms` };
+    }
+    if (lateMs < this.#stallMs) return undefined;
+    return { cause: "event-loop", symptom: `the member stood still for ${Math.round(lateMs)} ms` };
+  }
+
+  #fallIll(found: Omit<State & { kind: "unwell" }, "kind">): void {
+    if (this.#state.kind === "well") {
+      this.#deps.logger.warn("member is too slow to lead", {
+        cause: found.cause,
+        symptom: found.symptom,
+        "limit-ms": this.#stallMs,
+      });
+    }
+    this.#state = { kind: "unwell", ...found };
+  }
+
+  #recover(nowMs: MonotonicMs): void {
+    if (this.#state.kind === "well" || nowMs - this.#state.lastSeenMs < recoveryMs) return;
+    this.#deps.logger.info("member is quick enough to lead again", { after: this.#state.cause });
+    this.#state = { kind: "well" };
+  }
+
+  #stepAside(nowMs: MonotonicMs, { cause, symptom, lastSeenMs }: State & { kind: "unwell" }): void {
+    const { isLeader, successor, logger } = this.#deps;
+    // Act only on a current symptom. Earlier ones were handled when they were seen.
+    if (!isLeader || lastSeenMs !== nowMs || successor === undefined) return;
+    if (!this.#mayHandOver(nowMs)) return;
+    logger.warn("leader steps aside", { cause, symptom, to: successor.toString(16) });
+    this.#deps.steppedAside(cause);
+    this.#deps.handOver(successor);
+  }
+
+  #mayHandOver(nowMs: MonotonicMs): boolean {
+    const sinceMs = this.#handedOverMs === undefined ? pauseMaxMs * 2 : nowMs - this.#handedOverMs;
+    if (sinceMs < this.#pauseMs) return false;
+    // The backoff resets after twice the pause without a transfer.
+    const isFirst = sinceMs >= 2 * this.#pauseMs;
+    this.#pauseMs = isFirst ? pauseMinMs : Math.min(pauseMaxMs, this.#pauseMs * 2);
+    this.#handedOverMs = nowMs;
+    return true;
+  }
+}

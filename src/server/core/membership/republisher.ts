@@ -1,0 +1,76 @@
+import type { Clock, Logger, Timer } from "../../../platform/base/index.ts";
+import type { StatedChange } from "../../../store/membership/index.ts";
+import type { ReadBarrier } from "../consensus/read-barrier.ts";
+import type { ChangeForm, Cluster } from "./cluster.ts";
+import { type ChangeProposer, formFor, proposeChange } from "./propose-change.ts";
+
+interface RepublisherDeps {
+  readonly ownId: bigint;
+  readonly cluster: Pick<Cluster, "version" | "members" | "onStated">;
+  readonly proposer: ChangeProposer;
+  readonly barrier: Pick<ReadBarrier, "wait">;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Delay between members' turns. A member republishes a change only if the previous one has not done so by then. */
+const turnMs = 500;
+
+/** A change is republished when a later form becomes possible. */
+const forms: readonly ChangeForm[] = ["hidden", "old", "new"];
+
+/**
+ * Republishes members' attributes and the cluster's version for the upstream members that have ignored them: all of
+ * them while the version was undecided, and those of 3.7 while there were members of 3.4 or 3.5.
+ */
+export class Republisher {
+  readonly #deps: RepublisherDeps;
+  /** Changes not published in the new form: by member, and the version under 0. */
+  readonly #left = new Map<bigint, { readonly change: StatedChange; readonly form: ChangeForm }>();
+  #turn: Timer | undefined;
+
+  constructor(deps: RepublisherDeps) {
+    this.#deps = deps;
+    deps.cluster.onStated((change, form) => {
+      const subject = change.kind === "version" ? 0n : change.id;
+      if (form === "new") this.#left.delete(subject);
+      else this.#left.set(subject, { change, form });
+      this.#plan();
+    });
+  }
+
+  stop(): void {
+    this.#left.clear();
+    this.#turn?.cancel();
+  }
+
+  #plan(): void {
+    const { ownId, cluster, clock } = this.#deps;
+    if (this.#turn !== undefined || this.#readable().length === 0) return;
+    const place = cluster.members().findIndex(({ id }) => id === ownId);
+    this.#turn = clock.after(Math.max(place, 0) * turnMs, () => void this.#restate());
+  }
+
+  #readable(): readonly StatedChange[] {
+    const { version } = this.#deps.cluster;
+    const due = [...this.#left.values()].filter(({ change, form }) => {
+      const isTrue = change.kind !== "version" || change.version === version;
+      return isTrue && forms.indexOf(formFor(change, version)) > forms.indexOf(form);
+    });
+    return due.map(({ change }) => change);
+  }
+
+  async #restate(): Promise<void> {
+    const { barrier, cluster, proposer, logger } = this.#deps;
+    try {
+      // This member may be replaying old entries.
+      await barrier.wait();
+      for (const change of this.#readable()) await proposeChange(proposer, change, cluster.version);
+    } catch (error) {
+      // The next member tries too, and the next publication is another opportunity.
+      const reason = error instanceof Error ? error.message : String(error);
+      logger.warn("failed to republish attributes or the cluster version for upstream members", { error: reason });
+    }
+    this.#turn = undefined;
+  }
+}

@@ -1,0 +1,53 @@
+import type { Clock, Disk, Logger, Random } from "../../../platform/base/index.ts";
+import type { Metrics } from "../../../platform/host/index.ts";
+import type { Backend } from "../../../store/backend/index.ts";
+import type { Sha1 } from "../../../store/membership/index.ts";
+import type { PeerHandler, PeerTransport } from "../../peer/index.ts";
+import type { Credentials } from "./credentials.ts";
+
+/** Ids of the cluster and the member that own the log and the store. */
+export interface MemberIdentity {
+  readonly memberId: bigint;
+  readonly clusterId: bigint;
+}
+
+/** The outside world, passed in by the composition root. */
+export interface MemberDeps {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly disk: Disk;
+  readonly logger: Logger;
+  readonly metrics: Metrics;
+  /** The member's open store, at the path `dirs.store`. */
+  readonly backend: Backend;
+  /** @default an unusable store ends the start */
+  readonly renewal?: StoreRecovery;
+  readonly sha1: Sha1;
+  readonly credentials: Credentials;
+  /** Opens the connection to the other members, and theirs to `handler`. Called once, before anything is sent. */
+  connect(own: MemberIdentity, handler: PeerHandler): PeerTransport;
+  /** The member cannot continue: the process must end. */
+  fatal(error: unknown): void;
+}
+
+/** Ways to replace an unusable store. */
+export interface StoreRecovery {
+  /** Moves the damaged, closed store away, and opens an empty one in its place. */
+  putAside(): Promise<Backend>;
+  /** The complete store of another member, as a bbolt file. Rejects if it is incomplete. */
+  fetch(own: MemberIdentity, from: MemberPlace): AsyncIterable<Buffer>;
+}
+
+export interface MemberPlace {
+  readonly id: bigint;
+  readonly peerUrls: readonly string[];
+  readonly clientUrls: readonly string[];
+}
+
+/** Paths in the data directory. */
+export interface MemberDirs {
+  readonly wal: string;
+  readonly snap: string;
+  /** Path of `MemberWorld.backend`, for messages. */
+  readonly store: string;
+}

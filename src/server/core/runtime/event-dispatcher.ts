@@ -1,0 +1,182 @@
+import type { Entry, RaftNode, SoftState } from "../../../raft/index.ts";
+import type { Proposal, Proposals } from "../consensus/proposals.ts";
+import type { Proposer } from "../consensus/proposer.ts";
+import type { RaftLoop } from "../consensus/raft-loop.ts";
+import { isLoneVoter } from "../consensus/raft-view.ts";
+import type { ReadBarrier } from "../consensus/read-barrier.ts";
+import type { Leadership } from "../leadership/leadership.ts";
+import type { Maintenance } from "../maintenance/maintenance.ts";
+import type { Cluster } from "../membership/cluster.ts";
+import type { Removal } from "../membership/removal.ts";
+import type { Peers } from "../peers/peers.ts";
+import type { SnapshotTraffic } from "../snapshots/snapshot-traffic.ts";
+import type { AppliedWait } from "../state-machine/applied-wait.ts";
+import type { EntryApplier } from "../state-machine/entry-applier.ts";
+import type { LiveState } from "../state-machine/live-state.ts";
+import type { LoadedState } from "../state-machine/load-state.ts";
+import type { V2Expiry } from "../v2/expiry.ts";
+import type { ClusterMonitor } from "./cluster-monitor.ts";
+
+interface EventDispatcherDeps {
+  readonly ownId: bigint;
+  readonly raft: RaftNode;
+  readonly loop: Pick<RaftLoop, "poke">;
+  readonly state: Pick<LiveState, "replace">;
+  readonly cluster: Pick<Cluster, "applyConfChange" | "isRemoved" | "replaceMembership">;
+  readonly applier: Pick<EntryApplier, "applied" | "appliedTerm">;
+  readonly barrier: Pick<ReadBarrier, "applied" | "leaderChanged">;
+  readonly proposals: Pick<Proposals, "leaderGone">;
+  readonly proposer: Pick<Proposer, "lost" | "retryLeaderless">;
+  readonly snapshots: Pick<SnapshotTraffic, "applied" | "replaced">;
+  readonly upkeep: Pick<Maintenance, "applied" | "compact" | "spaceExhausted" | "watchersLag">;
+  readonly leadership: Pick<Leadership, "applied" | "changed" | "gone" | "handOver" | "successor">;
+  readonly appliedWait: Pick<AppliedWait, "applied">;
+  readonly peers: Pick<Peers, "membersChanged" | "retryHeld"> & {
+    readonly stats: Pick<Peers["stats"], "leaderChanged">;
+  };
+  readonly care: Pick<ClusterMonitor, "lead">;
+  readonly removal: Pick<Removal, "begin">;
+  readonly v2Expiry: Pick<V2Expiry, "applied">;
+}
+
+/**
+ * Dispatches events between a member's parts, and defines the order in which they react. Created before the parts so
+ * that each can reference it, and connected to them last.
+ */
+export class EventDispatcher {
+  #deps!: EventDispatcherDeps;
+  readonly #replayed = Promise.withResolvers<void>();
+  #isLoneVoter = false;
+
+  /** Call this before any event. */
+  connect(deps: EventDispatcherDeps): void {
+    this.#deps = deps;
+  }
+
+  /** Resolves once everything that the log contained at the start is applied. */
+  get replayed(): Promise<void> {
+    return this.#replayed.promise;
+  }
+
+  /** This member is the only voter. */
+  get isLoneVoter(): boolean {
+    return this.#isLoneVoter;
+  }
+
+  /** The member starts to participate, with the cluster as it knows it. */
+  started(): void {
+    this.#isLoneVoter = isLoneVoter(this.#deps.raft);
+    this.#deps.peers.membersChanged();
+  }
+
+  /** The initial log may already be applied. */
+  checkReplayed(): void {
+    const { applier, raft } = this.#deps;
+    if (applier.applied >= raft.committedIndex) this.#caughtUp();
+  }
+
+  /**
+   * An entry changes the configuration; `isNew`: it was not applied before the start. Returns the result for its
+   * proposer.
+   */
+  confChange(entry: Entry, isNew: boolean): unknown {
+    const { raft, cluster } = this.#deps;
+    // If a snapshot includes this entry, the core's configuration is already replaced.
+    const isOutdated = entry.index < raft.firstIndex;
+    const result = cluster.applyConfChange(entry, {
+      isNew,
+      learners: raft.confState().learners,
+      apply: (change) => (isOutdated ? raft.confState() : raft.applyConfChange(change)),
+    });
+    this.#configurationChanged();
+    return result;
+  }
+
+  /** Another state replaces the running one: all parts that use the old one switch to the new one. */
+  stateReplaced(loaded: LoadedState): void {
+    const { cluster, state, leadership, snapshots, upkeep } = this.#deps;
+    cluster.replaceMembership(loaded.membership);
+    state.replace(loaded);
+    const { index } = loaded.backend.consistentIndex;
+    leadership.applied(index);
+    this.#configurationChanged();
+    snapshots.replaced(index);
+    upkeep.compact();
+  }
+
+  /** Entries up to `index` are applied. */
+  applied(index: number): void {
+    const { raft, barrier, appliedWait, leadership, upkeep, v2Expiry } = this.#deps;
+    const { applier, snapshots, loop } = this.#deps;
+    raft.applied(index);
+    barrier.applied(index);
+    appliedWait.applied(index);
+    leadership.applied(index);
+    upkeep.applied(index);
+    v2Expiry.applied();
+    snapshots.applied({ index, term: applier.appliedTerm, confState: raft.confState() });
+    if (index >= raft.committedIndex) this.#caughtUp();
+    loop.poke();
+  }
+
+  /** A compaction is applied: its revisions must be removed. */
+  compacted(): void {
+    this.#deps.upkeep.compact();
+  }
+
+  /** A request was refused because the store is full. */
+  spaceExhausted(): void {
+    this.#deps.upkeep.spaceExhausted();
+  }
+
+  /** A watcher has fallen behind. */
+  watchersLag(): void {
+    this.#deps.upkeep.watchersLag();
+  }
+
+  /** Another entry was committed in place of the proposal's. */
+  proposalLost(proposal: Proposal): void {
+    this.#deps.proposer.lost(proposal);
+  }
+
+  roleChanged(role: SoftState): void {
+    const { leadership, care, barrier, peers } = this.#deps;
+    leadership.changed(role);
+    peers.stats.leaderChanged(role.leader);
+    if (role.role === "leader") care.lead();
+    if (role.leader === 0n) return;
+    barrier.leaderChanged();
+    this.retryProposals();
+  }
+
+  /** Another member's process has ended. */
+  memberGone(id: bigint): void {
+    const { raft, proposals, leadership } = this.#deps;
+    if (raft.leader === id) proposals.leaderGone(raft.term);
+    leadership.gone(id);
+  }
+
+  /** A leader may accept proposals now. */
+  retryProposals(): void {
+    this.#deps.proposer.retryLeaderless();
+    this.#deps.peers.retryHeld();
+  }
+
+  #configurationChanged(): void {
+    const { raft, cluster, ownId, peers, leadership, removal } = this.#deps;
+    this.#isLoneVoter = isLoneVoter(raft);
+    peers.membersChanged();
+    if (!cluster.isRemoved(ownId)) return;
+    // This member is about to stop. Transferring leadership saves the others an election timeout.
+    const { successor } = leadership;
+    if (raft.role === "leader" && successor !== undefined) leadership.handOver(successor);
+    removal.begin();
+  }
+
+  /** A sole voter need not wait for an election timeout: no other member could be elected. */
+  #caughtUp(): void {
+    this.#replayed.resolve();
+    const { raft } = this.#deps;
+    if (this.#isLoneVoter && raft.role === "follower") raft.campaign();
+  }
+}

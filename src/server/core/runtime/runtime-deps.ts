@@ -1,0 +1,32 @@
+import type { Clock, Logger, Random } from "../../../platform/base/index.ts";
+import type { Metrics } from "../../../platform/host/index.ts";
+import type { Backend } from "../../../store/backend/index.ts";
+import type { Sha1 } from "../../../store/membership/index.ts";
+import type { PeerHandler, PeerTransport } from "../../peer/index.ts";
+import type { OpenedLog } from "../consensus/opened-log.ts";
+import type { Cluster } from "../membership/cluster.ts";
+import type { Credentials } from "../options/credentials.ts";
+import type { MemberIdentity } from "../options/member-deps.ts";
+import type { StoreFiles } from "../snapshots/store-files.ts";
+import type { IndexFile } from "../state-machine/index-file.ts";
+import type { LiveState } from "../state-machine/live-state.ts";
+import type { LoadedState, LoadOptions } from "../state-machine/load-state.ts";
+
+/** What a member needs to run: the outside world, and the content of its data directory. */
+export interface RuntimeDeps {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly metrics: Metrics;
+  readonly sha1: Sha1;
+  readonly credentials: Credentials;
+  readonly log: OpenedLog;
+  readonly cluster: Cluster;
+  readonly state: LiveState;
+  /** Loads the state from a backend. */
+  load(backend: Backend, options: LoadOptions): Promise<LoadedState>;
+  readonly storeFiles: StoreFiles;
+  readonly indexFile: IndexFile;
+  connect(own: MemberIdentity, handler: PeerHandler): PeerTransport;
+  fatal(error: unknown): void;
+}

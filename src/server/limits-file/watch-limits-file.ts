@@ -1,0 +1,89 @@
+import { readFile, stat } from "node:fs/promises";
+import type { Clock, Logger, Timer } from "../../platform/base/index.ts";
+import { decodeFileText } from "../../platform/config/index.ts";
+import type { LimitsTable } from "../api/index.ts";
+
+/** Interval of checks for changes. A changed file is read once two checks in a row find it the same. */
+const fileLookMs = 1_000;
+const fileBytesMax = 16 * 1024 * 1024;
+/** Larger files are parsed in a worker thread. A file of this size blocks the event loop for about 5 ms. */
+const readHereBytesMax = 32 * 1024;
+
+interface LimitsDeps {
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+export interface WatchedLimits {
+  readonly table: LimitsTable;
+  /** Calls `use` with the new limits after each change. */
+  follow(use: (table: LimitsTable) => void): void;
+  stop(): void;
+}
+
+/** @throws {Error} with the setting, the line, and what is allowed */
+export async function readLimits(path: string): Promise<LimitsTable> {
+  try {
+    const { size } = await stat(path);
+    if (size > fileBytesMax) {
+      throw new Error(`${path} has ${size} bytes, want at most ${fileBytesMax}`);
+    }
+    const bytes = await readFile(path);
+    if (size > readHereBytesMax) {
+      const { readInThread } = await import("./read-in-thread.ts");
+      return await readInThread({ bytes, path });
+    }
+    const { readLimitsFile } = await import("./read-limits-file.ts");
+    return readLimitsFile(decodeFileText(bytes).text, path);
+  } catch (error) {
+    throw new Error("Cannot use --limits-file", { cause: error });
+  }
+}
+
+/** Reads the limits in the file, and reads them again when it changes. An invalid file changes nothing. */
+export async function watchLimitsFile(path: string, { clock, logger }: LimitsDeps): Promise<WatchedLimits> {
+  let read = await fingerprintOf(path);
+  let seen = read;
+  const table = await readLimits(path);
+  let use: (table: LimitsTable) => void = () => undefined;
+  let timer: Timer | undefined;
+  const look = async (): Promise<void> => {
+    const found = await fingerprintOf(path);
+    const isSettled = found === seen;
+    seen = found;
+    if (!isSettled || found === read) return;
+    read = found;
+    try {
+      use(await readLimits(path));
+      logger.info("read the limits file again", { path });
+    } catch (error) {
+      const { message, cause } = error as Error;
+      const text = cause instanceof Error ? `${message}: ${cause.message}` : message;
+      logger.error("cannot use the new limits file; the old limits stay in use", { error: text });
+    }
+  };
+  const lookLater = (): void => {
+    timer = clock.after(fileLookMs, () => {
+      void look().finally(() => {
+        if (timer !== undefined) lookLater();
+      });
+    });
+  };
+  return {
+    table,
+    follow(next) {
+      use = next;
+      lookLater();
+    },
+    stop() {
+      timer?.cancel();
+      timer = undefined;
+    },
+  };
+}
+
+/** Changes with the file, also if the path is a link. */
+async function fingerprintOf(path: string): Promise<string> {
+  const found = await stat(path, { bigint: true }).catch(() => undefined);
+  return found === undefined ? "missing" : `${found.ino} ${found.size} ${found.mtimeNs}`;
+}

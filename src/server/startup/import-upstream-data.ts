@@ -1,0 +1,42 @@
+import { type Clock, idText, type Logger } from "../../platform/base/index.ts";
+import type { Settings } from "../../platform/config/index.ts";
+import { hostDisk, lockDataDir, memberPaths } from "../../platform/host/index.ts";
+
+/**
+ * Converts the upstream member in the data directory, if the settings allow it. A directory that upstream's `snapshot
+ * restore` has just created is always converted: no member has run in it, so none depends on it.
+ * @throws {Error} that says what was found, and how to take it over
+ */
+export async function importUpstreamData(
+  { dataDir, walDir, importOfficialData }: Settings,
+  { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
+): Promise<void> {
+  const { describeUpstreamData, importInPlace, LivedInError, looksJustRestored, waysToImport } = await import(
+    "../../store/datadir/index.ts"
+  );
+  const found = await describeUpstreamData(dataDir);
+  const rejection = `Cannot start: ${found}; ${waysToImport(dataDir)}`;
+  const isWanted = importOfficialData || (await looksJustRestored(memberPaths(dataDir, walDir)));
+  if (!isWanted) throw new Error(rejection);
+  logger.info(found);
+  const lock = await lockDataDir(dataDir, { clock, log: logger });
+  try {
+    const { moved, keptAt } = await importInPlace(
+      { dataDir, logDir: walDir, onlyJustRestored: !importOfficialData },
+      { disk: hostDisk(), clock, logger },
+    );
+    logger.info("took over the data of upstream etcd", {
+      "local-member-id": idText(moved.memberId),
+      "cluster-id": idText(moved.clusterId),
+      revision: moved.revision,
+      hash: moved.hash,
+      "original-kept-at": keptAt.member,
+      ...(keptAt.log === undefined ? {} : { "original-log-kept-at": keptAt.log }),
+    });
+  } catch (error) {
+    if (error instanceof LivedInError) throw new Error(rejection);
+    throw error;
+  } finally {
+    lock.release();
+  }
+}

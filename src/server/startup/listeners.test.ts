@@ -1,0 +1,28 @@
+import assert from "node:assert/strict";
+import { mkdtemp, rm, stat } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { resolveSettings } from "../../platform/config/index.ts";
+import { Listeners } from "./listeners.ts";
+
+test("URLs for HTTP only are listened on too", async () => {
+  const directory = await mkdtemp(join(tmpdir(), "doors-"));
+  const urls = ["peer", "client", "http"].map((name) => `unix://${join(directory, name)}`);
+  const resolution = await resolveSettings({
+    argv: [
+      `--listen-peer-urls=${urls[0]}`,
+      `--listen-client-urls=${urls[1]}`,
+      "--advertise-client-urls=http://127.0.0.1:1",
+      `--listen-client-http-urls=${urls[2]}`,
+    ],
+    env: {},
+    readFile: async () => Buffer.alloc(0),
+  });
+  assert.ok(resolution.kind === "run");
+  const doors = await Listeners.bind(resolution.settings);
+  assert.ok((await stat(join(directory, "http"))).isSocket());
+  await doors.close(0);
+  await doors.closePeers();
+  await rm(directory, { recursive: true });
+});

@@ -1,0 +1,178 @@
+import { assert, type Clock, type MonotonicMs } from "../../platform/base/index.ts";
+import { DeadlineHeap } from "./deadline-heap.ts";
+import { type Lease, type LeaseTime, secondsLeft } from "./lease.ts";
+import { expiredRetryMs, expiriesPerSecondMax, startStepLeases } from "./lease-limits.ts";
+
+export interface Checkpoint {
+  readonly id: bigint;
+  /** Whole seconds left, rounded up; 0 forgets the checkpoint. */
+  readonly remainingTtl: bigint;
+}
+
+interface PrimaryTimesOptions {
+  readonly clock: Pick<Clock, "monotonicMs">;
+  /** undefined: no checkpoints. */
+  readonly checkpointIntervalMs: number | undefined;
+}
+
+/** When leases expire: exists only while this member is the primary. */
+export class ExpiryQueue {
+  readonly #clock: Pick<Clock, "monotonicMs">;
+  readonly #checkpointIntervalMs: number | undefined;
+  readonly #expiries = new DeadlineHeap<Lease>();
+  readonly #checkpoints = new DeadlineHeap<Lease>();
+  /** Assigns deadlines to the leases that existed at promotion. undefined once all have one. */
+  #starting: Generator<undefined, void> | undefined;
+  /** A lease that has no deadline yet counts its TTL from this time. */
+  #startedMs = 0;
+
+  constructor({ clock, checkpointIntervalMs }: PrimaryTimesOptions) {
+    this.#clock = clock;
+    this.#checkpointIntervalMs = checkpointIntervalMs;
+  }
+
+  /**
+   * Gives every lease its time plus `extendMs`, so that clients have a chance to find the new leader. Handles the first
+   * `startStepLeases` of them; `continueStart` handles the rest.
+   */
+  addAll(leases: Iterable<Lease>, extendMs: number): void {
+    this.#startedMs = this.#clock.monotonicMs() + extendMs;
+    this.#starting = this.#startAll(leases);
+    this.continueStart();
+  }
+
+  /**
+   * Assigns the next batch of deadlines; a million at once would take a second. Until this returns false, some leases
+   * cannot expire.
+   */
+  continueStart(): boolean {
+    if (this.#starting?.next().done) this.#starting = undefined;
+    return this.#starting !== undefined;
+  }
+
+  *#startAll(leases: Iterable<Lease>): Generator<undefined, void> {
+    let steps = 0;
+    // Most leases share a few times to live in whole seconds, so only those few are sorted.
+    const groups = new Map<number, Lease[]>();
+    for (const lease of leases) {
+      const group = groups.get(secondsLeft(lease));
+      if (group === undefined) groups.set(secondsLeft(lease), [lease]);
+      else group.push(lease);
+      if (++steps % startStepLeases === 0) yield;
+    }
+    const deadlines = new SpreadDeadlines(expiriesPerSecondMax);
+    for (const seconds of [...groups.keys()].sort((a, b) => a - b)) {
+      for (const lease of groups.get(seconds)!) {
+        const isWaiting = !lease.isRevoked && lease.time?.owner !== this;
+        const deadlineMs = deadlines.next(this.#startedMs + seconds * 1_000);
+        if (isWaiting) this.#start(lease, deadlineMs);
+        if (++steps % startStepLeases === 0) yield;
+      }
+    }
+  }
+
+  add(lease: Lease): void {
+    this.#start(lease, this.#clock.monotonicMs() + secondsLeft(lease) * 1_000);
+  }
+
+  #start(lease: Lease, deadlineMs: MonotonicMs): void {
+    assert(lease.time?.owner !== this, "a lease is added once");
+    const expiry = this.#expiries.add(lease, deadlineMs);
+    lease.time = { owner: this, deadlineMs, expiry, checkpoint: undefined };
+    this.scheduleCheckpoint(lease);
+  }
+
+  remove(lease: Lease): void {
+    const time = this.#timeOf(lease);
+    lease.isRevoked = true;
+    if (time === undefined) return;
+    this.#expiries.remove(time.expiry);
+    if (time.checkpoint !== undefined) this.#checkpoints.remove(time.checkpoint);
+    lease.time = undefined;
+  }
+
+  /** Restarts the full time from now. */
+  renew(lease: Lease): void {
+    const deadlineMs = this.#clock.monotonicMs() + lease.ttlSeconds * 1_000;
+    const time = this.#timeOf(lease);
+    if (time === undefined) this.#start(lease, deadlineMs);
+    else time.deadlineMs = deadlineMs;
+  }
+
+  /** Zero or less once it has expired. */
+  remainingMs(lease: Lease): number {
+    const deadlineMs = this.#timeOf(lease)?.deadlineMs ?? this.#startedMs + secondsLeft(lease) * 1_000;
+    return deadlineMs - this.#clock.monotonicMs();
+  }
+
+  /** undefined if the lease has no deadline yet; see `addAll`. */
+  #timeOf({ time }: Lease): LeaseTime | undefined {
+    return time?.owner === this ? time : undefined;
+  }
+
+  /** Up to `max` expired leases, the longest expired first. They are returned again if they still exist later. */
+  expired(max: number): Lease[] {
+    const nowMs = this.#clock.monotonicMs();
+    const found: Lease[] = [];
+    for (let node = this.#expiries.first; found.length < max; node = this.#expiries.first) {
+      if (node === undefined || node.atMs > nowMs) break;
+      const lease = node.item;
+      const time = this.#timeOf(lease)!;
+      const isExpired = time.deadlineMs <= nowMs;
+      if (isExpired) found.push(lease);
+      this.#expiries.remove(node);
+      time.expiry = this.#expiries.add(lease, isExpired ? nowMs + expiredRetryMs : time.deadlineMs);
+    }
+    return found;
+  }
+
+  /** Short leases need no checkpoint: they would expire before it is due. */
+  scheduleCheckpoint(lease: Lease): void {
+    if (this.#checkpointIntervalMs === undefined) return;
+    const time = this.#timeOf(lease);
+    if (time === undefined) return;
+    if (time.checkpoint !== undefined) this.#checkpoints.remove(time.checkpoint);
+    time.checkpoint = undefined;
+    if (secondsLeft(lease) * 1_000 <= this.#checkpointIntervalMs) return;
+    const atMs = this.#clock.monotonicMs() + this.#checkpointIntervalMs;
+    time.checkpoint = this.#checkpoints.add(lease, atMs);
+  }
+
+  /** Up to `max` checkpoints that are due. Each lease is due again after the next interval. */
+  dueCheckpoints(max: number): Checkpoint[] {
+    const nowMs = this.#clock.monotonicMs();
+    const due: Checkpoint[] = [];
+    for (let node = this.#checkpoints.first; due.length < max; node = this.#checkpoints.first) {
+      if (node === undefined || node.atMs > nowMs) break;
+      const lease = node.item;
+      this.scheduleCheckpoint(lease);
+      const remainingTtlSeconds = Math.ceil(this.remainingMs(lease) / 1_000);
+      // Expired leases are about to be revoked, and one that has (nearly) all its time needs no checkpoint.
+      if (remainingTtlSeconds <= 0 || remainingTtlSeconds >= lease.ttlSeconds) continue;
+      due.push({ id: lease.id, remainingTtl: BigInt(remainingTtlSeconds) });
+    }
+    return due;
+  }
+}
+
+/**
+ * Moves ascending deadlines later where needed, so that at most `perSecondMax` of them lie within less than a second.
+ */
+export class SpreadDeadlines {
+  readonly #perSecondMax: number;
+  /** Ring buffer of the last `perSecondMax` deadlines. */
+  readonly #lastMs: number[] = [];
+  #count = 0;
+
+  constructor(perSecondMax: number) {
+    this.#perSecondMax = perSecondMax;
+  }
+
+  next(wantedMs: number): number {
+    const place = this.#count++ % this.#perSecondMax;
+    const earliestMs = (this.#lastMs[place] ?? Number.NEGATIVE_INFINITY) + 1_000;
+    const deadlineMs = Math.max(wantedMs, earliestMs);
+    this.#lastMs[place] = deadlineMs;
+    return deadlineMs;
+  }
+}

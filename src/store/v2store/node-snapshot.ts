@@ -1,0 +1,62 @@
+import { nodesPerTurn } from "./limits.ts";
+import { type ListingOptions, listingJson } from "./listing.ts";
+import { compareText, isHiddenName, keysRoot } from "./paths.ts";
+import type { TreeNode } from "./tree.ts";
+
+interface Found {
+  readonly path: string;
+  readonly node: TreeNode;
+  /** The store's index at the time of the read. */
+  readonly index: number;
+  /** Keeps the nodes as they are. */
+  freeze(): void;
+}
+
+/** A point-in-time view of a node and its descendants. */
+export class NodeSnapshot {
+  readonly index: number;
+  readonly #node: TreeNode;
+  readonly #nodes: Generator<string>;
+  #begin = "";
+  #isShort = false;
+
+  constructor(found: Found, options: Omit<ListingOptions, "root">) {
+    const { path, node, index, freeze } = found;
+    this.index = index;
+    this.#node = node;
+    this.#nodes = listingJson(path, node, { ...options, root: keysRoot });
+    for (let turn = 0; turn < nodesPerTurn; turn++) {
+      const { done, value } = this.#nodes.next();
+      if (done) {
+        this.#isShort = true;
+        return;
+      }
+      this.#begin += value;
+      if (value === "") break;
+    }
+    freeze();
+  }
+
+  /** Whether encoding the JSON takes negligible time and memory. */
+  get isShort(): boolean {
+    return this.#isShort;
+  }
+
+  /** undefined for a directory. */
+  get value(): string | undefined {
+    return this.#node.value;
+  }
+
+  /** Names of the nodes in a directory, in order, without hidden ones. Read them at once. */
+  get names(): readonly string[] {
+    const names = [...(this.#node.children?.entries() ?? [])].map(([name]) => name);
+    return names.filter((name) => !isHiddenName(name)).sort(compareText);
+  }
+
+  /** Yields the JSON in pieces. Other work may run between them. */
+  *json(): Generator<string> {
+    yield `{"action":"get","node":${this.#begin}`;
+    yield* this.#nodes;
+    yield "}";
+  }
+}

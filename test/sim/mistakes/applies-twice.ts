@@ -1,9 +1,0 @@
-import type { Mutant } from "./mistake.ts";
-
-export const appliesTwice: Mutant = {
-  name: "after a crash entries are applied that are already in the store",
-  file: "src/server/core/state-machine/entry-applier.ts",
-  find: "this.#skipUntil = modules.consistentIndex;",
-  replace: "this.#skipUntil = 0;",
-  seeds: 20,
-};

@@ -1,9 +1,0 @@
-import type { Mutant } from "./mistake.ts";
-
-export const halfADeleteOnDisk: Mutant = {
-  name: "a commit contains half of a delete",
-  file: "src/server/core/state-machine/entry-applier.ts",
-  find: "const release = state.backend.hold();",
-  replace: "const release = () => undefined;",
-  seeds: 80,
-};

@@ -1,9 +1,0 @@
-import type { Mutant } from "./mistake.ts";
-
-export const halfADeleteWatched: Mutant = {
-  name: "watchers that catch up see a half-finished delete",
-  file: "src/store/mvcc/changes.ts",
-  find: "if (main > view.currentRevision) return",
-  replace: "if (main > view.currentRevision + 1) return",
-  seeds: 40,
-};

@@ -1,9 +1,0 @@
-import type { Mutant } from "./mistake.ts";
-
-export const losesVote: Mutant = {
-  name: "the vote is lost at a restart",
-  file: "src/raft/core.ts",
-  find: "this.vote = from.hardState.vote;",
-  replace: "this.vote = noMember;",
-  seeds: 400,
-};

@@ -1,9 +1,0 @@
-import type { Mutant } from "./mistake.ts";
-
-export const readsWithoutQuorum: Mutant = {
-  name: "a leader answers reads without a quorum",
-  file: "src/raft/reads.ts",
-  find: "  if (alone) {",
-  replace: '  if (alone || core.role.kind === "leader") {',
-  seeds: 100,
-};

@@ -1,9 +1,0 @@
-import type { Mutant } from "./mistake.ts";
-
-export const trustsFirstManifest: Mutant = {
-  name: "an unfinished new database is not replaced",
-  file: "src/store/backend/recovery/mend-database.ts",
-  find: "if (names.length > 0) await removeUnbegun(disk, path, names);",
-  replace: "",
-  seeds: 100,
-};

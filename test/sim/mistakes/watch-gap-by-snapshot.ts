@@ -1,9 +1,0 @@
-import type { Mutant } from "./mistake.ts";
-
-export const watchGapBySnapshot: Mutant = {
-  name: "watchers miss the events of a snapshot from the leader",
-  file: "src/store/watch/hub.ts",
-  find: "if (fromRevision <= this.#revision) this.#roster.lag(watcher, fromRevision);",
-  replace: "",
-  seeds: 100,
-};

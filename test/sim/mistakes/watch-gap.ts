@@ -1,9 +1,0 @@
-import type { Mutant } from "./mistake.ts";
-
-export const watchGap: Mutant = {
-  name: "a watcher that reconnects does not get the events it missed",
-  file: "src/store/watch/hub.ts",
-  find: "else this.#roster.lag(watcher, state.fromRevision);",
-  replace: "else this.#roster.sync(watcher, this.#revision + 1);",
-  seeds: 20,
-};

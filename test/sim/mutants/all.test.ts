@@ -1,0 +1,24 @@
+// Checking that the simulation finds these mistakes takes minutes: `npm run sim:mistakes`. This only checks that they
+// can be planted.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { allMutants } from "./all.ts";
+import { mutate, piecesOf } from "./mutant.ts";
+
+for (const mutant of allMutants) {
+  test(`this mistake can be planted: ${mutant.name}`, () => {
+    const pieces = piecesOf(mutant);
+    assert.equal(new Set(pieces.map(({ file }) => file)).size, pieces.length, "one replacement per file");
+    for (const piece of pieces) {
+      const source = readFileSync(new URL(`../../../${piece.file}`, import.meta.url), "utf8");
+      assert.notEqual(mutate(piece, source), source);
+    }
+  });
+}
+
+test("a mistake whose source text no longer exists is an error", () => {
+  const piece = { file: "f.ts", find: "old", replace: "new" };
+  assert.throws(() => mutate(piece, "other"), /0 times, want once/);
+  assert.throws(() => mutate(piece, "old old"), /2 times, want once/);
+});

@@ -1,0 +1,16 @@
+import type { Mutant } from "./mutant.ts";
+
+export const snapshotBeforeCommitIndex: Mutant = {
+  name: "a received snapshot is used before the commit index is durable",
+  file: "src/server/core/consensus/raft-loop.ts",
+  find: "await wal.sync();",
+  replace: "",
+  also: [
+    {
+      file: "src/server/core/start/log-and-store.ts",
+      find: "const confState = configurationOf(store.members());",
+      replace: "const confState = lastConfState(persisted, () => true);",
+    },
+  ],
+  seeds: 400,
+};
