@@ -3,7 +3,7 @@ import type { ClientDeps } from "./deps.ts";
 import { dialSocket } from "./dial-socket.ts";
 import { dialText } from "./dial-text.ts";
 import type { Endpoint } from "./endpoint.ts";
-import { Http2Session, type Patience } from "./http2-session.ts";
+import { Http2Session, type Keepalive } from "./http2-session.ts";
 import { Status } from "./status.ts";
 import type { TlsMaterial } from "./tls-files.ts";
 
@@ -12,7 +12,7 @@ export interface SessionPlan {
   readonly tls: TlsMaterial | undefined;
   readonly timeoutMs: number;
   readonly deps: ClientDeps;
-  readonly patience?: Patience | undefined;
+  readonly keepalive?: Keepalive | undefined;
 }
 
 /** A session being opened. */
@@ -23,7 +23,7 @@ interface Opening {
 }
 
 /** Dials, and waits for the server's SETTINGS. */
-export function dialSession({ endpoint, tls, timeoutMs, deps, patience }: SessionPlan): Opening {
+export function dialSession({ endpoint, tls, timeoutMs, deps, keepalive }: SessionPlan): Opening {
   const dialling = dialSocket(endpoint, tls);
   const session = new Promise<Http2Session>((resolve, reject) => {
     const fail = (error: Error) => {
@@ -44,7 +44,7 @@ export function dialSession({ endpoint, tls, timeoutMs, deps, patience }: Sessio
             reject(error);
           },
         };
-        const opened = new Http2Session(socket, events, patience);
+        const opened = new Http2Session(socket, { deps, keepalive, ...events });
       },
       (error: unknown) => fail(unavailable(dialText(endpoint, error))),
     );

@@ -1,16 +1,9 @@
 // Interprets the headers and trailers of a gRPC response (gRPC over HTTP/2; texts as in grpc-go).
-import type { HeaderField } from "../../wire/http2/index.ts";
+import type { ResponseHead } from "../../wire/http2/index.ts";
 import { ClientError } from "./client-error.ts";
 import { Status } from "./status.ts";
 
-export type Fields = ReadonlyMap<string, string>;
-
-/** The last of several fields with the same name counts; no field of a response may have several values. */
-export function fieldsOf(fields: readonly HeaderField[]): Fields {
-  return new Map(fields.map(({ name, value }) => [name, value]));
-}
-
-const codeOfHttpStatus: Readonly<Record<string, number>> = {
+const codeOfHttpStatus: Readonly<Record<number, number>> = {
   400: Status.internal,
   401: Status.unauthenticated,
   403: Status.permissionDenied,
@@ -22,14 +15,10 @@ const codeOfHttpStatus: Readonly<Record<string, number>> = {
 };
 
 /** Why the first headers of a response are not gRPC's; undefined if they are. */
-export function flawOfHeaders(headers: Fields): ClientError | undefined {
-  if (headers.has("grpc-status")) return undefined;
-  const httpStatus = headers.get(":status");
-  if (httpStatus === undefined) {
-    const message = "malformed header: missing HTTP status";
-    return new ClientError({ code: Status.internal, message });
-  }
-  if (httpStatus !== "200") {
+export function checkHeaders(headers: ResponseHead): ClientError | undefined {
+  if (headers.get("grpc-status") !== undefined) return undefined;
+  const httpStatus = headers.status;
+  if (httpStatus !== 200) {
     const code = codeOfHttpStatus[httpStatus] ?? Status.unknown;
     const message = `unexpected HTTP status code received from server: ${httpStatus}`;
     return new ClientError({ code, message });
@@ -41,7 +30,7 @@ export function flawOfHeaders(headers: Fields): ClientError | undefined {
 }
 
 /** The error of the call; undefined for OK. */
-export function failureOf(trailers: Fields): ClientError | undefined {
+export function parseStatus(trailers: ResponseHead): ClientError | undefined {
   const status = trailers.get("grpc-status");
   if (status === undefined) {
     const message = "server closed the stream without sending trailers";
@@ -91,7 +80,7 @@ const codeOfReset: Readonly<Record<number, number>> = {
 };
 
 /** The server ended the stream with RST_STREAM. */
-export function failureOfReset(http2Code: number): ClientError {
+export function resetError(http2Code: number): ClientError {
   const name = http2Names[http2Code] ?? String(http2Code);
   return new ClientError({
     code: codeOfReset[http2Code] ?? Status.internal,

@@ -5,8 +5,6 @@ import { type ClientSettings, tlsFor } from "./client-options.ts";
 import type { Connection, UnaryRequest } from "./connection.ts";
 import { dialSession } from "./dial-session.ts";
 import { authorityOf, type Endpoint } from "./endpoint.ts";
-import { Exchange } from "./exchange.ts";
-import { framed } from "./framed.ts";
 import type { Http2Session } from "./http2-session.ts";
 import { Status } from "./status.ts";
 import type { TlsMaterial } from "./tls-files.ts";
@@ -47,17 +45,22 @@ export class Http2Connection implements Connection {
     if (limit.error !== undefined) return Promise.reject(limit.error);
     if (state.kind !== "open" || !state.session.isOpen) return Promise.reject(this.#lost());
     return new Promise((resolve, reject) => {
-      const body = framed(request.message);
-      const { receiveBytesMax } = this.#settings;
-      const exchange = new Exchange({ body, receiveBytesMax }, (outcome) => {
-        leave();
-        if (outcome instanceof ClientError) reject(this.#located(outcome));
-        else resolve(outcome);
-      });
-      const giveUp = state.session.request(this.#headers(request, limit), exchange);
-      const leave = limit.onEnd((error) => {
-        giveUp();
-        exchange.fail(error);
+      const call = {
+        authority: authorityOf(this.#endpoint),
+        path: request.path,
+        metadata: withTimeout(request.metadata, limit),
+        message: request.message,
+        receiveBytesMax: this.#settings.receiveBytesMax,
+      };
+      const settle = (result: Buffer | ClientError): void => {
+        unsubscribe();
+        if (result instanceof ClientError) reject(this.#located(result));
+        else resolve(result);
+      };
+      const cancel = state.session.call(call, settle);
+      const unsubscribe = limit.onEnd((error) => {
+        cancel();
+        settle(error);
       });
     });
   }
@@ -78,8 +81,8 @@ export class Http2Connection implements Connection {
       tls: this.#tls,
       timeoutMs: dialTimeoutMs,
       deps,
-      patience: pingsSilentServers
-        ? { deps, silenceMs: keepaliveTimeMs, pongMs: keepaliveTimeoutMs, isAlways }
+      keepalive: pingsSilentServers
+        ? { intervalMs: keepaliveTimeMs, timeoutMs: keepaliveTimeoutMs, isAlways }
         : undefined,
     });
     const opened = opening.session.then(
@@ -98,22 +101,6 @@ export class Http2Connection implements Connection {
     return dialling;
   }
 
-  #headers({ path, metadata }: UnaryRequest, { deadlineMs, deps }: CallLimit): HeaderPair[] {
-    const headers: HeaderPair[] = [
-      [":method", "POST"],
-      [":scheme", this.#tls === undefined ? "http" : "https"],
-      [":path", path],
-      [":authority", authorityOf(this.#endpoint)],
-      ["content-type", "application/grpc"],
-      ["te", "trailers"],
-    ];
-    if (Number.isFinite(deadlineMs)) {
-      headers.push(["grpc-timeout", timeoutText(deadlineMs - deps.monotonicMs())]);
-    }
-    headers.push(...metadata);
-    return headers;
-  }
-
   #lost(): ClientError {
     const message = "there is no connection available";
     return new ClientError({ code: Status.unavailable, message, endpoint: this.endpoint, isUnsent: true });
@@ -122,6 +109,11 @@ export class Http2Connection implements Connection {
   #located({ code, message, isUnsent }: ClientError): ClientError {
     return new ClientError({ code, message, isUnsent, endpoint: this.endpoint });
   }
+}
+
+function withTimeout(metadata: readonly HeaderPair[], { deadlineMs, deps }: CallLimit): readonly HeaderPair[] {
+  if (!Number.isFinite(deadlineMs)) return metadata;
+  return [["grpc-timeout", timeoutText(deadlineMs - deps.monotonicMs())], ...metadata];
 }
 
 /** At most eight digits and a unit (gRPC over HTTP/2, "Timeout"). */

@@ -39,7 +39,7 @@ const breaches: Readonly<Record<string, [(request: RawRequest) => Buffer, RegExp
     ({ streamId }) => frameBytes(FrameType.data, 0, streamId, Buffer.alloc(20_000)),
     /larger than 16384/,
   ],
-  "data of the connection": [() => frameBytes(FrameType.data, 0, 0), /a frame has no stream/],
+  "data of the connection": [() => frameBytes(FrameType.data, 0, 0), /stream 0 was never opened/],
   "a stream that nobody opened": [() => headersFrame(99, okHeaders), /stream 99 was never opened/],
   "headers that cannot be decoded": [
     ({ streamId }) => frameBytes(FrameType.headers, Flag.endHeaders, streamId, Buffer.from([0xff, 0xff])),
@@ -141,7 +141,7 @@ test("pings are answered, and a server that does not read the answers is disconn
   t.after(() => client.close());
   await assert.rejects(
     client.unary(Put, put, { timeoutMs: 60_000 }),
-    /asks for answers and does not read them|error reading from server/,
+    /does not read the acknowledgements|error reading from server/,
   );
 });
 

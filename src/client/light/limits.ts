@@ -34,6 +34,4 @@ export const clientLimits = {
   /** grpc-go does not ping more often either, whatever its options; servers refuse clients that ping constantly. */
   keepaliveTimeMsMin: 10_000,
   keepaliveTimeoutMs: 6_000,
-  /** Replies to SETTINGS and PING that a server may leave unread. */
-  unreadResponsesBytes: mib,
 } as const;

@@ -1,5 +1,15 @@
-import { readFileSync, statSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import type { SecureContext } from "node:tls";
+import {
+  identityOf,
+  identityOptions,
+  KeyMismatchError,
+  TlsFileError as PemError,
+  readCertificates,
+  type TlsFile,
+  trustOptions,
+} from "../../platform/pem/index.ts";
+import { readFingerprintSync } from "../../platform/reload/index.ts";
 import { systemText } from "./system-text.ts";
 
 /** Files in PEM form. */
@@ -27,24 +37,19 @@ export class TlsFileError extends Error {
   override readonly name = "TlsFileError";
 }
 
-function readPem(file: string | undefined, label: RegExp): Buffer | undefined {
-  if (file === undefined) return undefined;
-  let bytes: Buffer;
+function read(
+  path: string | undefined,
+  setting: string,
+): { readonly file: TlsFile; readonly bytes: Buffer } | undefined {
+  if (path === undefined) return undefined;
   try {
-    bytes = readFileSync(file);
+    return { file: { path, setting }, bytes: readFileSync(path) };
   } catch (error) {
     const code = error instanceof Error && "code" in error ? String(error.code) : "";
     const verb = code === "EISDIR" ? "read" : "open";
-    throw new TlsFileError(`${verb} ${file}: ${systemText(code) ?? code}`, { cause: error });
+    throw new TlsFileError(`${verb} ${path}: ${systemText(code) ?? code}`, { cause: error });
   }
-  if (!label.test(bytes.toString("latin1"))) {
-    throw new TlsFileError(`Cannot use ${file}: it has no PEM block of the kind that is needed`);
-  }
-  return bytes;
 }
-
-const certificate = /-----BEGIN (?:X509 |TRUSTED )?CERTIFICATE-----/;
-const privateKey = /-----BEGIN (?:[A-Z]+ )?PRIVATE KEY-----/;
 
 /** @throws {TlsFileError} */
 export function readTlsFiles(options: TlsOptions): TlsMaterial {
@@ -53,16 +58,14 @@ export function readTlsFiles(options: TlsOptions): TlsMaterial {
     const files = `key: ${keyFile ?? ""}, cert: ${certFile ?? ""}`;
     throw new TlsFileError(`KeyFile and CertFile must both be present[${files}]`);
   }
-  const ca = readPem(caFile, certificate);
-  const cert = readPem(certFile, certificate);
-  const key = readPem(keyFile, privateKey);
-  // TLS takes milliseconds to load, and the machine's authorities tens of them, which plain connections save.
-  const { createSecureContext, getCACertificates } = process.getBuiltinModule("node:tls");
-  // Node 20 cannot read the machine's authorities, and takes its own.
-  const trusted = ca ?? (insecureSkipVerify ? undefined : getCACertificates?.("system"));
+  const [ca, cert, key] = [read(caFile, "caFile"), read(certFile, "certFile"), read(keyFile, "keyFile")];
   let secureContext: SecureContext;
   try {
-    secureContext = createSecureContext({ ca: trusted, cert, key });
+    // Loading TLS takes milliseconds, and loading the system's CAs tens of them: neither is done unless needed.
+    secureContext = process.getBuiltinModule("node:tls").createSecureContext({
+      ...(ca === undefined && insecureSkipVerify ? {} : trustOptions(ca && readCertificates(ca.file, ca.bytes))),
+      ...(cert && key && identityOptions(identityOf(cert, key))),
+    });
   } catch (error) {
     throw contentError([caFile, certFile, keyFile], error as Error);
   }
@@ -96,20 +99,17 @@ export class TlsFiles {
   }
 }
 
-/** Changes with the files behind the paths, also through links. */
 function fingerprintOf({ caFile, certFile, keyFile }: TlsOptions): string {
-  const parts = [caFile, certFile, keyFile].map((file) => {
-    const found = file === undefined ? undefined : statSync(file, { bigint: true, throwIfNoEntry: false });
-    return found === undefined ? "" : [found.dev, found.ino, found.size, found.mtimeNs].join(":");
-  });
-  return parts.join(" ");
+  const paths = [caFile, certFile, keyFile].filter((path) => path !== undefined);
+  return paths.map(readFingerprintSync).join(" ");
 }
 
 /** The files were read, but their contents are invalid. */
 function contentError(files: readonly (string | undefined)[], cause: Error): TlsFileError {
-  if ("code" in cause && cause.code === "ERR_OSSL_X509_KEY_VALUES_MISMATCH") {
+  if (cause instanceof KeyMismatchError) {
     return new TlsFileError("tls: private key does not match public key", { cause });
   }
+  if (cause instanceof PemError) return new TlsFileError(`Cannot use ${cause.path}: ${cause.reason}`, { cause });
   const names = files.filter((name) => name !== undefined).join(", ");
   return new TlsFileError(`Cannot use ${names} for TLS: ${cause.message}`, { cause });
 }

@@ -1,5 +1,7 @@
+import type { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import type { Logger } from "../../platform/base/index.ts";
+import { readCertificates, type TlsFile } from "../../platform/pem/index.ts";
 import { type ClientRecord, findClientRecords, urlOf } from "./client-records.ts";
 import { secureRecords } from "./secure-records.ts";
 
@@ -16,7 +18,7 @@ export interface Discovery {
   readonly caSetting: string;
 }
 
-/** @throws {Error} if the records cannot be looked up, or the file cannot be read */
+/** @throws {Error} if the records cannot be looked up, or the file cannot be used */
 export async function discoverServers(
   { domain, serviceName, isInsecure, caFile, caSetting }: Discovery,
   logger: Logger,
@@ -25,15 +27,17 @@ export async function discoverServers(
   const endpoints = records.map(urlOf);
   logger.info("discovered cluster from SRV", { "srv-server": domain, endpoints });
   if (isInsecure) return records;
-  const caBundle =
-    caFile === ""
-      ? undefined
-      : await readFile(caFile).catch((cause: Error) => {
-          throw new Error(`Cannot read ${caFile} (${caSetting}): ${cause.message}`, { cause });
-        });
+  const caBundle = caFile === "" ? undefined : await readCaBundle({ path: caFile, setting: caSetting });
   const { usable, mistakes } = await secureRecords(records, { domain, caBundle });
   if (mistakes.length > 0) {
     logger.warn("ignored discovered endpoints", { "srv-server": domain, errors: mistakes });
   }
   return usable;
+}
+
+async function readCaBundle(file: TlsFile): Promise<X509Certificate[]> {
+  const bytes = await readFile(file.path).catch((cause: Error) => {
+    throw new Error(`Cannot read ${file.path} (${file.setting}): ${cause.message}`, { cause });
+  });
+  return readCertificates(file, bytes);
 }

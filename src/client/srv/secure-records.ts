@@ -1,5 +1,7 @@
+import type { X509Certificate } from "node:crypto";
 import { connect as connectPlain } from "node:net";
 import { connect as connectSecure, createSecureContext } from "node:tls";
+import { trustOptions } from "../../platform/pem/index.ts";
 import { type ClientRecord, urlOf } from "./client-records.ts";
 
 /** Time for one server to accept a connection. */
@@ -8,8 +10,8 @@ const dialMaxMs = 5_000;
 interface Verification {
   /** The domain with the records. A server's certificate may be for it instead of for its own name. */
   readonly domain: string;
-  /** Trusted authorities in PEM form. If absent, a server only has to accept connections. */
-  readonly caBundle: Buffer | undefined;
+  /** Trusted CAs. If absent, a server only has to accept connections. */
+  readonly caBundle: readonly X509Certificate[] | undefined;
 }
 
 interface Checked {
@@ -40,7 +42,7 @@ async function mistakeOf(record: ClientRecord, { domain, caBundle }: Verificatio
 function rejectionBy(
   host: string,
   port: number,
-  tls?: { readonly caBundle: Buffer; readonly name: string },
+  tls?: { readonly caBundle: readonly X509Certificate[]; readonly name: string },
 ): Promise<string | undefined> {
   return new Promise((resolve) => {
     const socket =
@@ -50,7 +52,7 @@ function rejectionBy(
             host,
             port,
             servername: tls.name,
-            secureContext: createSecureContext({ ca: tls.caBundle }),
+            secureContext: createSecureContext(trustOptions(tls.caBundle)),
           });
     const end = (reason?: string): void => {
       clearTimeout(impatience);

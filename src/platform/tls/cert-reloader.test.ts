@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { connect } from "node:tls";
 import { ManualClock } from "../base/testing/manual-clock.ts";
-import { fileLookMs } from "./limits.ts";
+import { pollIntervalMs } from "./limits.ts";
 import { TestCa } from "./testing/test-ca.ts";
 import { revocationList } from "./testing/test-revocations.ts";
 import { heard, LogLines, openKeeper, openTlsPort } from "./testing/tls-port.ts";
@@ -95,8 +95,8 @@ test("a revoked client is disconnected within a second and refused from then on;
   const [kept, cut] = [await open(good), await open(bad)];
   const isOver = once(cut, "close");
   await writeFile(revoked, revocationList(authority, ["05", bad.certificate.serialNumber]));
-  while (clock.monotonicMs() + fileLookMs < 1_000) {
-    await clock.advance(fileLookMs);
+  while (clock.monotonicMs() + pollIntervalMs < 1_000) {
+    await clock.advance(pollIntervalMs);
     // The next poll is scheduled when this one has finished.
     while (clock.pendingTimers === 0) await clock.yield();
   }

@@ -1,5 +1,6 @@
 import type { SecureContext } from "node:tls";
-import type { Clock, Logger, MonotonicMs, Timer } from "../base/index.ts";
+import type { Clock, Logger, MonotonicMs } from "../base/index.ts";
+import { FileWatcher } from "../reload/index.ts";
 import {
   type Credentials,
   clientContext,
@@ -9,10 +10,10 @@ import {
   serverContexts,
   type TlsFiles,
 } from "./credentials.ts";
-import { fileLookMs, replacementMaxMs } from "./limits.ts";
+import { pollIntervalMs, replacementMaxMs } from "./limits.ts";
 import type { ProtocolOptions } from "./protocol.ts";
 
-interface KeeperOptions {
+interface CertReloaderOptions {
   /** For the log. */
   readonly side: "client" | "peer";
   readonly files: TlsFiles;
@@ -22,8 +23,6 @@ interface KeeperOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly readFile: (path: string) => Promise<Buffer>;
-  /** Changes with the file behind the path, also through links. Rejects if there is none. */
-  readonly fingerprintOf: (path: string) => Promise<string>;
 }
 
 /**
@@ -31,34 +30,29 @@ interface KeeperOptions {
  * are written: the old contents stay in use until the new ones can be read and match.
  */
 export class CertReloader {
-  readonly #options: KeeperOptions;
+  readonly #options: CertReloaderOptions;
   readonly #reading: FileReading;
   readonly #listeners: ((credentials: Credentials) => void)[] = [];
   #credentials: Credentials;
   #server: ServerContexts | undefined;
   #client: SecureContext | undefined;
-  /** Fingerprints of the files when they were last read, and when they were last checked. */
-  #read: string;
-  #seen: string;
-  #failure: { readonly sinceMs: MonotonicMs; isTold: boolean; error: string } | undefined;
-  #timer: Timer | undefined;
-  #isStopped = false;
+  readonly #watcher: FileWatcher;
+  #failure: { readonly sinceMs: MonotonicMs; isLogged: boolean; error: string } | undefined;
 
   /** @throws {TlsFileError} If a file cannot be used. */
-  static async open(options: KeeperOptions): Promise<CertReloader> {
-    const fingerprint = await fingerprintsOf(options);
+  static async open(options: CertReloaderOptions): Promise<CertReloader> {
+    const watcher = await FileWatcher.open(pathsOf(options.files), { clock: options.clock, pollIntervalMs });
     const credentials = await readCredentials(options.files, readingOf(options));
-    return new CertReloader(options, credentials, fingerprint);
+    return new CertReloader(options, credentials, watcher);
   }
 
-  private constructor(options: KeeperOptions, credentials: Credentials, fingerprint: string) {
+  private constructor(options: CertReloaderOptions, credentials: Credentials, watcher: FileWatcher) {
     this.#options = options;
     this.#reading = readingOf(options);
     this.#credentials = credentials;
     this.#server = this.#serverContexts(credentials);
-    this.#read = fingerprint;
-    this.#seen = fingerprint;
-    this.#lookLater();
+    this.#watcher = watcher;
+    watcher.start({ onChange: () => this.#read(), onPoll: () => this.#logFailure(replacementMaxMs) });
   }
 
   get current(): Credentials {
@@ -83,34 +77,17 @@ export class CertReloader {
 
   /** Reads the files now, changed or not, and logs an error if they cannot be used. */
   async reload(): Promise<void> {
-    await this.#readAgain(await fingerprintsOf(this.#options));
-    this.#tellFailure(0);
+    await this.#watcher.markRead();
+    await this.#read();
+    this.#logFailure(0);
   }
 
   stop(): void {
-    this.#isStopped = true;
-    this.#timer?.cancel();
+    this.#watcher.stop();
   }
 
-  #lookLater(): void {
-    if (this.#isStopped) return;
-    this.#timer = this.#options.clock.after(fileLookMs, () => {
-      void this.#look().finally(() => this.#lookLater());
-    });
-  }
-
-  async #look(): Promise<void> {
-    const found = await fingerprintsOf(this.#options);
-    const isSettled = found === this.#seen;
-    this.#seen = found;
-    if (isSettled && found !== this.#read) await this.#readAgain(found);
-    this.#tellFailure(replacementMaxMs);
-  }
-
-  async #readAgain(fingerprint: string): Promise<void> {
+  async #read(): Promise<undefined> {
     const { side, files, clock, logger } = this.#options;
-    // A change during the read is found at the next check.
-    this.#read = fingerprint;
     try {
       const credentials = await readCredentials(files, this.#reading);
       this.#server = this.#serverContexts(credentials);
@@ -118,7 +95,7 @@ export class CertReloader {
       this.#credentials = credentials;
     } catch (error) {
       const sinceMs = this.#failure?.sinceMs ?? clock.monotonicMs();
-      this.#failure = { sinceMs, isTold: false, error: (error as Error).message };
+      this.#failure = { sinceMs, isLogged: false, error: (error as Error).message };
       return;
     }
     this.#failure = undefined;
@@ -126,11 +103,11 @@ export class CertReloader {
     for (const listener of this.#listeners) listener(this.#credentials);
   }
 
-  #tellFailure(afterMs: number): void {
+  #logFailure(afterMs: number): void {
     const failure = this.#failure;
-    if (failure === undefined || failure.isTold) return;
+    if (failure === undefined || failure.isLogged) return;
     if (this.#options.clock.monotonicMs() - failure.sinceMs < afterMs) return;
-    failure.isTold = true;
+    failure.isLogged = true;
     this.#options.logger.error("cannot use the new TLS files; the old ones stay in use", {
       side: this.#options.side,
       error: failure.error,
@@ -143,15 +120,10 @@ export class CertReloader {
   }
 }
 
-function readingOf({ readFile, clock }: KeeperOptions): FileReading {
+function readingOf({ readFile, clock }: CertReloaderOptions): FileReading {
   return { readFile, nextTurn: () => clock.yield() };
 }
 
 function pathsOf(files: TlsFiles): string[] {
   return Object.values(files).map(({ path }) => path);
-}
-
-async function fingerprintsOf({ files, fingerprintOf }: KeeperOptions): Promise<string> {
-  const all = pathsOf(files).map((path) => fingerprintOf(path).catch(() => "missing"));
-  return (await Promise.all(all)).join(" ");
 }

@@ -1,8 +1,15 @@
 import { constants, type X509Certificate } from "node:crypto";
-import { createSecureContext, getCACertificates, type SecureContext } from "node:tls";
-import { type Identity, identityOf, readCertificates } from "./certificates.ts";
+import { createSecureContext, type SecureContext } from "node:tls";
+import {
+  type Identity,
+  identityOf,
+  identityOptions,
+  readCertificates,
+  type TlsFile,
+  TlsFileError,
+  trustOptions,
+} from "../pem/index.ts";
 import { fileBytesMax } from "./limits.ts";
-import { type TlsFile, TlsFileError } from "./pem.ts";
 import type { ProtocolOptions } from "./protocol.ts";
 import { type RevocationList, readRevocationList } from "./revocation-list.ts";
 
@@ -95,13 +102,13 @@ export function serverContexts(
   asksForCertificate: boolean,
 ): ServerContexts | undefined {
   if (identity === undefined) return undefined;
-  const shown = pemOf({ ...identity, chain: withIssuers(identity.chain, caBundle) });
+  const shown = identityOptions({ ...identity, chain: withIssuers(identity.chain, caBundle) });
   // A resumed session is not verified again, though its certificate may have expired; and tickets cost a tenth of a
   // handshake.
   const options = { ...protocol, ...shown, secureOptions: constants.SSL_OP_NO_TICKET };
   return {
     own: createSecureContext({ ...options, ca: [] }),
-    trusting: asksForCertificate ? createSecureContext({ ...options, ...trust(caBundle) }) : undefined,
+    trusting: asksForCertificate ? createSecureContext({ ...options, ...trustOptions(caBundle) }) : undefined,
   };
 }
 
@@ -126,16 +133,6 @@ function withIssuers(
 
 /** For outgoing connections. @throws {Error} from OpenSSL */
 export function clientContext({ clientIdentity, caBundle }: Credentials, protocol: ProtocolOptions): SecureContext {
-  const own = clientIdentity === undefined ? {} : pemOf(clientIdentity);
-  return createSecureContext({ ...protocol, ...trust(caBundle), ...own });
-}
-
-/** Accepts an intermediate authority without its root, as Go does. */
-function trust(caBundle: readonly X509Certificate[] | undefined) {
-  const ca = caBundle?.map(String) ?? getCACertificates("system");
-  return { ca, allowPartialTrustChain: true };
-}
-
-function pemOf({ chain, key }: Identity): { readonly cert: string; readonly key: string } {
-  return { cert: chain.map(String).join(""), key: key.export({ type: "pkcs8", format: "pem" }).toString() };
+  const own = clientIdentity === undefined ? {} : identityOptions(clientIdentity);
+  return createSecureContext({ ...protocol, ...trustOptions(caBundle), ...own });
 }

@@ -1,8 +1,8 @@
 // Private keys must be readable by the member only. Corrects the mode with a warning; if it cannot, refuses the key.
 import { chmod, stat, statfs } from "node:fs/promises";
 import type { Logger } from "../base/index.ts";
+import { type TlsFile, TlsFileError } from "../pem/index.ts";
 import type { TlsFiles } from "./credentials.ts";
-import { type TlsFile, TlsFileError } from "./pem.ts";
 
 /** Bits of a mode. */
 const group = 0o070;

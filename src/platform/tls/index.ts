@@ -1,10 +1,9 @@
+export { readCertificates, readKey, type TlsFile, TlsFileError } from "../pem/index.ts";
 export { TlsAcceptor } from "./acceptor.ts";
 export type { AllowedNames, NameService } from "./admission.ts";
 export { CertReloader } from "./cert-reloader.ts";
 export { isFor, namesOf } from "./certificate-names.ts";
-export { readCertificates, readKey } from "./certificates.ts";
 export type { TlsFiles } from "./credentials.ts";
-export { fingerprintOf } from "./file-fingerprint.ts";
 export { guardKeys } from "./guard-keys.ts";
 export {
   type CertificateRequest,
@@ -12,7 +11,6 @@ export {
   type SubjectParts,
 } from "./issue-certificate.ts";
 export { isRevocationListOf, issueRevocationList } from "./issue-revocation-list.ts";
-export { type TlsFile, TlsFileError } from "./pem.ts";
 export { protocolOptions } from "./protocol.ts";
 export { readRevocationList } from "./revocation-list.ts";
 export { SecureAgent, type TunnelTo } from "./secure-agent.ts";

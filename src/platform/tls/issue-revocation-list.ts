@@ -1,9 +1,9 @@
 // Creates certificate revocation lists (RFC 5280, 5.1) as DER, since upstream etcd 3.6 does not read PEM. See
 // revocation-list.ts for the structure.
 import { type KeyObject, sign, verify, type X509Certificate } from "node:crypto";
+import { pemBlocks } from "../pem/index.ts";
 import { derOf, derTag, derValueAt, derValuesIn } from "./der.ts";
 import { keyIdentifier } from "./issue-certificate.ts";
-import { pemBlocks } from "./pem.ts";
 
 interface Ca {
   readonly certificate: X509Certificate;

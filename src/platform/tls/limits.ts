@@ -1,8 +1,8 @@
 /** Size of a certificate, key or bundle. A distribution's bundle has 250 KB; revocation lists can be large. */
 export const fileBytesMax: number = 64 * 1024 * 1024;
 
-/** Interval of the checks for changed files. A change is read once two checks in a row find the same. */
-export const fileLookMs = 300;
+/** Interval at which the files are polled for changes. */
+export const pollIntervalMs = 300;
 /** Files that do not match for this long are wrong, not just being replaced one after another. */
 export const replacementMaxMs = 30_000;
 

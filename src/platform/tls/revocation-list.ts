@@ -5,8 +5,9 @@
 //   TBSCertList ::= SEQUENCE { version INTEGER OPTIONAL, AlgorithmIdentifier, issuer Name, thisUpdate Time, nextUpdate
 //   Time OPTIONAL,
 //                              SEQUENCE OF SEQUENCE { serial INTEGER, revocationDate Time, ... } OPTIONAL, ... }
+
+import { pemBlocks, type TlsFile, TlsFileError } from "../pem/index.ts";
 import { type DerValue, derTag, derTime, derValueAt, derValuesIn } from "./der.ts";
-import { pemBlocks, type TlsFile, TlsFileError } from "./pem.ts";
 
 export interface RevocationList {
   /** As written by `serialText`. */

@@ -6,7 +6,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock, Logger, Timer } from "../base/index.ts";
 import { makeDurableDirectory, StagedFile } from "../host/index.ts";
-import { identityOf } from "./certificates.ts";
+import { identityOf } from "../pem/index.ts";
 import { issueCertificate, type SubjectParts } from "./issue-certificate.ts";
 
 const dayMs = 24 * 3_600_000;

@@ -1,11 +1,10 @@
 import type { X509Certificate } from "node:crypto";
 import type { Clock, Logger, Timer } from "../base/index.ts";
+import type { Identity, TlsFile } from "../pem/index.ts";
 import type { CertReloader } from "./cert-reloader.ts";
 import { lacksUsage, subjectText } from "./certificate-names.ts";
-import type { Identity } from "./certificates.ts";
 import type { TlsFiles } from "./credentials.ts";
 import { expiryWarningDays } from "./limits.ts";
-import type { TlsFile } from "./pem.ts";
 
 const dayMs = 24 * 3_600_000;
 

@@ -48,8 +48,8 @@ export const proxyLimits = {
   ownedValueBytesMax: 16 * 1024,
   /** Delay before a released key may be acquired again. Each acquisition costs a write. */
   freedKeyMs: 2_000,
-  /** Interval at which the TLS files for the cluster are checked for changes. */
-  fileLookMs: 10_000,
+  /** Interval at which the TLS files for the cluster are polled. A change is loaded at the second poll. */
+  filePollIntervalMs: 5_000,
   /** Time limit for /health, for a read and for a watch. */
   healthReadMs: 1_000,
   healthWatchMs: 3_000,

@@ -4,7 +4,6 @@ import type { Clock, Logger } from "../../platform/base/index.ts";
 import type { Metrics } from "../../platform/host/index.ts";
 import {
   CertReloader,
-  fingerprintOf,
   guardKeys,
   protocolOptions,
   provideSelfSigned,
@@ -44,7 +43,6 @@ export async function openListenerTls(
     clock,
     logger,
     readFile,
-    fingerprintOf,
   });
   watchValidity(files, keeper, {
     isMember: false,

@@ -1,10 +1,11 @@
 import { readFile, stat } from "node:fs/promises";
-import type { Clock, Logger, Timer } from "../../platform/base/index.ts";
+import type { Clock, Logger } from "../../platform/base/index.ts";
 import { decodeFileText } from "../../platform/config/index.ts";
+import { FileWatcher } from "../../platform/reload/index.ts";
 import type { LimitsTable } from "../api/index.ts";
 
-/** Interval of checks for changes. A changed file is read once two checks in a row find it the same. */
-const fileLookMs = 1_000;
+/** Interval at which the file is polled for changes. */
+const pollIntervalMs = 1_000;
 const fileBytesMax = 16 * 1024 * 1024;
 /** Larger files are parsed in a worker thread. A file of this size blocks the event loop for about 5 ms. */
 const readHereBytesMax = 32 * 1024;
@@ -42,17 +43,9 @@ export async function readLimits(path: string): Promise<LimitsTable> {
 
 /** Reads the limits in the file, and reads them again when it changes. An invalid file changes nothing. */
 export async function watchLimitsFile(path: string, { clock, logger }: LimitsDeps): Promise<WatchedLimits> {
-  let read = await fingerprintOf(path);
-  let seen = read;
+  const watcher = await FileWatcher.open([path], { clock, pollIntervalMs });
   const table = await readLimits(path);
-  let use: (table: LimitsTable) => void = () => undefined;
-  let timer: Timer | undefined;
-  const look = async (): Promise<void> => {
-    const found = await fingerprintOf(path);
-    const isSettled = found === seen;
-    seen = found;
-    if (!isSettled || found === read) return;
-    read = found;
+  const reload = async (use: (table: LimitsTable) => void): Promise<undefined> => {
     try {
       use(await readLimits(path));
       logger.info("read the limits file again", { path });
@@ -62,28 +55,5 @@ export async function watchLimitsFile(path: string, { clock, logger }: LimitsDep
       logger.error("cannot use the new limits file; the old limits stay in use", { error: text });
     }
   };
-  const lookLater = (): void => {
-    timer = clock.after(fileLookMs, () => {
-      void look().finally(() => {
-        if (timer !== undefined) lookLater();
-      });
-    });
-  };
-  return {
-    table,
-    follow(next) {
-      use = next;
-      lookLater();
-    },
-    stop() {
-      timer?.cancel();
-      timer = undefined;
-    },
-  };
-}
-
-/** Changes with the file, also if the path is a link. */
-async function fingerprintOf(path: string): Promise<string> {
-  const found = await stat(path, { bigint: true }).catch(() => undefined);
-  return found === undefined ? "missing" : `${found.ino} ${found.size} ${found.mtimeNs}`;
+  return { table, follow: (use) => watcher.start({ onChange: () => reload(use) }), stop: () => watcher.stop() };
 }

@@ -9,7 +9,6 @@ import type { EtcdMetrics } from "../../platform/host/index.ts";
 import {
   type AllowedNames,
   CertReloader,
-  fingerprintOf,
   guardKeys,
   type NameService,
   protocolOptions,
@@ -158,7 +157,6 @@ export async function openSide(side: Side["side"], { settings, provenance }: Res
     clock,
     logger,
     readFile,
-    fingerprintOf,
   });
   keeper.onChange(() => {
     guardKeys(files, logger).catch((error: Error) => logger.error(error.message, { side }));

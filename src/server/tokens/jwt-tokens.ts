@@ -1,11 +1,12 @@
-import { readFile, stat } from "node:fs/promises";
-import { type Clock, EtcdError, type Logger, parseGoDuration, type Timer } from "../../platform/base/index.ts";
+import { readFile } from "node:fs/promises";
+import { type Clock, EtcdError, type Logger, parseGoDuration } from "../../platform/base/index.ts";
+import { FileWatcher } from "../../platform/reload/index.ts";
 import { JwtKeys } from "./jwt.ts";
 
 /** Cache of verified tokens: clients send theirs with every request, and verifying one takes up to 0.1 ms. */
 const verifiedMax = 10_000;
-/** Interval of the checks for changed key files. A change is read once two checks in a row find the same. */
-const fileLookMs = 1_000;
+/** Interval at which the key files are polled for changes. */
+const pollIntervalMs = 1_000;
 const ttlMsDefault = 5 * 60_000;
 
 interface Holder {
@@ -56,17 +57,14 @@ export class JwtTokens {
   readonly #deps: JwtDeps;
   readonly #verified = new Map<string, Verified>();
   #keys: JwtKeys;
-  /** Fingerprints of the files when they were last read, and when they were last checked. */
-  #read: string;
-  #seen: string;
-  #timer: Timer | undefined;
+  readonly #watcher: FileWatcher;
 
   /** @throws {Error} if the options or the keys cannot be used */
   static async open(authToken: string, deps: JwtDeps): Promise<JwtTokens> {
     try {
       const options = parseJwtOptions(authToken);
-      const files = await fingerprintOf(options);
-      return new JwtTokens(options, deps, { keys: await readKeys(options), files });
+      const watcher = await FileWatcher.open(keyFiles(options), { clock: deps.clock, pollIntervalMs });
+      return new JwtTokens(options, deps, { keys: await readKeys(options), watcher });
     } catch (error) {
       throw new Error(`Cannot use --auth-token ${authToken}`, { cause: error });
     }
@@ -75,14 +73,13 @@ export class JwtTokens {
   private constructor(
     options: JwtOptions,
     deps: JwtDeps,
-    { keys, files }: { readonly keys: JwtKeys; readonly files: string },
+    { keys, watcher }: { readonly keys: JwtKeys; readonly watcher: FileWatcher },
   ) {
     this.#options = options;
     this.#deps = deps;
     this.#keys = keys;
-    this.#read = files;
-    this.#seen = files;
-    this.#lookLater();
+    this.#watcher = watcher;
+    watcher.start({ onChange: () => this.#reload() });
   }
 
   /** @throws {EtcdError} AuthVerifyOnly */
@@ -112,27 +109,12 @@ export class JwtTokens {
   }
 
   stop(): void {
-    this.#timer?.cancel();
-    this.#timer = undefined;
+    this.#watcher.stop();
   }
 
-  #lookLater(): void {
-    this.#timer = this.#deps.clock.after(fileLookMs, () => {
-      void this.#look().finally(() => {
-        if (this.#timer !== undefined) this.#lookLater();
-      });
-    });
-  }
-
-  async #look(): Promise<void> {
+  async #reload(): Promise<undefined> {
     const { logger } = this.#deps;
-    const found = await fingerprintOf(this.#options);
-    const isSettled = found === this.#seen;
-    this.#seen = found;
-    if (!isSettled || found === this.#read) return;
-    this.#read = found;
-    const { publicKey, privateKey } = this.#options;
-    const files = [publicKey, privateKey].filter((path) => path !== undefined);
+    const files = keyFiles(this.#options);
     try {
       this.#keys = await readKeys(this.#options);
       this.#verified.clear();
@@ -151,13 +133,6 @@ async function readKeys({ signMethod, publicKey, privateKey }: JwtOptions): Prom
   return new JwtKeys(signMethod, { publicKey: await read(publicKey), privateKey: await read(privateKey) });
 }
 
-/** Changes with the files behind the paths, also through links. */
-async function fingerprintOf({ publicKey, privateKey }: JwtOptions): Promise<string> {
-  const parts: string[] = [];
-  for (const path of [publicKey, privateKey]) {
-    if (path === undefined) continue;
-    const found = await stat(path).catch(() => undefined);
-    parts.push(found === undefined ? "missing" : `${found.ino} ${found.size} ${found.mtimeMs}`);
-  }
-  return parts.join(", ");
+function keyFiles({ publicKey, privateKey }: JwtOptions): string[] {
+  return [publicKey, privateKey].filter((path) => path !== undefined);
 }

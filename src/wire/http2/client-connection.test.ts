@@ -169,7 +169,7 @@ for (const [name, bytes] of Object.entries(violations)) {
     const { closed, reasons } = connect(near);
     far.write(bytes);
     await closed;
-    assert.match(reasons[0]!, /the server broke HTTP\/2's rules/);
+    assert.match(reasons[0]!, /the server violated HTTP\/2/);
   });
 }
 

@@ -1,10 +1,17 @@
-// The client side of a connection whose streams carry bodies of any length in both directions, for a proxy that shares
-// it among many clients. `client/light` has a smaller one, for unary calls.
+// The client side of an HTTP/2 connection, for the reverse proxy and for `client/light`.
 import { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { assert, BriefMap, type Clock } from "../../platform/base/index.ts";
+import { assert, BriefMap } from "../../platform/base/index.ts";
 import { Exchange, type ResponseReceiver } from "./client-exchange.ts";
-import { checkOrder, checkSize, protocolError, windowOverflow } from "./client-rules.ts";
+import type { ClientConnectionOptions } from "./client-options.ts";
+import {
+  checkOrder,
+  checkSize,
+  controlFlood,
+  misplacedHeaders,
+  protocolError,
+  windowOverflow,
+} from "./client-rules.ts";
 import { ConnectionError, ErrorCode, StreamError } from "./error-code.ts";
 import {
   clientPreface,
@@ -22,7 +29,7 @@ import { HeadCache } from "./head-cache.ts";
 import { type BlockBytes, HeaderBlocks } from "./header-blocks.ts";
 import { HpackDecoder } from "./hpack-decoder.ts";
 import type { OutgoingHeaders } from "./hpack-encoder.ts";
-import { type OnInternalError, throwLater } from "./internal-error.ts";
+import { throwLater } from "./internal-error.ts";
 import type { Http2Limits } from "./limits.ts";
 import { Slab } from "./outbox.ts";
 import { type Peer, peerOf } from "./peer.ts";
@@ -32,22 +39,6 @@ import { type ResponseHead, readResponseHead } from "./response-head.ts";
 import { Sender, type SenderHost } from "./sender.ts";
 import { decodeSettings, encodeSettings } from "./settings.ts";
 import type { Http2Stream, InPlaceBody, PullSource, StreamHost } from "./stream.ts";
-
-interface ClientConnectionEvents {
-  /** The server's SETTINGS have arrived: requests may be sent. */
-  onReady(): void;
-  /** No more requests can be sent; running ones may continue. Called once. */
-  onLeaving(reason: string): void;
-  /** Called once, when the socket is closed. */
-  onClosed(): void;
-}
-
-interface ClientConnectionOptions extends ClientConnectionEvents {
-  readonly clock: Clock;
-  readonly limits: Http2Limits;
-  /** @default throws the error as an uncaught exception */
-  readonly onInternalError?: OnInternalError | undefined;
-}
 
 type State = "greeting" | "open" | "leaving" | "closed";
 
@@ -77,6 +68,8 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
   #isFlushDue = false;
   #isPumpDue = false;
   #receivedChunks = 0;
+  /** Acknowledgements of PING and SETTINGS since the socket became congested. */
+  #unreadAcks = 0;
   #reason = "";
 
   constructor(socket: Duplex, options: ClientConnectionOptions) {
@@ -112,6 +105,11 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
   /** Whether requests can be sent, as long as the server allows more streams. */
   get isOpen(): boolean {
     return this.#state === "open";
+  }
+
+  /** Whether the server allows another stream. */
+  get hasFreeStream(): boolean {
+    return this.isOpen && this.#streams.size < this.#streamsMax;
   }
 
   get openStreams(): number {
@@ -151,6 +149,20 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
   /** Accepts no more requests, and closes once the running ones are done. */
   leave(): void {
     this.#leave("the client leaves");
+  }
+
+  /** Any received frame shows that the server is alive: see `receivedChunks`. */
+  ping(): void {
+    this.#sender.control(FrameType.ping, 0, Buffer.alloc(8));
+  }
+
+  /** Sends GOAWAY and closes the socket. */
+  close(reason: string, code: ErrorCode = ErrorCode.noError): void {
+    const payload = Buffer.alloc(8);
+    putUint32(payload, 4, code);
+    this.#sender.control(FrameType.goAway, 0, payload);
+    this.#flush();
+    this.destroy(reason);
   }
 
   destroy(reason: string): void {
@@ -280,7 +292,7 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
       if ((flags & Flag.ack) === 0) this.#onSettings(payload);
     } else if (type === FrameType.ping) {
       checkSize(payload.length === 8, "PING");
-      if ((flags & Flag.ack) === 0) this.#sender.control(FrameType.ping, Flag.ack, payload);
+      if ((flags & Flag.ack) === 0) this.#acknowledge(FrameType.ping, payload);
     } else if (type === FrameType.goAway) {
       checkSize(payload.length >= 8, "GOAWAY");
       this.#onGoAway(uint31(payload, 0));
@@ -301,11 +313,18 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
     ) {
       throw new ConnectionError(ErrorCode.flowControlError, "SETTINGS overflow a stream window");
     }
-    this.#sender.control(FrameType.settings, Flag.ack, Buffer.alloc(0));
+    this.#acknowledge(FrameType.settings, Buffer.alloc(0));
     this.#sender.pump();
-    if (this.#state !== "greeting") return;
-    this.#state = "open";
-    this.#options.onReady();
+    if (this.#state === "greeting") {
+      this.#state = "open";
+      this.#options.onReady();
+    } else this.#options.onSettings?.();
+  }
+
+  #acknowledge(type: number, payload: Buffer): void {
+    this.#unreadAcks = this.#sender.isCongested ? this.#unreadAcks + 1 : 0;
+    if (this.#unreadAcks > this.#limits.controlBurst) throw controlFlood();
+    this.#sender.control(type, Flag.ack, payload);
   }
 
   /** The server did not process streams after the one that it names. */
@@ -330,15 +349,17 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
     // Also decoded for streams that have ended, as the compression table must stay in step.
     const stream = this.#streams.get(streamId);
     let head: ResponseHead | undefined;
+    let flaw = "peer header list size exceeded limit";
     try {
       head = this.#heads.find(bytes, start, end) ?? this.#heads.read(bytes, start, end);
     } catch (error) {
       if (!(error instanceof StreamError)) throw error;
+      flaw = error.message;
     }
     if (stream === undefined) return;
     const isHead = !stream.hasHead;
     if (head === undefined || isHead !== head.status > 0 || !(isHead || isLast)) {
-      this.#fail(stream, ErrorCode.protocolError);
+      this.#fail(stream, ErrorCode.protocolError, head === undefined ? flaw : misplacedHeaders(isHead));
       return;
     }
     if (isHead && head.status < 200) return;
@@ -366,11 +387,11 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
     stream.receiveWindowBytes -= frameBytes;
     stream.unreadBytes += frameBytes;
     if (stream.receiveWindowBytes < 0) {
-      this.#fail(stream, ErrorCode.flowControlError);
+      this.#fail(stream, ErrorCode.flowControlError, "server exceeded the flow-control window");
       return;
     }
     if (!stream.hasHead || stream.isRemoteEnded) {
-      this.#fail(stream, ErrorCode.protocolError);
+      this.#fail(stream, ErrorCode.protocolError, "server sent data before headers");
       return;
     }
     if (frameBytes > to - from) this.consume(stream, frameBytes - (to - from));
@@ -392,9 +413,11 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
     this.#close(stream);
   }
 
-  /** The server broke a rule on this stream. */
-  #fail(stream: Exchange, code: ErrorCode): void {
+  /** The server violated the protocol on this stream. */
+  #fail(stream: Exchange, code: ErrorCode, reason: string): void {
     this.#sender.resetStream(stream.id, code);
+    this.#close(stream);
+    stream.response.onViolation?.(reason);
     this.#abandon(stream, code);
   }
 
@@ -451,11 +474,8 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
       this.#reader.push(chunk);
     } catch (error) {
       if (!(error instanceof ConnectionError)) throw error;
-      const payload = Buffer.alloc(8);
-      putUint32(payload, 4, error.code);
-      this.#sender.control(FrameType.goAway, 0, payload);
-      this.#flush();
-      this.destroy(`the server broke HTTP/2's rules: ${error.message}`);
+      this.close(`the server violated HTTP/2: ${error.message}`, error.code);
+      this.#options.onProtocolError?.(error.message);
     }
   };
 

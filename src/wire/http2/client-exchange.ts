@@ -8,6 +8,8 @@ import { Http2Stream, type StreamHost, type StreamReceiver } from "./stream.ts";
 export interface ResponseReceiver extends StreamReceiver {
   /** The response's head, or its trailers. `isLast`: nothing follows. */
   onHead(head: ResponseHead, isLast: boolean): void;
+  /** The response is malformed; `onReset` follows. */
+  onViolation?(reason: string): void;
 }
 
 /** A request and its response. */

@@ -21,11 +21,13 @@ export function checkOrder(
   if (isGreeting && (type !== FrameType.settings || (flags & Flag.ack) !== 0)) {
     throw protocolError("the first frame is not SETTINGS");
   }
-  if (type === FrameType.pushPromise) throw protocolError("server pushes, though told not to");
+  if (type === FrameType.pushPromise) throw protocolError("server pushes although push is disabled");
   const isContinued = type === FrameType.continuation && streamId === openBlockId;
   if ((openBlockId !== undefined || type === FrameType.continuation) && !isContinued) {
-    throw protocolError("a header block is interrupted, or was never begun");
+    throw protocolError("a header block is not finished, or was never started");
   }
+  const isOfConnection = type === FrameType.settings || type === FrameType.ping || type === FrameType.goAway;
+  if (isOfConnection && streamId !== 0) throw protocolError("a connection-level frame has a stream ID");
   const isOfStream = type <= FrameType.rstStream && type !== FrameType.priority;
   if (isOfStream && (streamId === 0 || streamId >= nextStreamId)) {
     throw protocolError(`stream ${streamId} was never opened`);
@@ -42,4 +44,16 @@ export function windowOverflow(): ConnectionError {
 
 export function checkSize(isRight: boolean, frame: string): void {
   if (!isRight) throw new ConnectionError(ErrorCode.frameSizeError, `${frame} has a wrong length`);
+}
+
+export function controlFlood(): ConnectionError {
+  return new ConnectionError(
+    ErrorCode.enhanceYourCalm,
+    "server does not read the acknowledgements of PING and SETTINGS",
+  );
+}
+
+/** Describes a valid header block that cannot be at this position of a response. */
+export function misplacedHeaders(isFirst: boolean): string {
+  return isFirst ? "malformed header: missing HTTP status" : "server sent headers in the middle of a response";
 }

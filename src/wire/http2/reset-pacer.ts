@@ -1,4 +1,4 @@
-import type { Clock } from "../../platform/base/index.ts";
+import type { Clock, Timer } from "../../platform/base/index.ts";
 import type { Http2Limits } from "./limits.ts";
 
 const intervalMs = 1_000;
@@ -14,6 +14,7 @@ export class ResetPacer {
   readonly #waiting: (() => void)[] = [];
   /** A leaky bucket, as at the server. */
   #recent = 0;
+  #timer: Timer | undefined;
 
   constructor(clock: Pick<Clock, "after">, limits: Http2Limits) {
     this.#clock = clock;
@@ -35,6 +36,7 @@ export class ResetPacer {
   /** The connection is closed. */
   clear(): void {
     this.#waiting.length = 0;
+    this.#timer?.cancel();
   }
 
   #sendDue(): void {
@@ -46,7 +48,7 @@ export class ResetPacer {
   }
 
   #leakLater(): void {
-    this.#clock.after(intervalMs, () => {
+    this.#timer = this.#clock.after(intervalMs, () => {
       this.#recent = Math.max(0, this.#recent - this.#limits.resetsPerSecond / 2);
       this.#sendDue();
       if (this.#recent > 0) this.#leakLater();

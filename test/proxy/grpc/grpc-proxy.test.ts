@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
+import { fetchPage } from "../../../src/admin/fetch-page.ts";
 import { TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { etcdserverpb, services, v3electionpb, v3lockpb } from "../../../src/wire/protobuf/index.ts";
 import { logIn, startUsers } from "../../server/auth/support/users.ts";
@@ -213,6 +214,13 @@ test("TLS on both sides, with client certificates", async (t) => {
   assert.equal((await ctl(...own, "put", "a", "1")).stdout, "OK\n");
   assert.equal((await ctl(...own, "get", "a")).stdout, "a\n1\n");
   assert.notEqual((await ctl("--insecure-skip-tls-verify", "get", "a")).exit, 0);
+
+  // The member's endpoint is an IP address, which is not valid as SNI.
+  assert.match(member.endpoint, /^127\.0\.0\.1:/);
+  const tls = { certFile: client.cert, keyFile: client.key, insecureSkipVerify: true };
+  const metrics = await fetchPage({ endpoints: [`https://${address}`], tls }, { path: "/metrics", timeoutMs: 20_000 });
+  assert.equal(metrics.status, 200, metrics.text);
+  assert.match(metrics.text, /^etcd_server_has_leader 1$/m);
 });
 
 test("the flags are those of upstream etcd, with the same types and defaults", async (t) => {

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { readFile, stat } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { type AddressInfo, createServer } from "node:net";
 import type { TestContext } from "node:test";
 import { type ConnectionOptions, connect, type TLSSocket } from "node:tls";
@@ -51,10 +51,6 @@ export async function openKeeper(
     clock: new RealClock(),
     logger: new LogLines(),
     readFile: (path) => readFile(path),
-    fingerprintOf: async (path) => {
-      const { ino, size, mtimeNs } = await stat(path, { bigint: true });
-      return `${ino} ${size} ${mtimeNs}`;
-    },
     ...options,
   });
   t.after(() => keeper.stop());

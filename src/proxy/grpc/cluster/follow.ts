@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import type { TlsOptions } from "../../../client/light/index.ts";
 import type { Clock, Logger } from "../../../platform/base/index.ts";
-import { fingerprintOf } from "../../../platform/tls/index.ts";
+import { FileWatcher } from "../../../platform/reload/index.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import { proxyLimits } from "../limits.ts";
 import type { Cluster } from "./cluster.ts";
@@ -20,21 +20,13 @@ interface FollowDeps {
 export function followFiles(cluster: Cluster, tls: TlsOptions | undefined, { clock, logger }: FollowDeps): void {
   const files = [tls?.caFile, tls?.certFile, tls?.keyFile].filter((file) => file !== undefined);
   if (files.length === 0) return;
-  // A file is missing for a moment while it is replaced.
-  const look = () => Promise.all(files.map((file) => fingerprintOf(file).catch(() => "")));
-  let known = look();
-  const later = (): void => {
-    clock.after(proxyLimits.fileLookMs, async () => {
-      const seen = await look();
-      const isChanged = String(seen) !== String(await known);
-      if (isChanged && (await reloadFiles(cluster, tls?.certFile ?? "", logger))) {
-        known = Promise.resolve(seen);
-        logger.info("read the TLS files for the cluster again", { files });
-      }
-      later();
-    });
+  const onChange = async (): Promise<"retry" | undefined> => {
+    if (!(await reloadFiles(cluster, tls?.certFile ?? "", logger))) return "retry";
+    logger.info("read the TLS files for the cluster again", { files });
+    return undefined;
   };
-  later();
+  const options = { clock, pollIntervalMs: proxyLimits.filePollIntervalMs };
+  void FileWatcher.open(files, options).then((watcher) => watcher.start({ onChange }));
 }
 
 /** Connects again with the current TLS files, or logs why not. @param certFile - empty if there is none */

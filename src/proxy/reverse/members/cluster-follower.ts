@@ -1,6 +1,6 @@
 import { type Clock, idText, type Logger, type Timer } from "../../../platform/base/index.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
-import { ask } from "../upstream/ask.ts";
+import { ask } from "../upstream/own-call.ts";
 import { type KnownCluster, knownFrom, type ListedCluster } from "./known-cluster.ts";
 import type { MemberPool } from "./member-pool.ts";
 

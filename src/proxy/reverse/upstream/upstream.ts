@@ -3,9 +3,9 @@ import { type Clock, type Logger, type MonotonicMs, StatusCode, type Timer } fro
 import { Http2ClientConnection, type OnInternalError } from "../../../wire/http2/index.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import { memberHttp2Limits, upstreamLimits } from "../limits.ts";
-import { ask, RejectionError } from "./ask.ts";
 import { type Health, judge } from "./classify-health.ts";
 import { LivenessCheck } from "./liveness-check.ts";
+import { ask, RejectionError } from "./own-call.ts";
 
 const { Status } = services["etcdserverpb.Maintenance"];
 const { StatusRequest } = etcdserverpb;

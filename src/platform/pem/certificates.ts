@@ -1,5 +1,8 @@
-import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
+import type { KeyObject, X509Certificate } from "node:crypto";
 import { type PemBlock, pemBlocks, type TlsFile, TlsFileError } from "./pem.ts";
+
+/** Loaded on first use: etcdctl starts without it. */
+const crypto = () => process.getBuiltinModule("node:crypto");
 
 const certificateLabels: ReadonlySet<string | undefined> = new Set([
   undefined,
@@ -28,7 +31,7 @@ function parsed(
   { number, of }: { readonly number: number; readonly of: number },
 ): X509Certificate {
   try {
-    return new X509Certificate(der);
+    return new (crypto().X509Certificate)(der);
   } catch (cause) {
     const which = of === 1 ? "the certificate" : `certificate ${number} of ${of}`;
     throw new TlsFileError(file, `${which} in it is damaged or cut off`, { cause });
@@ -48,7 +51,7 @@ export function readKey(file: TlsFile, bytes: Buffer): KeyObject {
   }
   for (const type of keyForms(block)) {
     try {
-      return createPrivateKey({ key: block.der, format: "der", type });
+      return crypto().createPrivateKey({ key: block.der, format: "der", type });
     } catch {
       // The key may have another form.
     }
@@ -78,9 +81,11 @@ export interface Identity {
   readonly key: KeyObject;
 }
 
+export class KeyMismatchError extends TlsFileError {}
+
 /**
  * A certificate with its key. In the file, the certificate may follow its issuers.
- * @throws {TlsFileError} If the key belongs to no certificate in the file.
+ * @throws {KeyMismatchError} If the key belongs to no certificate in the file.
  */
 export function identityOf(
   cert: { readonly file: TlsFile; readonly bytes: Buffer },
@@ -91,7 +96,7 @@ export function identityOf(
   const leaf = certificates.find((certificate) => certificate.checkPrivateKey(privateKey));
   if (leaf === undefined) {
     const { path, setting } = cert.file;
-    throw new TlsFileError(key.file, `it is not the key of the certificate in ${path} (${setting})`);
+    throw new KeyMismatchError(key.file, `it is not the key of the certificate in ${path} (${setting})`);
   }
   const chain = [leaf, ...certificates.filter((certificate) => certificate !== leaf)];
   return { leaf, chain, key: privateKey };

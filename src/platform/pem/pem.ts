@@ -4,10 +4,12 @@
 /** The contents of a file cannot be used for TLS; the message names the file and its setting. */
 export class TlsFileError extends Error {
   override readonly name = "TlsFileError";
+  readonly path: string;
   readonly reason: string;
 
   constructor(file: TlsFile, reason: string, options?: ErrorOptions) {
     super(`Cannot use ${file.path} (${file.setting}): ${reason}`, options);
+    this.path = file.path;
     this.reason = reason;
   }
 }

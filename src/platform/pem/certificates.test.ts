@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { generateKeyPairSync } from "node:crypto";
 import { test } from "node:test";
+import { TestCa } from "../tls/testing/test-ca.ts";
 import { identityOf, readCertificates, readKey } from "./certificates.ts";
-import { TestCa } from "./testing/test-ca.ts";
 
 const file = { setting: "--cert-file", path: "a.crt" };
 

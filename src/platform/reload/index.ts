@@ -1,0 +1,2 @@
+export { FileWatcher } from "./file-watcher.ts";
+export { readFingerprintSync } from "./fingerprint.ts";
