@@ -81,6 +81,7 @@ export class LogContents {
     const place = entry.index - this.start.index - 1;
     if (place < 0) {
       if (place === -1) this.#startTerm = entry.term;
+      this.entries.length = 0;
       this.lastIndex = entry.index;
       return undefined;
     }

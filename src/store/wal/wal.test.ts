@@ -232,6 +232,16 @@ test("a snapshot from the leader replaces entries that it does not include", asy
   await assert.rejects(open(disk), hasCode("snapshot-needed"));
 });
 
+test("entries after a snapshot stay replaced when the entries that replaced them end at the snapshot", async () => {
+  const disk = await newDisk();
+  const wal = await create(disk);
+  await wal.append({ entries: entries(1, 10), hardState: hardState(7) });
+  await wal.append({ entries: entries(8, 9, 2), hardState: hardState(9, { term: 2 }) });
+  await wal.saveSnapshot({ index: 9, term: 2 });
+  await wal.close();
+  assert.deepEqual((await readBack(disk, { start: { index: 9, term: 2 } })).entries, []);
+});
+
 test("old segments are removed up to a snapshot, oldest first, and some are kept", async () => {
   const disk = await newDisk();
   const wal = await create(disk, { segmentBytes: 1024 });
