@@ -29,6 +29,17 @@ test("texts without a line in common are replaced, also large ones, without dela
   assert.equal(diffLines(lines("a"), lines("b")).length, 40_000);
 });
 
+test("beyond the limit of differences, common first and last lines are still unchanged", () => {
+  const text = (word: string) =>
+    ["first", ...Array.from({ length: 3_000 }, (_, n) => `${word}${n}`), "last"].join("\n");
+  const same = diffLines(text("a"), text("b")).filter(({ kind }) => kind === "same");
+  assert.deepEqual(
+    same.map(({ text }) => text),
+    ["first", "last"],
+  );
+  assert.equal(side(text("a"), text("b"), "added"), text("b"));
+});
+
 test("equal lines far from a difference are folded", () => {
   const before = Array.from({ length: 20 }, (_, n) => String(n)).join("\n");
   const parts = foldDiff(diffLines(before, before.replace("\n10\n", "\nten\n")));
