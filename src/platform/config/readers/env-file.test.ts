@@ -16,7 +16,7 @@ test("every setting but version is read from a line of its variable", () => {
   }
 });
 
-test("values follow systemd's rules even where ini has others", () => {
+test("values follow systemd's rules, not those of INI files", () => {
   const cases: [string, string][] = [
     ["a ; b # c", "a ; b # c"],
     ["true", "true"],

@@ -1,11 +1,7 @@
 // A configuration file in environment style: the same lines that systemd reads through EnvironmentFile=.
-//
-// The ini package and systemd have different rules for quotes (JSON), comments at the end of a line, continued lines,
-// sections and lists. So the text is first parsed by systemd's rules. Then each assignment goes through ini in the one
-// form that means the same to both: NAME="JSON string in ASCII", on a separate line.
-import { parse as parseIni } from "ini";
+// The `ini` package cannot read them: it has other rules for quotes, trailing comments and continued lines.
 import type { ConfigWarning, ParsedSource } from "./parsed-source.ts";
-import { type Assignment, scanAssignments } from "./systemd-assignments.ts";
+import { scanAssignments } from "./systemd-assignments.ts";
 import { readVariables, type Variable } from "./variables.ts";
 
 const validName = /^[A-Za-z_][A-Za-z0-9_]*$/;
@@ -35,7 +31,7 @@ export function readEnvironmentFile(text: string, path: string, reader: LineRead
     }
     variables.push({
       name,
-      value: valueThroughIni(assignment),
+      value: assignment.value,
       source: { kind: "file", style: "environment", path, line, key: name },
     });
   }
@@ -57,16 +53,4 @@ export function passedOverAdvice(name: string): string | undefined {
     return "systemd passes over the first line, as the file begins with a byte-order mark: save it without one";
   }
   return undefined;
-}
-
-/** Ini converts the words true, false and null to JavaScript's values, hence the `String`. */
-function valueThroughIni(assignment: Assignment): string {
-  return String(parseIni(`value=${asciiJson(assignment.value)}`).value);
-}
-
-function asciiJson(value: string): string {
-  return JSON.stringify(value).replace(
-    /[^\x20-\x7e]/g,
-    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
 }
