@@ -2,10 +2,12 @@
 // write and read one value. `value` is always an expression for the value.
 import type { FieldSchema, FieldType } from "./schema.ts";
 
+/** 0 varint, 1 eight bytes, 2 length-delimited. */
+type WireType = 0 | 1 | 2;
+
 interface FieldCode {
   readonly tsType: string;
-  /** Wire type: 0 varint, 2 length-delimited. */
-  readonly wireType: 0 | 2;
+  readonly wireType: WireType;
   /** For fields with implicit presence; undefined for messages, whose default is created when needed. */
   readonly zero: string | undefined;
   isSet(value: string): string;
@@ -42,6 +44,13 @@ function varint64(reader: string): FieldCode {
     read: (where) => `reader.${reader}(${where})`,
   };
 }
+
+const fixed64: FieldCode = {
+  ...varint64("fixed64"),
+  wireType: 1,
+  size: () => "8",
+  write: (value) => `at -= 8; into.writeBigUInt64LE(${value}, at);`,
+};
 
 const bool: FieldCode = {
   tsType: "boolean",
@@ -103,6 +112,8 @@ export function codeOf(type: FieldType): FieldCode {
       return bool;
     case "uint32":
       return varint("uint32");
+    case "fixed64":
+      return fixed64;
     case "int64":
       return type.held === "number" ? varint("int64Number") : varint64("int64");
     case "uint64":
@@ -125,7 +136,7 @@ export function absentValue(field: FieldSchema): string | undefined {
   return zero ?? `${tsType}.create()`;
 }
 
-export function tagOf(field: FieldSchema, wireType: 0 | 2): number {
+export function tagOf(field: FieldSchema, wireType: WireType): number {
   return field.number * 8 + wireType;
 }
 

@@ -38,17 +38,23 @@ ${properties.join("\n")}
 `;
 }
 
+/** Descriptors give the type of the value; only the codec knows that a uint64 is encoded as fixed64. */
+function descriptorType(type: FieldSchema["type"]): string {
+  if (type.kind !== "scalar") return type.kind;
+  return type.scalar === "fixed64" ? "uint64" : type.scalar;
+}
+
 function emitDescriptor(field: FieldSchema): string {
   const { type } = field;
   const parts = [
     `protoName: ${JSON.stringify(field.protoName)}`,
     `name: ${JSON.stringify(field.name)}`,
     `number: ${field.number}`,
-    `type: ${JSON.stringify(type.kind === "scalar" ? type.scalar : type.kind)}`,
+    `type: ${JSON.stringify(descriptorType(type))}`,
   ];
   if (type.kind === "enum") parts.push(`values: ${type.target.tsName}`);
   else if (type.kind === "message") parts.push(`codec: () => ${type.target.tsName}`);
-  else if (type.scalar === "int64" || type.scalar === "uint64") parts.push(`held: "${type.held}"`);
+  else if (type.scalar.endsWith("64")) parts.push(`held: "${type.held}"`);
   parts.push(`repeated: ${field.repeated}`, `presence: "${field.presence}"`);
   if (field.oneof !== undefined) parts.push(`oneof: "${field.oneof}"`);
   if (field.mapEntries) parts.push("mapEntries: true");

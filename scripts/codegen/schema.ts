@@ -7,7 +7,7 @@ import { camelCase, enumName, messageName } from "./names.ts";
 /** Declares only custom options, and imports a file of protoc's that is not needed here. */
 const optionsFile = "options.proto";
 
-type ScalarType = "bytes" | "string" | "bool" | "uint32" | "int64" | "uint64";
+type ScalarType = "bytes" | "string" | "bool" | "uint32" | "int64" | "uint64" | "fixed64";
 
 /** A message or enum that a field refers to. */
 export interface TypeReference {
@@ -159,13 +159,14 @@ function fieldType(field: protobuf.FieldBase, scalarName: string): FieldType {
     case "string":
     case "bool":
     case "uint32":
+    case "fixed64":
     case "int64":
     case "uint64": {
       const held = field.options?.jstype === "JS_NUMBER" ? "number" : "bigint";
       return { kind: "scalar", scalar: scalarName, held };
     }
     default:
-      throw new Error(`Cannot generate ${field.fullName}: type ${scalarName} is not used by etcd's API`);
+      throw new Error(`Cannot generate ${field.fullName}: type ${scalarName} is not supported`);
   }
 }
 
@@ -201,10 +202,10 @@ function entrySchema(field: protobuf.MapField): MessageSchema {
   };
 }
 
-/** Only numbers are packed, not types with a length prefix. */
+/** Only varints are packed. */
 function isVarint(type: FieldType): boolean {
   if (type.kind !== "scalar") return type.kind === "enum";
-  return type.scalar !== "bytes" && type.scalar !== "string";
+  return type.scalar !== "fixed64" && type.scalar !== "bytes" && type.scalar !== "string";
 }
 
 function fieldSchema(field: protobuf.Field): FieldSchema {

@@ -174,6 +174,11 @@ export class Reader {
     return unsigned[0]!;
   }
 
+  fixed64(where: string): bigint {
+    this.#skipBytes(8, where);
+    return this.#bytes.readBigUInt64LE(this.at - 8);
+  }
+
   /** An int64 in decimal. */
   int64Text(where: string): string {
     this.#varint(where);

@@ -69,6 +69,6 @@ export function aroundNow(): { readonly from: Date; readonly to: Date } {
   return { from: new Date(Date.now() - hourMs), to: new Date(Date.now() + hourMs) };
 }
 
-function newKeys(): { readonly publicKey: KeyObject; readonly privateKey: KeyObject } {
+export function newKeys(): { readonly publicKey: KeyObject; readonly privateKey: KeyObject } {
   return generateKeyPairSync("ec", { namedCurve: "P-256" });
 }

@@ -5,6 +5,7 @@ export * as healthpb from "./healthpb.ts";
 export * as leasepb from "./leasepb.ts";
 export * as membershippb from "./membershippb.ts";
 export * as mvccpb from "./mvccpb.ts";
+export * as otlp from "./otlp.ts";
 export * as pprof from "./pprof.ts";
 export * as raftpb from "./raftpb.ts";
 export * as snappb from "./snappb.ts";
