@@ -44,7 +44,7 @@ test("when all survivors of five campaign at once, one of them is elected in tha
   assert.equal(cluster.node(2).term, term + 1);
 });
 
-test("a pre-candidate carries on if the other has a higher id and will withdraw", () => {
+test("a pre-candidate keeps campaigning if the other has a higher id and will withdraw", () => {
   const { member, ask } = asking();
   const [response] = ask(2, { context: lowerIdFirst });
   assert.equal(response?.reject, false);
@@ -66,7 +66,7 @@ test("a vote that arrives after the withdrawal does not count", () => {
   assert.deepEqual([member.node.role, member.node.term], ["follower", term]);
 });
 
-test("a pre-candidate does not withdraw for a member it refuses", () => {
+test("a pre-candidate does not withdraw for a member whose pre-vote it rejects", () => {
   const { member, ask } = asking();
   const [response] = ask(2, { index: 0 });
   assert.equal(response?.reject, true);

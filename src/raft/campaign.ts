@@ -4,7 +4,9 @@ import { votersOf } from "./membership.ts";
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from "./transitions.ts";
 import { type Message, MessageType, noMember } from "./types.ts";
 
-/** Context of vote requests in a leadership transfer: voters grant them although they still hear the old leader. */
+/**
+ * Context of vote requests in a leadership transfer: voters grant them even if the old leader's lease has not expired.
+ */
 export const campaignTransfer: Buffer = Buffer.from("CampaignTransfer", "latin1");
 
 /** Context of the appliance's pre-votes: the sender withdraws when it grants a pre-vote to a lower id. */
@@ -19,7 +21,7 @@ export function hup(core: Core, kind: CampaignKind): void {
     core.info("cannot campaign: not a voter, or a snapshot is pending");
     return;
   }
-  // A member that lags behind on configuration changes could win under a configuration that is no longer in force.
+  // A member that lags behind on configuration changes could win under a configuration that is no longer in effect.
   if (core.log.hasUnappliedConfChange()) {
     core.info("cannot campaign: a configuration change is committed but not applied");
     return;
@@ -56,7 +58,7 @@ const contexts = {
 /**
  * Two simultaneous pre-candidates would grant each other's pre-vote, and then each vote for itself. So one withdraws:
  * the one with the higher id or, if the other does not know this rule, the one that does. That changes neither term nor
- * vote, as if all answers had been lost. Call it with a pre-vote request that is granted.
+ * vote, as if all responses had been lost. Call it with a pre-vote request that is granted.
  */
 export function withdrawFor(core: Core, { from, context }: Message): void {
   if (core.role.kind !== "preCandidate") return;

@@ -88,7 +88,7 @@ test("the transition and the number of changes decide between a simple and a joi
   }
 });
 
-test("changes that do not fit the configuration are refused with their reason", () => {
+test("changes that do not fit the configuration are rejected with their reason", () => {
   const joint = enterJoint(membership([1n, 2n]), [single("removeNode", 2n)], false);
   const cases: [() => Membership, RegExp][] = [
     [() => changeSimply(membership([1n]), [single("removeNode", 1n)]), /removes all voters/],
@@ -104,7 +104,7 @@ test("changes that do not fit the configuration are refused with their reason", 
   }
 });
 
-test("a change of member 0 has been refused by the state machine and has no effect", () => {
+test("a change of member 0 has been rejected by the state machine and has no effect", () => {
   const from = membership([1n], [2n]);
   const next = changeSimply(from, [single("removeNode", 0n)]);
   assert.equal(described(next), described(from));

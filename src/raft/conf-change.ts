@@ -22,15 +22,15 @@ export function asConfChangeV2(change: ConfChange | ConfChangeV2): ConfChangeV2 
   };
 }
 
-/** True if the change only asks to leave the current joint configuration. */
+/** True if the change only leaves the current joint configuration. */
 export function leavesJoint(change: ConfChangeV2): boolean {
   return change.transition === ConfChangeTransition.auto && change.changes.length === 0;
 }
 
 /**
  * The configuration after a committed change.
- * @throws {RaftError} `invalidConfChange` if the change does not fit the configuration; proposing should have refused
- * it.
+ * @throws {RaftError} `invalidConfChange` if the change is invalid for the configuration; it should have been rejected
+ * when proposed.
  */
 export function changeMembership(membership: Membership, change: ConfChangeV2): Membership {
   if (leavesJoint(change)) return leaveJoint(membership);

@@ -13,10 +13,10 @@ export interface FollowerState {
   leader: bigint;
 }
 
-/** Asks for votes or, as a pre-candidate, whether it would get them. */
+/** Requests votes or, as a pre-candidate, pre-votes. */
 export interface CampaignState {
   readonly kind: "preCandidate" | "candidate";
-  /** The first answer of each member. */
+  /** The first response of each member. */
   readonly ballots: Map<bigint, boolean>;
 }
 
@@ -27,31 +27,31 @@ export interface LeaderState {
   readonly readOnly: ReadOnlyQueue;
   /** Reads that arrived before this leader's first commit of its term, and so before it knows the commit index. */
   pendingReads: ReadRequest[];
-  /** The target of a leadership transfer; 0n: none. Proposals are refused meanwhile. */
+  /** The target of a leadership transfer; 0n: none. Proposals are rejected meanwhile. */
   transferee: bigint;
   /** No further configuration change may be proposed until the entry at this index is applied. */
   pendingConfIndex: number;
   /** Data bytes of entries proposed in this term and not yet committed. */
   uncommittedBytes: number;
-  /** Followers are to be sent an append at the end of this turn: new entries, or a new commit index. */
+  /** Followers are to be sent an append at the end of this batch of inputs: new entries, or a new commit index. */
   broadcastDue: boolean;
-  /** That append tells all followers the commit index, even those that do not wait for it. */
+  /** That append sends the commit index to all followers, even those that do not wait for it. */
   commitDue: boolean;
-  /** The last broadcast did not tell the commit index to a follower that could have received it. */
+  /** The last broadcast did not send the commit index to a follower that could have received it. */
   commitOwed: boolean;
 }
 
 type RoleState = FollowerState | CampaignState | LeaderState;
 
 export interface ReadState {
-  /** The state machine may answer the read once it has applied this index. */
+  /** The state machine may serve the read once it has applied this index. */
   readonly index: number;
   readonly context: Buffer;
 }
 
 /**
- * The state that all roles share. The files beside this one are functions over it, one file a role; `RaftNode` owns it.
- * A member votes once a term; the term never decreases.
+ * The state that all roles share. The other files here contain functions over it, one file per role; `RaftNode` owns
+ * it. A member votes once per term; the term never decreases.
  */
 export class Core {
   readonly settings: RaftSettings;
@@ -63,11 +63,14 @@ export class Core {
   membership: Membership;
   /** The newest snapshot available for followers whose entries were compacted away. */
   snapshot: Snapshot | undefined;
-  /** Ticks since the leader was last heard, the last campaign began or, for a leader, the last check-quorum round. */
+  /**
+   * Ticks since the last message from the leader, the last campaign began or, for a leader, the last check-quorum
+   * round.
+   */
   electionElapsed = 0;
   heartbeatElapsed = 0;
   electionTimeoutTicks = 0;
-  /** What is on disk. Messages that name a newer term or vote wait for it. */
+  /** The persisted term and vote. Messages that depend on a newer term or vote wait until it is persisted. */
   durableTerm: number;
   durableVote: bigint;
   readStates: ReadState[] = [];
@@ -120,7 +123,7 @@ export class Core {
     return quorumVote(this.membership, (id) => ballots.get(id));
   }
 
-  /** Returns a confirmed read to the member that asked for it. */
+  /** Returns a confirmed read to the member that requested it. */
   answerRead(request: ReadRequest, index: number): void {
     if (request.from === noMember || request.from === this.id) {
       this.readStates.push({ index, context: request.context });
@@ -139,7 +142,7 @@ export class Core {
   }
 }
 
-/** Member ids as logs show them. */
+/** Formats a member id for logs. */
 export function hex(id: bigint): string {
   return id.toString(16);
 }

@@ -1,12 +1,12 @@
 type RaftErrorCode =
   /** The leader expects entries here that this member no longer has. */
   | "commitBeyondLog"
-  /** The state on disk cannot have been written by a working member. */
+  /** The state on disk cannot have been written by a correct member. */
   | "corruptState"
-  /** A committed configuration change does not fit the current configuration. */
+  /** A committed configuration change is invalid for the current configuration. */
   | "invalidConfChange";
 
-/** Data was lost or corrupted here or on a peer. The member must stop: going on could undo acknowledged writes. */
+/** Data was lost or corrupted here or on a peer. The member must stop: continuing could undo acknowledged writes. */
 export class RaftError extends Error {
   override readonly name = "RaftError";
   readonly code: RaftErrorCode;

@@ -46,7 +46,7 @@ export function heedLeader(core: Core, message: Message): void {
   }
 }
 
-/** Asks the leader to transfer leadership to `target`, which the request names as its sender. */
+/** Asks the leader to transfer leadership to `target`, which is sent in the request's `from` field. */
 export function forwardTransfer(core: Core, follower: FollowerState, target: bigint): void {
   if (follower.leader === noMember) return;
   core.send({ type: MessageType.transferLeader, to: follower.leader, from: target });
@@ -115,7 +115,7 @@ function restore(core: Core, message: Message): boolean {
   const snapshot = message.snapshot!;
   const { index, term, confState } = snapshot.metadata;
   if (index <= core.log.committed) return false;
-  // A snapshot without this member is a mistake of the sender: with it, this member would never be brought up to date.
+  // A snapshot that omits this member is a bug in the sender: after restoring it, this member would never catch up.
   if (!names(confState, core.id)) return false;
   if (core.log.matches(index, term)) {
     core.log.commitTo(index);

@@ -1,7 +1,7 @@
 import type { Core, LeaderState } from "./core.ts";
 import { MessageType } from "./types.ts";
 
-/** Heartbeats carry the commit index, as far as the follower has the entries, and ask to confirm a read. */
+/** Heartbeats carry the commit index, capped at the follower's match index, and the context of a pending read. */
 export function broadcastHeartbeat(core: Core, leader: LeaderState, context: Buffer | undefined): void {
   for (const [to, progress] of leader.progress) {
     if (to === core.id) continue;

@@ -39,7 +39,7 @@ test("an acknowledgement frees every message at or below it", () => {
   assert.equal(inflights.count, 1);
 });
 
-test("making room forgets only as many of the oldest messages as necessary", () => {
+test("making room frees only as many of the oldest messages as necessary", () => {
   const inflights = window(3);
   inflights.makeRoom();
   for (const index of [2, 4, 7]) inflights.add(index, 0);

@@ -47,12 +47,12 @@ export class Inflights {
     this.#bytes += bytes;
   }
 
-  /** Forgets every message whose entries all lie at or below `index`. */
+  /** Frees every message whose entries are all at or below `index`. */
   freeUpTo(index: number): void {
     while (this.#count > 0 && this.#ring[this.#start * slotNumbers]! <= index) this.#freeFirst();
   }
 
-  /** Forgets just enough of the oldest appends to let one more through. */
+  /** Frees just enough of the oldest appends to let one more through. */
   makeRoom(): void {
     while (this.full) this.#freeFirst();
   }

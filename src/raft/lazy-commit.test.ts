@@ -1,5 +1,5 @@
-// With `lazyCommit` a leader does not tell every follower at once how far the log is committed: who learns it, and
-// when.
+// With `lazyCommit` a leader does not send a new commit index to every follower at once. These tests cover which
+// followers receive it, and when.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -35,7 +35,7 @@ function leaderOfThree(options = {}): LoneMember {
   return leader;
 }
 
-/** Both followers have stored the log up to `index`. Returns what the leader sends in answer. */
+/** Both followers have stored the log up to `index`. Returns what the leader sends in response. */
 function acknowledge(leader: LoneMember, index: number): Message[] {
   const messages = [2, 3].flatMap((id) => leader.receive(id, 1, { type: appResp, index }));
   assert.equal(leader.node.committedIndex, index);
@@ -47,7 +47,7 @@ function propose(leader: LoneMember, text: string): Message[] {
   return leader.settle();
 }
 
-test("a commit index that nobody waits for goes along with the next append", () => {
+test("a commit index that nobody waits for is piggybacked on the next append", () => {
   const leader = leaderOfThree();
   propose(leader, "a");
   assert.deepEqual(acknowledge(leader, 2), []);
@@ -59,7 +59,7 @@ test("a commit index that nobody waits for goes along with the next append", () 
   assert.equal(leader.node.owesCommit, false);
 });
 
-test("tellCommit sends it by itself, once", () => {
+test("sendCommit sends the commit index on its own, once", () => {
   const leader = leaderOfThree();
   propose(leader, "a");
   acknowledge(leader, 2);
@@ -73,7 +73,7 @@ test("tellCommit sends it by itself, once", () => {
   assert.deepEqual(leader.settle(), []);
 });
 
-test("a heartbeat still carries it", () => {
+test("a heartbeat still carries the commit index", () => {
   const leader = leaderOfThree();
   propose(leader, "a");
   acknowledge(leader, 2);

@@ -71,7 +71,7 @@ function handleAcknowledgement(
   }
 }
 
-/** Replicates without waiting to a follower that answered a probe, or has caught up with the log by a snapshot. */
+/** Switches a follower to the replicate state once it has acknowledged a probe or caught up through a snapshot. */
 function moveOn(core: Core, progress: Progress, index: number): void {
   const { state } = progress;
   switch (state.kind) {
@@ -79,7 +79,7 @@ function moveOn(core: Core, progress: Progress, index: number): void {
       progress.becomeReplicate();
       return;
     case "snapshot":
-      // The index of the snapshot does not matter, only that the log can go on from there.
+      // The index of the snapshot does not matter, only that the log can continue from there.
       if (progress.match + 1 >= core.log.firstIndex) progress.becomeReplicate();
       return;
     case "replicate":
@@ -107,7 +107,7 @@ function handleHeartbeatResponse(
   }
 }
 
-/** Raft thesis 3.10: bring the target up to date, then tell it to campaign at once. */
+/** Raft thesis 3.10: bring the target up to date, then make it campaign at once. */
 export function transferLeadership(core: Core, leader: LeaderState, target: bigint): void {
   const progress = leader.progress.get(target);
   if (progress === undefined || core.membership.learners.has(target)) return;
@@ -143,20 +143,20 @@ export function tickLeader(core: Core, leader: LeaderState): void {
   }
 }
 
-/** Whether a quorum was heard since the last call (raft thesis 6.2). Starts the next round. */
+/** Whether a quorum was active since the last call (raft thesis 6.2). Starts the next round. */
 function quorumActive(core: Core, leader: LeaderState): boolean {
   const vote = quorumVote(core.membership, (id) => id === core.id || leader.progress.get(id)?.recentActive === true);
   for (const [id, progress] of leader.progress) progress.recentActive = id === core.id;
   return vote === "won";
 }
 
-/** The transport could not send to the follower: appends sent ahead are probably lost. */
+/** The transport could not send to the follower: inflight appends are probably lost. */
 export function followerUnreachable(leader: LeaderState, id: bigint): void {
   const progress = leader.progress.get(id);
   if (progress?.state.kind === "replicate") progress.becomeProbe();
 }
 
-/** The transport has delivered a snapshot, or failed to. Probing starts when the follower is next heard. */
+/** The transport has delivered a snapshot, or failed to. Probing starts when the follower next responds. */
 export function snapshotSent(leader: LeaderState, id: bigint, ok: boolean): void {
   const progress = leader.progress.get(id);
   if (progress?.state.kind !== "snapshot") return;

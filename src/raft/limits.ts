@@ -1,7 +1,7 @@
-// The limits of the core, with their etcd source. A caller may lower most of them; the inequalities hold for any
+// The limits of the core, with their etcd equivalents. A caller may lower most of them; the inequalities hold for any
 // setting.
 
-/** etcd `election-timeout` / `heartbeat-interval` (1000 ms / 100 ms) at one tick a heartbeat. */
+/** etcd `election-timeout` / `heartbeat-interval` (1000 ms / 100 ms) with one tick per heartbeat. */
 export const electionTicksDefault = 10;
 export const heartbeatTicksDefault = 1;
 
@@ -37,5 +37,5 @@ export const uncommittedBytesMax = 1024 * 1024 * 1024;
  */
 export const pendingReadsMax = 65_536;
 
-/** Bytes an entry counts besides its data: term, index, type and their tags on the wire, rounded up. */
+/** Per-entry overhead in addition to its data: term, index, type and their tags on the wire, rounded up. */
 export const entryOverheadBytes = 24;

@@ -26,7 +26,7 @@ function snapshotAt(index: number, term: number): Snapshot {
   return { data: Buffer.from("state"), metadata: { index, term, confState: emptyConfState } };
 }
 
-test("an append whose predecessor does not match is refused", () => {
+test("an append whose predecessor does not match is rejected", () => {
   const log = logOf([1, 1]);
   assert.equal(log.maybeAppend({ index: 2, term: 2 }, [entry(2, 3)]), undefined);
   assert.equal(log.maybeAppend({ index: 3, term: 1 }, [entry(2, 4)]), undefined);
@@ -52,7 +52,7 @@ test("committed entries are never replaced", () => {
   assert.throws(() => log.maybeAppend({ index: 0, term: 0 }, [entry(2, 1)]), { name: "InvariantError" });
 });
 
-test("a write does not make the entries durable that have replaced its own", () => {
+test("a completed write does not mark the entries that replaced its own as durable", () => {
   const log = logOf([1]);
   log.maybeAppend({ index: 1, term: 1 }, [entry(1, 2)]);
   log.maybeAppend({ index: 1, term: 1 }, [entry(2, 2)]);
@@ -174,7 +174,7 @@ test("a slice holds as many entries as fit, and at least one", () => {
   );
 });
 
-test("the log knows its size, and where to cut to keep a given number of bytes", () => {
+test("the log tracks its size and finds the compaction index that keeps a given number of bytes", () => {
   const log = logOf([1, 1, 1, 1], 4, 4);
   const size = entryBytes(entry(1, 1));
   log.push(entry(1, 5, "twelve bytes"));

@@ -26,7 +26,7 @@ export function bytesOf(
  *
  *     base < first ... applied <= applying <= min(committed, durable) ... last
  *
- * - base: the entry before the first one held; only its index and term are known (a snapshot stands for it).
+ * - base: the entry before the first one held; only its index and term are known (a snapshot covers it).
  * - durable: the local disk has the entries up to here. Entries above are the unstable ones.
  * - committed: a quorum has the entries up to here, as far as this member knows.
  * - applying: entries up to here were handed out to be applied; applied: that has been done up to here.
@@ -145,7 +145,7 @@ export class RaftLog {
     return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && lastIndex >= this.lastIndex);
   }
 
-  /** Entries lo <= index < hi, cut after `bytesMax` but never before the first. Both bounds must lie in the log. */
+  /** Entries lo <= index < hi, limited to `bytesMax` but at least one. Both bounds must be within the log. */
   slice(lo: number, hi: number, bytesMax: number): Entry[] {
     assert(lo > this.#baseIndex, "entries before the first of the log are not read");
     assert(hi <= this.lastIndex + 1, "entries after the last of the log are not read");
@@ -163,13 +163,13 @@ export class RaftLog {
 
   /** Appends an entry. */
   push(entry: Entry): void {
-    assert(entry.index === this.lastIndex + 1, "an entry is added behind the last one");
+    assert(entry.index === this.lastIndex + 1, "an entry is appended after the last one");
     this.#entries.push(entry);
     this.#bytes += entryBytes(entry);
   }
 
   /**
-   * Takes a leader's entries after (prevIndex, prevTerm), dropping conflicting ones, and returns the last index known
+   * Appends a leader's entries after (prevIndex, prevTerm), dropping conflicting ones, and returns the last index known
    * to agree with the leader; undefined if the logs differ at `prevIndex` already.
    * The entries must be contiguous and must not contradict a committed one: see `firstConflict`.
    */
@@ -252,7 +252,7 @@ export class RaftLog {
   }
 
   appliedTo(index: number): void {
-    assert(index >= this.#applied, "applying does not go back");
+    assert(index >= this.#applied, "the applied index never decreases");
     assert(index <= this.#applying, "only what was handed out is applied");
     this.#applied = index;
     let done = 0;
@@ -288,7 +288,7 @@ export class RaftLog {
     this.#pendingSnapshot = snapshot;
   }
 
-  /** Forgets the entries up to and including `index`, which must have been applied. */
+  /** Discards the entries up to and including `index`, which must have been applied. */
   compact(index: number): void {
     assert(index <= this.#applied, "only applied entries are compacted");
     if (index <= this.#baseIndex) return;

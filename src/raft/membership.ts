@@ -28,7 +28,7 @@ export function isMember(membership: Membership, id: bigint): boolean {
   return isVoter(membership, id) || membership.learners.has(id);
 }
 
-/** Ascending, so that messages leave in the same order on every run. */
+/** Ascending, so that messages are sent in the same order on every run. */
 export function votersOf(membership: Membership): bigint[] {
   return sorted(new Set([...membership.voters, ...membership.votersOutgoing]));
 }

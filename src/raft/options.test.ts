@@ -17,7 +17,7 @@ test("the defaults are those of an etcd server", () => {
   assert.equal(settings.isLeaveJoint(Buffer.from("x")), false);
 });
 
-test("an option out of range is refused, and the error names the range", () => {
+test("an option out of range is rejected, and the error names the range", () => {
   for (const [wrong, message] of [
     [{ id: 0n }, /id must not be 0/],
     [{ electionTicks: 1 }, /electionTicks must be a whole number >= 2: current value is 1/],

@@ -12,12 +12,16 @@ export interface RaftOptions {
   readonly electionTicks?: number;
   /** Ticks between a leader's heartbeats; less than electionTicks. @default 1 */
   readonly heartbeatTicks?: number;
-  /** Spreads election timeouts: a whole number, evenly over 0 <= n < bound. */
+  /** Randomizes election timeouts: returns a uniform integer, 0 <= n < bound. */
   readonly random: { below(bound: number): number };
-  /** Ask whether an election could be won before disturbing anyone with a new term (raft thesis 9.6). @default true */
+  /**
+   * Runs a pre-vote before an election, so that a member that cannot win does not disrupt the cluster with a new term
+   * (raft thesis 9.6).
+   * @default true
+   */
   readonly preVote?: boolean;
   /**
-   * A leader that cannot reach a quorum steps down, and members that hear a leader refuse to vote (6.2, 4.2.3).
+   * A leader that cannot reach a quorum steps down, and members with an active leader do not vote (6.2, 4.2.3).
    * @default true
    */
   readonly checkQuorum?: boolean;
@@ -28,7 +32,7 @@ export interface RaftOptions {
   readonly stepDownOnRemoval?: boolean;
   /**
    * A new commit index alone is not sent at once to a follower that does not wait for it: it goes with the next append,
-   * or when the caller asks for it (`RaftNode.owesCommit`, `tellCommit`). Halves the messages of a leader that has one
+   * or when the caller requests it (`RaftNode.owesCommit`, `sendCommit`). Halves the messages of a leader that has one
    * client.
    * @default false, as etcd
    */
@@ -46,7 +50,7 @@ export interface RaftOptions {
   /** @default 1 GiB */
   readonly uncommittedBytesMax?: number;
   /**
-   * True if these bytes are an encoded ConfChangeV2 that only asks to leave a joint configuration. Needed for proposals
+   * True if these bytes are an encoded ConfChangeV2 that only leaves a joint configuration. Needed for proposals
    * that other members forward; the core does not know the codec. @default empty bytes, which is how a leader proposes
    * it by itself
    */

@@ -10,7 +10,7 @@ function queueOf(type: MessageType, termIsDurable: boolean): string {
   return outbox.hasBeforeSync ? "now" : "later";
 }
 
-test("promises about log and vote always wait for the disk", () => {
+test("append and vote responses always wait for the disk write", () => {
   const { vote, voteResp, preVote, preVoteResp, appResp } = MessageType;
   for (const type of [vote, voteResp, preVote, preVoteResp, appResp]) {
     assert.equal(queueOf(type, true), "later");

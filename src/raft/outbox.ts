@@ -48,7 +48,7 @@ const promisingTermOnly: ReadonlySet<number> = new Set<number>([
 /**
  * Messages to send, in two queues: those that may go out before the local disk has caught up, and those that must wait
  * for it (votes, acknowledgements of entries, everything while the term is not durable).
- * Bounded by what one turn of the core produces: each follower gets at most its inflight window, each input one answer.
+ * Bounded by what one batch of inputs produces: at most an inflight window per follower and one response per input.
  */
 export class Outbox {
   #beforeSync: Message[] = [];

@@ -209,7 +209,7 @@ test("§5.3: once a follower learns that an entry is committed it applies it, in
   assert.deepEqual(lone.member.machine.history, ["1/1 a", "1/2 b"]);
 });
 
-test("§5.3: a follower refuses entries if it has no entry with the preceding index and term", () => {
+test("§5.3: a follower rejects entries if it has no entry with the preceding index and term", () => {
   for (const [index, logTerm] of [
     [2, 2],
     [3, 1],
@@ -411,7 +411,7 @@ test("thesis 6.2: a leader steps down if an election timeout elapses without a r
   assert.equal(cluster.node(1).role, "follower");
 });
 
-test("thesis 6.4: a leader cut off from the majority does not answer a read", () => {
+test("thesis 6.4: a leader cut off from the majority does not serve a read", () => {
   const cluster = new SmallCluster(3);
   cluster.campaign(1);
   cluster.cutOff(1);
@@ -422,7 +422,7 @@ test("thesis 6.4: a leader cut off from the majority does not answer a read", ()
   assert.deepEqual(cluster.members[0]!.readStates, []);
 });
 
-test("thesis 6.4: a read is answered with the commit index at its arrival, once a majority has confirmed the leader", () => {
+test("thesis 6.4: a read returns the commit index at its arrival, once a majority has confirmed the leader", () => {
   const cluster = new SmallCluster(3);
   cluster.campaign(1);
   cluster.node(2).readIndex(Buffer.from("from a follower"));

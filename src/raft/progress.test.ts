@@ -11,7 +11,7 @@ function replicating(match: number): Progress {
   return progress;
 }
 
-test("probing sends one append and waits for an answer or the next heartbeat", () => {
+test("probing sends one append and waits for a response or the next heartbeat", () => {
   const progress = new Progress(5, limits);
   assert.equal(progress.paused, false);
   progress.appendSent({ lastIndex: 5, bytes: 1 }, 0);

@@ -3,11 +3,11 @@ import { Inflights, type InflightsLimits } from "./inflights.ts";
 
 /** How the leader sends to one follower. */
 type ProgressState =
-  /** The follower's last matching entry is unknown: one append per heartbeat until it answers. */
+  /** The follower's last matching entry is unknown: one append per heartbeat until it responds. */
   | { readonly kind: "probe"; paused: boolean }
-  /** Appends are sent ahead of their acknowledgements, up to the inflight limit. */
+  /** Appends are pipelined, up to the inflight limit. */
   | { readonly kind: "replicate"; readonly inflights: Inflights }
-  /** A snapshot is on its way; nothing else is sent. */
+  /** A snapshot is in flight; nothing else is sent. */
   | { readonly kind: "snapshot"; readonly pendingIndex: number };
 
 /**
@@ -75,7 +75,7 @@ export class Progress {
     this.#state = { kind: "probe", paused: false };
   }
 
-  /** Pauses probing until the follower answers the append or the next heartbeat. */
+  /** Pauses probing until the follower responds to the append or the next heartbeat. */
   pauseProbe(): void {
     if (this.#state.kind === "probe") this.#state.paused = true;
   }
@@ -95,7 +95,7 @@ export class Progress {
     }
   }
 
-  /** Takes an acknowledgement of everything up to `index`. Returns false if it is stale. */
+  /** Handles an acknowledgement of everything up to `index`. Returns false if it is stale. */
   maybeUpdate(index: number): boolean {
     const advanced = index > this.#match;
     if (advanced) {
@@ -107,8 +107,8 @@ export class Progress {
   }
 
   /**
-   * Takes a rejection of the append that followed `rejectedIndex`; `hintIndex` is the highest index at which the logs
-   * may agree. Returns false if it is stale: an answer to a message sent before the last acknowledgement.
+   * Handles a rejection of the append that followed `rejectedIndex`; `hintIndex` is the highest index at which the logs
+   * may agree. Returns false if it is stale: a response to a message sent before the last acknowledgement.
    */
   maybeDecrease(rejectedIndex: number, hintIndex: number): boolean {
     if (this.#state.kind === "replicate") {

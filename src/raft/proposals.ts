@@ -21,7 +21,7 @@ export type DropReason =
 export type ProposeResult =
   /** In this leader's log. It is committed once an entry with this term is committed at this index. */
   | { readonly kind: "accepted"; readonly index: number; readonly term: number }
-  /** Sent to the leader, which may still drop it: the proposer needs a time limit of its own. */
+  /** Sent to the leader, which may still drop it: the proposer needs its own timeout. */
   | { readonly kind: "forwarded"; readonly to: bigint }
   /** Nothing happened; the caller may try again. */
   | { readonly kind: "dropped"; readonly reason: DropReason };
@@ -56,7 +56,7 @@ export function proposeHere(core: Core, proposal: ProposedEntry): ProposeResult 
   return { kind: "forwarded", to: role.leader };
 }
 
-/** Appends to the leader's log; followers are sent the entry at the end of the turn, together with others. */
+/** Appends to the leader's log; followers are sent the entry at the next Ready, batched with others. */
 function proposeAsLeader(core: Core, leader: LeaderState, proposal: ProposedEntry): ProposeResult {
   const { type, data } = proposal;
   if (!leader.progress.has(core.id)) return drops.removed;
@@ -80,7 +80,8 @@ function proposeAsLeader(core: Core, leader: LeaderState, proposal: ProposedEntr
 }
 
 /**
- * Takes a proposal forwarded by a follower. A configuration change not allowed now becomes an empty entry, as in etcd.
+ * Handles a proposal forwarded by a follower. A configuration change not allowed now becomes an empty entry, as in
+ * etcd.
  */
 export function proposeForwarded(
   core: Core,

@@ -21,7 +21,7 @@ export function quorumIndex(membership: Membership, matchOf: (id: bigint) => num
   return Math.min(majorityIndex(membership.voters, matchOf), majorityIndex(membership.votersOutgoing, matchOf));
 }
 
-/** The vote among `voters`; undefined stands for one that has not answered. Without voters it is won. */
+/** The vote among `voters`; undefined means that a voter has not responded. Without voters it is won. */
 export function majorityVote(voters: ReadonlySet<bigint>, ballotOf: (id: bigint) => boolean | undefined): VoteResult {
   const needed = Math.floor(voters.size / 2) + 1;
   let granted = 0;

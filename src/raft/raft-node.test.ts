@@ -90,7 +90,7 @@ test("a restart applies only entries after the state machine's own index", () =>
   );
 });
 
-test("state that contradicts itself is refused", () => {
+test("inconsistent persisted state is rejected", () => {
   for (const wrong of [
     { hardState: { term: 1, vote: 0n, commit: 3 }, entries: [entry(1, 1)] },
     { hardState: { term: 1, vote: 0n, commit: 0 }, entries: [entry(1, 2)] },
@@ -168,7 +168,7 @@ test("the cost of a proposal does not depend on the length of the log", () => {
   assert.equal(node.committedIndex, 50_001);
 });
 
-test("reads of a sole voter are answered at once, after its first commit", () => {
+test("reads of a sole voter are served at once, after its first commit", () => {
   const node = new RaftNode(options, nothing);
   assert.equal(node.readIndex(Buffer.from("early")), "dropped");
   node.campaign();

@@ -30,7 +30,7 @@ import {
 export type ReadIndexResult =
   /** A read state with this context follows, unless leadership is lost first. */
   | "queued"
-  /** Sent to the leader. The request or its answer may get lost: the reader needs a time limit of its own. */
+  /** Sent to the leader. The request or its response may be lost: the reader needs its own timeout. */
   | "forwarded"
   /** No leader is known, or too many reads are waiting. */
   | "dropped";
@@ -94,8 +94,8 @@ export class RaftNode {
   }
 
   /**
-   * Some followers were not told the commit index yet and do not wait for it. They learn it with the next append,
-   * heartbeat, or `tellCommit`.
+   * Some followers have not been sent the commit index yet and do not wait for it. They learn it with the next append,
+   * heartbeat, or `sendCommit`.
    */
   get owesCommit(): boolean {
     const { role } = this.#core;
@@ -136,7 +136,7 @@ export class RaftNode {
   }
 
   /**
-   * Takes a message from another member. Malformed ones are dropped.
+   * Handles a message from another member. Malformed ones are dropped.
    * @throws {RaftError} If the message proves that committed entries were lost; the member must stop.
    */
   step(message: ReceivedMessage): void {
@@ -155,7 +155,9 @@ export class RaftNode {
     return proposeHere(this.#core, { type, data: encoded, isLeaveJoint });
   }
 
-  /** Asks for the index at which a linearizable read may be served; `context` names the request in the read state. */
+  /**
+   * Requests the index at which a linearizable read may be served; `context` identifies the request in the read state.
+   */
   readIndex(context: Buffer): ReadIndexResult {
     const { role } = this.#core;
     if (role.kind === "leader") {
@@ -182,7 +184,7 @@ export class RaftNode {
     else if (role.kind === "follower") forwardTransfer(core, role, target);
   }
 
-  /** Tells all followers the commit index with the next Ready. */
+  /** Sends the commit index to all followers with the next Ready. */
   tellCommit(): void {
     const { role } = this.#core;
     if (role.kind !== "leader") return;
@@ -202,9 +204,9 @@ export class RaftNode {
   }
 
   /**
-   * Puts a committed configuration change into force; called when its entry is applied, before `applied`. A change that
-   * the state machine refuses is passed with nodeId 0n, which has no effect.
-   * @throws {RaftError} `invalidConfChange` if the change does not fit the configuration.
+   * Applies a committed configuration change; called when its entry is applied, before `applied`. A change that
+   * the state machine rejects is passed with nodeId 0n, which has no effect.
+   * @throws {RaftError} `invalidConfChange` if the change is invalid for the configuration.
    */
   applyConfChange(change: ConfChange | ConfChangeV2): ConfState {
     return applyConfChange(this.#core, change);
@@ -265,7 +267,7 @@ export class RaftNode {
     this.#core.snapshot = snapshot;
   }
 
-  /** Forgets the entries up to `index`, which must be applied and covered by the recorded snapshot. */
+  /** Discards the entries up to `index`, which must be applied and covered by the recorded snapshot. */
   compact(index: number): void {
     const covered = this.#core.snapshot?.metadata.index ?? 0;
     assert(index <= covered, "compacted entries are covered by the recorded snapshot");
@@ -277,7 +279,7 @@ export class RaftNode {
     return this.#core.log.term(index);
   }
 
-  /** Entries lo <= index < hi, cut after `bytesMax` but never before the first. Bounds must lie in the log. */
+  /** Entries lo <= index < hi, limited to `bytesMax` but at least one. Bounds must be within the log. */
   entries(lo: number, hi: number, bytesMax: number): readonly Entry[] {
     return this.#core.log.slice(lo, hi, bytesMax);
   }

@@ -4,7 +4,7 @@ import { quorumVote } from "./quorum.ts";
 /** A linearizable read waiting for its index. `from` is 0n for a read of this member's own caller. */
 export interface ReadRequest {
   readonly from: bigint;
-  /** Names the request; chosen by the reader, unique in the cluster. Travels as heartbeat context. */
+  /** Identifies the request; chosen by the reader, unique in the cluster. Sent as the heartbeat context. */
   readonly context: Buffer;
 }
 
@@ -19,8 +19,8 @@ interface PendingRead extends ConfirmedRead {
 }
 
 /**
- * A leader's reads that wait until a quorum has confirmed its leadership by answering a heartbeat sent after the read
- * arrived (raft thesis 6.4). Answering a later heartbeat confirms all earlier reads too.
+ * A leader's reads that wait until a quorum has confirmed its leadership by acknowledging a heartbeat sent after the
+ * read arrived (raft thesis 6.4). Acknowledging a later heartbeat confirms all earlier reads too.
  */
 export class ReadOnlyQueue {
   /** Insertion order is arrival order. */
@@ -44,7 +44,7 @@ export class ReadOnlyQueue {
     return this.#pending.size === 0 ? undefined : this.#lastContext;
   }
 
-  /** Takes a member's acknowledgement; returns the reads that a quorum has now confirmed, oldest first. */
+  /** Records a member's acknowledgement; returns the reads that a quorum has now confirmed, oldest first. */
   acknowledge(from: bigint, context: Buffer, membership: Membership): ConfirmedRead[] {
     const key = keyOf(context);
     const read = this.#pending.get(key);

@@ -1,4 +1,4 @@
-// Linearizable reads without a log entry (raft thesis 6.4): a leader notes its commit index, makes sure that it still
+// Linearizable reads without a log entry (raft thesis 6.4): a leader records its commit index, makes sure that it still
 // leads, and returns the index.
 
 import type { Core, LeaderState } from "./core.ts";
@@ -26,7 +26,7 @@ export function confirmPendingReads(core: Core, leader: LeaderState): void {
   for (const request of requests) confirmRead(core, leader, request);
 }
 
-/** A member answered the heartbeat that carried `context`. */
+/** A member acknowledged the heartbeat that carried `context`. */
 export function acknowledgeReads(
   core: Core,
   leader: LeaderState,

@@ -19,7 +19,7 @@ export interface SoftState {
  *    precede them).
  * 3. `messages` may be sent only after that.
  *
- * Meanwhile the core goes on: further inputs and further Readies are allowed, and until `persisted` is called those
+ * Meanwhile the core continues: further inputs and further Readies are allowed, and until `persisted` is called those
  * carry nothing to write and no `messages`. So at most one write is in flight, and what arrives meanwhile goes into the
  * next one.
  *
@@ -46,7 +46,7 @@ export interface Ready {
    * Stored by a quorum and durable here; never entries of this Ready's own write. Bounded batches, no gaps, no repeats.
    */
   readonly committed: readonly Entry[];
-  /** Reads that may be answered once their index is applied. */
+  /** Reads that may be served once their index is applied. */
   readonly readStates: readonly ReadState[];
   /** Entries, a snapshot, a new term or vote: the write must be synced. A commit index alone need not be. */
   readonly mustSync: boolean;

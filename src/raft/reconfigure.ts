@@ -6,7 +6,7 @@ import { maybeCommit } from "./replication.ts";
 import { becomeFollower } from "./transitions.ts";
 import { type ConfChange, type ConfChangeV2, type ConfState, noMember } from "./types.ts";
 
-/** Puts a committed change into force. All members do this when they apply the entry, not when they append it. */
+/** Applies a committed change. All members do this when they apply the entry, not when they append it. */
 export function applyConfChange(core: Core, change: ConfChange | ConfChangeV2): ConfState {
   core.membership = changeMembership(core.membership, asConfChangeV2(change));
   const confState = confStateOf(core.membership);
@@ -24,7 +24,7 @@ function reconfigureLeader(core: Core, leader: LeaderState): void {
   followMembership(core, leader, membership);
   const removed = !leader.progress.has(core.id);
   if (removed || membership.learners.has(core.id)) {
-    // A removed leader may go on: it does not count its own vote, and its caller stops it once the others know.
+    // A removed leader may keep leading: it does not count its own vote, and its caller stops it once the others know.
     if (core.settings.stepDownOnRemoval) becomeFollower(core, core.term, noMember);
     return;
   }
@@ -36,7 +36,7 @@ function reconfigureLeader(core: Core, leader: LeaderState): void {
 }
 
 /**
- * A new member is probed from the end of the log. It counts as active, so that check-quorum gives it time to answer.
+ * A new member is probed from the end of the log. It counts as active, so that check-quorum gives it time to respond.
  */
 function followMembership(core: Core, leader: LeaderState, membership: Membership): void {
   for (const id of leader.progress.keys()) {

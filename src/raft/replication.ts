@@ -70,7 +70,7 @@ export function maybeSendAppend(core: Core, target: AppendTarget): boolean {
   return true;
 }
 
-/** Not sent to a silent member, nor while no snapshot reaches the start of the log. */
+/** No snapshot is sent to an inactive member, or while the newest snapshot is older than the start of the log. */
 function maybeSendSnapshot(core: Core, to: bigint, progress: Progress): boolean {
   const { snapshot } = core;
   if (!progress.recentActive || snapshot === undefined) return false;

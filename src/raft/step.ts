@@ -78,7 +78,7 @@ function hasData<T extends { readonly data: Buffer | undefined }>(holder: T): ho
   return holder.data !== undefined;
 }
 
-/** Refuses what no working member sends; everything after this may rely on it. */
+/** Rejects messages that no correct member sends; the code after this check relies on it. */
 function wellFormed(message: Message): boolean {
   const kind = remoteTypes.get(message.type);
   if (kind === undefined || (kind === "termRequired" && message.term === 0)) return false;
@@ -110,7 +110,8 @@ function admitNewerTerm(core: Core, message: Message): boolean {
 }
 
 /**
- * A member that heard its leader within the shortest election timeout does not help to replace it (raft thesis 4.2.3).
+ * A member that heard from its leader within the minimum election timeout does not vote to replace it (raft thesis
+ * 4.2.3).
  */
 function inLease(core: Core): boolean {
   return core.settings.checkQuorum && core.leader !== noMember && core.electionElapsed < core.settings.electionTicks;
@@ -120,8 +121,8 @@ function answerOlderTerm(core: Core, message: Message): void {
   const { type, from } = message;
   const { checkQuorum, preVote } = core.settings;
   if ((type === MessageType.heartbeat || type === MessageType.app) && (checkQuorum || preVote)) {
-    // An old leader learns the newer term from this; vote requests, which would have told it, are ignored under its
-    // lease.
+    // A stale leader learns the newer term from this response; it would not learn it from vote requests, which are
+    // ignored under its lease.
     core.send({ type: MessageType.appResp, to: from });
   } else if (type === MessageType.preVote) {
     // A candidate of a lower term but with a longer log must learn this term, or nobody could ever be elected.
@@ -142,7 +143,7 @@ function handleVoteRequest(core: Core, message: Message): void {
     theirIndex: message.index,
     theirTerm: message.logTerm,
   });
-  // A pre-vote is answered with the term it asked about: the candidate ignores answers from older terms.
+  // A granted pre-vote carries the requested term, because the candidate ignores responses from older terms.
   core.send({
     type: isPreVote ? MessageType.preVoteResp : MessageType.voteResp,
     to: from,

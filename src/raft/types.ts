@@ -1,13 +1,13 @@
 // The messages and records of raft, with the same fields as etcd's raftpb, so that a generated codec's objects fit here
-// without conversion. Identifiers are bigint (0n: none); terms and indexes are whole numbers below 2^53 (0: none).
+// without conversion. Identifiers are bigint (0n: none); terms and indexes are integers below 2^53 (0: none).
 
-/** No member: an unknown leader, an unused vote, a message from this member's own caller. */
+/** No member: an unknown leader, an unused vote, a local request. */
 export const noMember = 0n;
 
 export const EntryType = { normal: 0, confChange: 1, confChangeV2: 2 } as const;
 export type EntryType = (typeof EntryType)[keyof typeof EntryType];
 
-/** The raftpb numbers. Those marked local never travel between members, and are not used here. */
+/** The raftpb numbers. Those marked local are never sent between members, and are not used here. */
 export const MessageType = {
   /** Local. */
   hup: 0,
@@ -115,7 +115,7 @@ interface ReceivedSnapshot extends Omit<Snapshot, "data"> {
 
 export interface ConfChangeSingle {
   readonly type: ConfChangeType;
-  /** 0n: a change that was refused after it was committed; it has no effect. */
+  /** 0n: a change that was rejected after it was committed; it has no effect. */
   readonly nodeId: bigint;
 }
 

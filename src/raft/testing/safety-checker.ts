@@ -1,7 +1,7 @@
 import { strict as assert } from "node:assert";
 import { type SimulatedMember, unknownEntry } from "./simulated-member.ts";
 
-/** The properties of raft paper figure 3, watched over a whole run. */
+/** The properties of raft paper figure 3, checked throughout a whole run. */
 export class SafetyChecker {
   readonly #leaderOfTerm = new Map<number, bigint>();
   /** The entry ever seen at (term, index): its predecessor's term and its data. */
@@ -23,7 +23,7 @@ export class SafetyChecker {
     this.#committed = Math.max(this.#committed, member.node.committedIndex);
   }
 
-  /** Election safety: at most one leader a term. Leader completeness: a new one has everything committed before. */
+  /** Election safety: at most one leader per term. Leader completeness: a new one has everything committed before. */
   #checkElectionSafety({ id, node }: SimulatedMember): void {
     if (node.role !== "leader") return;
     const known = this.#leaderOfTerm.get(node.term);

@@ -34,7 +34,7 @@ export class SimulatedMember {
   readonly #options: RaftOptions;
   readonly #send: (message: Message) => void;
   readonly #disk: Disk;
-  /** Whether the state machine refuses a change, as a server does with one that does not fit. */
+  /** Whether the state machine rejects a change, as a server does with an invalid one. */
   readonly #refused: (state: ConfState, change: ConfChange | ConfChangeV2) => boolean;
   node: RaftNode;
   machine: StateMachine;
@@ -115,7 +115,7 @@ export class SimulatedMember {
     this.node = new RaftNode(this.#options, this.#persistedState());
   }
 
-  /** Makes the applied state durable and sendable, and forgets the log up to `index`. */
+  /** Makes the applied state durable and sendable, and compacts the log up to `index`. */
   snapshotAndCompact(index: number): void {
     const { applied } = this.machine;
     const term = this.node.termOf(applied);
@@ -131,7 +131,7 @@ export class SimulatedMember {
     this.node.compact(Math.min(index, applied));
   }
 
-  /** A snapshot is taken when it is sent: the one the core asked for may be older, and not include the receiver. */
+  /** A snapshot is taken when it is sent: the one the core requested may be older, and not include the receiver. */
   #transmit(message: Message): void {
     const term = this.node.termOf(this.machine.applied);
     const fresh = message.snapshot !== undefined && term !== undefined;

@@ -36,7 +36,7 @@ export class Simulation {
   readonly #checker = new SafetyChecker();
   readonly #members: SimulatedMember[] = [];
   #transit: Message[] = [];
-  /** Messages pass only within a side; undefined: the network is whole. */
+  /** Messages pass only within a side; undefined: no partition. */
   #sideOf: readonly number[] | undefined;
   #proposals = 0;
   #reads = 0;
@@ -68,7 +68,7 @@ export class Simulation {
         },
         {
           confState: i < initial ? { ...emptyConfState, voters } : emptyConfState,
-          // The first entry stands for the founding of the cluster: a member that joins later needs a snapshot to learn
+          // The first entry represents the cluster's bootstrap: a member that joins later needs a snapshot to learn
           // of it.
           index: i < initial ? 1 : 0,
           send: (message) => this.#transit.push(message),
@@ -119,7 +119,7 @@ export class Simulation {
   /**
    * The one known way to get stuck, shared with etcd: a leader is demoted or removed while its log has entries that no
    * other member has. It may not campaign; the voters do not know yet that they can do without it and need its vote,
-   * which the longer log forbids. Raft thesis 4.2.2 lets it campaign; members that put changes into force when applying
+   * which the longer log forbids. Raft thesis 4.2.2 lets it campaign; members that activate changes at apply time
    * cannot. Operators transfer leadership first.
    */
   #strandsOthers({ id, node }: SimulatedMember): boolean {

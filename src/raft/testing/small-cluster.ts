@@ -3,7 +3,7 @@ import { type Draft, messageFrom } from "../outbox.ts";
 import { emptyConfState, type Message } from "../types.ts";
 import { SimulatedMember } from "./simulated-member.ts";
 
-/** A single member and a record of what it sends: the test makes up messages from others. */
+/** A single member and a record of what it sends: the test fabricates messages from others. */
 export class LoneMember {
   readonly member: SimulatedMember;
   readonly #sent: Message[] = [];
@@ -19,7 +19,7 @@ export class LoneMember {
     return this.member.node;
   }
 
-  /** Delivers a message of term `term` from member `from` and settles. Returns what was sent in answer. */
+  /** Delivers a message of term `term` from member `from` and settles. Returns what was sent in response. */
   receive(from: number, term: number, draft: Omit<Draft, "to">): Message[] {
     const sender = BigInt(from);
     this.node.step(messageFrom({ ...draft, to: 1n, from: sender, term }, sender, term));
