@@ -1,8 +1,8 @@
 import type { DiskFile } from "../../platform/base/index.ts";
 
 /**
- * Ordered, persistent buckets with delayed writes: changes join an open batch in memory and reach the disk together,
- * with the consistent index of the last log entry they contain, so that a crash loses only a suffix, which the log
+ * Ordered, persistent buckets with batched writes: changes join an open batch in memory and reach the disk together,
+ * with the consistent index of the last log entry they contain, so that a crash loses only a suffix, which the WAL
  * replays. The backend owns keys and values from the moment they are passed in: the caller must not change them.
  */
 export interface Backend {
@@ -19,7 +19,7 @@ export interface Backend {
   /** Reads include the open batch. The synchronous form is for start-up and for single small values. */
   get(bucket: Bucket, key: Buffer): Promise<Buffer | undefined>;
   /**
-   * All pairs of `from <= key < to` in key order, in chunks, as they were at the time of the call (open batch
+   * All key-values of `from <= key < to` in key order, in chunks, as they were at the time of the call (open batch
    * included). Those with their own memory belong to the caller, who may free it.
    */
   entries(bucket: Bucket, range?: BucketRange): AsyncIterable<readonly BucketEntry[]>;
@@ -42,8 +42,8 @@ export interface Backend {
   commit(options?: { readonly sync: boolean }): Promise<void>;
   /**
    * Stops all writes to the disk until the returned function is called: commits, snapshots and checkpoints wait. For
-   * callers that need more than one turn to pass in changes that belong together; they must always release the hold.
-   * Only one hold can be active.
+   * callers that need more than one event loop tick to pass in changes that belong together; they must always release
+   * the hold. Only one hold can be active.
    */
   hold(): () => void;
   /**
@@ -51,8 +51,9 @@ export interface Backend {
    */
   onDiskFull(listener: (error: Error | undefined) => void): () => void;
   /**
-   * All pairs at one moment, including everything passed in before the call. `atMoment` runs synchronously at that
-   * moment, so that state kept only in memory can be recorded consistently with `consistentIndex`.
+   * A point-in-time view of all key-values, including everything passed in before the call. `atMoment` runs
+   * synchronously at that moment, so that state kept only in memory can be recorded consistently with
+   * `consistentIndex`.
    */
   snapshot(atMoment?: () => void): Promise<BackendSnapshot>;
   /**
@@ -72,13 +73,13 @@ export interface Backend {
    * @throws {BackendError} "corrupt" if the files are not a database
    */
   successor(fill?: (files: FilesSink) => Promise<void>): Promise<BackendSuccessor>;
-  /** The successor that was complete when the process ended, if it has not taken over. */
+  /** The successor that was complete when the process exited, if it has not replaced this backend yet. */
   completeSuccessor(): Promise<BackendSuccessor | undefined>;
   /** Bytes of the files on disk. */
   diskBytes(): Promise<number>;
   /**
-   * Returns the space of deleted and committed pairs to the file system, by rewriting the remaining pairs in the range.
-   * Does not report failure; does nothing if the backend is no longer open.
+   * Returns the space of deleted and committed key-values to the file system, by rewriting the remaining key-values in
+   * the range. Does not report failure; does nothing if the backend is no longer open.
    */
   reclaim(bucket: Bucket, range: BucketRange): Promise<void>;
   /** Like `reclaim`, for the whole database. */
@@ -97,7 +98,8 @@ export type LateValue = () => Buffer;
 export interface BackendSnapshot {
   readonly consistentIndex: ConsistentIndex;
   /**
-   * All pairs of the bucket in key order, the same at every call. Owned by the caller like those of `Backend.entries`.
+   * All key-values of the bucket in key order, the same at every call. Owned by the caller like those of
+   * `Backend.entries`.
    */
   entries(bucket: Bucket): AsyncIterable<readonly BucketEntry[]>;
   close(): Promise<void>;
@@ -105,7 +107,7 @@ export interface BackendSnapshot {
 
 /** Files of a backend. Close it soon: until then the disk keeps data overwritten since. */
 export interface SharedFiles {
-  /** Identifies one open of the database. Within it, tables with the same name and size are identical. */
+  /** Identifies one open instance of the database. Within it, tables with the same name and size are identical. */
   readonly opening: object;
   readonly files: readonly SharedFile[];
   open(name: string): Promise<Pick<DiskFile, "read" | "close">>;
@@ -139,12 +141,12 @@ export interface FilesSink {
 
 /** A backend that is about to replace another one. A crash before that leaves the other one unchanged. */
 export interface BackendSuccessor {
-  /** Contains nothing of its predecessor, but shares its disk and its listeners for a full disk. */
+  /** Contains nothing of its predecessor, but shares its disk and its disk-full listeners. */
   readonly backend: Backend;
   /** When it resolves, everything passed in so far is durable, and `completeSuccessor` finds it after a crash. */
   complete(): Promise<void>;
   /**
-   * Replaces the predecessor, durably and atomically. From then on the predecessor refuses everything with a
+   * Replaces the predecessor, durably and atomically. From then on the predecessor rejects everything with a
    * BackendError "superseded", except commits, which do nothing; it is removed in the background. Only the successor
    * must be closed.
    */

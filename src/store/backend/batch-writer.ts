@@ -3,14 +3,14 @@ import type { Batch } from "./batch.ts";
 import { isDiskFull } from "./disk-full.ts";
 import type { LevelOperation, LevelPort } from "./level-port.ts";
 
-/** Interval at which a full disk is tried again. */
+/** Retry interval while the disk is full. */
 const fullDiskRetryMs = 1_000;
 
-/** Called with the error when the disk is full, and with undefined when it has room again. */
+/** Called with the error when the disk is full, and with undefined when it has free space again. */
 export type FullListeners = Set<(error: Error | undefined) => void>;
 
 interface BatchWriterOptions {
-  /** For waiting until a full disk has room again; without it a full disk is an error like any other. */
+  /** For waiting until a full disk has free space again; without it a full disk is an error like any other. */
   readonly clock: Clock | undefined;
   readonly fullListeners: FullListeners;
   /** Makes everything that LevelDB has written durable, in all of its logs. */
@@ -25,7 +25,7 @@ export class BatchWriter {
   readonly #makeDurable: () => Promise<void>;
   #isDiskFull = false;
   #isStopped = false;
-  /** Ends the wait before a full disk is tried again. */
+  /** Cancels the wait before the next retry on a full disk. */
   #endPause: (() => void) | undefined;
 
   constructor(level: LevelPort, { clock, fullListeners, makeDurable }: BatchWriterOptions) {
@@ -36,7 +36,7 @@ export class BatchWriter {
   }
 
   /**
-   * Retries until the disk has room.
+   * Retries until the disk has free space.
    * @throws LevelDB's error; for a full disk only after `stop` was called
    */
   async write(batch: Batch, sync: boolean): Promise<void> {

@@ -2,10 +2,10 @@ import { assert, hashOfBytes, ShardedMap } from "../../platform/base/index.ts";
 import { type Bucket, type BucketRange, type LateValue, storedBuckets } from "./backend.ts";
 import type { StoredBounds } from "./level-port.ts";
 
-// The stored key of a pair is one byte and its key. The byte is the position of its bucket in name order, from 1, in
-// generation 0, and 16 more in generation 1. Earlier versions stored a successor's pairs beside those in use, and
-// recorded the generation in use under the single byte 0: absent or 0, or 1. Databases created since are of generation
-// 0.
+// The stored key of a key-value is one byte and its key. The byte is the position of its bucket in name order, from 1,
+// in generation 0, and 16 more in generation 1. Earlier versions stored a successor's key-values beside those in use,
+// and recorded the generation in use under the single byte 0: absent or 0, or 1. Databases created since are of
+// generation 0.
 
 export type Generation = 0 | 1;
 
@@ -52,7 +52,7 @@ export function generationBounds(generation: Generation): StoredBounds {
 
 export interface PendingChange {
   readonly storedKey: Buffer;
-  /** undefined: the pair is deleted. */
+  /** undefined: the key-value is deleted. */
   readonly value: Buffer | undefined;
 }
 
@@ -73,7 +73,7 @@ export class LateChange implements PendingChange {
   }
 }
 
-/** Size of a pending change besides its bytes: the map entry and its objects. */
+/** Overhead of a pending change in addition to its bytes: the map entry and its objects. */
 const changeOverheadBytes = 64;
 
 function weight(change: PendingChange): number {

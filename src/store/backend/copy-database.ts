@@ -9,7 +9,7 @@ import { filesAtOnceMax } from "./limits.ts";
  *
  * The log is copied before the manifest, since changes move from it into a table before the manifest says so. Tables
  * are linked first, so that merging cannot remove them, and again after the manifest, which may name new ones. One of
- * those may already be removed: then the copy lacks a table, and LevelDB refuses to open it.
+ * those may already be removed: then the copy lacks a table, and LevelDB fails to open it.
  *
  * Do not open the copy in place: LevelDB would rewrite changes not yet in the manifest under the same file name, and so
  * change a file that the original shares. Read it, and open it elsewhere.

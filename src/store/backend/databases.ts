@@ -76,7 +76,7 @@ export class Databases {
     return { path, level };
   }
 
-  /** The database that was complete when the process ended. */
+  /** The database that was complete when the process exited. */
   async openComplete(): Promise<OpenDatabase | undefined> {
     const path = await this.#readPointer(preparedName);
     if (path === undefined) return undefined;
@@ -114,7 +114,7 @@ export class Databases {
     await writeFile(disk, `${this.#dir}/${preparedName}`, Buffer.from(`${number}\n`));
   }
 
-  /** Puts the complete one into use, durably. */
+  /** Durably switches to the complete database. */
   async useComplete(): Promise<void> {
     await this.#disk.rename(`${this.#dir}/${preparedName}`, `${this.#dir}/${inUseName}`);
     await this.#disk.syncDirectory(this.#dir);
@@ -194,7 +194,7 @@ export class Databases {
   async #mend(path: string): Promise<void> {
     const { droppedBytes } = await repairDatabase(this.#disk, path);
     if (droppedBytes === 0) return;
-    this.#logger?.warn("a power cut left gaps in the store; later changes are replayed from the log", {
+    this.#logger?.warn("a power failure left gaps in the backend; later changes will be replayed from the WAL", {
       path,
       "dropped-bytes": droppedBytes,
     });

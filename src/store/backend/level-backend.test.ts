@@ -56,7 +56,7 @@ test("a sync without changes still makes the earlier commits durable", async () 
   await backend.commit({ sync: true });
 });
 
-test("a damaged consistent index is refused, and the error names it", async () => {
+test("a damaged consistent index is rejected, and the error names it", async () => {
   const disk = createMemoryDisk();
   const backend = await disk.open();
   backend.setConsistentIndex({ index: 1, term: 1 });
@@ -70,7 +70,7 @@ test("a damaged consistent index is refused, and the error names it", async () =
 const fullDisk = (): Error => new Error("IO error: 000003.log: No space left on device");
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-test("a full disk is reported, waited for and reported as over, and nothing is lost", async () => {
+test("a full disk is reported, retried and reported as recovered, and nothing is lost", async () => {
   const disk = createMemoryDisk();
   const clock = new ManualClock();
   const backend = await disk.open({ clock });
@@ -94,7 +94,7 @@ test("a full disk is reported, waited for and reported as over, and nothing is l
   assert.deepEqual(await after.get("lease", bytes("b")), bytes("2"));
 });
 
-test("closing the backend ends a wait for room on a full disk", async () => {
+test("closing the backend cancels the wait for space on a full disk", async () => {
   const disk = createMemoryDisk();
   const clock = new ManualClock();
   const backend = await disk.open({ clock });
@@ -107,7 +107,7 @@ test("closing the backend ends a wait for room on a full disk", async () => {
   assert.equal(clock.pendingTimers, 0);
 });
 
-test("a store with an invalid generation in use is refused", async () => {
+test("a store with an invalid generation in use is rejected", async () => {
   const disk = createMemoryDisk();
   await (await disk.open()).close();
   disk.tamper((pairs) => pairs.set("\x00", Buffer.from([2])));

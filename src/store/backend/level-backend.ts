@@ -32,7 +32,7 @@ interface LevelBackendOptions {
   readonly position: StoredPosition;
   /** The directory with this database and others. */
   readonly databases: Databases;
-  /** For waiting until a full disk has room again. */
+  /** For waiting until a full disk has free space again. */
   readonly clock: Clock | undefined;
   /** @default none yet */
   readonly fullListeners?: FullListeners;
@@ -47,8 +47,8 @@ interface WriteOptions {
 }
 
 /**
- * The pairs of a LevelDB. Two batches: the open one takes changes; a commit closes it and writes it while the next one
- * fills. Only one is written at a time, so a crash loses only the latest batches.
+ * The key-values of a LevelDB. Two batches: the open one collects changes; a commit closes it and writes it while the
+ * next one fills. Only one is written at a time, so a crash loses only the latest batches.
  */
 export class LevelBackend implements Backend {
   readonly #level: LevelPort;
@@ -126,7 +126,7 @@ export class LevelBackend implements Backend {
     try {
       return await this.#level.get(stored);
     } catch (cause) {
-      throw this.#readError(`Cannot read a pair of bucket ${bucket}`, cause);
+      throw this.#readError(`Cannot read a key from bucket ${bucket}`, cause);
     }
   }
 
@@ -147,7 +147,7 @@ export class LevelBackend implements Backend {
     iterator: LevelIterator,
     changes: readonly PendingChange[],
   ): AsyncIterable<readonly BucketEntry[]> {
-    const asError = (cause: unknown) => this.#readError(`Cannot walk bucket ${bucket}`, cause);
+    const asError = (cause: unknown) => this.#readError(`Cannot iterate over bucket ${bucket}`, cause);
     return mergedWalk(iterator, changes, asError);
   }
 
@@ -181,7 +181,7 @@ export class LevelBackend implements Backend {
     });
   }
 
-  /** Runs all writing jobs one after the other. */
+  /** Serializes all write jobs. */
   #inTurn<Result>(job: () => Promise<Result>): Promise<Result> {
     const result = this.#tail.then(job);
     this.#tail = result.then(
@@ -211,7 +211,7 @@ export class LevelBackend implements Backend {
     try {
       const { consistentIndex, opening } = await this.#inTurn(async () => {
         await this.#writeOpenBatch({ sync: false }, atMoment);
-        // Read it only now: if the batch met a full disk, the database was reopened.
+        // Read it only now: if the batch hit a full disk, the database was reopened.
         const { opening } = this.#level;
         await this.#level.copyTo(path);
         return { consistentIndex: this.#position.recorded, opening };
@@ -304,7 +304,7 @@ export class LevelBackend implements Backend {
       await this.#databases.useComplete();
     } catch (cause) {
       // It is unknown which of the two the next start will find.
-      const error = new BackendError("write", "Cannot put another backend into use", { cause });
+      const error = new BackendError("write", "Cannot switch to the new backend", { cause });
       this.#state = { kind: "failed", error };
       throw error;
     }
@@ -331,9 +331,9 @@ export class LevelBackend implements Backend {
   }
 
   /**
-   * LevelDB begins a new log for a compaction, even after an empty one. After a power cut an empty log cannot be told
-   * from one that has lost its content, so that later logs would be discarded: hence each log gets a batch before the
-   * next one begins.
+   * LevelDB begins a new log for a compaction, even after an empty one. After a power failure an empty log cannot be
+   * distinguished from one that has lost its content, so that later logs would be discarded: hence each log gets a
+   * batch before the next one begins.
    */
   #compact(bounds: StoredBounds): Promise<void> {
     const compacted = this.#compacting.then(async () => {

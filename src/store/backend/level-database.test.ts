@@ -98,7 +98,7 @@ test("a large batch that was being built when the database was reopened is built
   await database.close();
 });
 
-test("reopening a database waits only for the pairs that a snapshot is reading", async (t) => {
+test("reopening a database waits only for the key-values that a snapshot is reading", async (t) => {
   const database = await openDatabase(t);
   const snapshot = database.snapshot();
   const walk = snapshot.iterate(all);
@@ -106,7 +106,7 @@ test("reopening a database waits only for the pairs that a snapshot is reading",
   const recovered = database.recover(1_000);
   let isCut = false;
   while (!isCut) {
-    // At its end, a walk answers without a turn of the event loop, which the database needs to reopen.
+    // At its end, an iterator resolves without an event loop tick, which the database needs to reopen.
     await new Promise((resolve) => setImmediate(resolve));
     isCut = await walk.nextv(1).then(
       () => false,

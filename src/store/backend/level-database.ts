@@ -7,10 +7,10 @@ import { isDiskFull } from "./disk-full.ts";
 import type { LevelIterator, LevelOperation, LevelPort, LevelSnapshot, StoredBounds } from "./level-port.ts";
 import { batchSliceBytesMax, operationCostBytes } from "./limits.ts";
 
-/** Maximum memory for the pairs that an iteration reads ahead. */
+/** Maximum memory for the key-values that an iteration reads ahead. */
 const walkBytesMax = 1 << 20;
 const walkOptions = { fillCache: false, highWaterMarkBytes: walkBytesMax };
-/** Room needed to open a database besides its tables: a manifest, a log. */
+/** Disk space needed to open a database besides its tables: a manifest, a log. */
 const openingBytes = 1 << 20;
 
 /** `level` on Node.js is `classic-level`, but it only declares what browsers support too. */
@@ -92,7 +92,10 @@ export class LevelDatabase implements LevelPort {
     return (await this.#database.iterator(options).all())[0];
   }
 
-  /** Nothing is written while the database is reopened, so an iteration that starts late still sees the right pairs. */
+  /**
+   * Nothing is written while the database is reopened, so an iteration that starts late still sees the right
+   * key-values.
+   */
   iterate(bounds: StoredBounds): LevelIterator {
     const open = () => this.#database.iterator({ ...bounds, ...walkOptions });
     const waiting = this.#reopening?.promise;
@@ -117,7 +120,7 @@ export class LevelDatabase implements LevelPort {
     const walk = this.#walk(iterator);
     return {
       nextv: async (count) => {
-        if (this.#reopening !== undefined) throw new Error("the database is opened anew");
+        if (this.#reopening !== undefined) throw new Error("the database is being reopened");
         return walk.nextv(count);
       },
       close: () => walk.close(),
@@ -221,7 +224,7 @@ async function directoryBytes(path: string): Promise<number> {
   return sizes.reduce((sum, size) => sum + size, 0);
 }
 
-/** Operations that fit into one turn of the event loop. */
+/** Operations that fit into one event loop tick. */
 function* slicesOf(operations: Iterable<LevelOperation>): Generator<LevelOperation[]> {
   let slice: LevelOperation[] = [];
   let bytes = 0;

@@ -9,14 +9,14 @@ export interface StoredBounds {
   readonly lt: Buffer;
 }
 
-/** The pairs at one moment. */
+/** A point-in-time view of the key-values. */
 export interface LevelSnapshot {
   iterate(bounds: StoredBounds): LevelIterator;
   close(): Promise<void>;
 }
 
 export interface LevelIterator {
-  /** The next pairs in key order, at most `count`; [] at the end. */
+  /** The next key-values in key order, at most `count`; [] at the end. */
   nextv(count: number): Promise<readonly (readonly [Buffer, Buffer])[]>;
   close(): Promise<void>;
 }
@@ -33,20 +33,20 @@ export interface LevelPort {
    * which are not synced. The operations may be read again, and until it resolves.
    */
   batch(operations: Iterable<LevelOperation>, options: { readonly sync: boolean }): Promise<void>;
-  /** The last pair within the bounds. */
+  /** The last key-value within the bounds. */
   last(bounds: StoredBounds): Promise<readonly [Buffer, Buffer] | undefined>;
-  /** Sees the pairs as they are at the time of this call. */
+  /** Sees the key-values as they are at the time of this call. */
   iterate(bounds: StoredBounds): LevelIterator;
   /** Includes every batch that has resolved. Reading it fails once `recover` has reopened the database. */
   snapshot(): LevelSnapshot;
   /** Deletes everything within the bounds; not atomic. */
   clear(bounds: StoredBounds): Promise<void>;
   /**
-   * After a batch met a full disk: true once the database accepts batches again and there is room for this many bytes,
+   * After a batch hit a full disk: true once the database accepts batches again and there is room for this many bytes,
    * false otherwise. Keeps everything that earlier batches wrote. Reads work meanwhile, or wait.
    */
   recover(bytes: number): Promise<boolean>;
-  /** Rewrites the pairs within the bounds without deleted and overwritten ones. */
+  /** Rewrites the key-values within the bounds without deleted and overwritten ones. */
   compact(bounds: StoredBounds): Promise<void>;
   diskBytes(): Promise<number>;
   /**

@@ -10,7 +10,7 @@ export const filesSyncedTogether = 32;
 /** Checkpoint files that are linked or examined concurrently. */
 export const filesAtOnceMax = 32;
 
-/** Bytes of a batch copied for LevelDB's thread before other work gets its turn. */
+/** Bytes of a batch copied for LevelDB's thread before yielding to the event loop. */
 export const batchSliceBytesMax = 1 << 20;
 /** Fixed cost of an operation, expressed as the number of bytes that take as long to copy. */
 export const operationCostBytes = 512;

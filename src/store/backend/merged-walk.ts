@@ -3,10 +3,10 @@ import type { PendingChange } from "./batch.ts";
 import type { LevelIterator } from "./level-port.ts";
 import { isMark } from "./stored-position.ts";
 
-/** Pairs read from the database at a time while iterating over a bucket. */
+/** Key-values read from the database at a time while iterating over a bucket. */
 const chunkPairs = 256;
 
-/** Iterates over database pairs merged with pending changes, in key order. Errors are converted by `asError`. */
+/** Iterates over database key-values merged with pending changes, in key order. Errors are converted by `asError`. */
 export async function* mergedWalk(
   iterator: LevelIterator,
   changes: readonly PendingChange[],

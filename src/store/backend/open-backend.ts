@@ -5,8 +5,8 @@ import { LevelBackend } from "./level-backend.ts";
 import { readPosition } from "./stored-position.ts";
 
 /**
- * Opens the database in use, determines which of its pairs are in use, and creates the backend. Pairs of earlier
- * versions that are not in use are removed.
+ * Opens the database in use, determines which of its key-values are in use, and creates the backend. Key-values of
+ * earlier versions that are not in use are removed.
  * @throws {BackendError} "corrupt"
  */
 export async function openBackend(

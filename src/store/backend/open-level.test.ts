@@ -40,13 +40,13 @@ test("the directory is created with access only for its owner", async () => {
   await backend.close();
 });
 
-test("a path that is not a database is refused", async () => {
+test("a path that is not a database is rejected", async () => {
   const path = join(root, "file");
   await writeFile(path, "not a directory");
   await assert.rejects(openLevelBackend({ path, disk }), BackendError);
 });
 
-test("an iteration over more than one chunk sees every pair once", async () => {
+test("an iteration over more than one chunk sees every key-value once", async () => {
   const backend = await openLevelBackend({ path: join(root, "walk"), disk });
   for (let at = 0; at < 1000; at++) {
     const key = Buffer.alloc(2);
@@ -62,7 +62,7 @@ test("an iteration over more than one chunk sees every pair once", async () => {
   await backend.close();
 });
 
-test("deleted pairs are gone from the disk once their range is reclaimed", async () => {
+test("deleted key-values are gone from the disk once their range is reclaimed", async () => {
   const backend = await openLevelBackend({ path: join(root, "reclaimed"), disk });
   const random = new SeededRandom(3);
   const keyOf = (n: number): Buffer => Buffer.from(`${n}`.padStart(3));
@@ -142,7 +142,7 @@ test("a store of an earlier version with generation 1 in use opens, and leftover
   await again.close();
 });
 
-test("a pointer to a missing database is refused, and the error names it", async () => {
+test("a pointer to a missing database is rejected, and the error names it", async () => {
   const path = join(root, "pointed");
   await (await openLevelBackend({ path, disk })).close();
   for (const text of ["7\n", "../x\n", "", "1"]) {

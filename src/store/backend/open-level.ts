@@ -26,13 +26,13 @@ interface LevelOptions {
   readonly blockCacheBytes?: number;
   /**
    * Snappy in the table files. Measured with 256-byte values, compressible or not: no measurable difference in
-   * processor time, for load and for restart, and a third to a seventh of the disk space.
+   * CPU time, for load and for restart, and a third to a seventh of the disk space.
    * @default true
    */
   readonly compression?: boolean;
   /**
-   * For waiting until a full disk has room again, and for writing large batches in slices. Without it a full disk ends
-   * the backend like any other failed write.
+   * For waiting until a full disk has free space again, and for writing large batches in slices. Without it a full disk
+   * fails the backend like any other failed write.
    */
   readonly clock?: Clock;
   /** Called with a description of repairs. */
@@ -40,9 +40,9 @@ interface LevelOptions {
 }
 
 /**
- * LevelDB maps open tables into memory, where pages once read count as the process's own. 64 open ones (its minimum) of
- * two to three megabytes, the size of memory tables, limit that to 200 MB; the price is four hundred files per GiB.
- * Merged tables have this size.
+ * LevelDB maps open tables into memory, where pages once read count towards the process's RSS. 64 open ones (its
+ * minimum) of two to three megabytes, the size of memory tables, limit that to 200 MB; the price is four hundred files
+ * per GiB. Merged tables have this size.
  */
 const tableFileBytes = 1 << 20;
 const openTablesMax = 64;

@@ -109,14 +109,14 @@ test("a store of an earlier version is opened, and continues with marks", async 
   assert.deepEqual((await disk.open()).consistentIndex, { index: 10, term: 2 });
 });
 
-test("an invalid mark is refused, and the error names it", async () => {
+test("an invalid mark is rejected, and the error names it", async () => {
   const disk = createMemoryDisk();
   const backend = await disk.open();
   backend.put("key", pageKey(1), value);
   backend.setConsistentIndex({ index: 9, term: 1 });
   await backend.commit();
   disk.tamper((pairs) => pairs.set(nameOf(markKey(stored(1))), Buffer.alloc(15)));
-  await assert.rejects(disk.open(), /Cannot use the mark behind the newest page/);
+  await assert.rejects(disk.open(), /Cannot use the position mark after the newest page/);
 });
 
 test("a user whose name ends like a mark is still a user", async () => {

@@ -5,18 +5,18 @@ import { markKey, positionChanges, type StoredPosition } from "./stored-position
 
 /**
  * Decides where each batch records its log position: in a mark after its newest page if that is the last page of all,
- * so that the mark can be found as the last pair of the bucket; otherwise in `meta`.
+ * so that the mark can be found as the last key-value of the bucket; otherwise in `meta`.
  */
 export class PositionWriter {
   readonly #generation: Generation;
   #recorded: ConsistentIndex;
   /** The mark that contains `recorded`; undefined: it is in `meta`. */
   #mark: Buffer | undefined;
-  /** The mark is no longer the last pair, or is deleted. */
+  /** The mark is no longer the last key-value, or is deleted. */
   #isMarkLost = false;
-  /** No pair of bucket `key` comes after this key. */
+  /** No key-value of bucket `key` comes after this key. */
   #last: Buffer;
-  /** The last pair of the bucket, if the open batch has put it. */
+  /** The last key-value of the bucket, if the open batch has put it. */
   #appended: Buffer | undefined;
 
   constructor({ generation, consistentIndex, mark, last = Buffer.alloc(0) }: StoredPosition) {
@@ -31,7 +31,7 @@ export class PositionWriter {
     return this.#recorded;
   }
 
-  /** Call this for each pair of bucket `key` put into the open batch, with its stored key. */
+  /** Call this for each key-value of bucket `key` put into the open batch, with its stored key. */
   pagePut(key: Buffer): void {
     if (Buffer.compare(key, this.#last) < 0) return;
     this.#last = key;

@@ -40,7 +40,7 @@ test("files not kept are removed, may be sent again, and are durable in their la
   for (let n = 1; n <= 4; n++) await write(n);
   await files.keepOnly([nameOf(2), nameOf(4)]);
   await write(3, Buffer.from("anew"));
-  await assert.rejects(write(4), { code: "corrupt", message: /has come already/ });
+  await assert.rejects(write(4), { code: "corrupt", message: /already received/ });
   await files.allDurable();
   const left = disk.crashed({ unsynced: "lost" });
   const names = (await left.readDirectory("/received")).map(({ name }) => name);

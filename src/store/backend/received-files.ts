@@ -3,9 +3,7 @@ import { BackendError, type FilesSink } from "./backend.ts";
 import { isContent } from "./database-files.ts";
 import { filesSyncedTogether, receivedBlockBytes } from "./limits.ts";
 
-/**
- * Writes the files of a database to a directory. They are synced while the next ones arrive.
- */
+/** Writes the files of a database to a directory. They are synced while the next ones arrive. */
 export class ReceivedFiles implements FilesSink {
   readonly #disk: Disk;
   readonly #dir: string;
@@ -34,10 +32,10 @@ export class ReceivedFiles implements FilesSink {
 
   async begin(name: string): Promise<void> {
     if (!isContent(name)) {
-      throw new BackendError("corrupt", `Cannot take a file ${JSON.stringify(name)}: it is none of a database's`);
+      throw new BackendError("corrupt", `Cannot receive file ${JSON.stringify(name)}: not a database file name`);
     }
     if (this.#names.has(name)) {
-      throw new BackendError("corrupt", `Cannot take the file ${name}: it has come already`);
+      throw new BackendError("corrupt", `Cannot receive file ${name}: already received`);
     }
     this.#names.add(name);
     this.#current = await this.#disk.open(`${this.#dir}/${name}`, "bulk");
@@ -68,7 +66,7 @@ export class ReceivedFiles implements FilesSink {
     const kept = new Set(names);
     for (const name of kept) {
       if (this.#names.has(name)) continue;
-      throw new BackendError("corrupt", `Cannot keep the file ${JSON.stringify(name)}: it has not come`);
+      throw new BackendError("corrupt", `Cannot keep the file ${JSON.stringify(name)}: it was not received`);
     }
     await this.#allSynced();
     for (const name of this.#names) {

@@ -1,8 +1,8 @@
-// Metadata of a database: which of its pairs are in use, and their position in the log. Every batch records the
-// position in one of two places, and the later of both counts:
+// Metadata of a database: which of its key-values are in use, and their position in the log. Every batch records the
+// position in one of two places, and the later of the two takes precedence:
 //
 //   meta/consistent_index, meta/term           u64 each, big-endian
-//   key/<the newest page's key> mark           both, one after the other: the last pair of the bucket
+//   key/<the newest page's key> mark           both, one after the other: the last key-value of the bucket
 //
 // A batch that writes to `meta` spans the key range from its pages to there, and so does the table that LevelDB makes
 // of it: all tables overlap, and each is merged with others at least once. With marks a batch comes after all earlier
@@ -21,7 +21,7 @@ export interface StoredPosition {
   readonly consistentIndex: ConsistentIndex;
   /** Stored key of the mark with the position; undefined: it is in `meta`. */
   readonly mark: Buffer | undefined;
-  /** Stored key of the last pair of bucket `key`. */
+  /** Stored key of the last key-value of bucket `key`. */
   readonly last: Buffer | undefined;
 }
 
@@ -42,7 +42,7 @@ export function markKey(pageKey: Buffer): Buffer {
   return Buffer.concat([pageKey, markSuffix]);
 }
 
-/** Whether a stored key is that of a mark: marks are not pairs of the store. */
+/** Whether a stored key is that of a mark: marks are not key-values of the store. */
 export function isMark(key: Buffer): boolean {
   const at = key.length - markSuffix.length;
   return at > 0 && isOfBucket(key, "key") && markSuffix.compare(key, at) === 0;
@@ -67,10 +67,7 @@ async function generationInUse(level: LevelPort): Promise<Generation> {
   const value = await level.get(generationKey);
   if (value === undefined || value.equals(Buffer.from([0]))) return 0;
   if (value.equals(Buffer.from([1]))) return 1;
-  throw new BackendError(
-    "corrupt",
-    `Cannot tell which pairs are in use: expected 0 or 1, found ${value.toString("hex")}`,
-  );
+  throw new BackendError("corrupt", `Invalid database generation: expected 0 or 1, found ${value.toString("hex")}`);
 }
 
 async function readMeta(level: LevelPort, generation: Generation): Promise<ConsistentIndex> {
@@ -84,14 +81,14 @@ async function readMeta(level: LevelPort, generation: Generation): Promise<Consi
 }
 
 function readMark(bytes: Buffer): ConsistentIndex {
-  const name = "the mark behind the newest page";
+  const name = "the position mark after the newest page";
   return { index: readUint64(bytes.subarray(0, 8), name), term: readUint64(bytes.subarray(8), name) };
 }
 
 function readUint64(bytes: Buffer, name: string): number {
   const value = bytes.length === 8 ? Number(bytes.readBigUInt64BE()) : Number.NaN;
   if (Number.isSafeInteger(value)) return value;
-  throw new BackendError("corrupt", `Cannot use ${name}: ${bytes.toString("hex")} is no 8-byte safe integer`);
+  throw new BackendError("corrupt", `Cannot use ${name}: ${bytes.toString("hex")} is not an 8-byte safe integer`);
 }
 
 function uint64(value: number): Buffer {

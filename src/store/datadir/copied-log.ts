@@ -24,11 +24,11 @@ interface LogDirs {
 }
 
 interface MemberLog extends LogDirs {
-  /** The store of the same member, which can still be restored if its log cannot be read. */
+  /** The store of the same member, which can still be restored if its WAL cannot be read. */
   readonly store?: string;
 }
 
-/** A member's log, from its newest snapshot on. */
+/** A member's WAL, from its newest snapshot on. */
 export interface CopiedLog {
   readonly memberId: bigint;
   readonly clusterId: bigint;
@@ -45,16 +45,16 @@ const segmentNames = /^[0-9a-f]{16}-[0-9a-f]{16}\.wal$/;
 const snapshotNames = /^[0-9a-f]{16}-[0-9a-f]{16}\.snap$/;
 
 /**
- * Copies the log and the snapshots of a member, of the appliance or upstream: both have the same format. Opens the copy
- * like a member, which removes what a crash has left at its end.
- * @throws {Error} saying what can be done without the log, if it is damaged or missing; or the system's error
+ * Copies the WAL and the snapshots of a member, of the appliance or upstream: both have the same format. Opens the copy
+ * like a member, which truncates a tail torn by a crash.
+ * @throws {Error} with recovery advice, if the WAL is damaged or missing; or the system's error
  */
 export async function copyLog(from: MemberLog, to: LogDirs, tools: MemberTools): Promise<CopiedLog> {
-  tools.logger.info("copying the log");
+  tools.logger.info("copying the WAL");
   try {
     if (from.store !== undefined && !(await exists(from.wal))) {
       throw new WalMissingError(
-        `${from.wal}: no such file or directory; if the log lies elsewhere, name it by --wal-dir`,
+        `${from.wal}: no such file or directory; if the WAL is in another directory, set --wal-dir`,
       );
     }
     return await copyAndOpen(from, to, tools);
@@ -63,7 +63,7 @@ export async function copyLog(from: MemberLog, to: LogDirs, tools: MemberTools):
     if (from.store === undefined || !isOfLog) throw error;
     const reason = error.message.replaceAll(to.wal, from.wal).replaceAll(to.snap, from.snap);
     throw new Error(
-      `${reason}; without the log, its store makes a new cluster: etcdutl snapshot restore ${from.store} --skip-hash-check --data-dir <new directory>`,
+      `${reason}; without the WAL, you can restore a new cluster from the backend: etcdutl snapshot restore ${from.store} --skip-hash-check --data-dir <new directory>`,
     );
   }
 }
@@ -114,7 +114,7 @@ export async function fitLog(
   const first = fitted.findIndex((entry, n) => entry !== entries[n]);
   if (first < 0) return;
   const changed = fitted.filter((entry, n) => entry !== entries[n]).map(({ index }) => index);
-  logger.warn(`entries of the log are fitted to etcd ${program}`, { indexes: changed });
+  logger.warn(`rewriting WAL entries for etcd ${program}`, { indexes: changed });
   const start = log.snapshot?.metadata ?? { index: 0, term: 0 };
   const { wal } = await openWal(disk, { dir, clock, logger, start });
   try {
@@ -143,7 +143,7 @@ export function lowerVersion(membership: MembershipStore, program: string, { log
   const { clusterVersion } = membership;
   if (clusterVersion === undefined || !isNewer(clusterVersion, program)) return false;
   const version = clusterVersionOf(parseVersion(program)!);
-  logger.warn(`the cluster's version ${clusterVersion} is set to ${version}`);
+  logger.warn(`lowering the cluster version from ${clusterVersion} to ${version}`);
   membership.applyCluster({ kind: "version", version });
   return true;
 }
@@ -206,7 +206,7 @@ export function fitEntry(
   return data === undefined ? entry : { ...entry, data };
 }
 
-/** Upstream members from 3.6 on have no v2 store, and stop at requests to it. Earlier ones know only one form. */
+/** Upstream members from 3.6 on have no v2 store, and exit on v2 requests. Earlier ones know only one form. */
 function fitKeys({ request, isBesideRange }: Extract<LogRequest, { kind: "v2" }>, program: string): Buffer | undefined {
   if (!isNewer("3.6.0", program)) return nothing;
   return isBesideRange ? Request.encode(request) : undefined;

@@ -21,7 +21,7 @@ import { type ClusterMember, loadMembership } from "../membership/index.ts";
 import { copyDatabases, exists } from "./new-directory.ts";
 import { lockNoteMs, lockWaitMs } from "./store-file.ts";
 
-/** The parts of the machine needed to create and read data directories. */
+/** The system dependencies needed to create and read data directories. */
 export interface MemberTools {
   readonly disk: Disk;
   readonly clock: Clock;
@@ -54,8 +54,8 @@ export class DataInUseError extends Error {
 }
 
 /**
- * The account that root uses existing data as. Data that are partly root's need root's permissions, so their links are
- * checked instead.
+ * The user that root switches to when it accesses existing data. Data partly owned by root needs root's permissions, so
+ * its symlinks are checked instead.
  * @throws {UntrustedLinkError}
  */
 export async function findDataOwner(dataDir: string): Promise<Account | undefined> {
@@ -92,7 +92,7 @@ export async function takeDataDir(dataDir: string, tools: MemberTools): Promise<
   }
 }
 
-/** Like `takeDataDir`, but waits as long as necessary; `note` is called once if it has to wait. */
+/** Like `acquireDataDir`, but waits as long as necessary; `note` is called once if it has to wait. */
 export async function waitForDataDir(dataDir: string, tools: MemberTools, note: () => void): Promise<DataDirLock> {
   const locked = lockQuietly(dataDir, tools);
   const first = setTimeout(note, lockNoteMs);
@@ -105,7 +105,7 @@ function lockQuietly(dataDir: string, { clock, logger }: MemberTools, signal?: A
 }
 
 /**
- * Whether a process holds the lock that bbolt and etcd's log take on their files (flock). Only Linux reports it; on
+ * Whether a process holds the lock that bbolt and etcd's WAL take on their files (flock). Only Linux reports it; on
  * other systems, and between machines that share a disk, it is unknown.
  */
 export async function isFileLocked(path: string): Promise<boolean> {

@@ -20,7 +20,7 @@ interface MemberExport extends MemberImport {
 /**
  * Creates a data directory for upstream etcd with everything from a member of the appliance; see `importMember`. The
  * member's own directory is only read: a copy of its store is opened.
- * @throws {Error} in one line, after removing the new directory
+ * @throws {Error} with a single-line message, after removing the new directory
  */
 export async function exportMember(
   { from, walDir, to, targetVersion }: MemberExport,
@@ -28,7 +28,7 @@ export async function exportMember(
 ): Promise<MovedMember> {
   const paths = memberPaths(from, walDir);
   if (!(await exists(paths.store))) {
-    throw new Error(`${from} holds no member of this etcd: there is no ${paths.store}`);
+    throw new Error(`${from} holds no member of this etcd: ${paths.store} does not exist`);
   }
   const lock = await takeDataDir(from, tools);
   try {
@@ -43,7 +43,7 @@ export async function exportMember(
         const begin = log.snapshot?.metadata.index ?? 0;
         if (index < begin) {
           throw new Error(
-            `Cannot export ${from}: its store ends at index ${index}, and its log begins behind ${begin}; start the member once, so that it recovers`,
+            `Cannot export ${from}: its store ends at index ${index}, and its WAL begins after index ${begin}; start the member once, so that it recovers`,
           );
         }
         const membership = await loadMembership({ backend });
@@ -81,7 +81,7 @@ async function v2StateFor(
     return wholeV2State(backend, { clusterNode: encodeV2Cluster(membership), clock });
   }
   if (!(await hasV2Keys(backend))) return undefined;
-  logger.warn(`the keys of the v2 API are left out: upstream etcd ${program} has no v2 API`);
+  logger.warn(`skipping v2 keys: upstream etcd ${program} has no v2 API`);
   return encodeV2State(membership);
 }
 

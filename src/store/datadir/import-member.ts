@@ -25,13 +25,13 @@ import { checkSameStore, openStoreFile, type SameStore, type StoreFile } from ".
 export interface MemberImport {
   /** Data directory of a stopped upstream member. It is only read. */
   readonly from: string;
-  /** Directory of its log; empty if in the data directory. */
+  /** Directory of its WAL; empty if in the data directory. */
   readonly walDir: string;
   /** Must not exist, or be empty. */
   readonly to: string;
-  /** Directory for the new log: must not exist, or be empty. @default in `to` */
+  /** Directory for the new WAL: must not exist, or be empty. @default in `to` */
   readonly toWal?: string;
-  /** Refuses the data of a member that has run. */
+  /** Rejects the data of a member that has run. */
   readonly onlyJustRestored?: boolean;
 }
 
@@ -51,18 +51,18 @@ export interface MovedMember extends SameStore {
 }
 
 /**
- * Creates a data directory of the appliance with everything from an upstream member of 3.4 to 3.7: log, snapshots and
- * store. The stores are compared before the directory gets its name.
- * @throws {Error} in one line, after removing the new directory
+ * Creates a data directory of the appliance with everything from an upstream member of 3.4 to 3.7: WAL, snapshots and
+ * store. The stores are compared before the directory is renamed into place.
+ * @throws {Error} with a single-line message, after removing the new directory
  */
 export async function importMember(
   { from, walDir, to, toWal, onlyJustRestored = false }: MemberImport,
   tools: MemberTools,
 ): Promise<MovedMember> {
   const paths = memberPaths(from, walDir);
-  if (await exists(paths.store)) throw new Error(`${from} holds a member of this etcd already`);
+  if (await exists(paths.store)) throw new Error(`${from} already holds a member of this etcd`);
   if (!(await exists(paths.upstreamStore))) {
-    throw new Error(`${from} holds no member of upstream etcd: there is no ${paths.upstreamStore}`);
+    throw new Error(`${from} holds no member of upstream etcd: ${paths.upstreamStore} does not exist`);
   }
   if (await isFileLocked(paths.upstreamStore)) {
     throw new Error(`${from} is in use by another process: stop that etcd first`);
@@ -71,7 +71,7 @@ export async function importMember(
   const fill = async (target: MemberPaths): Promise<MovedMember> => {
     const log = await copyLog({ ...paths, store: paths.upstreamStore }, target, tools);
     if (onlyJustRestored && !isJustRestored(log)) {
-      throw new LivedInError(`${from} holds a member that has lived`);
+      throw new LivedInError(`${from} holds a member that has already run`);
     }
     const { file, place } = await openUpstreamStore(paths, log);
     try {
@@ -107,7 +107,7 @@ export async function importMember(
 }
 
 /**
- * Upstream's `snapshot restore` creates a log beside the store by default, while an old one may still be in `walDir`.
+ * Upstream's `snapshot restore` creates a WAL next to the store by default, while an old one may still be in `walDir`.
  */
 async function rejectSecondLog(from: string, walDir: string): Promise<void> {
   const { wal: beside } = memberPaths(from);
@@ -115,7 +115,7 @@ async function rejectSecondLog(from: string, walDir: string): Promise<void> {
   const names = await readdir(beside).catch((): string[] => []);
   if (!names.some((name) => name.endsWith(".wal"))) return;
   throw new Error(
-    `Cannot import ${from}: there is a log in ${walDir} (--wal-dir) and another one beside the store, in ${beside}; after a restore the store's own is the latter: put its files in the place of those in ${walDir}`,
+    `Cannot import ${from}: found a WAL in both ${walDir} (--wal-dir) and ${beside}; after a restore the latter is the current one: replace the files in ${walDir} with its files`,
   );
 }
 
@@ -169,7 +169,7 @@ async function membershipOf(
   return membership;
 }
 
-/** Identifiers of members that have never run. */
+/** Member names, or IDs for members that have never run. */
 export function memberNamesOf(membership: MembershipStore): string[] {
   return membership.members().map(({ id, name }) => (name === "" ? idText(id) : name));
 }
@@ -214,7 +214,7 @@ async function openUpstreamStore(
   const received = join(paths.snap, `${begin.toString(16).padStart(16, "0")}.snap.db`);
   if (!(await exists(received))) {
     throw new Error(
-      `Cannot import ${paths.upstreamStore}: its log begins behind index ${begin}, which it does not reach; start the upstream member once, so that it recovers`,
+      `Cannot import ${paths.upstreamStore}: its WAL begins after index ${begin}, which the backend has not reached; start the upstream member once, so that it recovers`,
     );
   }
   const file = await openStoreFile(received);
@@ -228,7 +228,7 @@ function termOf(log: CopiedLog, index: number, stored: number | undefined): numb
   if (term !== undefined) return term;
   if (index === 0) return 0;
   throw new Error(
-    `Cannot tell the term of index ${index}, where the store ends: the log ends at index ${log.lastIndex}`,
+    `Cannot determine the term of index ${index}, where the store ends: the WAL ends at index ${log.lastIndex}`,
   );
 }
 
@@ -239,13 +239,13 @@ async function readPlace(bolt: BoltFile): Promise<{ readonly index: number; read
     if (value === undefined) return undefined;
     const number = value.length === 8 ? Number(value.readBigUInt64BE()) : Number.NaN;
     if (Number.isSafeInteger(number)) return number;
-    throw new Error(`Cannot use meta/${key}: ${value.toString("hex")} is no 8-byte safe integer`);
+    throw new Error(`Cannot use meta/${key}: ${value.toString("hex")} is not an 8-byte safe integer`);
   };
   return { index: numberOf(indexKey) ?? 0, term: numberOf("term") };
 }
 
 // The store of a 3.4 member contains the members as of its last sync, but its position in the log is that of the last
-// write to the key space: later configuration changes would be applied twice, which is refused. So the members are
+// write to the key space: later configuration changes would be applied twice, which is rejected. So the members are
 // taken from the snapshot, with the changes in the log up to the store's position.
 
 /**
@@ -287,7 +287,7 @@ function apply(entry: Entry, membership: MembershipStore): void {
     membership.validate(change);
     membership.applyConfiguration(change);
   } catch (error) {
-    // The change was also refused when it was first applied.
+    // The change was also rejected when it was first applied.
     if (!(error instanceof EtcdError)) throw error;
   }
 }
@@ -313,7 +313,7 @@ function isJustRestored({ snapshot, hardState, lastIndex }: CopiedLog): boolean 
   return snapshot?.metadata.term === firstTerm && hardState.term === firstTerm && lastIndex === snapshot.metadata.index;
 }
 
-/** Facts about an upstream member from its store alone. */
+/** Information about an upstream member, read from its store alone. */
 interface UpstreamFacts {
   /** Version of the cluster: `3.4.0`. */
   readonly version: string | undefined;
@@ -322,7 +322,7 @@ interface UpstreamFacts {
   readonly members: readonly string[];
 }
 
-/** What to do with the data found by `describeOfficialData`. */
+/** Advice on importing the data described by `describeUpstreamData`. */
 export function waysToImport(dataDir: string): string {
   return `import it with "etcdutl import ${dataDir} --data-dir <new directory>", or start with --import-official-data`;
 }
@@ -338,17 +338,17 @@ export async function describeUpstreamData(dataDir: string): Promise<string> {
 
 interface TakeOver {
   readonly dataDir: string;
-  /** `--wal-dir` of the upstream member, and of the new one; empty if the log is in the data directory. */
+  /** `--wal-dir` of the upstream member, and of the new one; empty if the WAL is in the data directory. */
   readonly logDir: string;
-  /** Refuses the data of a member that has run. */
+  /** Rejects the data of a member that has run. */
   readonly onlyJustRestored?: boolean;
 }
 
 /**
- * Takes over an upstream member's data: an appliance member replaces it, and the original is kept beside it under
+ * Imports an upstream member's data in place: an appliance member replaces it, and the original is kept beside it under
  * another name.
- * @throws {LivedInError} if only data of a fresh restore are accepted, and these are not
- * @throws {Error} in one line, with the directories unchanged
+ * @throws {MemberHasRunError} if only data of a fresh restore are accepted, and these are not
+ * @throws {Error} with a single-line message, with the directories unchanged
  */
 export async function importInPlace(
   { dataDir, logDir, onlyJustRestored = false }: TakeOver,
@@ -358,7 +358,7 @@ export async function importInPlace(
   const member = resolve(dataDir, "member");
   if (walDir !== "" && `${resolve(walDir)}/`.startsWith(`${member}/`)) {
     throw new Error(
-      `Cannot take over ${dataDir}: its log lies at ${walDir}, inside ${member}, which is set aside as a whole; run "etcdutl import ${dataDir} --wal-dir ${walDir} --data-dir <new directory>"`,
+      `Cannot import ${dataDir} in place: its WAL directory ${walDir} is inside ${member}, which the import renames; run "etcdutl import ${dataDir} --wal-dir ${walDir} --data-dir <new directory>"`,
     );
   }
   const to = importedDir(dataDir);

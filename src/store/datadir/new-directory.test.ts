@@ -18,7 +18,7 @@ async function fill(building: string): Promise<void> {
   await writeFile(join(building, "member", "file"), "whole");
 }
 
-test("a power cut at any moment leaves a complete directory or none, and in the end it exists", async (t) => {
+test("a power failure at any moment leaves a complete directory or none, and in the end it exists", async (t) => {
   const { directory, power } = await place(t);
   const seen = new Set<string>();
   power.atEveryStep((left) => {

@@ -22,7 +22,7 @@ import {
 /**
  * @param path - A file; or the store of a stopped appliance member, `<data-dir>/member/store`, which is converted to a
  * file.
- * @throws {Error} saying what is there instead, {BoltError} or the system's error
+ * @throws {Error} describing what was found instead, {BoltError} or the system's error
  */
 export async function openSnapshot(path: string): Promise<StoreFile> {
   const found = await stat(path).catch(() => undefined);
@@ -41,7 +41,7 @@ const loneMember = {
   advertisePeerUrls: "http://localhost:2380",
 };
 
-/** Facts about a snapshot, and the result of its test restore. */
+/** The status of a snapshot, and the result of its test restore. */
 export interface TestRestore {
   /** As `etcdutl snapshot status` prints them. */
   readonly status: StoreStatus;
@@ -79,7 +79,7 @@ async function readBack({ bolt }: StoreFile, dataDir: string, tools: MemberTools
   }
 }
 
-// The store of a member whose log is lost or damaged, which is enough for a new member. It is read like a snapshot,
+// The store of a member whose WAL is lost or damaged, which is enough for a new member. It is read like a snapshot,
 // through a copy and a bbolt file, which are removed when it is closed.
 
 /** A file in every database. */
@@ -93,7 +93,7 @@ async function openStoreDirectory(path: string): Promise<StoreFile> {
   const inside = memberPaths(path).store;
   const store = (await exists(inside)) ? inside : resolve(path);
   if (!(await holdsDatabase(store))) {
-    throw new Error(`${path} is a directory without a store: want a snapshot, or member/store`);
+    throw new Error(`${path} is a directory without a store; expected a snapshot file or a member/store directory`);
   }
   const scratch = await mkdtemp(join(await roomyPlace(store), ".etcd-store-"));
   const clear = () => rm(scratch, { recursive: true, force: true });

@@ -12,7 +12,7 @@ const pageCacheBytesMax = 64 << 20;
 /** Pending changes are flushed to the database at this size. */
 const pendingBytesMax = 32 << 20;
 const recordsPerStep = 1_000;
-/** TTL for a lease that ended before its TTL was recorded. Its keys expire soon after the restore. */
+/** TTL for a lease that expired before its TTL was recorded. Its keys expire soon after the restore. */
 const unknownTermSeconds = 60n;
 
 /** Everything that one revision has changed, in order. */
@@ -58,7 +58,7 @@ export interface RestoredPoint {
   readonly token: string;
 }
 
-/** @throws {Error} naming what is damaged or does not fit, or the system's error; nothing is left then */
+/** @throws {Error} naming what is damaged or inconsistent, or the system's error; nothing is left then */
 export async function restorePoint(
   { point, member, tokenPrefix, raised, dataDir, walDir }: PointRestore,
   tools: MemberTools,
@@ -159,7 +159,9 @@ function apply({ revision, events }: RecordedRevision, store: Store): void {
 }
 
 function otherCluster(revision: number): Error {
-  return new Error(`the recorded revision ${revision} does not continue this backup: they are of different clusters`);
+  return new Error(
+    `the recorded revision ${revision} does not follow from this backup: they come from different clusters`,
+  );
 }
 
 async function grantUnlessThere(id: bigint, point: Point, backend: Backend): Promise<void> {

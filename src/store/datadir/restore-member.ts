@@ -43,7 +43,7 @@ export const leftOutOfRestore = ["cluster", "members", "members_removed"] as con
 
 /**
  * Creates the data directory of a new cluster's member from a store. It is created atomically; a kill may leave only a
- * log beside it.
+ * WAL next to it.
  * @throws {BoltError | RevisionPairError | SnapshotRefusedError} if the file is damaged, or the system's error
  */
 export async function restoreMember(restore: MemberRestore, tools: MemberTools): Promise<void> {
@@ -73,7 +73,7 @@ async function removeWal(walDir: string): Promise<void> {
   await rmdir(walDir).catch(() => undefined);
 }
 
-/** Like `restoreMember`. Root restores as the account that the directories belong to, if there is one. */
+/** Like `restoreMember`. Root restores as the owner of the directories, if there is one. */
 export function restoreAsOwner(restore: MemberRestore, tools: MemberTools): Promise<void> {
   const { dataDir, walDir } = restore;
   const isWalApart = walDir !== "" && placeInside(dataDir, walDir) === undefined;
@@ -107,7 +107,7 @@ async function restoreStore(
   return restored!;
 }
 
-// The log of a restored member: its first entries are the configuration changes that add the members, as in every log,
+// The WAL of a restored member: its first entries are the configuration changes that add the members, as in every log,
 // followed by a snapshot that says that the store contains all that (etcd: saveWALAndSnap).
 
 /** The first term of a cluster. */
@@ -128,7 +128,7 @@ function firstPlace({ members }: FirstMembers) {
   return { index: members.length, term: firstTerm };
 }
 
-/** Writes the log and the snapshot; the parents of both directories must exist. */
+/** Writes the WAL and the snapshot; the parents of both directories must exist. */
 async function beginLog(
   dirs: { readonly wal: string; readonly snap: string },
   first: RestoredMembers,
@@ -198,7 +198,7 @@ export function firstMembers(text: FirstMembersText): FirstMembers {
   }
   if (own.peerUrls.join() !== advertised.join()) {
     throw new Error(
-      `--initial-cluster has ${name}=${own.peerUrls.join()}, but --initial-advertise-peer-urls is ${advertised.join()}: want the same`,
+      `--initial-cluster has ${name}=${own.peerUrls.join()}, but --initial-advertise-peer-urls is ${advertised.join()}; they must match`,
     );
   }
   return { members, own };
@@ -218,6 +218,6 @@ function hrefs(urls: readonly { readonly href: string }[]): string[] {
 function rejectSharedUrls(urls: readonly string[]): void {
   const shared = urls.find((url, at) => urls.indexOf(url) !== at);
   if (shared !== undefined) {
-    throw new Error(`initial cluster has ${shared} twice: want a URL of its own for every member`);
+    throw new Error(`initial cluster has ${shared} twice; each member needs its own peer URL`);
   }
 }

@@ -23,7 +23,7 @@ export interface StoreFile {
   close(): Promise<void>;
 }
 
-/** @throws {Error} saying what the file is instead, {BoltError} or the system's error */
+/** @throws {Error} describing the actual file type, {BoltError} or the system's error */
 export async function openStoreFile(path: string): Promise<StoreFile> {
   const handle = await openTrusted(path);
   try {
@@ -35,7 +35,7 @@ export async function openStoreFile(path: string): Promise<StoreFile> {
       read: (offset, length) => readExactly(handle, offset, length),
     }).catch(async (error: unknown) => {
       const other = await otherThanStore(handle);
-      throw other === undefined ? error : new Error(`${path} is no snapshot: ${other}`);
+      throw other === undefined ? error : new Error(`${path} is not a snapshot: ${other}`);
     });
     return {
       bolt,
@@ -62,7 +62,7 @@ async function readExactly(handle: FileHandle, offset: number, length: number): 
   const bytes = Buffer.allocUnsafeSlow(length);
   for (let at = 0; at < length; ) {
     const { bytesRead } = await handle.read(bytes, at, length - at, offset + at);
-    if (bytesRead === 0) throw new Error(`Cannot read a file at byte ${offset + at}: it ends there`);
+    if (bytesRead === 0) throw new Error(`Unexpected end of file at byte ${offset + at}`);
     at += bytesRead;
   }
   return bytes;
@@ -100,7 +100,7 @@ const headBytes = 512;
 /** The problem in a few words, with the remedy; undefined for unknown files. */
 async function otherThanStore(file: FileHandle): Promise<string | undefined> {
   const { bytesRead, buffer } = await file.read(Buffer.alloc(headBytes), 0, headBytes, 0);
-  if (bytesRead === 0) return "the file is empty: take another copy";
+  if (bytesRead === 0) return "the file is empty: use another copy";
   const head = buffer.toString("hex", 0, bytesRead);
   for (const [name, firstBytes] of packed) {
     if (head.startsWith(firstBytes)) return `this is ${name} file: unpack it first`;
@@ -113,7 +113,7 @@ async function otherThanStore(file: FileHandle): Promise<string | undefined> {
   }
   const isText = buffer.subarray(0, bytesRead).every((byte) => byte >= 0x20 || isSpace(byte));
   const line = buffer.toString("utf8", 0, Math.min(bytesRead, 80)).split("\n")[0]!;
-  return isText ? `this is a text, which begins with ${JSON.stringify(line)}` : undefined;
+  return isText ? `this is a text file that begins with ${JSON.stringify(line)}` : undefined;
 }
 
 function isSpace(byte: number): boolean {
@@ -143,11 +143,11 @@ export async function hashOfFile(bolt: BoltFile, revision: number) {
 
 /** The output of `snapshot status` for a file (etcd: snapshot.Status). */
 export interface StoreStatus {
-  /** CRC-32C over the names and pairs of all buckets. */
+  /** CRC-32C over the names and key-values of all buckets. */
   readonly hash: number;
   /** Revision of the last record; 0 if there is none. */
   readonly revision: bigint;
-  /** Number of pairs in all buckets, including all revisions. */
+  /** Number of key-values in all buckets, including all revisions. */
   readonly totalKeys: number;
   readonly totalBytes: number;
 }
@@ -219,11 +219,11 @@ export async function checkSameStore(
 
 function differing(what: string, ofFile: number, ofStore: number): Error {
   return new Error(
-    `The stores differ in ${what}: the file has sum ${ofFile.toString(16)}, the store ${ofStore.toString(16)}`,
+    `The stores differ in ${what}: the file has checksum ${ofFile.toString(16)}, the store ${ofStore.toString(16)}`,
   );
 }
 
-/** 0 for no pairs. */
+/** 0 for no key-values. */
 async function sumOf(
   bucket: Bucket,
   chunks: AsyncIterable<readonly { readonly key: Buffer; readonly value: Buffer }[]>,

@@ -19,7 +19,7 @@ export async function isWrittenSinceRestore(
 ): Promise<boolean> {
   const scratch = await mkdtemp(join(tmpdir(), "etcd-restore-"));
   try {
-    // Starts alone do not fill a segment.
+    // Restarts alone do not write enough to fill a segment.
     if ((await readdir(wal)).filter((name) => name.endsWith(".wal")).length > 1) return true;
     const copy = { wal: join(scratch, "wal"), snap: join(scratch, "snap") };
     const logger = { ...tools.logger, info: () => undefined, warn: () => undefined };

@@ -80,12 +80,12 @@ test("if neither matches the configuration the store is kept, and a warning is l
   );
   adoptMembers(membership, snapshotOf([1n, 2n], Buffer.from("{")), logger);
   assert.deepEqual(warnings, [
-    "the snapshot's members are not those of its configuration",
+    "the snapshot's members do not match its raft configuration",
     "the snapshot's v2 tree cannot be read",
   ]);
 });
 
-test("a snapshot without any members is refused", async () => {
+test("a snapshot without any members is rejected", async () => {
   const membership = await storeWith([]);
   assert.throws(() => adoptMembers(membership, snapshotOf([1n], noData), silentLogger), { code: "snapshot-refused" });
 });

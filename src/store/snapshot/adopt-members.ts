@@ -19,9 +19,9 @@ export function adoptMembers(membership: MembershipStore, snapshot: Snapshot, lo
     if (isStoreEmpty || agrees(tree.members, configured)) takeFrom(tree, membership);
   }
   const members = membership.members();
-  if (members.length === 0) throw new SnapshotRejectedError("it names no members");
+  if (members.length === 0) throw new SnapshotRejectedError("it contains no members");
   if (agrees(members, configured)) return;
-  logger.warn("the snapshot's members are not those of its configuration", {
+  logger.warn("the snapshot's members do not match its raft configuration", {
     members: members.map(({ id }) => idText(id)),
     configuration: [...configured].map(idText),
   });

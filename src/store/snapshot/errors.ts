@@ -1,9 +1,12 @@
-/** A snapshot from another member is refused: it is damaged, foreign, or comes at a bad time. Nothing has changed. */
+/**
+ * A snapshot from another member is rejected: it is damaged, foreign, or cannot be applied right now. Nothing has
+ * changed.
+ */
 export class SnapshotRejectedError extends Error {
   override readonly name = "SnapshotRefusedError";
   readonly code = "snapshot-refused";
 
   constructor(reason: string, options?: ErrorOptions) {
-    super(`Cannot take the snapshot: ${reason}`, options);
+    super(`Cannot accept the snapshot: ${reason}`, options);
   }
 }

@@ -17,7 +17,7 @@ export function bigEndian(value: number): Buffer {
 /** The file's log position and layout, which do not apply to a store filled from it. */
 export const ownMetaKeys: ReadonlySet<string> = new Set([indexKey, termKey, "confState", "storageVersion"]);
 
-/** A handful of pairs; none if there is no such bucket. Keys are ASCII. @throws {BoltError} */
+/** A handful of key-values; none if there is no such bucket. Keys are ASCII. @throws {BoltError} */
 export async function readMeta(file: BoltFile): Promise<ReadonlyMap<string, Buffer>> {
   const meta = new Map<string, Buffer>();
   if (!(await file.bucketNames()).includes("meta")) return meta;
@@ -37,7 +37,7 @@ export async function readPlace(file: BoltFile): Promise<{ readonly index: numbe
     const bytes = meta.get(key);
     const value = bytes?.length === 8 ? Number(bytes.readBigUInt64BE()) : Number.NaN;
     if (Number.isSafeInteger(value)) return value;
-    throw new SnapshotRejectedError(`its store does not say its ${key}`);
+    throw new SnapshotRejectedError(`its store has no valid ${key}`);
   });
   return { index: index!, term: term! };
 }

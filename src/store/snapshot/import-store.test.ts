@@ -1,4 +1,4 @@
-// Stores that do not fit are refused with the reason; unknown content is reported or kept.
+// Invalid stores are rejected with the reason; unknown content is reported or kept.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LogFields, Logger } from "../../platform/base/index.ts";
@@ -44,7 +44,7 @@ const indexAt = (index: number): Buffer => {
   return bytes;
 };
 
-test("pairs of every known bucket are kept unchanged, and unknown buckets are reported", async () => {
+test("key-values of every known bucket are kept unchanged, and unknown buckets are reported", async () => {
   const warnings: [string, LogFields | undefined][] = [];
   const logger: Logger = { ...silentLogger, warn: (...told) => warnings.push([told[0], told[1]]) };
   const file = await boltOf({
@@ -68,24 +68,22 @@ test("pairs of every known bucket are kept unchanged, and unknown buckets are re
     assert.equal(await backend.get("meta", Buffer.from(own)), undefined);
   }
   assert.deepEqual(backend.consistentIndex, { index: 100, term: 4 });
-  assert.deepEqual(warnings, [
-    ["the snapshot's store has buckets that are unknown here and left out", { buckets: ["future"] }],
-  ]);
+  assert.deepEqual(warnings, [["skipping unknown buckets in the snapshot's store", { buckets: ["future"] }]]);
 });
 
-test("a store newer than its snapshot, or of something else, is refused", async () => {
+test("a store newer than its snapshot, or not an etcd store, is rejected", async () => {
   const refused = { name: "SnapshotRefusedError" };
   await assert.rejects(importInto(await boltOf({ key: [] })), refused);
   await assert.rejects(importInto(await boltOf({ meta: [], other: [] })), refused);
   const late = { key: [], meta: [["consistent_index", indexAt(101)]] as Pairs };
   await assert.rejects(importInto(await boltOf(late)), /is at index 101/);
   const odd = { key: [], meta: [["consistent_index", "x"]] as Pairs };
-  await assert.rejects(importInto(await boltOf(odd)), /has not 8 bytes/);
+  await assert.rejects(importInto(await boltOf(odd)), /is not 8 bytes long/);
   const keys = { key: [["no revision", "x"]] as Pairs, meta: [] };
   await assert.rejects(importInto(await boltOf(keys)), { name: "RevisionPairError" });
 });
 
-test("an image with flipped bits or a truncated end is refused or read completely", async () => {
+test("an image with flipped bits or a truncated end is rejected or read completely", async () => {
   const random = new SeededRandom(3);
   const found = await openLive();
   await fillRandomly(found, random, { requests: 100 });

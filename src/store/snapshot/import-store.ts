@@ -1,6 +1,6 @@
 // Fills an empty backend from a store in a bbolt file, which may have come with a snapshot from an appliance or an
-// upstream member. All pairs of buckets that exist here are kept, known or not, except those created anew: the index,
-// and the configuration, which belongs to the consensus core.
+// upstream member. All key-values of buckets that exist here are kept, known or not, except those created anew: the
+// index, and the configuration, which belongs to the consensus core.
 
 import type { Clock, Logger } from "../../platform/base/index.ts";
 import type { SnapshotMetadata } from "../../raft/index.ts";
@@ -25,14 +25,15 @@ export interface StoreImport {
   readonly logger: Logger;
 }
 
-/** What a pair counts in a batch besides its bytes. */
+/** Overhead of a key-value in a batch, in addition to its bytes. */
 const pairOverheadBytes = 64;
 /** Every store of etcd has these. */
 const neededBuckets = ["key", "meta"] as const;
 
 /**
  * Everything is durable when it resolves, with the snapshot's index.
- * @throws {SnapshotRejectedError | BoltError | RevisionPairError} if the file is damaged, or not the store of that index
+ * @throws {SnapshotRejectedError | BoltError | RevisionPairError} if the file is damaged, or not the store of that
+ * index
  */
 export async function importStore(parts: StoreImport): Promise<void> {
   const { file, metadata, backend, isNewLog = false } = parts;
@@ -57,7 +58,7 @@ async function bucketsOf({ file, logger, leftOut = [] }: StoreImport): Promise<B
   const known: ReadonlySet<string> = new Set(storedBuckets);
   const unknown = found.filter((name) => !known.has(name));
   if (unknown.length > 0) {
-    logger.warn("the snapshot's store has buckets that are unknown here and left out", { buckets: unknown });
+    logger.warn("skipping unknown buckets in the snapshot's store", { buckets: unknown });
   }
   return storedBuckets.filter((name) => found.includes(name) && !leftOut.includes(name));
 }
@@ -68,10 +69,12 @@ async function bucketsOf({ file, logger, leftOut = [] }: StoreImport): Promise<B
  */
 function checkIndex(stored: Buffer | undefined, snapshotIndex: number): void {
   if (stored === undefined) return;
-  if (stored.length !== 8) throw new SnapshotRejectedError(`its store's ${indexKey} has not 8 bytes`);
+  if (stored.length !== 8) throw new SnapshotRejectedError(`its store's ${indexKey} is not 8 bytes long`);
   const index = stored.readBigUInt64BE();
   if (index <= BigInt(snapshotIndex)) return;
-  throw new SnapshotRejectedError(`its store is at index ${index}, behind which the snapshot's ${snapshotIndex} lies`);
+  throw new SnapshotRejectedError(
+    `its store is at index ${index}, which is after the snapshot's index ${snapshotIndex}`,
+  );
 }
 
 async function importKeys(

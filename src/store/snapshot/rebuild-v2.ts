@@ -81,7 +81,7 @@ function applyConfiguration({ type, data }: Entry, membership: MembershipStore):
     membership.validate(change);
     membership.applyConfiguration(change);
   } catch (error) {
-    // The change was also refused when it was first applied.
+    // The change was also rejected when it was first applied.
     if (!(error instanceof EtcdError)) throw error;
   }
 }

@@ -1,9 +1,9 @@
 // A consistent copy of the store as a bbolt file in upstream etcd's layout, for members that start from it and for
-// backups. Besides the pairs that both formats share, it contains
+// backups. Besides the key-values that both formats share, it contains
 //
-//   key    one pair a record, where the backend has pages of them
-//   meta   consistent_index and term as 8 bytes, big-endian; confState as JSON, for members from 3.5 on; storageVersion, 3.6.0,
-//          in clusters from 3.6 on
+//   key    one key-value per record, whereas the backend groups them into pages
+//   meta   consistent_index and term as 8 bytes, big-endian; confState as JSON, for members from 3.5 on;
+//          storageVersion, 3.6.0, in clusters from 3.6 on
 //   auth   authRevision as 8 bytes, big-endian: 1 if nothing was changed, as upstream members write at their start
 //
 // and for appliances
@@ -103,12 +103,15 @@ const firstStorageVersion = "3.6.0";
 const authRevisionKey = Buffer.from("authRevision");
 const firstAuthRevision = Buffer.from([0, 0, 0, 0, 0, 0, 0, 1]);
 
-/** Whether a pair of bucket `auth` has the value that a store without it implies. */
+/** Whether a key-value of bucket `auth` has the value that a store without it implies. */
 export function isFirstAuthRevision({ key, value }: BucketEntry): boolean {
   return key.equals(authRevisionKey) && value.equals(firstAuthRevision);
 }
 
-/** The backend's pairs, including its own index and term, plus the configuration and the storage version. A handful. */
+/**
+ * The backend's key-values, including its own index and term, plus the configuration and the storage version. A
+ * handful.
+ */
 async function* metaPairs(snapshot: BackendSnapshot, confState: ConfState): AsyncGenerator<readonly BucketEntry[]> {
   const own = [{ key: confStateKey, value: Buffer.from(confStateJson(confState)) }];
   const version = (await gather(snapshot.entries("cluster"))).find(({ key }) => key.equals(clusterVersionKey));
@@ -122,7 +125,7 @@ async function* metaPairs(snapshot: BackendSnapshot, confState: ConfState): Asyn
   yield inOrder([...others, ...own]);
 }
 
-/** A handful of pairs. */
+/** A handful of key-values. */
 async function* authPairs(stored: Pairs): AsyncGenerator<readonly BucketEntry[]> {
   const pairs = await gather(stored);
   const hasRevision = pairs.some(({ key }) => key.equals(authRevisionKey));
@@ -131,7 +134,7 @@ async function* authPairs(stored: Pairs): AsyncGenerator<readonly BucketEntry[]>
 
 /**
  * The index comes first. An upstream member that uses the file later advances the file's index but not this one, which
- * marks these pairs as stale.
+ * marks these key-values as stale.
  */
 async function* v2Pairs(snapshot: BackendSnapshot): AsyncGenerator<readonly BucketEntry[]> {
   yield [{ key: v2PlaceKey, value: bigEndian(snapshot.consistentIndex.index) }];

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { create, dir, newDisk, readBack } from "./testing/log-fixture.ts";
 
-test("a failure while a log is created leaves a complete log or none", async () => {
+test("a failure while a WAL is created leaves a complete WAL or none", async () => {
   let failing = 0;
   for (; ; failing++) {
     const disk = await newDisk();

@@ -1,5 +1,5 @@
-// Creates a log. It is built in `<dir>.tmp` and renamed, so that a log exists either with its first segment whole or
-// not at all.
+// Creates a WAL. It is built in `<dir>.tmp` and renamed, so that it either exists with a complete first segment or not
+// at all.
 import { dirname } from "node:path";
 import type { Disk, DiskFile } from "../../platform/base/index.ts";
 import { emptyHardState } from "../../raft/index.ts";
@@ -29,13 +29,13 @@ async function rejectExisting(disk: Disk, dir: string): Promise<void> {
   if (!(await disk.exists(dir))) return;
   const names = await disk.readDirectory(dir);
   if (names.some(({ name }) => parseSegmentName(name) !== undefined))
-    throw new WalError("exists", `Cannot create a log in ${dir}: there is one`);
+    throw new WalError("exists", `Cannot create a WAL in ${dir}: one already exists`);
 }
 
 /**
- * Creates the directory `dir` with an empty log in it; its parent must exist. If `dir` exists but holds no log, its
+ * Creates the directory `dir` with an empty WAL in it; its parent must exist. If `dir` exists but holds no WAL, its
  * content is removed.
- * @throws {WalError} "exists" if there is a log already.
+ * @throws {WalError} "exists" if there is a WAL already.
  */
 export async function createWal(disk: Disk, options: CreateWalOptions): Promise<Wal> {
   const { dir, metadata, segmentBytes = segmentBytesDefault } = options;

@@ -1,9 +1,7 @@
-/**
- * Why the log cannot be written or created. "failed" stands for every append after the one that met the error itself.
- */
+/** Why the WAL cannot be written or created. "failed" is reported for every append after the one that hit the error. */
 type WalErrorKind = "no-space" | "io" | "failed" | "closed" | "exists";
 
-/** The log cannot be written; `cause` is the system's error if there is one. */
+/** The WAL cannot be written; `cause` is the system's error if there is one. */
 export class WalError extends Error {
   override readonly name = "WalError";
   readonly kind: WalErrorKind;
@@ -14,13 +12,13 @@ export class WalError extends Error {
   }
 }
 
-/** Whether the system refused a write because the disk or quota is full. */
+/** Whether the system rejected a write because the disk or quota is full. */
 export function isDiskFull(error: unknown): boolean {
   const code = error instanceof Error && "code" in error ? error.code : undefined;
   return code === "ENOSPC" || code === "EDQUOT";
 }
 
-/** What is wrong with a log or a snapshot file on disk. */
+/** What is wrong with a WAL or a snapshot file on disk. */
 export type CorruptionCode =
   | "bad-frame"
   | "bad-record"
@@ -71,7 +69,7 @@ export class WalCorruptionError extends Error {
   }
 }
 
-/** The directory holds no log. */
+/** The directory holds no WAL. */
 export class WalMissingError extends Error {
   override readonly name = "WalMissingError";
 }

@@ -1,5 +1,5 @@
 // Creates the next segment ahead of time, so that a full segment is replaced without a wait and a disk without room for
-// another one is noticed early. Spare files are called `0.tmp` and `1.tmp` in turn, as in etcd.
+// another one is noticed early. Spare files are called `0.tmp` and `1.tmp` alternately, as in etcd.
 import type { Disk, DiskFile } from "../../platform/base/index.ts";
 
 interface SpareSegment {

@@ -1,7 +1,7 @@
 // A segment is a sequence of frames from byte 0, each at a multiple of 8:
 //
-//   0       8 bytes   little-endian int64: low 56 bits = bytes of the record; the top byte is 0 when the record fills its
-//                     frame to a multiple of 8, else 0x80 | bytes of padding
+//   0       8 bytes   little-endian int64: low 56 bits = bytes of the record; the top byte is 0 when the record fills
+//                     its frame to a multiple of 8, else 0x80 | bytes of padding
 //   8       record    walpb.Record: 08 type  10 crc  [1a length data]
 //   8 + n   padding   zeros
 //

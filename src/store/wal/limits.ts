@@ -1,4 +1,4 @@
-// All limits of the log on disk, in bytes unless the name says otherwise.
+// All limits of the WAL on disk, in bytes unless the name says otherwise.
 import { assert } from "../../platform/base/index.ts";
 
 /** Size at which a segment is full and the next one begins (etcd's SegmentSizeBytes: 64 MB, not MiB). */
@@ -11,8 +11,8 @@ export const segmentBytesDefault = 64_000_000;
 export const writeBytesMax = 8 * 1024 * 1024;
 
 /**
- * Entry data that is encoded at once: 5 ms of work. More is written in runs of this size, each of them one write,
- * unless a single entry is larger.
+ * Entry data that is encoded at once: 5 ms of work. More is written in chunks ("runs") of this size, each of them one
+ * write, unless a single entry is larger.
  */
 export const runBytesDefault = 2 * 1024 * 1024;
 
@@ -28,13 +28,13 @@ export const bufferKeepBytes = 4 * 1024 * 1024;
 /** Initial size of an output buffer. */
 export const bufferFirstBytes = 256 * 1024;
 
-/** Bytes read, checked and decoded between two turns of the event loop: 2 ms of work, 5 in a cold process. */
+/** Bytes read, checked and decoded between two event loop ticks: 2 ms of work, 5 in a cold process. */
 export const readSliceBytes = 512 * 1024;
 
-/** How much a disk that was full must accept before the log is written again. */
+/** How much a disk that was full must accept before the WAL is written again. */
 export const recoverProbeBytes = 1024 * 1024;
 
-/** Zeros are written ahead of the log's end up to this many. */
+/** Zeros are written ahead of the WAL's end up to this many. */
 export const zeroAheadBytes = 2 * 1024 * 1024;
 
 /** Zeros written and synced at once: few enough that a concurrent durable write hardly waits. */

@@ -1,4 +1,4 @@
-// Collects the records of a log from a snapshot on: raft's entries, its hard state and the cluster's metadata.
+// Collects the records of a WAL from a snapshot on: raft's entries, its hard state and the cluster's metadata.
 
 import { type Entry, emptyHardState, type HardState } from "../../raft/index.ts";
 import { type RecordView, recordTypes } from "./frame.ts";
@@ -23,7 +23,7 @@ export class LogContents {
   replacedBy: SnapshotMark | undefined;
   /** Index of the last entry or mark read: the last one that raft appended. */
   lastIndex: number;
-  /** Term of the entry at the start's index, if it was still in the log. */
+  /** Term of the entry at the start's index, if it was still in the WAL. */
   #startTerm: number | undefined;
   #recordsInSegment = 0;
 
@@ -42,7 +42,7 @@ export class LogContents {
     this.#recordsInSegment = 0;
   }
 
-  /** Takes one record; returns what is wrong with it, if anything. On a fault nothing has changed. */
+  /** Adds one record; returns the error if it is invalid, in which case nothing has changed. */
   take(record: RecordView): Fault | undefined {
     const fault = this.#checkPlace(record.type) ?? this.#takeContent(record);
     if (fault === undefined) this.#recordsInSegment++;

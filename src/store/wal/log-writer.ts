@@ -1,4 +1,4 @@
-// Writes batches to segment files, one after the other, and knows where the log ends on disk.
+// Writes batches to segment files, one after the other, and tracks where the WAL ends on disk.
 import type { Clock, Disk, DiskFile, Logger } from "../../platform/base/index.ts";
 import { WalError } from "./errors.ts";
 import { FilePipeline } from "./file-pipeline.ts";
@@ -40,7 +40,7 @@ export class LogWriter {
     this.#zeros = this.#zerosFrom(position.offset);
   }
 
-  /** Where the log ends on disk. */
+  /** Where the WAL ends on disk. */
   get durable(): LogPosition {
     return this.#durable;
   }
@@ -83,7 +83,7 @@ export class LogWriter {
   async recover(): Promise<void> {
     const { offset } = this.#durable;
     await this.#zeros.stop();
-    // A background sync may have failed since then; that still counts.
+    // A background sync may have failed since then; its error must still be thrown.
     await this.#zeros.makeWay(offset);
     await this.#supply.discard();
     await this.#file.truncate(offset);
@@ -100,7 +100,9 @@ export class LogWriter {
     await this.#file.close();
   }
 
-  /** The segment gets its name only when its first records are durable, so a named segment always has a whole head. */
+  /**
+   * The segment is renamed only once its first records are durable, so a named segment always has a complete header.
+   */
   async #writeSegment(batch: WriteBatch, bytes: Buffer): Promise<void> {
     const { disk, dir } = this.#options;
     const full = this.#file;

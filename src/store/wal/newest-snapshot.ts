@@ -4,8 +4,8 @@ import type { SnapshotFiles } from "./snapshot-file.ts";
 import { readSnapshotMarks } from "./snapshot-marks.ts";
 
 /**
- * The snapshot to open a log after; undefined if the log starts at its beginning. Nearly always it is the newest file,
- * whose mark is near the log's end; all marks are searched only if that file cannot be used. Damaged files are set
+ * The snapshot to open a WAL after; undefined if the WAL starts at its beginning. Nearly always it is the newest file,
+ * whose mark is near the WAL's end; all marks are searched only if that file cannot be used. Damaged files are set
  * aside.
  * @throws {WalCorruptionError | WalMissingError}
  */

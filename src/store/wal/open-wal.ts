@@ -1,4 +1,4 @@
-// Opens an existing log: reads it, repairs a tail torn by a crash, and prepares it for appending.
+// Opens an existing WAL: reads it, repairs a tail torn by a crash, and prepares it for appending.
 import { dirname } from "node:path";
 import type { Disk } from "../../platform/base/index.ts";
 import type { Entry, HardState } from "../../raft/index.ts";
@@ -28,7 +28,7 @@ async function removeSpares(disk: Disk, dir: string): Promise<void> {
 }
 
 /**
- * Opens the log in `dir` after the snapshot `start`.
+ * Opens the WAL in `dir` after the snapshot `start`.
  * @throws {WalCorruptionError} If it is damaged anywhere but at its tail. Then nothing on disk has changed.
  * @throws {WalMissingError} If there is none.
  */

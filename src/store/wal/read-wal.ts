@@ -1,4 +1,4 @@
-// Reads everything in a log from a snapshot on.
+// Reads everything in a WAL from a snapshot on.
 import type { Clock, Disk } from "../../platform/base/index.ts";
 import { type CorruptionCode, WalCorruptionError } from "./errors.ts";
 import { LogContents, type LogStart } from "./log-contents.ts";
@@ -8,13 +8,13 @@ import { listSegments, type Segment, segmentsFrom, walkSegments } from "./segmen
 export interface ReadWalOptions {
   readonly dir: string;
   readonly clock: Clock;
-  /** The snapshot to start after; its mark must be in the log. @default the log's beginning, index 0 and term 0 */
+  /** The snapshot to start after; its mark must be in the WAL. @default the WAL's beginning, index 0 and term 0 */
   readonly start?: LogStart;
 }
 
 export interface LogReading {
   readonly contents: LogContents;
-  /** How the last segment ends; tail-repair.ts decides about "broken" ends. */
+  /** How the last segment ends; tail-repair.ts handles "broken" ends. */
   readonly end: SegmentEnd;
   /** All segments of the directory, oldest first. */
   readonly segments: readonly Segment[];

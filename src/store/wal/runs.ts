@@ -1,5 +1,5 @@
 // Large appends, such as those to a follower that is catching up, are written in runs: while one is written the next
-// one is encoded, in short turns of the event loop and in reused buffers.
+// one is encoded, in short event loop ticks and in reused buffers.
 import type { Entry, HardState } from "../../raft/index.ts";
 
 export interface AppendBatch {
@@ -18,7 +18,7 @@ export function isLong(entries: readonly Entry[], runBytes: number): boolean {
 /**
  * Resolves when the whole batch is durable. A crash or a failure may leave some of its runs: each is a valid batch of
  * its own.
- * @param hardStateNow the hard state of the log, which may change meanwhile
+ * @param hardStateNow the hard state of the WAL, which may change meanwhile
  */
 export async function appendInRuns(
   { entries, hardState }: AppendBatch,
@@ -49,7 +49,7 @@ function endOfRun(entries: readonly Entry[], start: number, runBytes: number): n
   return end;
 }
 
-/** The log never records a commit index beyond its last entry. */
+/** The WAL never records a commit index beyond its last entry. */
 function stateUpTo(lastIndex: number, wanted: HardState | undefined, now: HardState): HardState | undefined {
   if (wanted === undefined) return undefined;
   return { ...wanted, commit: Math.max(now.commit, Math.min(wanted.commit, lastIndex)) };

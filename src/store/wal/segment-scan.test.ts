@@ -18,12 +18,12 @@ async function assertReadsOrRefuses(bytes: Buffer, size = bytes.length): Promise
   assert.equal(disk.openFiles, 0);
 }
 
-test("arbitrary bytes are read as a log or refused as corrupt", async () => {
+test("arbitrary bytes are read as a WAL or rejected as corrupt", async () => {
   const any = fc.uint8Array({ maxLength: 400 }).map((bytes) => Buffer.from(bytes));
   await fc.assert(fc.asyncProperty(any, (bytes) => assertReadsOrRefuses(bytes, 4096)));
 });
 
-test("a log with bytes changed, removed or inserted is read or refused as corrupt", async () => {
+test("a WAL with bytes changed, removed or inserted is read or rejected as corrupt", async () => {
   const whole = await segmentOf(8, 700);
   const change = fc.record({
     at: fc.nat({ max: whole.length - 1 }),
@@ -41,7 +41,7 @@ test("a log with bytes changed, removed or inserted is read or refused as corrup
   );
 });
 
-test("a frame header survives writing and reading, and any other top byte is refused", () => {
+test("a frame header survives writing and reading, and any other top byte is rejected", () => {
   const bytes = Buffer.alloc(8);
   for (const recordBytes of [1, 4, 8, 1023, 2 ** 31, 2 ** 40 + 3]) {
     putFrameHeader(bytes.fill(0), 0, recordBytes);

@@ -1,5 +1,5 @@
 // Reads one segment from its first byte and passes each record with a valid checksum to a visitor, in slices, so that a
-// long log does not block the event loop. Does not judge damage: reports where the readable part ends and why.
+// long WAL does not block the event loop. Does not classify damage: reports where the readable part ends and why.
 import { type Clock, crc32c, type DiskFile } from "../../platform/base/index.ts";
 import { ProtobufError } from "../../wire/protobuf/index.ts";
 import type { CorruptionCode } from "./errors.ts";
@@ -13,7 +13,8 @@ export interface Fault {
   readonly expected: string;
   readonly found: string;
   /**
-   * The record is whole and its checksum right, so no torn write and no flipped bit explains the fault: never repaired.
+   * The record is complete and its checksum is valid, so neither a torn write nor a flipped bit explains the error. It
+   * is never repaired.
    */
   readonly final?: true;
 }
@@ -32,7 +33,7 @@ export type SegmentEnd =
       readonly fault: Fault;
     };
 
-/** Takes a record with a valid checksum; returns what is wrong with its content, if anything. */
+/** Receives a record with a valid checksum; returns what is wrong with its content, if anything. */
 type RecordVisitor = (record: RecordView, offset: number) => Fault | undefined;
 
 interface SegmentScanOptions {

@@ -1,4 +1,4 @@
-// The segments of a log directory, in order, and iteration over their records.
+// The segments of a WAL directory, in order, and iteration over their records.
 import type { Clock, Disk } from "../../platform/base/index.ts";
 import { WalCorruptionError, WalMissingError } from "./errors.ts";
 import { findNonZero } from "./file-tail.ts";
@@ -25,7 +25,7 @@ export async function listSegments(disk: Disk, dir: string): Promise<Segment[]> 
     const parsed = parseSegmentName(name);
     if (parsed !== undefined) segments.push(segmentAt(dir, parsed));
   }
-  if (segments.length === 0) throw new WalMissingError(`Cannot find a log in ${dir}: no segments`);
+  if (segments.length === 0) throw new WalMissingError(`Cannot find a WAL in ${dir}: no segments`);
   return segments.sort((a, b) => a.seq - b.seq);
 }
 
@@ -79,7 +79,7 @@ export function corruption(path: string, offset: number, fault: Fault): WalCorru
 
 /**
  * Visits the records of all segments in order and returns how the last one ends.
- * @throws {WalCorruptionError} If an earlier segment is not whole: only the last can have a torn end.
+ * @throws {WalCorruptionError} If an earlier segment is incomplete: only the last can have a torn end.
  */
 export async function walkSegments(disk: Disk, walk: SegmentWalk): Promise<SegmentEnd> {
   const { clock, visit } = walk;
@@ -102,5 +102,5 @@ export async function walkSegments(disk: Disk, walk: SegmentWalk): Promise<Segme
       await file.close();
     }
   }
-  throw new WalMissingError("Cannot read a log: no segments given");
+  throw new WalMissingError("Cannot read a WAL: no segments given");
 }

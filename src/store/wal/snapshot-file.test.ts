@@ -50,7 +50,7 @@ test("a snapshot survives saving and loading", async () => {
   );
 });
 
-test("a snapshot of another cluster is refused and left where it is", async () => {
+test("a snapshot of another cluster is rejected and left where it is", async () => {
   const disk = await snapDisk();
   const files = filesOn(disk);
   await files.save(snapshot(10));
@@ -66,7 +66,7 @@ test("a snapshot of another cluster is refused and left where it is", async () =
   assert.equal((await files.loadNewest([{ index, term }]))?.metadata.index, 10);
 });
 
-test("the newest snapshot with a mark in the log is loaded", async () => {
+test("the newest snapshot with a mark in the WAL is loaded", async () => {
   const files = filesOn(await snapDisk());
   for (const [index, term] of [
     [10, 1],
@@ -115,7 +115,7 @@ test("a snapshot file with a flipped bit is set aside and the older one is used"
   }
 });
 
-test("a power cut at any operation leaves a whole snapshot or none", async () => {
+test("a power failure at any operation leaves a whole snapshot or none", async () => {
   for (let number = 2; number < 12; number++) {
     const disk = await snapDisk();
     await filesOn(disk).save(snapshot(10));

@@ -2,8 +2,8 @@
 //
 //   snappb.Snapshot   08 crc  12 length data        crc = CRC-32C of data; data = raftpb.Snapshot
 //
-// A file is written under a temporary name, synced and renamed, so that a file with its final name is whole unless bits
-// rot. A file that fails its check is renamed `.broken`, and the next older one is used.
+// A file is written under a temporary name, synced and renamed, so that a file with its final name is intact except for
+// bit rot. A file that fails its check is renamed `.broken`, and the next older one is used.
 import { isDeepStrictEqual } from "node:util";
 import { assert, type Clock, crc32c, type Disk, type Logger, writeFile } from "../../platform/base/index.ts";
 import type { ConfState, Snapshot } from "../../raft/index.ts";
@@ -47,7 +47,7 @@ export class SnapshotFiles {
   }
 
   /**
-   * Writes the file of a snapshot; durable when it resolves. The log's mark must be written after that. Does nothing if
+   * Writes the file of a snapshot; durable when it resolves. The WAL's mark must be written after that. Does nothing if
    * the same snapshot already has a file.
    */
   async save(snapshot: Snapshot): Promise<void> {
@@ -61,7 +61,7 @@ export class SnapshotFiles {
   }
 
   /**
-   * The newest snapshot whose file is intact and which is among `marks`: those of the log up to its committed index
+   * The newest snapshot whose file is intact and which is among `marks`: those of the WAL up to its committed index
    * (see readSnapshotMarks). Undefined if there is none.
    * @throws {WalCorruptionError} If the file belongs to another cluster: its configuration is not that of the mark.
    */
@@ -95,7 +95,7 @@ export class SnapshotFiles {
       code: "snapshot-mark-mismatch",
       file: `${this.#options.dir}/${name}`,
       offset: 0,
-      expected: `the configuration that the log has at this index, with voters ${votersOf(confState)}`,
+      expected: `the configuration that the WAL has at this index, with voters ${votersOf(confState)}`,
       found: `one with voters ${votersOf(of.snapshot.metadata.confState)}`,
     });
   }

@@ -1,6 +1,6 @@
 import type { ConfState } from "../../raft/index.ts";
 
-/** walpb.Snapshot: records in the log that a snapshot of everything up to `index` was saved. */
+/** walpb.Snapshot: records in the WAL that a snapshot of everything up to `index` was saved. */
 export interface SnapshotMark {
   readonly index: number;
   readonly term: number;

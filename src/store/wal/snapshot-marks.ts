@@ -1,4 +1,4 @@
-// Finds the snapshots that a log records, before it is opened after one of them.
+// Finds the snapshots that a WAL records, before it is opened after one of them.
 import type { Clock, Disk } from "../../platform/base/index.ts";
 import { type RecordView, recordTypes } from "./frame.ts";
 import { readHardState, readSnapshotMark } from "./messages.ts";
@@ -6,11 +6,11 @@ import { listSegments, newestInSequence, walkSegments } from "./segments.ts";
 import type { SnapshotMark } from "./snapshot-mark.ts";
 
 /**
- * The snapshot marks in the log of `dir` up to its committed index, in the order they were written. The log can be
+ * The snapshot marks in the WAL of `dir` up to its committed index, in the order they were written. The WAL can be
  * opened after any of them whose file exists. Marks past that index may be of uncommitted entries. With `fromIndex`,
  * only segments that may hold marks of snapshots from there on are read.
  * @throws {WalCorruptionError} If a segment before the last is damaged; a damaged tail of the last one is ignored.
- * @throws {WalMissingError} If there is no log.
+ * @throws {WalMissingError} If there is no WAL.
  */
 export async function readSnapshotMarks(
   disk: Disk,

@@ -19,7 +19,7 @@ import { encodeSegmentHead } from "./write-batch.ts";
 
 const segmentBytes = 64 * 1024;
 
-/** A segment of ten entries; its frames are crc, metadata, mark, then entries and hard states in turn. */
+/** A segment of ten entries; its frames are crc, metadata, mark, then entries and hard states alternately. */
 const whole = await segmentOf(10);
 const frames = frameOffsets(whole);
 const lastFrame = frames.at(-1)!;
@@ -38,7 +38,7 @@ function isCorruption(error: unknown): error is WalCorruptionError {
   return error instanceof WalCorruptionError;
 }
 
-test("a log cut off anywhere in its last record loses that record and says so", async () => {
+test("a WAL cut off anywhere in its last record loses that record and reports it", async () => {
   for (let length = lastFrame; length < whole.length; length++) {
     const disk = await diskWith(whole.subarray(0, length));
     const found = await readBack(disk);
@@ -56,7 +56,7 @@ test("a log cut off anywhere in its last record loses that record and says so", 
   }
 });
 
-test("a log cut off anywhere opens with a prefix of what it held", async () => {
+test("a WAL cut off anywhere opens with a prefix of what it held", async () => {
   const headEnd = frames[3]!;
   for (let length = headEnd; length < whole.length; length++) {
     const found = await readBack(await diskWith(whole.subarray(0, length)));
@@ -96,12 +96,12 @@ async function assertRejected(bit: number, at: number): Promise<void> {
   assert.deepEqual(await bytesOf(disk), before);
 }
 
-test("a log with a flipped bit before the last record is refused with the place, and not changed", async () => {
+test("a WAL with a flipped bit before the last record is rejected with the offset, and not modified", async () => {
   for (let at = frames[5]!; at < frames[7]!; at++) for (let bit = 0; bit < 8; bit++) await assertRejected(bit, at);
   for (let at = 0; at < lastFrame; at++) await assertRejected((at * 5) % 8, at);
 });
 
-test("a log with any number of bytes missing in the middle is refused", async () => {
+test("a WAL with any number of bytes missing in the middle is rejected", async () => {
   const at = frames[7]!;
   for (let length = 1; length < 60; length++) {
     const bytes = Buffer.concat([whole.subarray(0, at + 5), whole.subarray(at + 5 + length)]);
@@ -116,7 +116,7 @@ test("a missing record in the middle is noticed by the checksums", async () => {
   await assert.rejects(open(await diskWith(bytes, segmentBytes)), isCorruption);
 });
 
-test("a sector that was never written ends the log there and drops the rest of that write", async () => {
+test("a sector that was never written ends the WAL there and drops the rest of that write", async () => {
   const big = await segmentOf(6, 2000);
   const bigFrames = frameOffsets(big);
   const lastEntry = bigFrames.at(-2)!;
@@ -140,7 +140,7 @@ test("a header that was never written is a torn write, an overwritten one is not
   await assert.rejects(open(await diskWith(wiped, segmentBytes)), isCorruption);
 });
 
-test("a repaired log takes new entries", async () => {
+test("a repaired WAL accepts new entries", async () => {
   const disk = await diskWith(whole.subarray(0, whole.length - 3));
   const { wal, repaired } = await open(disk);
   assert.ok(repaired);

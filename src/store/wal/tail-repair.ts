@@ -1,11 +1,11 @@
-// Decides about the end of the last segment. A crash leaves a torn write there: sectors that were never written, or a
-// record cut off by the end of the file. Bits also rot. The rules:
+// Checks and repairs the tail of the last segment. A crash leaves a torn write there: sectors that were never written,
+// or a record cut off by the end of the file. Bit rot is possible too. The rules:
 //
 //   1. A whole record is followed by zeros only, or by the end of the file: nothing to do.
-//   2. The broken record is the last thing in the file: it is cut off, and the caller is told what was lost.
+//   2. The broken record is the last thing in the file: it is cut off, and the loss is reported to the caller.
 //   3. Something that looks like a record follows. If the broken record has a sector that was never written, and what
 //      follows ends within the largest write ever made (writeBytesMax), all of it is one write torn by a crash, which
-//      was never acknowledged: cut off. Otherwise acknowledged records follow: refused.
+//      was never acknowledged: cut off. Otherwise acknowledged records follow: rejected.
 //
 // Before anything is cut off, the whole segment is copied to `<name>.broken`, as etcd does.
 import { dirname } from "node:path";
@@ -18,7 +18,7 @@ import { corruption } from "./segments.ts";
 /** A tail that was cut off. */
 export interface TailRepair {
   readonly file: string;
-  /** Where the usable log ends now. */
+  /** Where the usable WAL ends now. */
   readonly offset: number;
   /** "torn": a write interrupted by a crash. "damaged": a last record that was once whole and now fails its check. */
   readonly cause: "torn" | "damaged";
@@ -33,7 +33,7 @@ export interface TailRepair {
 interface Tail {
   readonly path: string;
   readonly end: SegmentEnd;
-  /** Whether the segment's first records are whole. They are durable before the segment gets its name: never torn. */
+  /** Whether the segment's first records are intact. They are durable before the segment is renamed: never torn. */
   readonly hasHead: boolean;
   readonly clock: Clock;
 }
@@ -60,7 +60,7 @@ async function findFollower(
 }
 
 /**
- * What to cut off, or undefined if the log ends properly.
+ * What to cut off, or undefined if the WAL ends properly.
  * @throws {WalCorruptionError} If the damage is not at the tail.
  */
 export async function judgeTail(disk: Disk, tail: Tail): Promise<TailDamage | undefined> {

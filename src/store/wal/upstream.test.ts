@@ -31,7 +31,7 @@ function golden(name: string): Buffer {
 
 const nodeId = 0x2bc21162cab8eb93n;
 
-test("a log written by etcd 3.4.23 is read correctly", async () => {
+test("a WAL written by etcd 3.4.23 is read correctly", async () => {
   const found = await readBack(await diskWith(golden("official-3.4.23.wal")));
   assert.equal(etcdserverpb.Metadata.decode(found.metadata).nodeId, nodeId);
   assert.deepEqual(found.hardState, { term: 2, vote: nodeId, commit: 11 });
@@ -112,7 +112,7 @@ async function dataDirectory(t: TestContext): Promise<string> {
   return dir;
 }
 
-test("upstream etcd starts on a log written here and serves its v3 and v2 keys", async (t) => {
+test("upstream etcd starts on a WAL written here and serves its v3 and v2 keys", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   const dataDir = await dataDirectory(t);
   const peerUrl = `http://127.0.0.1:${await reservePort()}`;
@@ -154,7 +154,7 @@ test("upstream etcd starts on a log written here and serves its v3 and v2 keys",
   assert.equal(((await response.json()) as { node: { value: string } }).node.value, "old api");
 });
 
-test("the log of upstream etcd is read here, and upstream etcd reads what is appended here", async (t) => {
+test("the WAL of upstream etcd is read here, and upstream etcd reads what is appended here", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   const dataDir = await dataDirectory(t);
   const first = await startUpstreamEtcd(t, ["--data-dir", dataDir, "--snapshot-count", "5"]);

@@ -12,7 +12,7 @@ const segmentBytes = 2048;
 /** So small that most appends are written in runs. */
 const runBytes = 1024;
 
-/** What a scripted run was told is durable, and the most that it had requested. */
+/** What was acknowledged as durable to a scripted run, and the most that it had requested. */
 interface Promised {
   entries: Entry[];
   state: HardState;
@@ -20,7 +20,7 @@ interface Promised {
   created: boolean;
 }
 
-/** Creates a log and appends over several segments; stops at the first failure. */
+/** Creates a WAL and appends over several segments; stops at the first failure. */
 async function scriptedRun(disk: MemoryDisk): Promise<Promised> {
   const promised: Promised = { entries: [], state: hardState(0), askedEntries: 0, created: false };
   try {
@@ -90,7 +90,7 @@ function failing(number: number, fate: string): MemoryDiskOptions {
   return { onOperation: (operation) => (operation.number === number ? fate : undefined) };
 }
 
-test("a power cut at any operation loses nothing acknowledged, and the log can be used again", async () => {
+test("a power failure at any operation loses nothing acknowledged, and the WAL can be used again", async () => {
   const operations = await operationsOfARun();
   for (let number = 2; number < operations; number++) {
     const disk = await newDisk();
@@ -106,7 +106,7 @@ test("a power cut at any operation loses nothing acknowledged, and the log can b
   }
 });
 
-test("after a power cut during a repair, the log can be repaired again", async () => {
+test("after a power failure during a repair, the WAL can be repaired again", async () => {
   const disk = await newDisk();
   disk.configure({
     onOperation: ({ kind, number }) => (kind === "writeDurable" && number > 40 ? "power-cut" : undefined),
@@ -136,7 +136,7 @@ test("an EIO at any operation is reported, and what was acknowledged before is k
   }
 });
 
-test("after a failed write the log refuses all further appends", async () => {
+test("after a failed write the WAL rejects all further appends", async () => {
   const disk = await newDisk();
   const wal = await create(disk);
   disk.configure({ onOperation: ({ kind }) => (kind === "writeDurable" ? "EIO" : undefined) });
@@ -154,7 +154,7 @@ test("after a failed write the log refuses all further appends", async () => {
   assert.equal(disk.openFiles, 0);
 });
 
-test("a full disk is reported, and once there is space the log continues from what was durable", async () => {
+test("a full disk is reported, and once there is space the WAL continues from what was durable", async () => {
   const disk = await newDisk();
   const wal = await create(disk, { segmentBytes: 16_384 });
   await wal.append({ entries: entries(1, 10), hardState: hardState(5) });
@@ -179,7 +179,7 @@ test("a full disk is reported, and once there is space the log continues from wh
   await opened.wal.close();
 });
 
-test("a disk that fills up at any operation loses nothing, whether the log recovers or restarts", async () => {
+test("a disk that fills up at any operation loses nothing, whether the WAL recovers or restarts", async () => {
   for (let number = 8; number < 60; number++) {
     const disk = await newDisk();
     const wal = await create(disk, { segmentBytes });
@@ -208,7 +208,7 @@ test("a disk that fills up at any operation loses nothing, whether the log recov
   }
 });
 
-test("a recovery that meets an error is final", async () => {
+test("a recovery that hits an error is final", async () => {
   const disk = await newDisk();
   const wal = await create(disk);
   disk.configure({ onOperation: ({ kind }) => (kind === "writeDurable" ? "ENOSPC" : undefined) });

@@ -21,7 +21,7 @@ import {
 const hasKind = (kind: string) => (error: unknown) => error instanceof WalError && error.kind === kind;
 const hasCode = (code: string) => (error: unknown) => error instanceof WalCorruptionError && error.code === code;
 
-test("a new log opens with its metadata and nothing else", async () => {
+test("a new WAL opens with its metadata and nothing else", async () => {
   const disk = await newDisk();
   await (await create(disk)).close();
   const found = await readBack(disk);
@@ -32,7 +32,7 @@ test("a new log opens with its metadata and nothing else", async () => {
   assert.equal(disk.openFiles, 0);
 });
 
-test("a commit index written alone is durable once the log is synced", async () => {
+test("a commit index written alone is durable once the WAL is synced", async () => {
   const disk = await newDisk();
   const wal = await create(disk);
   await wal.append({ entries: [entry(1)], hardState: { term: 1, vote: 0n, commit: 0 } });
@@ -47,7 +47,7 @@ test("a commit index written alone is durable once the log is synced", async () 
   await assert.rejects(wal.sync(), hasKind("closed"));
 });
 
-test("opening a directory without a log says so", async () => {
+test("opening a directory without a WAL reports that", async () => {
   await assert.rejects(open(await newDisk()), WalMissingError);
 });
 
@@ -168,7 +168,7 @@ test("a new commit index is not synced, a vote is", async () => {
   assert.equal((await readBack(disk.crashed({ unsynced: "lost" }))).hardState.commit, 3);
 });
 
-test("a long series of commits is made durable now and then", async () => {
+test("a long series of commits is made durable periodically", async () => {
   const disk = await newDisk();
   const writes: boolean[] = [];
   const wal = await create(disk, { segmentBytes: 10_000_000, onWrite: ({ durable }) => writes.push(durable) });
@@ -206,7 +206,7 @@ test("the next segment is created before the last one is full", async () => {
   assert.equal(await disk.exists(`${dir}/0.tmp`), false);
 });
 
-test("a log opens after a snapshot, and only after one that it has a mark of", async () => {
+test("a WAL opens after a snapshot, and only after one that it has a mark of", async () => {
   const disk = await newDisk();
   const wal = await create(disk, { segmentBytes: 1024 });
   await wal.append({ entries: entries(1, 30), hardState: hardState(20) });
@@ -267,7 +267,7 @@ test("a missing segment and a gap between entries are reported as such", async (
   await assert.rejects(open(disk), hasCode("segment-missing"));
 });
 
-test("a segment of another log is refused", async () => {
+test("a segment of another WAL is rejected", async () => {
   const disk = await newDisk();
   const wal = await create(disk, { segmentBytes: 1024 });
   for (let index = 1; index <= 40; index++) await wal.append({ entries: [entry(index)] });
@@ -285,7 +285,7 @@ test("a segment of another log is refused", async () => {
   await assert.rejects(open(disk), hasCode("crc-chain-broken"));
 });
 
-test("a closed log refuses appends, and may be closed twice", async () => {
+test("a closed WAL rejects appends, and may be closed twice", async () => {
   const disk = await newDisk();
   const wal = await create(disk);
   await wal.close();
@@ -294,7 +294,7 @@ test("a closed log refuses appends, and may be closed twice", async () => {
   await assert.rejects(wal.saveSnapshot({ index: 1, term: 1 }), hasKind("closed"));
 });
 
-test("entries of several megabytes are taken", async () => {
+test("entries of several megabytes are accepted", async () => {
   const disk = await newDisk();
   const wal = await create(disk);
   const big = { ...entry(1), data: Buffer.alloc(9 * 1024 * 1024, 3) };

@@ -1,4 +1,4 @@
-// The log, open for appending. Records are encoded as they arrive; while one write runs, everything that arrives goes
+// The WAL, open for appending. Records are encoded as they arrive; while one write runs, everything that arrives goes
 // into the next one (group commit). One durable write is one system call.
 //
 // What is written without a sync (a new commit index) stays in memory until a durable write repeats it: a durable write
@@ -29,7 +29,7 @@ export interface WalOptions {
 
 type WalState =
   | { readonly kind: "open" }
-  /** The disk is full. Everything durable is safe; `recover` makes the log writable once there is space. */
+  /** The disk is full. Everything durable is safe; `recover` makes the WAL writable once there is space. */
   | { readonly kind: "full"; readonly cause: unknown }
   /** A write or sync failed, and what it left on disk is unknown. Final. */
   | { readonly kind: "failed"; readonly cause: unknown }
@@ -42,7 +42,7 @@ interface WalParts {
   readonly metadata: Buffer;
   /** All segments of the directory, oldest first. */
   readonly segments: readonly Segment[];
-  /** The last segment, and where the log ends in it. */
+  /** The last segment, and where the WAL ends in it. */
   readonly file: DiskFile;
   readonly position: LogPosition;
 }
@@ -55,7 +55,7 @@ export class Wal {
   readonly #writer: LogWriter;
   readonly #segments: Segment[];
   #state: WalState = { kind: "open" };
-  /** The batch that takes new records. */
+  /** The batch that receives new records. */
   #filling: WriteBatch;
   /** Batches to write before `#filling`, oldest first; the first may be in progress. Nothing is added to these. */
   #closed: WriteBatch[] = [];
@@ -96,7 +96,7 @@ export class Wal {
 
   /**
    * Appends entries, then the hard state. Resolves once they are durable or, if only the commit index changed, once the
-   * system has them. Appends resolve in order. The first entry may have any index already in the log: it and those
+   * system has them. Appends resolve in order. The first entry may have any index already in the WAL: it and those
    * after it replace what was there. Entries of more than `runBytes` are written in runs, one after the other: until it
    * resolves they must not change, and nothing else may be appended.
    * @throws {WalError}
@@ -181,10 +181,10 @@ export class Wal {
   }
 
   /**
-   * Makes a log in state "full" writable again, once there is space for at least a megabyte. What was durable stays;
-   * refused entries are not in the log, so the caller must append them again: afterwards `lastIndex` and `hardState`
-   * say where the log ends.
-   * @throws {WalError} "no-space" if the disk is still full; "failed" if the log cannot be used any more.
+   * Makes a WAL in state "full" writable again, once there is space for at least a megabyte. What was durable stays;
+   * rejected entries are not in the WAL, so the caller must append them again: afterwards `lastIndex` and `hardState`
+   * say where the WAL ends.
+   * @throws {WalError} "no-space" if the disk is still full; "failed" if the WAL cannot be used any more.
    */
   recover(): Promise<void> {
     this.#recovering ??= this.#recover().finally(() => {
@@ -225,12 +225,12 @@ export class Wal {
       case "open":
         return undefined;
       case "closed":
-        return new WalError("closed", "Cannot append to the log: it is closed");
+        return new WalError("closed", "Cannot append to the WAL: it is closed");
       case "full":
         return noSpace(this.#state.cause);
       case "failed": {
         const { cause } = this.#state;
-        return new WalError("failed", "Cannot append to the log: an earlier write failed", { cause });
+        return new WalError("failed", "Cannot append to the WAL: an earlier write failed", { cause });
       }
     }
   }
@@ -285,7 +285,7 @@ export class Wal {
     }
   }
 
-  /** The next batch to write; a batch that is to be durable takes no more records from here on. */
+  /** The next batch to write; a batch that is to be durable accepts no more records from here on. */
   #next(): WriteBatch | undefined {
     if (this.#closed.length === 0) {
       const batch = this.#filling;
@@ -304,11 +304,11 @@ export class Wal {
     this.#idleEncoder = batch.encoder;
   }
 
-  /** Rejects all waiters. The first failure decides the state of the log. */
+  /** Rejects all waiters. The first failure decides the state of the WAL. */
   #fail(error: unknown): WalError {
     const full = isDiskFull(error);
     this.#state = full ? { kind: "full", cause: error } : { kind: "failed", cause: error };
-    const failure = full ? noSpace(error) : new WalError("io", "Cannot write the log", { cause: error });
+    const failure = full ? noSpace(error) : new WalError("io", "Cannot write the WAL", { cause: error });
     for (const batch of [...this.#closed, this.#filling])
       for (const waiter of batch.waiters.splice(0)) waiter.reject(failure);
     return failure;
@@ -316,5 +316,5 @@ export class Wal {
 }
 
 function noSpace(cause: unknown): WalError {
-  return new WalError("no-space", "Cannot write the log: the disk is full", { cause });
+  return new WalError("no-space", "Cannot write the WAL: the disk is full", { cause });
 }

@@ -10,7 +10,7 @@ interface Waiter {
   reject(error: Error): void;
 }
 
-/** The end of a log, where the next record goes. */
+/** The end of a WAL, where the next record goes. */
 export interface LogPosition {
   readonly segment: Segment;
   /** Byte offset in the segment's file. */
@@ -26,9 +26,9 @@ export class WriteBatch {
   readonly encoder: RecordEncoder;
   /** The batch begins a segment: `start` is its byte 0. */
   readonly opensSegment: boolean;
-  /** Where the log ended before the batch. */
+  /** Where the WAL ended before the batch. */
   readonly start: LogPosition;
-  /** Where the log ends after the batch. */
+  /** Where the WAL ends after the batch. */
   end: LogPosition;
   waiters: Waiter[] = [];
   /** Contains something that must survive a crash of the machine before its waiters continue. */
@@ -49,7 +49,7 @@ export class WriteBatch {
     return this.encoder.length === 0;
   }
 
-  /** Records the new end of the log after records were encoded. */
+  /** Records the new end of the WAL after records were encoded. */
   extended(to: { readonly lastIndex: number; readonly hardState: HardState }): void {
     const { segment, offset } = this.start;
     const { crc, length } = this.encoder;

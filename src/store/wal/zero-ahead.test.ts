@@ -70,7 +70,7 @@ test("no new step starts while a record longer than a step waits", async () => {
   assert.ok(bytes.every((byte) => byte === 7));
 });
 
-test("a full disk is reported once and stops the zeros; the log may go on", async () => {
+test("a full disk is reported once and stops the zeros; the WAL may continue", async () => {
   const { disk, ahead, full } = await setUp(10 * zeroAheadBytes);
   disk.configure({ capacityBytes: zeroStepBytes + 4096 });
   ahead.follow(0);
@@ -81,7 +81,7 @@ test("a full disk is reported once and stops the zeros; the log may go on", asyn
   await ahead.makeWay(200);
 });
 
-test("a sync that fails in the background stops the log at its next write", async () => {
+test("a sync that fails in the background stops the WAL at its next write", async () => {
   const { disk, ahead } = await setUp(10 * zeroAheadBytes);
   disk.configure({ onOperation: ({ kind }) => (kind === "sync" ? "EIO" : undefined) });
   ahead.follow(0);

@@ -1,6 +1,6 @@
-// Writes zeros ahead of the log's end, in the background. A durable write into blocks that were written before changes
+// Writes zeros ahead of the WAL's end, in the background. A durable write into blocks that were written before changes
 // no metadata of the file, so the file system need not commit its journal: 110 µs instead of 180 µs where this was
-// measured. It also shows that a disk is filling up megabytes before the log gets there.
+// measured. It also shows that a disk is filling up megabytes before the WAL gets there.
 import type { DiskFile } from "../../platform/base/index.ts";
 import { isDiskFull } from "./errors.ts";
 import { zeroAheadBytes, zeroStepBytes } from "./limits.ts";
@@ -8,11 +8,11 @@ import { zeroAheadBytes, zeroStepBytes } from "./limits.ts";
 const zeros = Buffer.alloc(zeroStepBytes);
 
 interface ZeroAheadOptions {
-  /** Where the log ends in the file: everything after it is zeros or holes. */
+  /** Where the WAL ends in the file: everything after it is zeros or holes. */
   readonly from: number;
   /** Size of the file; nothing is written past it. */
   readonly to: number;
-  /** The disk is too full for more zeros. Zeroing has stopped; the log may go on writing while it can. */
+  /** The disk is too full for more zeros. Zeroing has stopped; the WAL may keep writing while it can. */
   readonly onFull: (error: unknown) => void;
 }
 

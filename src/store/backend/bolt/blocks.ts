@@ -46,7 +46,7 @@ export class Blocks {
     if (bytes.length === length) return bytes;
     throw new BoltError(
       "corrupt",
-      `The bbolt file ends at ${offset + bytes.length} while it is read, wanted ${this.sizeBytes} bytes`,
+      `Unexpected end of the bbolt file at byte ${offset + bytes.length}; expected ${this.sizeBytes} bytes`,
     );
   }
 }

@@ -62,7 +62,7 @@ test("missing keys and buckets are not found", async () => {
   await assert.rejects(pairsOf(opened, "auth"), refused("no-bucket", /auth/));
 });
 
-test("the whole meta page with the higher transaction counts", async () => {
+test("the valid meta page with the higher transaction ID is used", async () => {
   const file = await image();
   const rootPage = 3;
   changeMeta(file, 0, { rootPage, transaction: 7 });
@@ -79,14 +79,14 @@ test("a file with one broken meta page is read with the other one", async () => 
   }
 });
 
-test("a file that is not a bbolt file is refused, and the error says what was found", async () => {
+test("a file that is not a bbolt file is rejected, and the error says what was found", async () => {
   await assert.rejects(readAll(Buffer.alloc(0)), refused("corrupt", /page 0 has no bytes/));
-  await assert.rejects(readAll(Buffer.alloc(40)), refused("corrupt", /40 bytes, wanted 80/));
-  await assert.rejects(readAll(Buffer.alloc(9_000)), refused("corrupt", /magic 0x0, wanted 0xed0c/));
+  await assert.rejects(readAll(Buffer.alloc(40)), refused("corrupt", /40 bytes; expected 80/));
+  await assert.rejects(readAll(Buffer.alloc(9_000)), refused("corrupt", /magic 0x0; expected 0xed0c/));
   const swapped = (await image()).swap32();
-  await assert.rejects(readAll(swapped), refused("corrupt", /of a big endian machine/));
+  await assert.rejects(readAll(swapped), refused("corrupt", /written on a big-endian machine/));
   const faults: readonly [number, RegExp][] = [
-    [20, /version \d+, wanted 2/],
+    [20, /version \d+; expected 2/],
     [40, /checksum/],
   ];
   for (const [offset, message] of faults) {
@@ -96,25 +96,25 @@ test("a file that is not a bbolt file is refused, and the error says what was fo
   }
 });
 
-test("a page size that bbolt cannot have is refused", async () => {
+test("a page size that bbolt cannot have is rejected", async () => {
   for (const size of [0, 256, 600, 2 ** 21]) {
     const file = await image();
     for (const id of [0, 1]) changeMeta(file, id, { pageBytes: size });
-    await assert.rejects(readAll(file), refused("corrupt", /a power of two of 512 to 1048576/));
+    await assert.rejects(readAll(file), refused("corrupt", /a power of two from 512 to 1048576/));
   }
 });
 
-test("a truncated file is refused, and the error names both sizes", async () => {
+test("a truncated file is rejected, and the error names both sizes", async () => {
   const file = await image();
   await assert.rejects(
     readAll(file.subarray(0, file.length - 1)),
     refused("corrupt", new RegExp(`${file.length - 1} bytes, its .* need ${file.length}`)),
   );
   const source: BoltSource = { ...sourceOf(file), read: async () => file.subarray(0, 100) };
-  await assert.rejects(openBolt(source), refused("corrupt", /ends at 100 while it is read/));
+  await assert.rejects(openBolt(source), refused("corrupt", /Unexpected end of the bbolt file at byte 100;/));
 });
 
-test("pages that are their own children are refused", async () => {
+test("pages that are their own children are rejected", async () => {
   const file = await image();
   const root = firstBucketRoot(file);
   const opened = await openBolt(sourceOf(file));
@@ -127,28 +127,28 @@ test("pages that are their own children are refused", async () => {
   await assert.rejects(pairsOf(opened, "key"), isTooDeep);
 });
 
-test("a page with two parents is refused", async () => {
+test("a page with two parents is rejected", async () => {
   const file = await image();
   const root = firstBucketRoot(file) * pageBytes;
   file.copy(file, root + 32 + 8, root + 16 + 8, root + 16 + 16);
   await assert.rejects(readAll(file), refused("corrupt", /a key below the one its branch names/));
 });
 
-test("references outside of the tree's pages are refused", async () => {
+test("references outside of the tree's pages are rejected", async () => {
   for (const id of [0, 1, 2, 1_000_000, 2 ** 52]) {
     const file = await image();
     writeUint64(file, firstBucketRoot(file) * pageBytes + 16 + 8, id);
-    const message = id === 2 ? /page 2 has kind freelist/ : /has a reference to page \d+, of 2 to/;
+    const message = id === 2 ? /page 2 has kind freelist/ : /has a reference to page \d+; expected 2 to/;
     await assert.rejects(readAll(file), refused("corrupt", message));
   }
 });
 
-test("a page that claims more than it has is refused before anything is read for it", async () => {
+test("a page with an oversized header is rejected before its contents are read", async () => {
   const leaf = 3 * pageBytes;
   const changes: readonly [(file: Buffer) => unknown, RegExp][] = [
     [(file) => file.writeUInt16LE(60_000, leaf + 10), /60000 elements, has room for 31/],
     [(file) => file.writeUInt32LE(0xffff_ffff, leaf + 12), /4294967295 pages of overflow/],
-    [(file) => file.writeUInt16LE(8, leaf + 8), /kind 8, wanted branch or leaf/],
+    [(file) => file.writeUInt16LE(8, leaf + 8), /kind 8; expected branch or leaf/],
     [(file) => file.writeUInt32LE(9, leaf), /page 3 has the number 9/],
     [(file) => file.writeUInt16LE(0, leaf + 10), /no elements/],
     [(file) => file.writeUInt32LE(0xffff_fff0, leaf + 16 + 12), /element, 0, that lies outside/],
@@ -202,7 +202,7 @@ test("an inline bucket is read, as bbolt writes small ones", async () => {
   assert.deepEqual(await opened.get("meta", Buffer.from("a")), Buffer.from("1"));
 });
 
-test("invalid bucket values are refused", async () => {
+test("invalid bucket values are rejected", async () => {
   const inline = (bytes: Buffer): Buffer =>
     fileOf([{ flags: 1, key: "meta", value: Buffer.concat([Buffer.alloc(16), bytes]) }]);
   const branch = Buffer.alloc(16);
@@ -211,7 +211,7 @@ test("invalid bucket values are refused", async () => {
   const cases: readonly [Buffer, BoltErrorCode, RegExp][] = [
     [fileOf([{ flags: 1, key: "meta", value: Buffer.alloc(5) }]), "corrupt", /meta has 5 bytes/],
     [inline(Buffer.alloc(3)), "corrupt", /meta has 3 bytes/],
-    [inline(branch), "corrupt", /meta has a branch page, wanted a leaf/],
+    [inline(branch), "corrupt", /meta has a branch page; expected a leaf/],
     [inline(nested), "unsupported", /a bucket within bucket meta/],
   ];
   for (const [file, code, message] of cases) {
@@ -239,7 +239,7 @@ test("a large file is read in few large blocks, of which a limited number is cac
   assert.ok(longest <= 2 ** 20);
 });
 
-test("a file with any bytes changed is read or refused", async () => {
+test("a file with any bytes changed is read or rejected", async () => {
   const file = await image();
   await fc.assert(
     fc.asyncProperty(fc.nat(), fc.integer({ min: 1, max: 20 }), async (seed, changes) => {

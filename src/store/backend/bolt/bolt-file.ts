@@ -84,7 +84,7 @@ export class BoltFile {
     }
     const place = `bucket ${name}`;
     if (found.value.length < bucketHeaderBytes) {
-      throw corrupt(place, `${found.value.length} bytes, wanted ${bucketHeaderBytes} or more`);
+      throw corrupt(place, `${found.value.length} bytes; expected ${bucketHeaderBytes} or more`);
     }
     const rootPage = readUint64(found.value, 0);
     if (rootPage !== 0) return this.#pages.read(rootPage, place);
@@ -108,7 +108,7 @@ export async function openBolt(source: BoltSource): Promise<BoltFile> {
   if (fileBytes > source.sizeBytes) {
     throw new BoltError(
       "corrupt",
-      `The bbolt file has ${source.sizeBytes} bytes, its ${meta.pageCount} pages of ${meta.pageBytes} need ${fileBytes}`,
+      `The bbolt file has ${source.sizeBytes} bytes, but its ${meta.pageCount} pages of ${meta.pageBytes} bytes need ${fileBytes}`,
     );
   }
   return new BoltFile(blocks, meta);
@@ -131,7 +131,7 @@ async function newestMeta(blocks: Blocks): Promise<Meta> {
   }
   if (newest !== undefined) return newest;
   const fault = "fault" in first ? first.fault : "";
-  throw new BoltError("corrupt", `Not a bbolt file: page 0 has ${fault}; no whole meta page follows it either`);
+  throw new BoltError("corrupt", `Not a bbolt file: page 0 has ${fault}; no valid meta page follows it either`);
 }
 
 async function metaAt(blocks: Blocks, offset: number): Promise<Meta | { readonly fault: string }> {

@@ -2,17 +2,17 @@
 // byte order, and a file of a big endian one has another magic. Pages are numbered from 0; all bytes of a page follow
 // its header:
 //
-//   page     id u64 | kind u16 | count u16 | overflow u32: further pages that belong to this one | elements | keys, values
+//   page     id u64 | kind u16 | count u16 | overflow u32: extra pages of this one | elements | keys, values
 //   leaf     element = flags u32 (1: the value is a bucket) | position u32 | key bytes u32 | value bytes u32
 //   branch   element = position u32 | key bytes u32 | child page u64; the key is the lowest in the child
-//   meta     magic u32 | version u32 | page bytes u32 | flags u32 | root page u64 | root sequence u64 | freelist page u64
-//            | page count u64 | transaction u64 | checksum u64, FNV-1a of all before it
+//   meta     magic u32 | version u32 | page bytes u32 | flags u32 | root page u64 | root sequence u64
+//            | freelist page u64 | page count u64 | transaction u64 | checksum u64, FNV-1a of all before it
 //   freelist ids u64
 //
 // A position counts from the element's own first byte to its key; the value follows the key. Pages 0 and 1 are metas,
-// and the valid one with the higher transaction counts. The root is a tree of buckets; a bucket's value is
+// and the valid one with the higher transaction is used. The root is a tree of buckets; a bucket's value is
 //
-//   root page u64 | sequence u64 | with root page 0: a leaf page, of the bytes that it needs
+//   root page u64 | sequence u64 | with root page 0: an inline leaf page, without padding
 
 export const magic = 0xed0cdaed;
 export const formatVersion = 2;

@@ -41,7 +41,7 @@ export const pageRunBytesMax = 512 * 1024 * 1024;
 /** Maximum depth of branch pages. A real file has under ten levels: each branch has at least two children. */
 export const treeDepthMax = 64;
 
-/** A file with more buckets than this is refused; etcd has ten. */
+/** A file with more buckets than this is rejected; etcd has ten. */
 export const bucketsMax = 10_000;
 
 assert(

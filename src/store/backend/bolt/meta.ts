@@ -45,25 +45,25 @@ export function writeMeta(page: Buffer, id: number, meta: Meta): void {
 
 /** The meta page at the start of `page`, or why it is invalid. */
 export function readMeta(page: Buffer): Meta | { readonly fault: string } {
-  if (page.length < pageHeaderBytes + metaBytes) return { fault: `${page.length} bytes, wanted 80` };
+  if (page.length < pageHeaderBytes + metaBytes) return { fault: `${page.length} bytes; expected 80` };
   const kind = page.readUInt16LE(8);
   const body = page.subarray(pageHeaderBytes, pageHeaderBytes + metaBytes);
   const foundMagic = body.readUInt32LE(0);
   if (foundMagic !== magic) {
-    const swapped = body.readUInt32BE(0) === magic ? ", of a big endian machine" : "";
-    return { fault: `magic 0x${foundMagic.toString(16)}${swapped}, wanted 0x${magic.toString(16)}` };
+    const swapped = body.readUInt32BE(0) === magic ? " (written on a big-endian machine)" : "";
+    return { fault: `magic 0x${foundMagic.toString(16)}${swapped}; expected 0x${magic.toString(16)}` };
   }
-  if (kind !== pageKinds.meta) return { fault: `page kind ${kind}, wanted ${pageKinds.meta}` };
+  if (kind !== pageKinds.meta) return { fault: `page kind ${kind}; expected ${pageKinds.meta}` };
   const version = body.readUInt32LE(4);
-  if (version !== formatVersion) return { fault: `version ${version}, wanted ${formatVersion}` };
+  if (version !== formatVersion) return { fault: `version ${version}; expected ${formatVersion}` };
   const sum = fnv1a(body.subarray(0, checksummedBytes));
   const foundSum = body.readBigUInt64LE(checksummedBytes);
   if (foundSum !== sum) {
-    return { fault: `checksum ${foundSum.toString(16)}, its bytes have ${sum.toString(16)}` };
+    return { fault: `checksum ${foundSum.toString(16)}; expected ${sum.toString(16)}` };
   }
   const pageBytes = body.readUInt32LE(8);
   if (!isPageBytes(pageBytes)) {
-    return { fault: `pages of ${pageBytes} bytes, wanted a power of two of 512 to 1048576` };
+    return { fault: `pages of ${pageBytes} bytes; expected a power of two from 512 to 1048576` };
   }
   return {
     pageBytes,

@@ -32,7 +32,7 @@ export class Pages {
   async read(id: number, from: string): Promise<BoltPage> {
     const { pageBytes, pageCount } = this.#meta;
     if (id < 2 || id >= pageCount) {
-      throw corrupt(from, `a reference to page ${id}, of 2 to ${pageCount - 1}`);
+      throw corrupt(from, `a reference to page ${id}; expected 2 to ${pageCount - 1}`);
     }
     const place = `page ${id}`;
     const first = await this.#blocks.read(id * pageBytes, pageBytes);
@@ -62,7 +62,7 @@ export function inlinePage(bytes: Buffer, place: string): BoltPage {
     throw corrupt(place, `${bytes.length} bytes, a page has ${pageHeaderBytes} or more`);
   }
   const kind = treeKindOf(bytes, place);
-  if (kind !== "leaf") throw corrupt(place, `a ${kind} page, wanted a leaf`);
+  if (kind !== "leaf") throw corrupt(place, `a ${kind} page; expected a leaf`);
   return { place, kind, count: countOf(bytes, bytes.length, place), bytes };
 }
 
@@ -71,7 +71,7 @@ function treeKindOf(header: Buffer, place: string): "branch" | "leaf" {
   if (flags === pageKinds.branch) return "branch";
   if (flags === pageKinds.leaf) return "leaf";
   const kind = Object.keys(pageKinds).find((name) => pageKinds[name as PageKind] === flags);
-  throw corrupt(place, `kind ${kind ?? flags}, wanted branch or leaf`);
+  throw corrupt(place, `kind ${kind ?? flags}; expected branch or leaf`);
 }
 
 function countOf(header: Buffer, runBytes: number, place: string): number {

@@ -137,7 +137,7 @@ test("chunks are whole pages of about 256 KiB", async () => {
 
 test("planning and writing yield to other work", async () => {
   const yields = { count: 0 };
-  /** Every reading takes a millisecond. */
+  /** The clock advances a millisecond on every read. */
   class SlowClock extends ManualClock {
     #nowMs = 0;
     override monotonicMs(): number {
@@ -173,7 +173,7 @@ test("a bucket that returns other records the second time is an error", async ()
   }
 });
 
-test("records that are out of order or invalid for bbolt are refused", async () => {
+test("records that are out of order or invalid for bbolt are rejected", async () => {
   const ofCode = (code: string) => (error: unknown) => error instanceof BoltError && error.code === code;
   const disordered = await planBolt([bucketOf("key", [pair("b", ""), pair("a", "")])], { clock });
   await assert.rejects(bytesOf(disordered), ofCode("source"));

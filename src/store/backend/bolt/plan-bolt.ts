@@ -10,7 +10,7 @@ import { writeTree } from "./write-tree.ts";
 
 interface BoltOptions {
   readonly clock: Clock;
-  /** A power of two of 512 to 65536; 4096 unless given. bbolt reads all sizes on all machines. */
+  /** A power of two from 512 to 65536; 4096 unless given. bbolt reads all sizes on all machines. */
   readonly pageBytes?: number;
   /** How long planning and writing may hold the event loop at a time. @default 4 */
   readonly sliceMs?: number;
@@ -52,7 +52,7 @@ interface PlannedTree {
  * Plans the layout of a bbolt file without keeping any of it: memory use does not grow with the number of records.
  * Buckets may come in any order; their names must differ.
  * @throws {RangeError} If the page size is not supported for writing.
- * @throws {BoltError} "limit", if a key or value is larger than bbolt takes, or a key or name is empty.
+ * @throws {BoltError} "limit", if a key or value is larger than bbolt accepts, or a key or name is empty.
  */
 export async function planBolt(
   buckets: readonly BoltBucket[],
@@ -60,7 +60,7 @@ export async function planBolt(
 ): Promise<BoltImage> {
   if (!isPageBytes(pageBytes) || pageBytes > writtenPageBytesMax) {
     throw new RangeError(
-      `Cannot write pages of ${pageBytes} bytes: wanted a power of two of ${pageBytesMin} to ${writtenPageBytesMax}`,
+      `Cannot write pages of ${pageBytes} bytes: expected a power of two from ${pageBytesMin} to ${writtenPageBytesMax}`,
     );
   }
   const slices = new Slices(clock, sliceMs);

@@ -12,7 +12,7 @@ export class Slices {
     this.#startedMs = clock.monotonicMs();
   }
 
-  /** Check this before awaiting `pause`, which costs a turn of the microtask queue even if there is time left. */
+  /** Check this before awaiting `pause`, which costs a microtask even if there is time left. */
   get isOver(): boolean {
     return this.#clock.monotonicMs() - this.#startedMs >= this.#sliceMs;
   }

@@ -71,7 +71,7 @@ class TreeWriter {
     return endsLeaf;
   }
 
-  /** Copies the records of the unfinished leaf. They may be copies already: two buffers are used in turn. */
+  /** Copies the records of the unfinished leaf. They may be copies already: two buffers are used alternately. */
   keepOwn(): void {
     const bytes = this.#leaf.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
     const [memory, other] = this.#kept;

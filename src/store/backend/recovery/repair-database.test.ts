@@ -142,7 +142,7 @@ test("the newest complete manifest is used, whatever CURRENT names", async (t) =
   for (const current of [undefined, "MANIFEST-000001\n"]) {
     if (current === undefined) await rm(join(path, "CURRENT"));
     else await writeFile(join(path, "CURRENT"), current);
-    // Left by a start that a power cut interrupted.
+    // Left by a start that a power failure interrupted.
     await writeFile(join(path, "MANIFEST-000009"), "");
     await repairDatabase(disk, path);
     assert.equal(await readFile(join(path, "CURRENT"), "latin1"), "MANIFEST-000002\n");
@@ -154,7 +154,7 @@ test("an edit of the manifest that was being written is cut off", async (t) => {
   const path = await killed(t, 30);
   const manifest = join(path, "MANIFEST-000002");
   const bytes = await readFile(manifest);
-  // A header without its data: LevelDB would refuse the checksum.
+  // A header without its data: LevelDB would reject the checksum.
   await writeFile(manifest, Buffer.concat([bytes, bytes.subarray(0, 7), Buffer.alloc(28)]));
   await assert.rejects(batchesOf(path));
   await repairDatabase(disk, path);

@@ -1,9 +1,9 @@
-// Repairs a LevelDB after a power cut, so that LevelDB reads it correctly.
+// Repairs a LevelDB after a power failure, so that LevelDB reads it correctly.
 //
 // LevelDB syncs its tables and its manifest, but neither finished logs nor the first manifest of a new database. After
-// a power cut any unsynced page may be missing while later ones are there, and LevelDB skips the gap: it would apply
-// changes without the earlier ones. So everything after the first gap is cut off. It was not durable, and is replayed
-// from the member's own log.
+// a power failure any unsynced page may be missing while later ones are there, and LevelDB skips the gap: it would
+// apply changes without the earlier ones. So everything after the first gap is cut off. It was not durable, and is
+// replayed from the member's WAL.
 import { type Disk, writeFile } from "../../../platform/base/index.ts";
 import { BackendError } from "../backend.ts";
 import { isContent, isTable } from "../database-files.ts";
@@ -26,7 +26,7 @@ interface NumberedFile {
 /**
  * Truncates a database's files so that LevelDB finds its changes up to some batch, and none after it. A database whose
  * creation was interrupted is removed.
- * @throws {BackendError} "corrupt" if there are tables, and no manifest says which of them count
+ * @throws {BackendError} "corrupt" if there are tables, and no valid manifest lists them
  */
 export async function repairDatabase(disk: Disk, path: string): Promise<Mended> {
   const names = (await disk.readDirectory(path)).map(({ name }) => name).filter(isContent);
@@ -35,13 +35,13 @@ export async function repairDatabase(disk: Disk, path: string): Promise<Mended> 
   if (names.includes("CURRENT") && !(await namesManifest(disk, path))) return { droppedBytes: 0 };
   // LevelDB would create a new database, and remove the tables.
   if (names.some(isTable)) {
-    throw new BackendError("corrupt", `Cannot use the database at ${path}: no manifest is whole`);
+    throw new BackendError("corrupt", `Cannot use the database at ${path}: no manifest is intact`);
   }
   if (names.length > 0) await removeUnbegun(disk, path, names);
   return { droppedBytes: 0 };
 }
 
-/** LevelDB refuses a CURRENT with any other content. */
+/** LevelDB rejects a CURRENT with any other content. */
 async function namesManifest(disk: Disk, path: string): Promise<boolean> {
   return /^MANIFEST-\d+\n$/.test((await disk.readFile(`${path}/CURRENT`)).toString("latin1"));
 }
@@ -59,7 +59,7 @@ async function removeUnbegun(disk: Disk, path: string, names: readonly string[])
 }
 
 /**
- * The newest complete manifest counts, whatever CURRENT names: it was synced, with the names of its tables, before
+ * The newest complete manifest is used, whatever CURRENT names: it was synced, with the names of its tables, before
  * CURRENT was renamed, and files that older ones name may be removed already.
  */
 async function chooseManifest(disk: Disk, path: string, names: readonly string[]): Promise<Manifest | undefined> {

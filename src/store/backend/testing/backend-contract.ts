@@ -368,7 +368,7 @@ export function testBackendContract(name: string, makeHome: () => Promise<Backen
     await from.close();
   });
 
-  test(`${name}: files that are not a database are refused and removed`, async () => {
+  test(`${name}: files that are not a database are rejected and removed`, async () => {
     const home = await makeHome();
     const backend = await home.open();
     backend.put("lease", bytes("a"), bytes("1"));
@@ -421,7 +421,7 @@ export function testBackendContract(name: string, makeHome: () => Promise<Backen
     await backend.close();
   });
 
-  test(`${name}: a closed backend refuses all operations`, async () => {
+  test(`${name}: a closed backend rejects all operations`, async () => {
     const backend = await (await makeHome()).open();
     await backend.close();
     await backend.close();

@@ -250,7 +250,7 @@ export class LevelFiles {
     await this.#removeObsolete();
   }
 
-  /** DBImpl::DoCompactionWork; no snapshot needs overwritten pairs, as reads are served elsewhere. */
+  /** DBImpl::DoCompactionWork; no snapshot needs overwritten key-values, as reads are served elsewhere. */
   async #merge(): Promise<void> {
     const merged = inOrder(this.#tables);
     const pairs = pairsIn(merge(merged.map(({ changes }) => changes)));
@@ -261,7 +261,7 @@ export class LevelFiles {
     this.#isMergeWanted = false;
   }
 
-  /** BuildTable: no table if there are no pairs. */
+  /** BuildTable: no table if there are no key-values. */
   async #writeTable(changes: Changes, level: number): Promise<Table[]> {
     if (changes.size === 0) return [];
     const number = this.#nextFile++;

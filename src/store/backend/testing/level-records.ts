@@ -1,7 +1,7 @@
 // The records in LevelDB's logs and manifests.
 //
-//   batch         u64 sequence number of its first operation, u32 count of operations, both little-endian; then for each operation
-//                 the type (1 put, 0 delete), the key, and for a put the value
+//   batch         u64 sequence number of its first operation, u32 count of operations, both little-endian; then for
+//                 each operation the type (1 put, 0 delete), the key, and for a put the value
 //   version edit  tag and content, one after the other (db/version_edit.cc)
 //
 // Numbers are varints; keys, values and names are length-prefixed, with a varint. Keys of tables in a manifest have 8

@@ -1,10 +1,10 @@
 // Tables of simulated databases. Their content has its own format; manifests describe them as LevelDB does.
 //
-//   <n>.ldb      pairs, each preceded by the lengths of key and value, as u32 little-endian; `deleted` for a deleted one
+//   <n>.ldb      key-values, each preceded by the key and value lengths as u32 little-endian; `deleted` for a deletion
 import type { LevelOperation } from "../level-port.ts";
 import type { TableFile } from "./level-records.ts";
 
-/** Pairs by the bytes of their key, one per character; undefined: deleted. */
+/** Key-values by the bytes of their key, one per character; undefined: deleted. */
 export type Changes = Map<string, Buffer | undefined>;
 
 const deleted = 0xffff_ffff;

@@ -27,7 +27,7 @@ export interface MemoryStores {
   crash(lostCommits: number): void;
   /** The next write fails with this error. */
   failNextWrite(error: Error): void;
-  /** Changes a stored pair directly. `storedKey` includes the bucket byte. */
+  /** Changes a stored key-value directly. `storedKey` includes the bucket byte. */
   tamper(change: (pairs: Map<string, Buffer>) => void): void;
 }
 

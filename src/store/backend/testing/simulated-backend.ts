@@ -10,8 +10,8 @@ interface SimulatedBackendOptions extends SimulatedLevelOptions {
 }
 
 /**
- * The product's backend on a LevelDB whose files are all on the simulated disk: after a power cut the next one finds
- * the rest.
+ * The product's backend on a LevelDB whose files are all on the simulated disk: after a power failure the next one
+ * finds the rest.
  */
 export function openSimulatedBackend({ dir, clock, ...options }: SimulatedBackendOptions): Promise<Backend> {
   return openBackend({ dir, disk: options.disk, engine: simulatedEngine(options), clock });

@@ -9,7 +9,8 @@ import { LevelReads } from "./level-reads.ts";
 const openingBytes = 1 << 20;
 
 /**
- * Databases with LevelDB's files, on a disk that crashes: after a power cut it has the files that LevelDB would find.
+ * Databases with LevelDB's files, on a disk that crashes: after a power failure it has the files that LevelDB would
+ * find.
  */
 export function simulatedEngine(options: SimulatedLevelOptions): LevelEngine {
   return {

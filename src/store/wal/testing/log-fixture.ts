@@ -40,7 +40,7 @@ export function open(disk: MemoryDisk, options: Partial<OpenWalOptions> = {}): P
   return openWal(disk, { dir, clock, segmentBytes: 64 * 1024, ...options });
 }
 
-/** Opens, closes again and returns what was in the log. */
+/** Opens, closes again and returns what was in the WAL. */
 export async function readBack(
   disk: MemoryDisk,
   options: Partial<OpenWalOptions> = {},
@@ -61,7 +61,7 @@ export async function diskWith(bytes: Buffer, size = bytes.length): Promise<Memo
   return disk;
 }
 
-/** A closed log of entries 1 to `last`, each appended with its commit; returns the used bytes of its segment. */
+/** A closed WAL of entries 1 to `last`, each appended with its commit; returns the used bytes of its segment. */
 export async function segmentOf(last: number, dataBytes = 30): Promise<Buffer> {
   const disk = await newDisk();
   const wal = await create(disk);

@@ -11,7 +11,7 @@ interface Checking {
   readonly faults: string[];
 }
 
-/** Everything that is wrong with the image, one sentence each: none for a valid one. */
+/** All structural errors in the image, one sentence each; empty for a valid image. */
 export function structureFaults(file: Buffer): string[] {
   const pageBytes = file.readUInt32LE(16 + 8);
   const pageCount = Number(file.readBigUInt64LE(16 + 40));
@@ -20,12 +20,12 @@ export function structureFaults(file: Buffer): string[] {
   owners[1] = "meta 1";
   const checking = { file, pageBytes, owners, faults: [] };
   if (file.length !== pageCount * pageBytes) {
-    fault(checking, `file of ${file.length} bytes, wanted ${pageCount} pages of ${pageBytes}`);
+    fault(checking, `file of ${file.length} bytes; expected ${pageCount} pages of ${pageBytes}`);
   }
   const freelist = Number(file.readBigUInt64LE(16 + 32));
   claim(checking, freelist, "freelist");
   if (file.readUInt16LE(freelist * pageBytes + 8) !== kinds.freelist) {
-    fault(checking, `page ${freelist} is no freelist`);
+    fault(checking, `page ${freelist} is not a freelist`);
   }
   for (let n = 0; n < file.readUInt16LE(freelist * pageBytes + 10); n++) {
     const id = Number(file.readBigUInt64LE(freelist * pageBytes + 16 + n * 8));
