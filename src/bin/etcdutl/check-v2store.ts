@@ -26,7 +26,7 @@ export async function run({ flags, io }: CliInvocation): Promise<void> {
   io.stdout.write("No custom content found in both v2store and WAL records.\n");
 }
 
-/** Reads a copy: opening a log removes what a crash has left at its end. */
+/** Reads a copy, because opening a WAL truncates a tail torn by a crash. */
 async function contentIn(
   { wal, snap, store }: Pick<MemberPaths, "wal" | "snap" | "store">,
   tools: ReturnType<typeof memberTools>,
@@ -46,7 +46,7 @@ async function contentIn(
   }
 }
 
-/** Appliances keep the v2 store beside the key space. */
+/** The appliance stores the v2 store in the backend, next to the key space. */
 async function holdsKeys(path: string, { disk }: ReturnType<typeof memberTools>): Promise<boolean> {
   const backend = await openLevelBackend({ path, disk });
   try {
@@ -56,14 +56,14 @@ async function holdsKeys(path: string, { disk }: ReturnType<typeof memberTools>)
   }
 }
 
-/** The result in etcdutl's words; undefined: nothing was found. */
+/** The upstream etcdutl message for the result; undefined if nothing was found. */
 function findingOf({ isInTree, isInLog }: V2Content): string | undefined {
   if (isInTree && isInLog) return "detected custom v2 content in both v2store and WAL records";
   if (isInTree) return "detected custom content in v2store";
   return isInLog ? "detected custom v2 content in WAL records" : undefined;
 }
 
-/** Data that users have left in the v2 store; upstream etcd 3.6 refuses to start with it. */
+/** Data that users have left in the v2 store; upstream etcd 3.6 rejects to start with it. */
 interface V2Content {
   /** In the tree of the newest raft snapshot. */
   readonly isInTree: boolean;

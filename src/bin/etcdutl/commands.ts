@@ -1,4 +1,4 @@
-// The command table of etcdutl. Each entry names the module that does the work; only the one that runs is loaded.
+// The command table of etcdutl. Each entry names the module that implements it, which is loaded only when it runs.
 import { apiVersion, etcdVersion } from "../../platform/base/index.ts";
 import {
   CliError,
@@ -14,14 +14,14 @@ import {
 } from "../../platform/cli/index.ts";
 
 /**
- * How to reach the running cluster that a restore replaces. Named as in etcdctl, where the global flags take their
- * place.
+ * How to connect to the running cluster that a restore replaces. The names match etcdctl's global flags, which are used
+ * instead of these in etcdctl.
  */
 const runningClusterFlags: readonly Flag[] = [
   {
     name: "running-endpoints",
     kind: "strings",
-    help: "Members of the running cluster, to report what is missing in the snapshot",
+    help: "Endpoints of the running cluster, used to report how many revisions the snapshot is missing",
   },
   { name: "cacert", kind: "string", help: "Verify certificates of the running cluster using this CA bundle" },
   { name: "cert", kind: "string", help: "Identify to the running cluster using this TLS certificate file" },
@@ -30,19 +30,19 @@ const runningClusterFlags: readonly Flag[] = [
   {
     name: "user",
     kind: "string",
-    help: "username[:password] at the running cluster (prompt if password is not supplied)",
+    help: "username[:password] for the running cluster (prompt if password is not supplied)",
   },
   {
     name: "password",
     kind: "string",
-    help: "Password at the running cluster (if this option is used, --user option shouldn't include password)",
+    help: "Password for the running cluster (if this option is used, --user option shouldn't include password)",
   },
 ];
 
 const walDirFlag: Flag = {
   name: "wal-dir",
   kind: "string",
-  help: "Directory of the member's log (default: in its data directory)",
+  help: "Path to the member's WAL directory (default: inside its data directory)",
 };
 
 const moveFlags: readonly Flag[] = [
@@ -87,13 +87,13 @@ export const restore: Command = {
       name: "initial-memory-map-size",
       kind: "uint",
       initial: "10737418240",
-      help: "Accepted for compatibility, without effect",
+      help: "Accepted for compatibility; has no effect",
     },
     {
       name: "initial-cluster",
       kind: "string",
       initial: "default=http://localhost:2380",
-      help: "Initial cluster configuration for restore bootstrap; if not given, this member alone",
+      help: "Initial cluster configuration for restore bootstrap; if not set, a single-member cluster",
     },
     {
       name: "initial-cluster-token",
@@ -121,11 +121,11 @@ const exportSnapshot: Command = {
   name: "export",
   operands: "<directory> <filename> --before-index {index} [options]",
   short: "Saves a snapshot of a stopped member's state before a log entry",
-  long: `For a cluster whose members all stop with "Cannot apply log entry". The snapshot has the effects of all entries before that one,
-including those that are only in the WAL. The data directory is not changed.
+  long: `Use this when all members of a cluster exit with "Cannot apply log entry". The snapshot contains all entries before that one,
+including those that are only in the WAL. The data directory is not modified.
 `,
   flags: [
-    { name: "before-index", kind: "uint", required: true, help: "Index of the first log entry to leave out" },
+    { name: "before-index", kind: "uint", required: true, help: "Index of the first log entry to exclude" },
     walDirFlag,
   ],
   load: async () => (await import("./export-snapshot.ts")).run,
@@ -142,7 +142,7 @@ const clusterRestore: Command = {
   name: "restore",
   operands: "<filename> --initial-cluster {name=url,...} [options]",
   short: "Prints the commands that restore a snapshot on every member of a new cluster",
-  long: `Checks the file, and prints for each member the commands to run on its machine, which needs a copy of the file at the same
+  long: `Verifies the snapshot and prints the commands to run on each member's host. Each host needs a copy of the file at the same
 path. --script-dir also writes a script for each member.
 `,
   flags: [
@@ -150,7 +150,7 @@ path. --script-dir also writes a script for each member.
     {
       name: "initial-cluster-token",
       kind: "string",
-      help: "Token of the new cluster, which keeps out members of the old one (default: derived from the snapshot's hash)",
+      help: "Token of the new cluster, which prevents members of the old one from joining (default: derived from the snapshot's hash)",
     },
     {
       name: "data-dir",
@@ -166,7 +166,7 @@ path. --script-dir also writes a script for each member.
     {
       name: "script-dir",
       kind: "string",
-      help: "Directory for a script restore-<name>.sh for every member, in addition to the output",
+      help: "Also write a restore-<name>.sh script for each member to this directory",
     },
     ...runningClusterFlags,
   ],
@@ -193,8 +193,8 @@ const importFrom: Command = {
   operands: "<directory> --data-dir {output dir} [options]",
   short: "Converts the data directory of an upstream member for this etcd",
   long: `Reads the data directory of a stopped member of upstream etcd 3.4 to 3.7, and creates one for this etcd with the
-same content: log, snapshots and store, with identity, members, leases and users. The hashes of both stores are compared
-before the new directory gets its name. The old one is not changed.
+same content: WAL, snapshots and backend, including IDs, members, leases and users. The hashes of both backends are compared
+before the new directory is renamed into place. The source directory is not modified.
 `,
   flags: moveFlags,
   load: async () => (await import("./move.ts")).runImport,
@@ -212,7 +212,7 @@ for members of this etcd. For an older etcd set --target-version, such as 3.5, a
     {
       name: "target-version",
       kind: "string",
-      help: 'Version of the etcd that will use it, "X.Y", if older than the cluster\'s',
+      help: 'etcd version that will use the directory, as "X.Y", if older than the cluster version',
     },
   ],
   load: async () => (await import("./move.ts")).runExport,
@@ -275,7 +275,7 @@ const check: Command = {
       name: "v2store",
       short: "Check custom content in v2store",
       long: `Checks the data directory of a stopped member of upstream etcd for data of the v2 API: upstream etcd 3.6 does not start with
-such data, and "etcdutl import" does not import it. The directory is not changed.
+such data, and "etcdutl import" does not import it. The directory is not modified.
 `,
       flags: [
         { name: "data-dir", kind: "string", required: true, help: "Required. A data directory not in use by etcd." },
@@ -311,12 +311,10 @@ export async function runEtcdutl(argv: readonly string[], io: CliIo): Promise<nu
   return runProgram({ root: etcdutl, version: etcdVersion, apiVersion }, argv, io);
 }
 
-/**
- * Backup of a v2 store, which was removed in etcd 3.6 with this command; it remains to tell users what to do instead.
- */
+/** etcd 3.6 removed this v2 backup command. It is kept here only to point users to the alternatives. */
 async function rejectBackup(): Promise<void> {
   throw new CliError(
     exitCodes.error,
-    'cannot backup: this etcd keeps no v2 data. Use etcdutl of etcd 3.5 on an upstream member\'s directory; "etcdutl import" takes over its v3 data, and "etcdutl check v2store" says if there is v2 data',
+    'cannot backup: this etcd keeps no v2 data. Use etcdutl of etcd 3.5 on an upstream member\'s directory; "etcdutl import" imports its v3 data, and "etcdutl check v2store" reports whether there is v2 data',
   );
 }

@@ -21,7 +21,7 @@ export async function run({ flags, io }: CliInvocation): Promise<void> {
 
 async function defragment(dataDir: string, tools: MemberTools, note: () => void): Promise<void> {
   const { store: path } = memberPaths(dataDir);
-  if (!(await exists(path))) throw new Error(`there is no member of this etcd: no ${path}`);
+  if (!(await exists(path))) throw new Error(`no member of this etcd found: ${path} does not exist`);
   const lock = await waitForDataDir(dataDir, tools, note);
   try {
     const backend = await openLevelBackend({ path, disk: tools.disk });

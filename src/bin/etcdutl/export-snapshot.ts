@@ -49,7 +49,7 @@ async function exportSnapshot(request: SnapshotExport, tools: MemberTools): Prom
   const { dataDir, walDir, file } = request;
   const paths = memberPaths(dataDir, walDir);
   if (!(await exists(paths.store))) {
-    throw new Error(`${dataDir} holds no member of this etcd: there is no ${paths.store}`);
+    throw new Error(`${dataDir} holds no member of this etcd: ${paths.store} does not exist`);
   }
   if (await exists(file)) throw new Error(`${file} already exists`);
   await rejectLinksIn(dataDir, walDir, file);

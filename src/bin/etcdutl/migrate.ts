@@ -9,24 +9,24 @@ import { createPairImporter, openStore } from "../../store/mvcc/index.ts";
 import { keysOf, loadV2Store, unixNs, type V2Key } from "../../store/v2store/index.ts";
 import { mvccpb } from "../../wire/protobuf/index.ts";
 
-const explanation = `cannot migrate the schema of a data directory: this etcd has one for all versions.
-To run upstream etcd of another version, make a data directory for it: "etcdutl export --target-version X.Y".
-What upstream etcd has left is taken over by "etcdutl import"`;
+const explanation = `cannot migrate the schema of a data directory: this etcd uses the same schema for all versions.
+To run upstream etcd of another version, create a data directory for it with "etcdutl export --target-version X.Y".
+To convert a data directory of upstream etcd, use "etcdutl import"`;
 
-/** Upstream etcd from 3.6 on marks its files with a version; the appliance has nothing to mark. */
+/** Upstream etcd 3.6 and later record a storage version in their files; the appliance has none to migrate. */
 export async function run({ flags }: CliInvocation): Promise<void> {
   checkTarget(flags.text("target-version"));
   throw new CliError(exitCodes.error, explanation);
 }
 
-/** With upstream etcdutl's messages. @throws {CliError} */
+/** Uses the same messages as upstream etcdutl. @throws {CliError} */
 function checkTarget(text: string): void {
   if (text.split(".").length !== 2) {
     throw badArguments(`wrong target version format, expected "X.Y", got ${goQuoteText(text)}`);
   }
   const version = parseVersion(`${text}.0`);
   if (version === undefined) {
-    throw badArguments(`failed to parse target version: ${goQuoteText(text)} is none`);
+    throw badArguments(`failed to parse target version: ${goQuoteText(text)} is not a valid version`);
   }
   if (compareMinors(version, parseVersion("3.5.0")!) < 0) {
     throw badArguments(`target version ${goQuoteText(text)} not supported. Minimal "3.5"`);
@@ -37,25 +37,25 @@ const { KeyValue } = mvccpb;
 
 interface V2Migration {
   readonly dataDir: string;
-  /** Leaves out keys that will expire. */
+  /** Skips keys with a TTL. */
   readonly leavesOutTtls: boolean;
 }
 
-/** Pages of the key space in memory while it is checked. */
+/** Size of the page cache while the key space is checked. */
 const pageCacheBytesMax = 1 << 20;
 
 /**
  * Copies the keys of the v2 store of a stopped member to its key space, with their indexes as revisions, as `etcdctl
  * migrate` of 3.4 does. The copy is atomic. Returns the number of keys.
- * @throws {Error} in one line
+ * @throws {Error} with a single-line message
  */
 export async function migrateV2Keys({ dataDir, leavesOutTtls }: V2Migration, tools: MemberTools): Promise<number> {
   const { store, upstreamStore } = memberPaths(dataDir);
   if (!(await exists(store))) {
     throw new Error(
       (await exists(upstreamStore))
-        ? `${dataDir} holds a member of upstream etcd: take it over first, with etcdutl import`
-        : `${dataDir} holds no member of this etcd: there is no ${store}`,
+        ? `${dataDir} holds a member of upstream etcd: import it first with etcdutl import`
+        : `${dataDir} holds no member of this etcd: ${store} does not exist`,
     );
   }
   const lock = await takeDataDir(dataDir, tools);
@@ -84,7 +84,7 @@ async function rejectKeys(backend: Backend, dataDir: string, { clock }: MemberTo
   await store.close();
   if (currentRevision <= 1) return;
   throw new Error(
-    `Cannot migrate ${dataDir}: it has v3 keys already (revision ${currentRevision}); copy the v2 keys with a script, or migrate into an empty member`,
+    `Cannot migrate ${dataDir}: it already has v3 keys (revision ${currentRevision}); copy the v2 keys with a script, or migrate into an empty member`,
   );
 }
 
@@ -110,7 +110,7 @@ function write(keys: readonly V2Key[], backend: Backend): void {
   importer.end();
 }
 
-/** As in upstream etcd's bucket `key`: the revision and its part, 8 bytes each, and an underscore in between. */
+/** As in upstream etcd's bucket `key`: main and sub revision, 8 bytes each, separated by an underscore. */
 function revisionKey(revision: number): Buffer {
   const key = Buffer.alloc(17);
   key.writeBigUInt64BE(BigInt(revision));

@@ -52,7 +52,7 @@ async function runMove(invocation: CliInvocation, word: string, move: Move): Pro
   describe(io, `${word}ed ${from} to ${to}`, moved);
 }
 
-/** Root switches to the owner of the data if the target is that account's too. Otherwise only root can use both. */
+/** Root switches to the data's owner if that user also owns the target. Otherwise only root can access both. */
 async function asCommonOwner<T>({ from, walDir, to }: MemberImport, work: () => Promise<T>): Promise<T> {
   const [source, target] = [await findDataOwner(from), await findOwner(to)];
   if (source !== undefined && source.uid === target?.uid) return fillAsOwner([to], work);

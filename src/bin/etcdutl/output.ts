@@ -9,17 +9,17 @@ import {
   unsupported,
 } from "../../platform/cli/index.ts";
 
-/** One row of facts, in the formats of `--write-out`. */
+/** One output row, in the formats of `--write-out`. */
 interface Row {
-  /** Titles and cells, for people. */
+  /** Column titles and cells, for human-readable output. */
   readonly cells: readonly (readonly [title: string, cell: string])[];
-  /** Names and numbers, for programs that read lines. */
+  /** Names and values, for the `fields` format. */
   readonly fields: readonly (readonly [name: string, value: number | bigint | string])[];
-  /** For programs that read JSON: no number needs more than 53 bits. */
+  /** For the `json` format; no number needs more than 53 bits. */
   readonly json: Readonly<Record<string, number | string>>;
 }
 
-/** @throws {CliError} for protobuf, as there is no message for it */
+/** @throws {CliError} for protobuf, which has no message type for this output */
 export function printRow({ io }: CliInvocation, format: Format, row: Row): void {
   const text = new TextOutput(io.stdout);
   switch (format) {
@@ -47,7 +47,7 @@ export function printRow({ io }: CliInvocation, format: Format, row: Row): void 
 }
 
 /**
- * Reports an error in one line, with exit code 1. Bugs of the program are passed on.
+ * Reports an error in one line, with exit code 1. Programming errors are rethrown.
  * @throws {CliError}
  */
 export function asCliError(error: unknown): never {

@@ -51,22 +51,24 @@ async function restore(path: string, invocation: CliInvocation): Promise<void> {
     throw new Error(`data-dir ${JSON.stringify(dataDir)} not empty or could not be read`);
   }
   if (walDir !== "" && (await exists(walDir))) {
-    // A killed restore may leave its log, which cannot be distinguished from the log of a member.
+    // A killed restore may leave its WAL behind, which cannot be distinguished from a member's WAL.
     const isUnfinished = await exists(await unfinishedPath(dataDir));
-    const hint = isUnfinished ? "; if a restore that was killed has left it, remove it" : "";
+    const hint = isUnfinished ? "; if it was left by an interrupted restore, remove it" : "";
     throw new Error(`wal-dir ${JSON.stringify(walDir)} exists${hint}`);
   }
   if (walDir !== "" && resolve(walDir) === resolve(dataDir)) {
-    throw new Error(`wal-dir ${JSON.stringify(walDir)} is the data-dir: want another, which may be in it`);
+    throw new Error(
+      `wal-dir ${JSON.stringify(walDir)} is the same as data-dir; use a different directory, such as a subdirectory`,
+    );
   }
   const file = await openSnapshot(path);
   try {
-    if (io.stderr.isTerminal) say("checking the file");
+    if (io.stderr.isTerminal) say("verifying the snapshot");
     await checkHash(file, flags.bool("skip-hash-check"));
     const { revision, totalKeys, totalBytes } = await statusOf(file.bolt);
     const bump = flags.integer("bump-revision");
     say(
-      `restoring ${basename(path)}: revision ${revision}, ${totalKeys} keys, ${humanBytes(totalBytes)}, written at ${file.writtenAt.toISOString()}; what was written to the cluster later is not in it`,
+      `restoring ${basename(path)}: revision ${revision}, ${totalKeys} keys, ${humanBytes(totalBytes)}, written at ${file.writtenAt.toISOString()}; later writes to the cluster are not included`,
     );
     await sayWhatIsLost(revision, invocation, say);
     const bumpedRevision = bump === 0n ? undefined : checkedRevision(revision + bump);
@@ -92,7 +94,7 @@ function initialClusterOf(flags: CliInvocation["flags"]): string {
 
 function checkedRevision(revision: bigint): number {
   if (revision <= BigInt(Number.MAX_SAFE_INTEGER)) return Number(revision);
-  throw new Error(`--bump-revision leads to revision ${revision}: the highest one is ${Number.MAX_SAFE_INTEGER}`);
+  throw new Error(`--bump-revision results in revision ${revision}; the maximum is ${Number.MAX_SAFE_INTEGER}`);
 }
 
 export async function planClusterRestore(invocation: CliInvocation): Promise<void> {
@@ -168,9 +170,9 @@ function commandsOf(member: ClusterMember, plan: Plan): string[] {
   ];
   const unchecked = plan.isUnchecked ? ["--skip-hash-check"] : [];
   return [
-    "# etcd must not run here, and the data directory must be empty: move the old one away",
+    "# stop etcd on this host first; the data directory must be empty, so move the old one away",
     shellLine(["etcdutl", "snapshot", "restore", plan.path, ...shared, ...unchecked]),
-    "# then start etcd, with its usual listening and client URLs, on all machines",
+    "# then start etcd, with its usual listen and client URLs, on all machines",
     `# ${shellLine(["etcd", ...shared])}`,
   ];
 }
@@ -184,7 +186,7 @@ async function rejectExisting(path: string): Promise<void> {
     () => true,
     () => false,
   );
-  if (isThere) throw new Error(`${path} exists: it is not overwritten`);
+  if (isThere) throw new Error(`${path} already exists and will not be overwritten`);
 }
 
 // Queries the running cluster that is being replaced, to report the writes that the snapshot lacks.
@@ -200,11 +202,11 @@ async function sayWhatIsLost(revision: bigint, invocation: CliInvocation, say: (
     const lost = now - revision;
     say(
       lost > 0n
-        ? `the running cluster is at revision ${now}: what it has written in ${lost} revisions since will be lost`
-        : `the running cluster is at revision ${now}: it has written nothing since`,
+        ? `the running cluster is at revision ${now}: the ${lost} revisions written since the snapshot will be lost`
+        : `the running cluster is at revision ${now}: nothing was written since the snapshot`,
     );
   } catch (error) {
-    say(`the running cluster could not be asked: ${(error as Error).message}`);
+    say(`cannot query the running cluster: ${(error as Error).message}`);
   }
 }
 
