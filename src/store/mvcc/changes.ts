@@ -60,7 +60,7 @@ export function readChanges(view: View, from: number, limits: ChangesLimits): Ch
   return { kind: "found", changes, next: view.currentRevision + 1 };
 }
 
-/** The complete revisions before the missing page, if any; a revision that may continue on that page is left out. */
+/** The complete revisions before the missing page, if any; a revision that may continue on that page is omitted. */
 function stopAtMissing(history: History, place: number, changes: readonly Change[]): ChangesFound | MissingPages {
   const cut = changes.at(-1)?.main;
   if (cut !== undefined && changes[0]!.main !== cut) {

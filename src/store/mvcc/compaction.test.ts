@@ -7,7 +7,7 @@ import { History } from "./history.ts";
 import { PageCache } from "./page-cache.ts";
 import { neverCompacted } from "./revision.ts";
 
-test("jobs are carried out in order and know the compact revision before them", () => {
+test("jobs run in order and record the previous compact revision", () => {
   const queue = new CompactionQueue(neverCompacted, neverCompacted);
   assert.equal(queue.isEmpty, true);
   queue.add(5);
@@ -27,7 +27,7 @@ test("an unfinished compaction is the first job after a restart", () => {
   assert.equal(new CompactionQueue(7, 7).isEmpty, true);
 });
 
-test("a full queue widens its last job instead of growing", () => {
+test("a full queue merges a new job into its last one instead of growing", () => {
   const queue = new CompactionQueue(neverCompacted, neverCompacted);
   for (let revision = 2; revision < 100; revision++) queue.add(revision);
   assert.equal(queue.compactRevision, 99);
@@ -66,7 +66,7 @@ async function openTarget(pages: number) {
   return { space, ranges, close };
 }
 
-test("space is reclaimed once as much was removed as is left, in adjacent ranges", async () => {
+test("space is reclaimed in adjacent ranges once removed data equals live data", async () => {
   const { space, ranges } = await openTarget(600);
   space.removed(20 * mib);
   await turn();

@@ -21,7 +21,7 @@ import { encodeEtcdRevision, type Revision } from "./revision.ts";
 import type { Slicer } from "./slicer.ts";
 import type { Key } from "./store-contract.ts";
 
-/** Maximum number of neighbours rewritten together. */
+/** Maximum number of adjacent pages rewritten together. */
 const groupPagesMax = 8;
 /** A page below this size is rewritten together with its neighbour, so that nearly empty pages do not pile up. */
 const smallPageBytes = 16 << 10;
@@ -74,7 +74,7 @@ export async function removeSuperseded(target: CompactionTarget, revision: numbe
   return removed;
 }
 
-/** Neighbours from `place` on that are worth rewriting together; none if the first needs no rewriting. */
+/** Adjacent pages from `place` on that are worth rewriting together; empty if the first needs no rewriting. */
 function groupAt(pages: readonly Page[], place: number, dead: RevisionMarks): Page[] {
   const group: Page[] = [];
   for (let at = place; at < pages.length && group.length < groupPagesMax; at++) {
@@ -121,7 +121,7 @@ interface Dropping {
   readonly dead: RevisionMarks;
 }
 
-/** Marks the entry's superseded revisions and forgets them. */
+/** Marks the entry's superseded revisions as dead and drops them from the index. */
 function dropRevisions(table: EntryTable, id: EntryId, { revision, dead }: Dropping): Remains {
   const older = table.older(id);
   const mod = table.mod(id);
@@ -191,8 +191,8 @@ interface Survivor {
 }
 
 /**
- * Writes the surviving records of these neighbours to as few new pages as possible, and points the index to them. The
- * sources keep their bytes, so that their readers can go on.
+ * Writes the surviving records of these adjacent pages to as few new pages as possible, and points the index to them.
+ * The sources keep their bytes, so that their readers can continue.
  */
 function repack(sources: readonly Source[], target: RepackTarget): Repacked {
   const survivors: Survivor[] = [];
@@ -257,19 +257,21 @@ function fill(survivors: readonly Survivor[], byteLength: number, { index, histo
   return page;
 }
 
-/** A compaction that was requested but not carried out yet. */
+/** A compaction that was requested but not run yet. */
 export interface CompactionJob {
   readonly revision: number;
-  /** The compact revision before it. */
+  /** The previous compact revision. */
   readonly previous: number;
   /**
-   * The compaction before it was finished when this one was requested. So this one sees every record since, and its
+   * The previous compaction had finished when this one was requested. So this one sees every record since, and its
    * hash can be compared with other members'.
    */
   readonly isWhole: boolean;
 }
 
-/** Jobs that may wait; beyond this, the last one is widened, since a later compaction includes an earlier one. */
+/**
+ * Maximum number of queued jobs. Beyond it, the last job is extended, since a later compaction includes an earlier one.
+ */
 export const compactionJobsMax = 8;
 
 export class CompactionQueue {
@@ -313,7 +315,7 @@ export class CompactionQueue {
 
 /** Less removed data than this is not worth reclaiming. */
 const reclaimBytesMin = 16 << 20;
-/** Pages whose range on disk is compacted at a time: at most 16 MiB, so that writes can come in between. */
+/** Pages whose range on disk is compacted at a time: at most 16 MiB, so that writes can interleave. */
 const reclaimPages = 256;
 
 interface ReclaimTarget {
@@ -324,8 +326,8 @@ interface ReclaimTarget {
 
 /**
  * Returns the space of removed records to the file system. LevelDB by itself would never merge the table that holds a
- * removed page with the table that holds its deletion. Runs once as much was removed as is left: so each byte is
- * rewritten at most once more, and the disk holds about twice the live data.
+ * removed page with the table that holds its deletion. Runs once the removed bytes reach the live bytes, so each byte
+ * is rewritten at most once more, and the disk holds about twice the live data.
  */
 export class SpaceReclaim {
   readonly #target: ReclaimTarget;

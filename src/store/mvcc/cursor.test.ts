@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Readers } from "./cursor.ts";
 
-test("compaction passes once no reader needs an older revision", async () => {
+test("compaction proceeds once no reader needs an older revision", async () => {
   const readers = new Readers();
   const old = readers.open(3);
   const exact = readers.open(5);

@@ -67,7 +67,7 @@ export class StoreCursor implements Cursor {
   }
 }
 
-/** Reads that take several turns of the event loop, and the revisions they still need. */
+/** A read that spans several event loop ticks and still needs a revision. */
 interface OpenReader {
   close(): void;
 }

@@ -8,12 +8,12 @@ import type { Page } from "./page.ts";
 // objects, and nothing for the garbage collector to scan. A row is 40 bytes:
 //
 //   0   f64  mod        main revision of the newest record
-//   8   f64  created    create revision of a living key; 0 when deleted
+//   8   f64  created    create revision of a live key; 0 when deleted
 //   16  f64  version    0 when deleted
 //   24  u32  page       number of the page with the newest record
 //   28  u32  offset     of the record in that page
 //   32  u32  sub        sub revision of the newest record
-//   36  u32  older      name of the list of earlier revisions; 0 for most keys, which have none
+//   36  u32  older      handle of the list of earlier revisions; 0 for most keys, which have none
 
 const rowDoubles = 5;
 const rowWords = 10;
@@ -34,7 +34,7 @@ const rowMask = chunkRows - 1;
 /** A row's number. Rows of removed entries are reused. */
 export type EntryId = number;
 
-/** A record just appended. */
+/** A record that was just appended. */
 export interface Appended {
   readonly page: Page;
   readonly offset: number;
@@ -77,7 +77,7 @@ export class EntryTable {
     await this.#older.save(to);
   }
 
-  /** Replaces the whole content. */
+  /** Replaces the entire contents. */
   async restore(from: BlockReader): Promise<void> {
     const [rows] = await from.numbers();
     this.#rows = rows!;
@@ -169,7 +169,7 @@ export class EntryTable {
     return this.mod(id) === main && this.sub(id) === sub;
   }
 
-  /** Earlier revisions, if there are any. */
+  /** Earlier revisions, if any. */
   older(id: EntryId): readonly number[] | undefined {
     const name = this.#words[id >>> chunkShift]![(id & rowMask) * rowWords + olderAt]!;
     return name === 0 ? undefined : this.#older.get(name);

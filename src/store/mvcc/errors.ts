@@ -26,9 +26,7 @@ export class FutureRevisionError extends Error {
   }
 }
 
-/**
- * A pair in the backend is not one that this store writes: the disk, or another program that wrote to it, is at fault.
- */
+/** A key-value in the backend is malformed: the disk is corrupt, or another program wrote to the database. */
 export class CorruptPageError extends Error {
   override readonly name = "CorruptPageError";
   readonly code = "corrupt-page";
@@ -37,23 +35,23 @@ export class CorruptPageError extends Error {
 
   constructor(reason: string, place: { readonly bucket: string; readonly key: Buffer }) {
     const keyHex = place.key.toString("hex");
-    super(`Cannot use the pair ${keyHex} of bucket ${place.bucket}: ${reason}`);
+    super(`Corrupt entry ${keyHex} in bucket ${place.bucket}: ${reason}`);
     this.bucket = place.bucket;
     this.keyHex = keyHex;
   }
 }
 
-/** An image of the key index is damaged, or does not belong to its pages. The pages can be read instead. */
+/** An image of the key index is corrupt, or does not belong to its pages. The pages can be read instead. */
 export class IndexImageError extends Error {
   override readonly name = "IndexImageError";
   readonly code = "index-image";
 
   constructor(reason: string) {
-    super(`Cannot use the image of the key index: ${reason}`);
+    super(`Cannot load the key index image: ${reason}`);
   }
 }
 
-/** A pair of etcd's buckets `key` or `meta` cannot be imported: a store cannot continue from it. */
+/** A key-value of etcd's buckets `key` or `meta` cannot be imported: it is malformed or out of sequence. */
 export class RevisionPairError extends Error {
   override readonly name = "RevisionPairError";
   readonly code = "revision-pair";
@@ -61,7 +59,7 @@ export class RevisionPairError extends Error {
 
   constructor(reason: string, key: Buffer) {
     const keyHex = key.toString("hex");
-    super(`Cannot use the pair ${keyHex} of an imported store: ${reason}`);
+    super(`Invalid entry ${keyHex} in the imported database: ${reason}`);
     this.keyHex = keyHex;
   }
 }

@@ -1,5 +1,4 @@
-// The hash over a store's pairs equals the store's own hash, whatever was compacted, and whether or not that is
-// finished.
+// The hash over a store's bbolt key-values equals the store's own hash, for any compaction, finished or not.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../../platform/base/testing/seeded-random.ts";
@@ -25,7 +24,7 @@ async function pairsIn(backend: Backend): Promise<HashedPairs> {
   return { pairs: () => revisionPairs(backend.entries("key")), meta: (key) => meta.get(key.toString()) };
 }
 
-test("the hash over pairs equals the store's at every revision that is not compacted", async () => {
+test("the hash over bbolt key-values equals the store's at every uncompacted revision", async () => {
   for (let seed = 1; seed <= 20; seed++) {
     const random = new SeededRandom(seed);
     const { backend, store } = await open();
@@ -55,7 +54,7 @@ test("the hash over pairs equals the store's at every revision that is not compa
   }
 });
 
-test("an empty store has a hash; pairs that are not records are refused", async () => {
+test("an empty store has a hash; key-values that are not records are rejected", async () => {
   const { backend, store } = await open();
   assert.deepEqual(await hashRevisionPairs(await pairsIn(backend), 0), await store.hashKv(0));
   const odd: HashedPairs = {

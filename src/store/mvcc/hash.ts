@@ -21,8 +21,8 @@ import {
 import type { Slicer } from "./slicer.ts";
 import type { Key, KeyValueHash } from "./store-contract.ts";
 
-// etcd's hashes are CRC-32C over its bbolt pairs as bytes. A record's pair is the revision key (main u64 BE, `_`, sub
-// u64 BE, and `t` for a tombstone) and the encoded KeyValue.
+// etcd's hashes are CRC-32C over its raw bbolt key-values. A record is stored as the revision key (main u64 BE, `_`,
+// sub u64 BE, and `t` for a tombstone) and the encoded KeyValue.
 
 interface HashTarget {
   readonly index: KeyIndex;
@@ -34,7 +34,7 @@ interface HashTarget {
 interface HashedRange {
   /** Hashes records up to this revision. */
   readonly revision: number;
-  /** Records at or below it count only if a reader at `revision` sees them. */
+  /** Records at or below it are hashed only if a reader at `revision` sees them. */
   readonly compactRevision: number;
   /**
    * Whether a tombstone exactly at `revision` counts as kept. Compaction keeps it, a plain HashKV does not; it matters
@@ -80,7 +80,7 @@ function hashPage(
       continue;
     }
     const isTombstone = recordIsTombstone(bytes, offset);
-    // Old members removed it during the compaction, new ones keep it: neither hash includes it.
+    // Older members removed this tombstone during the compaction and newer ones keep it, so neither hashes it.
     if (isTombstone && main === range.compactRevision) continue;
     crc = hashRecord(crc, { main, sub, isTombstone, scratch });
     crc = crc32c(crc, bytes, recordPayloadStart(offset), end);
@@ -120,7 +120,7 @@ async function superseded(
   return kept === 0 ? undefined : skipped;
 }
 
-/** Marks the key's records to leave out; returns 1 if one is kept, otherwise 0. */
+/** Marks the key's records to skip; returns 1 if one is kept, otherwise 0. */
 function markSkipped(
   table: EntryTable,
   id: EntryId,
@@ -146,10 +146,10 @@ function markSkipped(
   return keepsTombstone && seenMain === revision ? 1 : 0;
 }
 
-/** These differ between members and are left out of Maintenance.Hash. */
+/** These differ between members and are omitted of Maintenance.Hash. */
 const memberOwnKeys: ReadonlySet<string> = new Set(["consistent_index", "term"]);
 
-/** Maintenance.Hash: every bucket's name and pairs, in order. */
+/** Maintenance.Hash: every bucket's name and key-values, in order. */
 export async function hashBuckets(target: HashTarget, backend: Backend): Promise<number> {
   let crc = 0;
   for (const bucket of buckets) {
@@ -184,7 +184,7 @@ async function hashBucket(backend: Backend, bucket: Bucket, before: number): Pro
   return crc;
 }
 
-// HashKV of a store in etcd's own form: the rule above over the pairs of bucket `key`, without an index.
+// HashKV of a store in etcd's bbolt format: the rule above over the key-values of bucket `key`, without an index.
 
 interface Pair {
   readonly key: Buffer;
@@ -192,7 +192,7 @@ interface Pair {
 }
 
 export interface HashedPairs {
-  /** Iterates over bucket `key` from its beginning, with the same pairs at every call. */
+  /** Iterates over bucket `key` from its beginning, with the same key-values at every call. */
   pairs(): AsyncIterable<readonly Pair[]>;
   /** Reads from bucket `meta`. */
   meta(key: Buffer): Buffer | undefined;
@@ -204,7 +204,7 @@ interface PairRecord extends Revision {
 
 /**
  * Hash of the history up to `revision` (0: the newest). Keys are held in memory, values are not.
- * @throws {RevisionPairError} if a pair is not one that a store writes
+ * @throws {RevisionPairError} if a key-value is malformed
  * @throws {CompactedError | FutureRevisionError} if the revision is compacted, or does not exist yet
  */
 export async function hashRevisionPairs(source: HashedPairs, revision: number): Promise<KeyValueHash> {
@@ -221,7 +221,7 @@ export async function hashRevisionPairs(source: HashedPairs, revision: number): 
       const record = recordOf(key);
       if (record.main > hashRevision) break;
       if (record.main <= compactRevision) {
-        // Old members removed it during the compaction, new ones keep it: neither hash includes it.
+        // Older members removed this tombstone during the compaction and newer ones keep it, so neither hashes it.
         if (record.isTombstone && record.main === compactRevision) continue;
         if (keepsAny && !isKept(record, seen.get(nameOf(key, value, record))!)) continue;
       }
@@ -236,7 +236,7 @@ function compactRevisionOf({ meta }: HashedPairs): number {
     const value = meta(key);
     if (value === undefined) return neverCompacted;
     const revision = readEtcdRevision(value);
-    if (revision === undefined) throw new RevisionPairError("its value is no revision", key);
+    if (revision === undefined) throw new RevisionPairError("its value is not a revision", key);
     return revision.main;
   });
   return Math.max(...revisions);
@@ -267,7 +267,7 @@ function isKept(record: PairRecord, newest: PairRecord): boolean {
 function recordOf(key: Buffer): PairRecord {
   const isTombstone = key.length === etcdRevisionBytes + 1 && key.at(-1) === tombstoneMark;
   const revision = readEtcdRevision(isTombstone ? key.subarray(0, etcdRevisionBytes) : key);
-  if (revision === undefined) throw new RevisionPairError("its key is no revision", key);
+  if (revision === undefined) throw new RevisionPairError("its key is not a revision", key);
   return { ...revision, isTombstone };
 }
 
@@ -275,6 +275,6 @@ function nameOf(key: Buffer, value: Buffer, { isTombstone }: PairRecord): string
   if (value.length === 0 && !isTombstone) return "";
   const payload = { bytes: value, start: 0, end: value.length };
   const name = isTombstone ? readTombstone(payload) : readPutHead(payload)?.key;
-  if (name === undefined) throw new RevisionPairError("its value is no KeyValue", key);
+  if (name === undefined) throw new RevisionPairError("its value is not a KeyValue", key);
   return name;
 }

@@ -8,7 +8,7 @@ import type { PageCache } from "./page-cache.ts";
 import { compareRevisions, type Revision } from "./revision.ts";
 import type { Key } from "./store-contract.ts";
 
-/** The newest page, still filling. What commits have stored of it so far is in parts, each under its own key. */
+/** The newest page, still growing. Each commit stores its new records as a part under its own key. */
 interface Tail {
   readonly page: Page;
   readonly slab: Buffer;
@@ -27,7 +27,7 @@ export class History {
   readonly #numbered = new Numbered<Page>();
   #tail: Tail | undefined;
   #bytes = 0;
-  /** A page was completed since the last commit. */
+  /** A page was sealed since the last commit. */
   #hasSealed = false;
 
   constructor(backend: Backend, cache: PageCache) {
@@ -62,7 +62,7 @@ export class History {
     const offset = page.byteLength;
     writeRecordHeader(slab, offset, { main, sub, isTombstone: false, length });
     const end = writeKeyValue(slab, pair, offset + recordHeaderBytes);
-    assert(end === offset + recordHeaderBytes + length, "a pair has the length computed before");
+    assert(end === offset + recordHeaderBytes + length, "a key-value has its precomputed length");
     this.#grow(page, end);
     return { page, offset, main, sub };
   }
@@ -101,7 +101,7 @@ export class History {
 
   /**
    * Passes the records appended since the last call to the backend; part of every commit. A commit of more than a page
-   * also completes the last page: later commits then change nothing of what this one writes, and LevelDB need not merge
+   * also seals the last page: later commits then do not overwrite what this one writes, and LevelDB need not merge
    * the two.
    */
   store(): void {
@@ -122,8 +122,8 @@ export class History {
   }
 
   /**
-   * Completes the tail page: one pair replaces its parts, so that the number of pairs on disk depends on bytes and not
-   * on commits. The next record starts a new page.
+   * Seals the tail page: one key-value replaces its parts, so that the number of key-values on disk depends on bytes
+   * and not on commits. The next record starts a new page.
    */
   seal(): void {
     const tail = this.#tail;
@@ -163,7 +163,7 @@ export class History {
     return low;
   }
 
-  /** Adds a page found on disk at start and enlisted; pages must come in revision order. */
+  /** Adds a page read from disk at startup and already registered; pages must come in revision order. */
   adopt(page: Page): void {
     this.pages.push(page);
     this.#bytes += page.byteLength;
@@ -240,8 +240,8 @@ export class History {
   }
 
   /**
-   * Replaces neighbouring pages by new ones, already enlisted; on disk in the same batch. The new records are a subset,
-   * in order; the index no longer refers to the replaced pages.
+   * Replaces adjacent pages by new ones, already registered, and writes the change to the backend in the same batch.
+   * The new records are a subset, in order; the index no longer refers to the replaced pages.
    * @param place index in `pages` of the first replaced page
    */
   replace(place: number, count: number, successors: readonly Page[]): void {

@@ -78,7 +78,7 @@ async function openRandom(random: SeededRandom, writes: number) {
   return { backend, store, write };
 }
 
-test("an image made during writes loads the same as the pages", async () => {
+test("an image taken during writes loads the same index as the pages", async () => {
   for (let seed = 1; seed <= 40; seed++) {
     const random = new SeededRandom(seed);
     const { backend, store, write } = await openRandom(random, random.below(1_500));
@@ -177,7 +177,7 @@ test("no image is made during a compaction, or if one starts meanwhile, or if it
   assert.ok((await store.imageIndex(large))?.finish() !== undefined);
 });
 
-test("an image that is damaged or of another store is ignored, and all pages are read", async () => {
+test("an image that is corrupt or from another store is ignored, and all pages are read", async () => {
   const random = new SeededRandom(9);
   const { backend, store, write } = await openRandom(random, 800);
   const other = await openRandom(random, 700);
@@ -199,7 +199,7 @@ test("an image that is damaged or of another store is ignored, and all pages are
   assert.deepEqual(await opened.hashKv(0), wanted);
 });
 
-test("an image with random bytes is refused or loads as an index", async () => {
+test("an image with random bytes is rejected or loads as an index", async () => {
   const random = new SeededRandom(11);
   const { backend, store } = await openRandom(random, 300);
   const image = Buffer.concat((await store.imageIndex(large))!.finish()!);
@@ -215,7 +215,7 @@ test("an image with random bytes is refused or loads as an index", async () => {
   }
 });
 
-test("a page that was not read at the start is checked on its first read", async () => {
+test("a page that was not read at startup is checked on its first read", async () => {
   const random = new SeededRandom(13);
   const { backend, store } = await openRandom(random, 1_500);
   const image = Buffer.concat((await store.imageIndex(large))!.finish()!);

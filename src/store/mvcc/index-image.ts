@@ -11,7 +11,7 @@
 //     the remaining chars           length-prefixed
 //     number of records before the boundary, without the newest, * 4 + state of the newest one (see `states`)
 //     main, sub of the newest
-//     its offset in its page        this and the next two are missing if the state is `passed...`
+//     its offset in its page        this and the next two are missing if the state is `superseded...`
 //     main - create revision        only for a put
 //     version                       only for a put
 //     the earlier records, oldest first: main as difference to the one before, 2 * sub + (1 for a tombstone)
@@ -46,7 +46,7 @@ interface ImageSource {
   /** The store's revision now. */
   readonly currentRevision: number;
   readonly compactRevision: number;
-  /** False if something was compacted since. */
+  /** False if a compaction has started since. */
   readonly isSound: () => boolean;
 }
 
@@ -178,7 +178,7 @@ export interface ImageRead {
 
 /**
  * Fills index and history from an image, see `writeIndexImage`.
- * @throws {IndexImageError} with both filled in part
+ * @throws {IndexImageError} both may then be partly filled
  */
 export async function readIndexImage(image: Buffer, target: ImageTarget): Promise<ImageRead> {
   const reader = new ImageReader(image);
@@ -188,7 +188,7 @@ export async function readIndexImage(image: Buffer, target: ImageTarget): Promis
   const keys = new KeyReader(reader, target, boundary);
   while (keys.readOne()) if (target.slicer.isDue) await target.slicer.pause();
   const currentRevision = reader.number();
-  if (!reader.isAtEnd) throw new IndexImageError("more comes behind its end");
+  if (!reader.isAtEnd) throw new IndexImageError("it has trailing data");
   return {
     boundary,
     compactRevision: compactRevision < 0 ? neverCompacted : compactRevision,
@@ -242,7 +242,7 @@ class KeyReader {
     const page = this.#pageOf({ main, sub });
     const offset = isPassed ? 0 : reader.number();
     if (offset >= page.byteLength) throw new IndexImageError("a record is outside of its page");
-    // Create revision and version of a passed record do not matter: its successor after the boundary replaces them.
+    // Create revision and version of a superseded record do not matter: its successor after the boundary replaces them.
     const created = state === states.put ? main - reader.number() : 0;
     const version = state === states.put ? reader.number() : isPut ? 1 : 0;
     if (created < 0 || isPut !== version > 0) throw new IndexImageError("a key has no version");
@@ -257,7 +257,7 @@ class KeyReader {
   #readKey(shared: number, rest: Buffer): void {
     const key = this.#key;
     const before = this.#keyBytes;
-    // A key must be above the one before: the first char not shared decides. Only the first key may be empty: see
+    // A key must sort after the previous one: the first differing byte decides. Only the first key may be empty: see
     // `isBlank`.
     const isAbove =
       before === undefined
@@ -279,7 +279,7 @@ class KeyReader {
       page !== undefined &&
       compareRevisions(revision, { main: page.firstMain, sub: page.firstSub }) >= 0 &&
       compareRevisions(revision, this.#boundary) < 0;
-    if (!isInPages) throw new IndexImageError("a record is in none of its pages");
+    if (!isInPages) throw new IndexImageError("a record is outside all pages");
     return page;
   }
 
@@ -304,7 +304,7 @@ class KeyReader {
   }
 }
 
-// Numbers as varints (seven bits a byte, lowest first; the eighth bit says that another byte follows), and
+// Numbers as varints (seven bits per byte, lowest first; the eighth bit says that another byte follows), and
 // length-prefixed bytes.
 
 const chunkBytes = 256 << 10;
@@ -376,7 +376,7 @@ class ImageReader {
     let unit = 1;
     for (let count = 0; count < varintBytesMax; count++) {
       const byte = bytes[this.#at];
-      if (byte === undefined) throw new IndexImageError("it is cut off");
+      if (byte === undefined) throw new IndexImageError("it is truncated");
       this.#at++;
       value += (byte & 0x7f) * unit;
       if (byte < 0x80) {
@@ -391,7 +391,7 @@ class ImageReader {
   /** Returns a view. @throws {IndexImageError} if it is truncated */
   bytes(): Buffer {
     const length = this.number();
-    if (length > this.#bytes.length - this.#at) throw new IndexImageError("it is cut off");
+    if (length > this.#bytes.length - this.#at) throw new IndexImageError("it is truncated");
     this.#at += length;
     return this.#bytes.subarray(this.#at - length, this.#at);
   }

@@ -2,8 +2,8 @@ import type { Slicer } from "./slicer.ts";
 
 // Keys are sorted by seven bytes at a time, packed into two words that compare like the bytes: padded with zeros after
 // the key's end, and with the number of bytes in the lowest byte: 0 to 7, or 8 if more follow. Keys with equal words
-// and nothing left are equal. A radix sort orders the words from the lowest byte up; then each run of equal words is
-// sorted by the bytes that follow. An item is the words and the key they belong to:
+// and no further bytes are equal. A radix sort orders the words from the lowest byte up; then each run of equal words
+// is sorted by the bytes that follow. An item is the words and the key they belong to:
 //
 //   0   i32  high     four bytes, big-endian; the highest bit is inverted
 //   4   i32  low      three bytes and the number of bytes; the highest bit is inverted
@@ -61,7 +61,7 @@ export class KeyBatch {
   /** An item for each key, partly sorted, and the target of the next sorting step. */
   #items = new Int32Array(0);
   #nextItems = new Int32Array(0);
-  /** Bits that are not the same in all low and in all high words read last. */
+  /** Bits that differ among the low words and among the high words read last. */
   #differing: readonly [number, number] = [0, 0];
   readonly #counts = new Uint32Array(256);
 

@@ -18,7 +18,7 @@ function keyOf(n: number): string {
   return n % 13 === 0 ? `1${"long".repeat(160)}${text}` : text;
 }
 
-/** Keys that collide often, in all orders. */
+/** Keys that collide often, in any order. */
 const step = fc.record({
   key: fc.nat(1500).map(keyOf),
   kind: fc.constantFrom("put", "put", "put", "delete", "remove"),

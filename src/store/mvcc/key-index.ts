@@ -9,10 +9,10 @@ import type { Slicer } from "./slicer.ts";
 import type { Key, KeyState, Payload, RangeEnd } from "./store-contract.ts";
 
 // A tree of all keys in byte order, each with a number for its row in the entry table, where the metadata is. That
-// number is `EntryId * 4`; its lowest bits answer the questions that scans ask of every key, so that they need not
+// number is `EntryId * 4`; its lowest bits hold the flags that scans test for every key, so that scans need not
 // touch the rows.
 
-/** Neighbours in the index: keys and their rows. */
+/** Adjacent index entries: their keys and rows. */
 interface Run {
   readonly keys: readonly Key[];
   readonly ids: readonly EntryId[];
@@ -21,11 +21,11 @@ interface Run {
 /** Leaves examined in one step of a sweep: a tenth of a millisecond if there is nothing to do in them. */
 const sweptLeavesMax = 1000;
 
-/** What a compaction leaves of an entry. */
+/** The state of an entry after a compaction. */
 export type Remains =
-  /** Nothing: the entry is removed. */
+  /** The entry is removed. */
   | "gone"
-  /** Only the living key: a later compaction has nothing to remove. */
+  /** Only the live record remains: a later compaction has nothing to remove. */
   | "settled"
   | "stale";
 
@@ -46,7 +46,7 @@ export class KeyIndex {
     await this.table.save(to);
   }
 
-  /** Replaces the whole content. */
+  /** Replaces the entire contents. */
   async restore(from: BlockReader): Promise<void> {
     const [size] = await from.numbers();
     this.#size = size!;
@@ -60,7 +60,7 @@ export class KeyIndex {
     return this.#size;
   }
 
-  /** Living keys. */
+  /** Live keys. */
   get alive(): number {
     return this.tree.alive;
   }
@@ -139,12 +139,12 @@ export class KeyIndex {
     return id;
   }
 
-  /** Forgets a deleted key. */
+  /** Removes a deleted key. */
   remove(key: Key): void {
     const number = this.tree.find(key);
     this.#located = undefined;
     assert(number >= 0, "only an entry of the index is removed");
-    assert((number & aliveMark) === 0, "a living key is not removed");
+    assert((number & aliveMark) === 0, "a live key is not removed");
     this.tree.remove();
     this.#forget(entryOf(number));
   }
@@ -182,7 +182,7 @@ export class KeyIndex {
     return goOn;
   }
 
-  /** The living key's state. */
+  /** The live key's state. */
   state(key: Key): KeyState | undefined {
     const id = this.find(key);
     if (id === undefined || this.table.version(id) === 0) return undefined;
@@ -247,7 +247,7 @@ export class KeyIndex {
   }
 }
 
-/** Numbers with their marks are signed words, and -1 means none. */
+/** Entry numbers, including their flag bits, are signed 32-bit words, and -1 means none. */
 const entriesMax = 2 ** 29;
 
 export function entryOf(number: number): EntryId {
@@ -260,7 +260,7 @@ export function isStale(number: number): boolean {
 }
 
 function numberOf(id: EntryId, marks: number): number {
-  assert(id < entriesMax, "the tree has room for the number of an entry");
+  assert(id < entriesMax, "the tree has room for the entry ID");
   return id * 4 + marks;
 }
 
@@ -335,7 +335,7 @@ export class KeyWalk {
 
 /** Which keys are counted. */
 interface Counted {
-  /** For keys without newer records the marks say whether they are alive. */
+  /** For keys without newer records the flags show whether they are alive. */
   readonly revision: number;
   /** Called for the other keys, with their number. */
   readonly isAlive: (number: number) => boolean;
@@ -349,7 +349,7 @@ interface Part {
   readonly high: Way | undefined;
 }
 
-/** Counts the living keys from `from` on and below `to`; undefined: all from `from` on. */
+/** Counts the live keys from `from` on and below `to`; undefined: all from `from` on. */
 export function countAlive(
   tree: KeyTree,
   { from, to }: { readonly from: string; readonly to: string | undefined },

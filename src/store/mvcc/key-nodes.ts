@@ -8,14 +8,14 @@ import type { Key } from "./store-contract.ts";
 //
 //   0        used by the tree, see `KeyTree`
 //   32  i32  count       number of entries
-//   36  i32  text start  the texts lie between here and the prefix, in any order
-//   40  i32  wasted      bytes of texts whose entries are gone
+//   36  i32  text start  the suffix texts lie between here and the prefix, in any order
+//   40  i32  wasted      bytes of texts of removed entries
 //   44  i32  prefix      its length; it is at the end of the node, from a word boundary on
 //   48       entries, in the order of their keys
 //
 // An entry, for the key's bytes after the prefix:
 //
-//   0   i32  head        the first four, encoded by `SoughtKey.head`, padded with zeros
+//   0   i32  head        the first four, encoded by `SearchKey.head`, padded with zeros
 //   4   u16  length      the number of these bytes; 0xffff for a long key
 //   6   u16  text        offset in the node of the bytes after the head
 //   8   i32  payload
@@ -36,7 +36,7 @@ const headBytes = 4;
 const longMark = 0xffff;
 const longTextBytes = 4;
 
-/** Bytes that an entry takes among the texts. */
+/** Bytes that an entry uses in the node's text area. */
 function textBytes(length: number): number {
   if (length === longMark) return longTextBytes;
   return length > headBytes ? length - headBytes : 0;
@@ -74,7 +74,7 @@ export class KeyNodes {
     await to.texts(this.#long.items);
   }
 
-  /** Replaces the whole content. */
+  /** Replaces the entire contents. */
   async restore(from: BlockReader): Promise<void> {
     await this.memory.restore(from);
     this.#long.replaceAll(await from.texts());
@@ -118,7 +118,10 @@ export class KeyNodes {
     for (let at = 0; at < shared; at++) bytes[base + at] = key.bytes[at]!;
   }
 
-  /** Slot of the key, or ~ the slot of the first key above it. @param from the key is in no slot before this one */
+  /**
+   * Slot of the key, or the bitwise complement (~) of the slot of the first greater key.
+   * @param from the key is in no slot before this one
+   */
   search(id: NodeId, key: SoughtKey, from = 0): number {
     const { memory } = this;
     const words = memory.words[id >>> memory.chunkShift]!;
@@ -177,7 +180,7 @@ export class KeyNodes {
   }
 
   /**
-   * Above 0 if the key is above the entry's, whose head and prefix it shares.
+   * Positive if the key is greater than the entry's, whose head and prefix it shares.
    * @param entry its first word in the chunk
    */
   #compareText(id: NodeId, entry: number, key: SoughtKey): number {
@@ -271,7 +274,7 @@ export class KeyNodes {
     this.rewrite(id, this.#first, sharedBytes(this.#first, this.#last));
   }
 
-  /** Upper limit of the bytes in use if the prefix were this short. */
+  /** Upper bound on the bytes in use if the prefix were this short. */
   bytesWith(id: NodeId, prefix: number): number {
     const longer = Math.max(0, this.memory.word(id, prefixAt) - prefix);
     return this.usedBytes(id) + longer * this.count(id);

@@ -54,7 +54,7 @@ class Pair {
     );
     const to = end === "\0" ? undefined : end === "" ? `${from}\0` : end < from ? from : end;
     for (const revision of [this.#newest, this.#newest >> 1]) {
-      // Older keys are alive if their mark says so; of the others every second one was.
+      // Older keys are alive if their flag is set; every second one of the others counts as alive.
       const wasAlive = (number: number) => (number & 4) !== 0;
       const counted = inRange.filter(([, { number, newest }]) =>
         newest <= revision ? (number & aliveMark) !== 0 : wasAlive(number),
@@ -129,7 +129,7 @@ test("only stale keys are renumbered, and the totals follow", () => {
   assert.deepEqual([tree.count(leaf), tree.alive, tree.staleIn(leaf)], [4, 4, 0]);
 });
 
-test("keys in ascending order are found starting from the one before", () => {
+test("keys in ascending order are found starting from the previous key", () => {
   const random = new SeededRandom(11);
   for (let round = 0; round < 30; round++) {
     const tree = new KeyTree(nodeBytes);

@@ -7,7 +7,7 @@ import type { NodeId } from "./node-memory.ts";
 // children: keys from the separator on are in the second one. The first words of a node belong to the tree:
 //
 //   0   f64  newest     no key below has a newer record than this revision
-//   8   i32  alive      number of living keys below
+//   8   i32  alive      number of live keys below
 //   12  i32  stale      number of keys below that compaction must examine
 //   16  i32  next       leaf: the next one, -1 for the last; inner node: its first child (the others are its payloads)
 //   20  i32  previous   leaf: the one before, -1 for the first
@@ -20,13 +20,15 @@ const nextAt = 4;
 const firstChildAt = 4;
 const previousAt = 5;
 
-/** The two lowest bits of the numbers in leaves are marks. */
+/** The two lowest bits of the numbers in leaves are flags. */
 export const aliveMark = 1;
 export const staleMark = 2;
 
-/** About a hundred keys a leaf: inserting one is cheap, and the levels above stay small. */
+/** About a hundred keys per leaf: inserting one is cheap, and the levels above stay small. */
 const nodeBytesDefault = 4096;
-/** A node with a smaller share in use is merged with a neighbour, if both together take at most the second share. */
+/**
+ * A node whose fill ratio is below the first value is merged with a sibling, if together they stay within the second.
+ */
 const sparseShare = 0.25;
 const mergedShare = 0.625;
 
@@ -77,7 +79,7 @@ export class KeyTree {
     await this.#nodes.save(to);
   }
 
-  /** Replaces the whole content. */
+  /** Replaces the entire contents. */
   async restore(from: BlockReader): Promise<void> {
     const [nodeBytes, root, height] = await from.numbers();
     assert(nodeBytes === this.#nodeBytes, "the node size has not changed");
@@ -170,7 +172,7 @@ export class KeyTree {
     return child === 0 ? nodes.memory.word(node, firstChildAt) : nodes.payload(node, child - 1);
   }
 
-  /** Like `findBytes`, for a key not below the last one, if only `insert` and `renumber` were called since. */
+  /** Like `findBytes`, for a key >= the previous one, if only `insert` and `renumber` were called since. */
   findOnward(bytes: Uint8Array, start: number, end: number): number {
     this.#key.setBytes(bytes, start, end);
     const leaf = this.#path[0];
@@ -194,7 +196,7 @@ export class KeyTree {
     }
   }
 
-  /** Looks up a key above all others. Since the last call only `insert` may have changed the tree. */
+  /** Looks up a key greater than all others. Since the last call only `insert` may have changed the tree. */
   findBehindAll(key: string): void {
     const last = this.#path[0];
     this.#key.set(key);
@@ -243,7 +245,7 @@ export class KeyTree {
     this.#note(number, 0, newest);
   }
 
-  /** Updates the totals of all levels by the marks. */
+  /** Updates the counters at all levels from the flags. */
   #note(number: number, before: number, newest: number): void {
     const { memory } = this.#nodes;
     const alive = (number & aliveMark) - (before & aliveMark);
@@ -320,7 +322,10 @@ export class KeyTree {
     return this.#last;
   }
 
-  /** The shortest key above the one before the slot, and not above the one in the slot, or the one to be inserted. */
+  /**
+   * The shortest separator: greater than the key before the slot, and at most the key in the slot or the key being
+   * inserted.
+   */
   #separatorAt(leaf: NodeId, slot: number): SoughtKey {
     const separator = this.#last;
     this.#nodes.read(leaf, slot - 1, this.#first);
@@ -474,7 +479,7 @@ export class KeyTree {
     return true;
   }
 
-  /** Length of the prefix that all keys of two neighbours share, with the separator if there is one. Sets `#first`. */
+  /** Length of the prefix that all keys of two siblings share, with the separator if there is one. Sets `#first`. */
   #sharedOver(
     left: NodeId,
     right: NodeId,

@@ -47,7 +47,7 @@ function encoded({ bytes, start, end }: Payload): Buffer {
   return bytes.subarray(start, end);
 }
 
-test("a pair is encoded as the generated codec of mvccpb.KeyValue does", () => {
+test("a key-value is encoded exactly as by the generated mvccpb.KeyValue codec", () => {
   fc.assert(
     fc.property(pair, (fields) => {
       const reference = mvccpb.KeyValue.encode(
@@ -65,7 +65,7 @@ test("a pair is encoded as the generated codec of mvccpb.KeyValue does", () => {
   );
 });
 
-test("an encoded pair is decoded, and the parts that the index needs are found", () => {
+test("an encoded key-value is decoded, and the parts that the index needs are found", () => {
   fc.assert(
     fc.property(pair, (fields) => {
       const payload = encode(fields);
@@ -81,7 +81,7 @@ test("an encoded pair is decoded, and the parts that the index needs are found",
   );
 });
 
-test("keys_only is the same pair with an empty value", () => {
+test("keys_only is the same key-value with an empty value", () => {
   fc.assert(
     fc.property(pair, (fields) => {
       const bare = withoutValue(encode(fields));
@@ -103,7 +103,7 @@ test("a tombstone is a KeyValue with the key only", () => {
   );
 });
 
-test("all bytes that are not a KeyValue are refused", () => {
+test("bytes that are not a KeyValue are rejected", () => {
   fc.assert(
     fc.property(pair, fc.nat(), fc.nat(255), (fields, place, byte) => {
       const payload = encode(fields);
@@ -114,7 +114,7 @@ test("all bytes that are not a KeyValue are refused", () => {
       assert.ok(head.modRevision >= head.createRevision);
     }),
   );
-  // With three bytes less it would be the same pair without a value.
+  // With three bytes less it would be the same key-value without a value.
   for (const cut of [0, 1, 3, 4, 5, 6, 7, 8, 9, 10]) {
     const fields = { key: "k", createRevision: 1, modRevision: 1, version: 1, lease: 0n };
     const whole = encode({ ...fields, value: Buffer.from("v") });

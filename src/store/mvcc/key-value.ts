@@ -1,6 +1,6 @@
 import type { Key, Payload } from "./store-contract.ts";
 
-// mvccpb.KeyValue as gogo-proto marshals it, fields in number order, zero fields left out:
+// mvccpb.KeyValue as gogo-proto marshals it, fields in number order, zero fields omitted:
 //
 //   0a key   bytes     10 create_revision  varint     18 mod_revision varint
 //   20 version varint  2a value bytes                 30 lease varint (int64, negative in ten bytes)
@@ -9,7 +9,7 @@ import type { Key, Payload } from "./store-contract.ts";
 
 const tags = { key: 0x0a, create: 0x10, mod: 0x18, version: 0x20, value: 0x2a, lease: 0x30 } as const;
 
-/** A pair decoded. `value` is a view of the page. */
+/** A decoded key-value. `value` is a view of the page. */
 export interface KeyValue {
   readonly key: Key;
   readonly createRevision: number;
@@ -156,7 +156,7 @@ export function createRevisionOf({ bytes, start, end }: Payload): number {
 
 /**
  * Upstream etcd's `snapshot restore --bump-revision` writes an empty record, without even a key, at the new revision,
- * and compacts up to it. It counts in hashes; clients cannot read it, as no request may name the empty key.
+ * and compacts up to it. It is included in hashes; clients cannot read it, as no request may name the empty key.
  */
 export function isBlank({ start, end }: Payload, main: number, compactRevision: number): boolean {
   return start === end && main <= compactRevision;
@@ -241,7 +241,8 @@ function checkKey({ bytes, start, end }: Payload): number {
 }
 
 /**
- * Where the value field (tag included) begins and ends; both the payload's end or the lease's begin if there is none.
+ * Start and end of the value field, including its tag. Without a value, both are the start of the lease field or the
+ * payload's end.
  */
 function valueField({ bytes, start, end }: Payload): { from: number; valueStart: number; to: number } {
   let at = start;
@@ -254,7 +255,7 @@ function valueField({ bytes, start, end }: Payload): { from: number; valueStart:
   return { from: at, valueStart: varintEnd, to: varintEnd + length };
 }
 
-/** Decodes a live pair; for a tombstone the numbers are 0. */
+/** Decodes a live key-value; for a tombstone the numbers are 0. */
 export function decodeKeyValue(payload: Payload): KeyValue {
   const { bytes, end } = payload;
   const key = payloadKey(payload);

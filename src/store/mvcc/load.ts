@@ -26,7 +26,7 @@ import type { LoadProgress, Payload } from "./store-contract.ts";
 export const scheduledCompactKey = Buffer.from("scheduledCompactRev");
 export const finishedCompactKey = Buffer.from("finishedCompactRev");
 
-/** Progress while loading is reported each time this many records were read. */
+/** Load progress is reported once per this many records. */
 const progressRecords = 100_000;
 
 export interface LoadTarget {
@@ -46,8 +46,8 @@ export interface Loaded {
 }
 
 /**
- * Rebuilds the index from the pages or, with an image of it, from that and the pages after it.
- * @throws {CorruptPageError} if a page is not what was written, or the history has a hole above the compact revision
+ * Rebuilds the index from the pages or, if an index image is given, from the image and the pages after its boundary.
+ * @throws {CorruptPageError} if a page is corrupt, or the history has a gap above the compact revision
  * @throws {IndexImageError}
  */
 export async function load(target: LoadTarget, image?: Buffer): Promise<Loaded> {
@@ -56,7 +56,7 @@ export async function load(target: LoadTarget, image?: Buffer): Promise<Loaded> 
   const read = image === undefined ? undefined : await readIndexImage(image, { ...target, slicer });
   const isItsOwn =
     read === undefined || (read.compactRevision === compactRevision && finishedRevision === compactRevision);
-  if (!isItsOwn) throw new IndexImageError("the store is compacted at another revision");
+  if (!isItsOwn) throw new IndexImageError("the store is compacted at a different revision");
   const gatherer = new RecordGatherer(target.index, { compactRevision, from: read?.boundary });
   const from = read === undefined ? {} : { from: pageKey(read.boundary) };
   let reported = 0;
@@ -95,7 +95,7 @@ export async function loadSaved(target: LoadTarget, blocks: readonly Buffer[]): 
   const saved = await restoreIndex(blocks, { ...target, slicer });
   const isItsOwn =
     saved.compactRevision === stored.compactRevision && stored.finishedRevision === stored.compactRevision;
-  if (!isItsOwn) throw new IndexImageError("the store is compacted at another revision");
+  if (!isItsOwn) throw new IndexImageError("the store is compacted at a different revision");
   return { ...saved, finishedRevision: stored.finishedRevision };
 }
 
@@ -111,12 +111,12 @@ function checkComplete(
   { gatherer, index: { table } }: { readonly gatherer: RecordGatherer; readonly index: KeyIndex },
 ): void {
   if (gatherer.lastMain !== currentRevision) {
-    throw new IndexImageError(`it goes with revision ${currentRevision}, and the pages end at ${gatherer.lastMain}`);
+    throw new IndexImageError(`it is for revision ${currentRevision}, but the pages end at ${gatherer.lastMain}`);
   }
   for (const id of passed) {
     const newest = { main: table.mod(id), sub: table.sub(id) };
     if (compareRevisions(newest, boundary) >= 0) continue;
-    throw new IndexImageError("a record of a key is in none of its pages");
+    throw new IndexImageError("a key's newest record is missing from the pages");
   }
 }
 
@@ -125,7 +125,7 @@ async function readCompactRevision(backend: Backend, key: Buffer): Promise<numbe
   if (bytes === undefined) return neverCompacted;
   const revision = readEtcdRevision(bytes)?.main;
   if (revision === undefined) {
-    throw new CorruptPageError("not a revision of 17 bytes", { bucket: "meta", key });
+    throw new CorruptPageError("not a 17-byte revision", { bucket: "meta", key });
   }
   return revision;
 }
@@ -154,7 +154,7 @@ async function* readAhead<T>(source: AsyncIterable<T>): AsyncGenerator<T> {
       const item = await next;
       if (item.done === true) return;
       next = items.next();
-      // A consumer that stops earlier does not need its error.
+      // A consumer that stops early must not cause an unhandled rejection.
       next.catch(() => undefined);
       yield item.value;
     }
@@ -167,7 +167,7 @@ async function* readAhead<T>(source: AsyncIterable<T>): AsyncGenerator<T> {
 class RecordGatherer {
   readonly #index: KeyIndex;
   readonly #compactRevision: number;
-  /** Records collected since the index took the last batch. */
+  /** Records collected since the index consumed the last batch. */
   readonly batch = new KeyBatch();
   lastMain = 0;
   lastSub = 0;
@@ -198,7 +198,7 @@ class RecordGatherer {
       if (reason !== undefined) throw new CorruptPageError(reason, { bucket: "key", key });
       if (!this.#readHead({ bytes, start: recordPayloadStart(offset), end }, record)) {
         const place = { bucket: "key", key };
-        throw new CorruptPageError(`the payload at offset ${offset} is no KeyValue`, place);
+        throw new CorruptPageError(`the payload at offset ${offset} is not a KeyValue`, place);
       }
       this.#index.gather(record, this.batch);
       this.records++;
@@ -214,7 +214,7 @@ class RecordGatherer {
     if (main === lastMain || main <= this.#compactRevision) return undefined;
     const before = Math.max(lastMain, this.#compactRevision, emptyStoreRevision);
     if (main === before + 1) return undefined;
-    return `the history has a hole between revisions ${before} and ${main}`;
+    return `the history has a gap between revisions ${before} and ${main}`;
   }
 
   #readHead(payload: Payload, record: GatheredRecord): boolean {

@@ -4,7 +4,7 @@ import type { Slicer } from "./slicer.ts";
 
 /** A list of numbers is split into blocks of this many; the last one is shorter. */
 const pieceNumbers = 1 << 16;
-/** Texts are combined up to this size. */
+/** Byte strings are concatenated up to this size. */
 const textsBytes = 1 << 20;
 
 export class BlockWriter {
@@ -69,7 +69,7 @@ export class BlockReader {
 
   #block(): Buffer {
     const block = this.#blocks[this.#next++];
-    if (block === undefined) throw new IndexImageError("it is cut off");
+    if (block === undefined) throw new IndexImageError("it is truncated");
     return block;
   }
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Exclusive } from "./mvcc-store.ts";
 
-test("jobs run one after the other, also after one that failed", async () => {
+test("jobs run one at a time, even after one fails", async () => {
   const exclusive = new Exclusive();
   const log: string[] = [];
   const job = (name: string) => async (): Promise<string> => {

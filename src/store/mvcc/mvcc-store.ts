@@ -61,7 +61,7 @@ export async function openStore(options: StoreOptions): Promise<Store> {
         savedIndex === undefined ? load(target, indexImage) : loadSaved(target, savedIndex),
       );
     } catch (error) {
-      // A page that does not fit may be the image's fault: only reading all pages shows whether they are sound.
+      // A page mismatch may be caused by a bad image: only reading all pages shows whether the pages are intact.
       const isRejected = error instanceof IndexImageError || error instanceof CorruptPageError;
       if (!isRejected) throw error;
       onIndexImageRejected?.(error);
@@ -89,7 +89,7 @@ async function open(options: StoreOptions, loadInto: (target: LoadTarget) => Pro
 class MvccStore implements Store {
   readonly #parts: StoreParts;
   readonly #readers = new Readers();
-  /** Hashing and removing exclude each other: a hash must not see records that the index has already forgotten. */
+  /** Hashing and compaction are mutually exclusive: a hash must not see records that the index has already dropped. */
   readonly #exclusive = new Exclusive();
   readonly #compactions: CompactionQueue;
   readonly #listeners = new Set<ChangesListener>();
@@ -323,7 +323,7 @@ class MvccStore implements Store {
 
   async hashKv(revision: number): Promise<KeyValueHash> {
     const currentRevision = this.#currentRevision;
-    // Hashes of earlier compactions do not count: their revisions can no longer be read. 0 means the current revision.
+    // Hashes of earlier compactions are not used: their revisions can no longer be read. 0 means the current revision.
     if (revision > 0 && revision === this.compactRevision) {
       const remembered = this.#hashes.find((hash) => hash.hashRevision === revision);
       if (remembered !== undefined) return { ...remembered, currentRevision };
@@ -370,7 +370,7 @@ class MvccStore implements Store {
   }
 
   async saveIndex(): Promise<readonly Buffer[] | undefined> {
-    assert(this.#isClosed, "nothing changes any more");
+    assert(this.#isClosed, "the store is closed before its index is saved");
     if (this.isCompactionPending || this.#parts.cache.isDamaged) return undefined;
     return saveIndex({ ...this.#parts, slicer: new Slicer(this.#parts.clock) }, this);
   }

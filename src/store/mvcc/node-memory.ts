@@ -59,7 +59,7 @@ export class NodeMemory {
     }
   }
 
-  /** Replaces the whole content. */
+  /** Replaces the entire contents. */
   async restore(from: BlockReader): Promise<void> {
     const [nodes] = await from.numbers();
     this.#nodes = nodes!;

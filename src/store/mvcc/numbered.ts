@@ -25,12 +25,12 @@ export class Numbered<T> {
 
   get(number: number): T {
     const item = this.#items[number];
-    assert(item !== undefined, "a number is of something that was added");
+    assert(item !== undefined, "the number refers to an existing item");
     return item;
   }
 
   remove(number: number): void {
-    assert(this.#items[number] !== undefined, "only what was added is removed");
+    assert(this.#items[number] !== undefined, "only an existing item is removed");
     this.#items[number] = undefined;
     this.#free.push(number);
   }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { OlderLists, olderAt, olderIsTombstone, olderRevision, packOlder } from "./older-lists.ts";
 
-test("lists of one revision and of many are found by name, grow, and free their names", () => {
+test("lists of one revision and of many are found by handle, grow, and free their handles", () => {
   const lists = new OlderLists();
   const main = 2 ** 52 + 1;
   const one = lists.addOne(main, 7);
@@ -23,7 +23,7 @@ test("lists of one revision and of many are found by name, grow, and free their 
   assert.equal(lists.add([8, 0, 9, 0]), many);
 });
 
-test("there is room for many lists", () => {
+test("many lists can be stored", () => {
   const lists = new OlderLists();
   const names = Array.from({ length: 20_000 }, (_, n) => lists.addOne(n, n % 4));
   assert.equal(new Set(names).size, names.length);
@@ -39,7 +39,7 @@ test("earlier revisions are found by main revision", () => {
   assert.equal(olderAt(older, 100), 6);
 });
 
-test("an earlier revision returns its parts", () => {
+test("an earlier revision is unpacked into its parts", () => {
   const older = [7, packOlder(3, true), 8, packOlder(0, false)];
   assert.deepEqual(olderRevision(older, 0), { main: 7, sub: 3 });
   assert.deepEqual([olderIsTombstone(older, 0), olderIsTombstone(older, 2)], [true, false]);

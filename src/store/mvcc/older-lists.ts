@@ -3,15 +3,13 @@ import { Numbered } from "./numbered.ts";
 
 // Most keys with earlier revisions have just one: a delete, or a put between two compactions. Such a list is two
 // numbers outside the JavaScript heap, so that the garbage collector does not scan a list for each of a million deleted
-// keys. Its name is odd.
+// keys. Its handle is an odd number.
 
 /** 128 KiB a chunk. */
 const chunkShift = 13;
 const chunkLists = 1 << chunkShift;
 
-/**
- * Lists of earlier revisions, see `older-revisions.ts`, by a numeric name above 0. Names of removed lists are reused.
- */
+/** Lists of earlier revisions (see `packOlder`), by a numeric handle above 0. Handles of removed lists are reused. */
 export class OlderLists {
   readonly #single: Float64Array[] = [];
   #freeSingle: number[] = [];
@@ -27,7 +25,7 @@ export class OlderLists {
     await to.numbers(numbersOf(this.#many.items));
   }
 
-  /** Replaces the whole content. */
+  /** Replaces the entire contents. */
   async restore(from: BlockReader): Promise<void> {
     const [singleEnd] = await from.numbers();
     this.#singleEnd = singleEnd!;
@@ -69,7 +67,7 @@ export class OlderLists {
     return [chunk[at]!, chunk[at + 1]!];
   }
 
-  /** Appends a revision to the list. Returns its name, which may have changed. */
+  /** Appends a revision to the list. Returns its handle, which may have changed. */
   push(name: number, main: number, packed: number): number {
     if (name % 2 === 0) {
       this.#many.get(name / 2 - 1).push(main, packed);
@@ -86,7 +84,7 @@ export class OlderLists {
   }
 }
 
-/** Each list after its length, which is 0 for a free name. */
+/** Each list after its length, which is 0 for a free handle. */
 function* numbersOf(lists: readonly (readonly number[] | undefined)[]): Generator<number> {
   for (const list of lists) {
     yield list?.length ?? 0;

@@ -26,7 +26,7 @@ function resident(pages: readonly Page[]): number[] {
   return pages.filter((page) => page.bytes !== undefined).map((page) => page.firstMain);
 }
 
-test("the cache keeps to its budget and evicts unused pages first", async () => {
+test("the cache stays within its budget and evicts unused pages first", async () => {
   const { cache, pages } = await setUp(3, 3 * pageBytes);
   assert.deepEqual(resident(pages), [0, 1, 2]);
   assert.ok(cache.hasAll(pages));
@@ -64,7 +64,7 @@ test("two loads of one page read it once and both pin it", async () => {
   two.release();
 });
 
-test("a replaced page is left without bytes, a lost one is an error and leaves no pin", async () => {
+test("a replaced page has no bytes; a missing page is an error and leaves no pin", async () => {
   const { cache, pages } = await setUp(2, 0);
   pages[0]!.isReplaced = true;
   (await cache.load([pages[0]!])).release();
@@ -76,7 +76,7 @@ test("a replaced page is left without bytes, a lost one is an error and leaves n
   assert.equal(lost.pins, 0);
 });
 
-test("forgotten pages free their share of the budget", async () => {
+test("dropped pages free their share of the budget", async () => {
   const { cache, pages } = await setUp(2, 10 * pageBytes);
   cache.forget(pages[0]!);
   cache.forget(pages[0]!);

@@ -9,7 +9,7 @@ const loadsMax = 8;
 
 /**
  * Decides which pages' bytes stay in memory: those not passed to the backend yet, those in use, and as many others as
- * the budget allows, chosen by the clock algorithm: pages used since the hand's last round are skipped.
+ * the budget allows, chosen by the CLOCK algorithm: pages used since the hand's last sweep are skipped.
  */
 export class PageCache {
   readonly #backend: Backend;
@@ -18,14 +18,14 @@ export class PageCache {
   readonly #resident = new Set<Page>();
   readonly #loading = new Map<Page, Promise<void>>();
   #bytes = 0;
-  /** Set while only the code that fills the cache knows its pages: evicted ones can be freed at once. */
+  /** Set while only the loader references the cache's pages: evicted ones can be freed at once. */
   isFilling = false;
 
   #hasEvicted = false;
-  /** undefined: not known */
+  /** undefined: not computed yet. */
   #hasAll: boolean | undefined;
 
-  /** A page read from disk was not as written. */
+  /** A page read from disk was corrupt. */
   isDamaged = false;
 
   constructor(backend: Backend, bytesMax: number) {
@@ -38,8 +38,8 @@ export class PageCache {
   }
 
   /**
-   * Whether all pages of the history are in memory, as usual unless the store is larger than the budget: then no reader
-   * misses any.
+   * Whether all pages of the history are in memory, which is the case unless the store is larger than the budget: then
+   * no read has a cache miss.
    */
   hasAll(pages: readonly Page[]): boolean {
     this.#hasAll ??= pages.every(({ bytes }) => bytes !== undefined);
@@ -78,7 +78,7 @@ export class PageCache {
     page.bytes = undefined;
   }
 
-  /** At most two rounds: the first clears the marks of use. */
+  /** At most two sweeps: the first clears the reference bits. */
   #evict(): void {
     if (this.#bytes <= this.#bytesMax) return;
     let steps = this.#resident.size * 2;

@@ -59,7 +59,7 @@ test("a page returns its records and finds them by revision", () => {
   );
 });
 
-test("a changed or truncated page is refused with bucket and key, or is still valid", () => {
+test("a changed or truncated page is rejected with bucket and key, or is still valid", () => {
   fc.assert(
     fc.property(records, fc.nat(), fc.nat(255), fc.boolean(), (all, place, byte, isCut) => {
       const key = pageKey(all[0]!);
@@ -81,7 +81,7 @@ test("a changed or truncated page is refused with bucket and key, or is still va
   );
 });
 
-test("a page under another revision's key is refused", () => {
+test("a page under another revision's key is rejected", () => {
   const bytes = makePage([{ main: 4, sub: 0, isTombstone: false, length: 3 }]);
   assert.throws(() => checkPage(pageKey({ main: 5, sub: 0 }), bytes), CorruptPageError);
   assert.throws(() => checkPage(Buffer.from("short"), bytes), CorruptPageError);

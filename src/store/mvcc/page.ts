@@ -25,7 +25,7 @@ export class Page implements PageRef {
   byteLength: number;
   /** All records are in the backend under this page's key: it may be evicted. */
   isStored: boolean;
-  /** Number of readers that need the bytes to stay. */
+  /** Number of readers that have pinned the bytes in memory. */
   pins = 0;
   /** Used since the eviction hand last passed. */
   wasUsed = true;
@@ -112,12 +112,12 @@ export function checkPage(key: Buffer, bytes: Buffer): Revision {
   const fail = (reason: string): never => {
     throw new CorruptPageError(reason, { bucket: "key", key });
   };
-  if (key.length !== pageKeyBytes) fail(`a page key has ${pageKeyBytes} bytes`);
+  if (key.length !== pageKeyBytes) fail(`the page key is not ${pageKeyBytes} bytes long`);
   const first: Revision = { main: readUint64(key, 0), sub: readUint32(key, 8) };
   if (bytes.length === 0) fail("the page is empty");
   let previous: Revision | undefined;
   for (let offset = 0; offset < bytes.length; ) {
-    if (offset + recordHeaderBytes > bytes.length) fail("a record header is cut off");
+    if (offset + recordHeaderBytes > bytes.length) fail("a record header is truncated");
     const revision = { main: recordMain(bytes, offset), sub: recordSub(bytes, offset) };
     if (!Number.isSafeInteger(revision.main)) fail("a main revision is not a safe integer");
     if (bytes[offset + 12]! > tombstoneFlag) fail("a record has unknown flags");
@@ -126,7 +126,7 @@ export function checkPage(key: Buffer, bytes: Buffer): Revision {
     } else if (compareRevisions(revision, previous) <= 0) fail("revisions are out of order");
     previous = revision;
     offset = recordEnd(bytes, offset);
-    if (offset > bytes.length) fail("a payload is cut off");
+    if (offset > bytes.length) fail("a payload is truncated");
   }
   return first;
 }

@@ -80,7 +80,7 @@ function isAliveAt(table: EntryTable, id: EntryId, revision: number): boolean {
   return place >= 0 && !olderIsTombstone(older, place);
 }
 
-/** Adds the key's pair at the revision, at which it must be alive. */
+/** Adds the key-value at the revision, at which it must be alive. */
 function gather({ index, history }: View, id: EntryId, revision: number, into: Gathering): void {
   const { table } = index;
   if (table.mod(id) <= revision) {
@@ -93,7 +93,7 @@ function gather({ index, history }: View, id: EntryId, revision: number, into: G
   into.add(page, page.bytes === undefined ? 0 : findRecord(page.bytes, page.byteLength, at));
 }
 
-/** The pair of one key at a revision that is neither compacted nor in the future. */
+/** Reads one key at a revision that is neither compacted nor in the future. */
 export function pairAt(view: View, key: string, revision: number): Payload | undefined | MissingPages {
   const id = view.index.find(key);
   if (id === undefined || !isAliveAt(view.index.table, id, revision)) return undefined;
@@ -117,7 +117,7 @@ export function readRange(view: View, query: RangeQuery): Found | MissingPages {
 
 interface Walk {
   readonly revision: number;
-  /** Maximum number of pairs to collect; further ones are only counted. */
+  /** Maximum number of key-values to collect; further ones are only counted. */
   readonly limit: number;
   readonly into: Gathering;
 }
@@ -129,7 +129,9 @@ function readOne(view: View, key: string, { revision, limit, into }: Walk): numb
   return 1;
 }
 
-/** Collects pairs up to the limit and returns the number of living keys in the range. The rest is counted in bulk. */
+/**
+ * Collects key-values up to the limit and returns the number of live keys in the range. The rest is counted in bulk.
+ */
 function walk(view: View, query: RangeQuery, { revision, limit, into }: Walk): number {
   const { index } = view;
   const { table } = index;
@@ -156,13 +158,13 @@ const stepMissingMax = 256;
 /** Limits of a step. */
 export interface StepBounds {
   readonly recordsMax: number;
-  /** The last pair or page may exceed it. */
+  /** The last key-value or page may exceed it. */
   readonly bytesMax: number;
   /** Maximum number of keys examined. */
   readonly entriesMax: number;
 }
 
-/** The pairs from `query.key` on. None are returned while pages are missing. */
+/** The key-values from `query.key` on. None are returned while pages are missing. */
 export function readStep(view: View, query: RangeQuery, bounds: StepBounds): RangeStep | MissingPages {
   const { index } = view;
   const gathering = new Gathering();

@@ -11,7 +11,7 @@ import { createPairImporter, revisionPairSizes, revisionPairs } from "./revision
 import type { Store } from "./store-contract.ts";
 import { EagerClock } from "./testing/eager-clock.ts";
 
-test("the sizes match the pairs, including tombstones and large ones", async () => {
+test("the sizes match the key-values, including tombstones and large ones", async () => {
   const backend = await createMemoryBackend();
   const store = await openStore({ backend, clock: new EagerClock() });
   const random = new SeededRandom(5);
@@ -58,7 +58,7 @@ async function fill(store: Store, random: SeededRandom): Promise<void> {
   }
 }
 
-test("a store imported from another one's pairs is the same", async () => {
+test("a store imported from another one's key-values is the same", async () => {
   for (let seed = 1; seed <= 20; seed++) {
     const { backend, store } = await open();
     await fill(store, new SeededRandom(seed));
@@ -88,7 +88,7 @@ test("a store imported from another one's pairs is the same", async () => {
   }
 });
 
-test("pairs that a store cannot continue from are refused with their key", () => {
+test("key-values that cannot be imported are rejected, and the error names their key", () => {
   const value = Buffer.from("0a016b10021802200132", "hex").subarray(0, 9);
   const key = (main: number, sub = 0): Buffer => encodeEtcdRevision({ main, sub });
   const tombstone = (main: number): Buffer => Buffer.concat([key(main), Buffer.from("t")]);
@@ -96,10 +96,10 @@ test("pairs that a store cannot continue from are refused with their key", () =>
   importer().add(key(2), value);
   importer().add(tombstone(2), value.subarray(0, 3));
   const refused: readonly [Buffer, Buffer, RegExp][] = [
-    [key(2).subarray(1), value, /its key is no revision/],
-    [Buffer.concat([key(2), Buffer.from("x")]), value, /its key is no revision/],
-    [key(2), value.subarray(0, 8), /no KeyValue of that revision/],
-    [tombstone(2), value, /no KeyValue of that revision/],
+    [key(2).subarray(1), value, /its key is not a revision/],
+    [Buffer.concat([key(2), Buffer.from("x")]), value, /its key is not a revision/],
+    [key(2), value.subarray(0, 8), /not a KeyValue of that revision/],
+    [tombstone(2), value, /not a KeyValue of that revision/],
     [key(3), value, /revision 2 is missing/],
   ];
   for (const [pairKey, pairValue, reason] of refused) {
@@ -114,7 +114,7 @@ test("pairs that a store cannot continue from are refused with their key", () =>
   );
 });
 
-test("overlapping or invalid pages are refused", async () => {
+test("overlapping or invalid pages are rejected", async () => {
   const { backend, store } = await open();
   await fill(store, new SeededRandom(1));
   await backend.commit();
@@ -134,7 +134,7 @@ async function* inOneChunk(entries: readonly BucketEntry[]): AsyncGenerator<read
   yield entries;
 }
 
-test("the blank pair of a bumped revision is kept, and refused above the compact revision", async () => {
+test("the blank key-value of a bumped revision is kept, and rejected above the compact revision", async () => {
   const keyAt = (main: number): Buffer => encodeEtcdRevision({ main, sub: 0 });
   const meta = (key: Buffer): Buffer | undefined =>
     key.equals(Buffer.from("scheduledCompactRev")) ? keyAt(1_002) : undefined;

@@ -1,4 +1,4 @@
-// etcd's bucket `key`, which has one record a pair, from the pages in the backend's bucket `key`:
+// etcd's bucket `key`, which has one key-value per record, converted from the pages in the backend's bucket `key`:
 //
 //   main u64 BE, `_`, sub u64 BE, and `t` for a tombstone   an encoded mvccpb.KeyValue; for a tombstone only the key
 import type { Backend, BucketEntry } from "../backend/index.ts";
@@ -31,7 +31,7 @@ import {
 type Pages = AsyncIterable<readonly BucketEntry[]>;
 
 /**
- * The pairs of etcd's `key` bucket, in order, one page at a time. The values are views of the pages.
+ * The key-values of etcd's `key` bucket, in order, one page at a time. The values are views of the pages.
  * @param pages bucket `key` of a backend, complete and consistent
  * @throws {CorruptPageError}
  */
@@ -40,7 +40,7 @@ export async function* revisionPairs(pages: Pages): AsyncGenerator<readonly Buck
 }
 
 /**
- * Key length and value length of each of those pairs in turn; overwritten by the next batch.
+ * Key length and value length of each of those key-values in sequence; overwritten by the next batch.
  * @throws {CorruptPageError}
  */
 export async function* revisionPairSizes(pages: Pages): AsyncGenerator<Uint32Array> {
@@ -99,11 +99,11 @@ function writeSizes(page: Buffer, into: Uint32Array): number {
   return count;
 }
 
-/** Converts the pairs of etcd's `key` bucket to pages, which `openStore` then reads. */
+/** Converts the key-values of etcd's `key` bucket to pages, which `openStore` then reads. */
 interface PairImporter {
   /**
-   * Pairs must come in key order. Their bytes are copied.
-   * @throws {RevisionPairError} if a store cannot continue from the pair
+   * Key-values must come in key order. Their bytes are copied.
+   * @throws {RevisionPairError} if the key-value is malformed or out of sequence
    */
   add(key: Buffer, value: Buffer): void;
   /** Passes the remaining records to the backend. */
@@ -111,7 +111,7 @@ interface PairImporter {
 }
 
 interface PairImporterOptions {
-  /** An empty backend; or, if pairs are only to be checked, anything that ignores the pages. */
+  /** An empty backend; or, if key-values are only to be checked, anything that ignores the pages. */
   readonly backend: Pick<Backend, "put">;
   /** Reads from bucket `meta` of the source. */
   meta(key: Buffer): Buffer | undefined;
@@ -124,7 +124,7 @@ export function createPairImporter(options: PairImporterOptions): PairImporter {
     const value = meta(key);
     if (value === undefined) return neverCompacted;
     const revision = readEtcdRevision(value);
-    if (revision === undefined) throw new RevisionPairError("its value is no revision", key);
+    if (revision === undefined) throw new RevisionPairError("its value is not a revision", key);
     return revision.main;
   });
   return new PagingImporter(backend, Math.max(...revisions));
@@ -147,10 +147,10 @@ class PagingImporter implements PairImporter {
   add(key: Buffer, value: Buffer): void {
     const isTombstone = key.length === etcdRevisionBytes + 1 && key.at(-1) === tombstoneMark;
     const revision = readEtcdRevision(isTombstone ? key.subarray(0, etcdRevisionBytes) : key);
-    if (revision === undefined) throw new RevisionPairError("its key is no revision", key);
+    if (revision === undefined) throw new RevisionPairError("its key is not a revision", key);
     this.#checkOrder(key, revision);
     if (!this.#isRecord(value, revision, isTombstone)) {
-      throw new RevisionPairError("its value is no KeyValue of that revision", key);
+      throw new RevisionPairError("its value is not a KeyValue of that revision", key);
     }
     this.#last = revision;
     const recordBytes = recordHeaderBytes + value.length;
@@ -165,7 +165,7 @@ class PagingImporter implements PairImporter {
   #checkOrder(key: Buffer, revision: Revision): void {
     const last = this.#last;
     if (compareRevisions(revision, last) <= 0) {
-      throw new RevisionPairError("it is not behind the one before it", key);
+      throw new RevisionPairError("its revision is not greater than the previous one", key);
     }
     if (revision.main === last.main || revision.main <= this.#compactRevision) return;
     const before = Math.max(last.main, this.#compactRevision, emptyStoreRevision);

@@ -35,7 +35,7 @@ test("revisions order as their encoded keys do", () => {
   );
 });
 
-test("numbers survive writing and reading", () => {
+test("numbers round-trip through writing and reading", () => {
   const bytes = Buffer.alloc(12);
   fc.assert(
     fc.property(fc.maxSafeNat(), fc.nat(0xffff_ffff), (wide, narrow) => {

@@ -90,7 +90,7 @@ test("a store opened with a saved index is the same as one that reads all its pa
   }
 });
 
-test("no index is saved during a compaction, nor after a page was found damaged", async () => {
+test("no index is saved during a compaction, nor after a page was found corrupt", async () => {
   const random = new SeededRandom(3);
   const backend = await createMemoryDisk().open();
   const first = await open(backend);
@@ -115,7 +115,7 @@ test("no index is saved during a compaction, nor after a page was found damaged"
   assert.equal(await fourth.saveIndex(), undefined);
 });
 
-test("an index that is truncated or of another store is refused, and all pages are read", async () => {
+test("an index that is truncated or from another store is rejected, and all pages are read", async () => {
   const random = new SeededRandom(5);
   const backend = await createMemoryDisk().open();
   const store = await open(backend);
@@ -140,7 +140,7 @@ test("an index that is truncated or of another store is refused, and all pages a
   }
 });
 
-test("the layout of a saved index is unchanged: a change must raise its number", async () => {
+test("the layout of a saved index is unchanged: a change must increment the layout version", async () => {
   const random = new SeededRandom(7);
   const backend = await createMemoryDisk().open();
   const store = await open(backend);

@@ -1,4 +1,4 @@
-// The key index as it is in memory, with the positions of its pages: the next start of the same store need not read
+// The key index as it is in memory, with the positions of its pages: the next startup of the same store need not read
 // them. In blocks, see `BlockWriter`:
 //
 //   layout, current revision, compact revision
@@ -6,7 +6,7 @@
 //   whether the last page still grows, and its CRC-32C
 //   the index, as written by `KeyIndex.save`
 //
-// It only saves work; the pages are authoritative: the newest one is read, and must be the one recorded here.
+// It is only an optimization; the pages are authoritative: the newest one is read, and must be the one recorded here.
 
 import { crc32c } from "../../platform/base/index.ts";
 import type { Backend } from "../backend/index.ts";
@@ -18,7 +18,7 @@ import { checkPage, Page, pageKeyOf } from "./page.ts";
 import type { PageCache } from "./page-cache.ts";
 import type { Slicer } from "./slicer.ts";
 
-/** Raise it whenever the layout of the saved data changes: `saved-index.test.ts` detects that. */
+/** Increment it whenever the layout of the saved data changes: `saved-index.test.ts` detects that. */
 const layout = 1;
 const pageNumbers = 4;
 
@@ -68,18 +68,18 @@ function* numbersOf(pages: readonly Page[]): Generator<number> {
 export async function restoreIndex(blocks: readonly Buffer[], place: Place): Promise<Revisions> {
   const from = new BlockReader(blocks, place.slicer);
   const [savedLayout, currentRevision, compactRevision] = await from.numbers();
-  if (savedLayout !== layout) throw new IndexImageError("another version made it");
+  if (savedLayout !== layout) throw new IndexImageError("it was written by a different version");
   const pages = pagesOf(await from.numbers());
   const [isGrowing, sum] = await from.numbers();
   const newest = pages.at(-1);
   const parts = newest === undefined ? [] : await partsOf(newest, place.backend);
   const bytes = Buffer.concat(parts.map(({ bytes }) => bytes!));
   if (bytes.length !== (newest?.byteLength ?? 0) || crc32c(0, bytes) !== sum) {
-    throw new IndexImageError("the newest page is another one");
+    throw new IndexImageError("the newest page does not match");
   }
   place.history.restore(pages, isGrowing === 1 ? parts : undefined);
   await place.index.restore(from);
-  if (!from.isAtEnd) throw new IndexImageError("more comes behind its end");
+  if (!from.isAtEnd) throw new IndexImageError("it has trailing data");
   return { currentRevision: currentRevision!, compactRevision: compactRevision! };
 }
 

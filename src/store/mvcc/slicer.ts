@@ -4,7 +4,7 @@ import type { Clock } from "../../platform/base/index.ts";
 const sliceMs = 5;
 export const thinSliceMs = 1;
 
-/** Cuts long work into slices: call `pause` wherever the work can be interrupted. */
+/** Splits long-running work into time slices: call `pause` wherever the work can be interrupted. */
 export class Slicer {
   readonly #clock: Clock;
   readonly #sliceMs: number;
@@ -18,7 +18,7 @@ export class Slicer {
     this.#startedMs = clock.monotonicMs();
   }
 
-  /** Check this before awaiting `pause`, which costs a turn of the microtask queue even if there is time left. */
+  /** Check this before awaiting `pause`, which costs a microtask even if there is time left. */
   get isDue(): boolean {
     return this.#clock.monotonicMs() - this.#startedMs >= this.#sliceMs;
   }
@@ -39,7 +39,7 @@ export class Slicer {
     this.#startedMs = this.#clock.monotonicMs();
   }
 
-  /** Ends the current rest, and skips all later ones. */
+  /** Ends the current sleep, and skips all later ones. */
   hurry(): void {
     this.#isHurried = true;
     this.#endRest?.();

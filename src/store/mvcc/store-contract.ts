@@ -15,7 +15,7 @@ export const openEnd: RangeEnd = "\0";
 
 /**
  * An encoded mvccpb.KeyValue at `bytes[start..end)`, exactly as upstream etcd marshals it: fields 1 key, 2
- * create_revision, 3 mod_revision, 4 version, 5 value, 6 lease, zero fields left out. A tombstone holds the key only.
+ * create_revision, 3 mod_revision, 4 version, 5 value, 6 lease, zero fields omitted. A tombstone holds the key only.
  * The bytes never change and stay valid as long as they are held (they share a page of up to 64 KiB with their
  * neighbours).
  */
@@ -61,7 +61,7 @@ export interface Change {
   readonly key: Key;
   readonly main: number;
   readonly sub: number;
-  /** A put whose create_revision is its own revision (etcd's IsCreate): it has no previous pair. */
+  /** A put whose create_revision is its own revision (etcd's IsCreate): it has no previous key-value. */
   readonly isCreate: boolean;
   /** For a delete a KeyValue with only the key: the event's kv adds mod_revision = `main`. */
   readonly payload: Payload;
@@ -71,7 +71,7 @@ export interface ChangesLimits {
   /** Maximum number of main revisions to return. */
   readonly revisionsMax: number;
   /**
-   * Stops after the revision that reaches this many payload bytes, with some more for each change; one revision is
+   * Stops after the revision that reaches this many payload bytes, plus a fixed overhead per change; one revision is
    * always returned whole.
    */
   readonly bytesMax: number;
@@ -106,11 +106,11 @@ export interface WriteTxn {
   deleteRange(key: Key, end: RangeEnd, keysMax?: number): Deleted;
   /** Checks `query.revision` against the state before the txn. @throws {CompactedError | FutureRevisionError} */
   range(query: RangeQuery): Found | Missing;
-  /** The same in steps, without a count: at most `pairsMax` pairs, and a few megabytes. */
+  /** The same in steps, without a count: at most `pairsMax` key-values, and a few megabytes. */
   rangeStep(query: RangeQuery, pairsMax: number): RangeStep | Missing;
   /** The live key's state, including this transaction's writes; undefined if there is none. */
   state(key: Key): KeyState | undefined;
-  /** Makes the writes the store's newest revision. A txn that wrote nothing uses none. */
+  /** Makes the writes the store's newest revision. A txn that wrote nothing creates no revision. */
   end(): WriteResult;
 }
 
@@ -122,7 +122,7 @@ export interface RangeStep {
 
 export interface Deleted {
   readonly keys: readonly Key[];
-  /** The range's next living key, where to continue deleting; undefined: there is none. */
+  /** The range's next live key, where to continue deleting; undefined: none is left. */
   readonly next: Key | undefined;
 }
 
@@ -148,7 +148,7 @@ export interface Cursor {
   readonly revision: number;
   /**
    * Up to `recordsMax` further payloads in key order, [] at the end. Stops after the payload that reaches `bytesMax`
-   * bytes, and reads no more pages at a time than that (and one).
+   * bytes, and reads at most that many bytes of pages at a time, plus one page.
    */
   next(recordsMax: number, bytesMax?: number): Promise<readonly Payload[]>;
   /** Must be called: while a cursor is open, compaction does not remove what it may still read. */
@@ -188,7 +188,7 @@ export interface Store {
   readonly sizeBytes: number;
   /** The same number: compaction frees space page by page, there is no free space inside the store. */
   readonly sizeInUseBytes: number;
-  /** Living keys. */
+  /** Live keys. */
   readonly keyCount: number;
 
   write(): WriteTxn;
@@ -198,7 +198,9 @@ export interface Store {
   range(query: RangeQuery): Found | Missing;
   /** The live key's state at the current revision. "changing": a write in progress has changed it. */
   state(key: Key): KeyState | "changing" | undefined;
-  /** The pair of a key at a revision (for prev_kv: mod_revision - 1); undefined if absent, deleted or compacted. */
+  /**
+   * The key-value of a key at a revision (for prev_kv: mod_revision - 1); undefined if absent, deleted or compacted.
+   */
   at(key: Key, revision: number): Payload | undefined | Missing;
   /** All changes with main >= revision. @throws {CompactedError} if revision < compact revision. */
   changesFrom(revision: number, limits: ChangesLimits): ChangesFound | Missing;
@@ -234,7 +236,7 @@ export interface Store {
   hashKv(revision: number): Promise<KeyValueHash>;
   /** Hash over all buckets: Maintenance.Hash. */
   hashAll(): Promise<number>;
-  /** Remembered hashes of the latest compactions, newest first, at most 10. */
+  /** Cached hashes of the latest compactions, newest first, at most 10. */
   readonly compactionHashes: readonly KeyValueHash[];
 
   /**
@@ -245,7 +247,7 @@ export interface Store {
 
   /**
    * The index as it is in memory, for the next time this store is opened. Call it after `close` and the last commit,
-   * before the backend is closed. undefined: a compaction is unfinished, or a page was found damaged, so that all pages
+   * before the backend is closed. undefined: a compaction is unfinished, or a page was found corrupt, so that all pages
    * must be read next time.
    */
   saveIndex(): Promise<readonly Buffer[] | undefined>;
@@ -273,7 +275,7 @@ export interface StoreOptions {
   readonly indexImage?: Buffer | undefined;
   /** The result of `Store.saveIndex` of this same store: most pages are then read on demand. Takes precedence. */
   readonly savedIndex?: readonly Buffer[] | undefined;
-  /** Called if the image or saved index was refused, so that all pages are read. */
+  /** Called if the image or saved index was rejected, so that all pages are read. */
   readonly onIndexImageRejected?: (reason: Error) => void;
   /** Called regularly while the index is rebuilt, and once at the end. */
   readonly onLoadProgress?: (progress: LoadProgress) => void;

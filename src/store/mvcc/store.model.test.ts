@@ -12,7 +12,7 @@ import type { Payload, RangeQuery, Store } from "./store-contract.ts";
 import { EagerClock } from "./testing/eager-clock.ts";
 import { type ModelOperation, ModelStore } from "./testing/model-store.ts";
 
-/** What the server's log would hold: enough to repeat what a crash lost. */
+/** The entries that the server's WAL would hold: enough to replay what a crash lost. */
 type LogEntry =
   | { readonly kind: "txn"; readonly operations: readonly ModelOperation[] }
   | { readonly kind: "compact"; readonly revision: number };
@@ -177,7 +177,7 @@ class Pair {
     }
   }
 
-  /** Whether reads at the revision are refused; asserts that the store refuses them with the right error. */
+  /** Whether reads at the revision are rejected; asserts that the store rejects them with the right error. */
   #isRejected(revision: number, read: () => unknown): boolean {
     if (revision > this.model.currentRevision) {
       assert.throws(read, FutureRevisionError);
@@ -267,7 +267,7 @@ class Pair {
     const before = await store.hashKv(revision);
     await store.runCompaction();
     const after = await store.hashKv(revision);
-    // From now on the hash at this very revision is the one before the compaction.
+    // From now on the hash at this exact revision is the one before the compaction.
     if (after.compactRevision === before.compactRevision) assert.equal(after.hash, before.hash);
     else assert.equal(revision, before.compactRevision);
   }

@@ -91,7 +91,7 @@ test("a transaction is one revision, and none when it wrote nothing", async () =
   assert.deepEqual(read(store, query("a", "z")), ["b=2 2/2/1"]);
 });
 
-test("a put keeps create_revision of a living key and starts anew for a deleted one", async () => {
+test("a put keeps create_revision of a live key and resets it for a deleted one", async () => {
   const { store } = await open();
   put(store, "a", "1");
   put(store, "a", "2");
@@ -124,7 +124,7 @@ test("a transaction reads its own writes, at its own revision", async () => {
   assert.throws(() => txn.end(), InvariantError);
 });
 
-test("reads and compactions are refused only below the compact and above the current revision", async () => {
+test("reads and compactions are rejected only below the compact and above the current revision", async () => {
   const { store } = await open();
   for (const value of ["1", "2", "3", "4"]) put(store, "a", value);
   store.compact(3);
@@ -233,7 +233,7 @@ test("a revision larger than the page cache is read whole", async () => {
   assert.deepEqual([found.changes.map(({ key }) => key).join(""), found.next], ["abcde", 3]);
 });
 
-test("many small commits leave no more pairs than their bytes need", async () => {
+test("many small commits leave no more backend entries than their bytes need", async () => {
   let deps = await open();
   for (let at = 0; at < 300; at++) {
     put(deps.store, `k${at}`, Buffer.alloc(500));
@@ -269,7 +269,7 @@ test("later commits do not rewrite what a commit of more than a page has written
   }
 });
 
-test("a compaction interrupted by a restart is pending again and is carried out", async () => {
+test("a compaction interrupted by a restart is pending again and is resumed", async () => {
   let deps = await open();
   for (const value of ["1", "2", "3"]) put(deps.store, "a", value);
   deps.store.compact(4);
@@ -284,7 +284,7 @@ test("a compaction interrupted by a restart is pending again and is carried out"
   assert.equal(deps.store.currentRevision, 4);
 });
 
-test("the compact revision survives when nothing else does", async () => {
+test("the compact revision survives a restart even if no record does", async () => {
   let deps = await open();
   put(deps.store, "a");
   remove(deps.store, "a");
@@ -300,7 +300,7 @@ test("the compact revision survives when nothing else does", async () => {
   assert.deepEqual([deps.store.currentRevision, deps.store.compactRevision], [5, 5]);
 });
 
-test("the ten newest compaction hashes are remembered with the compact revision before them", async () => {
+test("the ten newest compaction hashes are kept with their previous compact revision", async () => {
   const { store } = await open();
   for (let at = 0; at < 14; at++) {
     put(store, "a", `${at}`);
@@ -385,7 +385,7 @@ test("a compaction rewrites one group of pages between yields", async (t) => {
   assert.equal(meter.workMax, 1);
 });
 
-test("listeners hear every revision that wrote, until they stop", async () => {
+test("listeners are notified of every write revision until they unsubscribe", async () => {
   const { store } = await open();
   const heard: string[] = [];
   const stop = store.onChanges(({ revision, changes }) => {
@@ -420,12 +420,12 @@ async function openTampered(change: (pairs: Map<string, Buffer>) => void): Promi
   return open(deps.disk);
 }
 
-test("a history with a gap, foreign bytes or a bad compact revision is refused with bucket and key", async () => {
+test("a history with a gap, foreign bytes or a bad compact revision is rejected with bucket and key", async () => {
   const pages = (pairs: Map<string, Buffer>): string[] =>
     [...pairs.keys()].filter((name) => name.startsWith(keyBucketPrefix)).sort();
   await assert.rejects(
     openTampered((pairs) => pairs.delete(pages(pairs)[1]!)),
-    /bucket key: the history has a hole between revisions \d+ and \d+/,
+    /bucket key: the history has a gap between revisions \d+ and \d+/,
   );
   await assert.rejects(
     openTampered((pairs) => {

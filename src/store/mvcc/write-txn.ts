@@ -30,7 +30,7 @@ export interface WriteTarget {
   finish(result: WriteResult): void;
 }
 
-/** Index entries examined per requested pair: skipping a deleted key is cheaper than reading a pair. */
+/** Index entries examined per requested key-value: skipping a deleted key is cheaper than reading a key-value. */
 const examinedPerPair = 4;
 /** A step ends with the key-value or missing page that reaches this size. */
 const stepBytesMax = 4 * 1024 * 1024;
@@ -54,7 +54,7 @@ export class StoreWriteTxn implements WriteTxn {
   }
 
   put(key: Key, value: Uint8Array, lease: bigint): void {
-    assert(!this.#isEnded, "a transaction that has ended writes no more");
+    assert(!this.#isEnded, "a transaction does not write after it has ended");
     assert(key.length > 0, "a key is not empty");
     const { index, history } = this.#target;
     const main = this.#main;
@@ -70,7 +70,7 @@ export class StoreWriteTxn implements WriteTxn {
   }
 
   deleteRange(key: Key, end: RangeEnd, keysMax = Number.POSITIVE_INFINITY): Deleted {
-    assert(!this.#isEnded, "a transaction that has ended writes no more");
+    assert(!this.#isEnded, "a transaction does not write after it has ended");
     const { index, history } = this.#target;
     const doomedKeys = end === "" ? this.#livingKey(key) : index.livingKeys(key, end, keysMax);
     for (const doomed of doomedKeys.keys) {
@@ -143,7 +143,7 @@ export class StoreWriteTxn implements WriteTxn {
     assert(bytes !== undefined, "the growing page is in memory");
     const payload = { bytes, start: recordPayloadStart(offset), end: recordEnd(bytes, offset) };
     const change: Change = { kind, key, main, sub, isCreate, payload };
-    // Pushing to an empty array would reserve room for seventeen elements, and mostly there is just one.
+    // Pushing to an empty array would reserve room for seventeen elements, and usually there is just one.
     if (this.#changes.length === 0) this.#changes = [change];
     else this.#changes.push(change);
   }

@@ -1,8 +1,8 @@
 import type { Clock, Timer } from "../../../platform/base/index.ts";
 
 /**
- * A clock for background work in tests: every reading is a millisecond later, so that slices end after a few steps, and
- * timers run in the next turn of the event loop.
+ * A clock for background work in tests: it advances by a millisecond on every read, so that slices end after a few
+ * steps, and timers run in the next event loop tick.
  */
 export class EagerClock implements Clock {
   #nowMs = 0;

@@ -48,7 +48,7 @@ export class ModelStore {
     if (sub > 0) this.currentRevision = main;
   }
 
-  /** The living pairs of the range at the revision, in key order. */
+  /** The live key-values of the range at the revision, in key order. */
   pairs(revision: number, from: string, end: string): ModelRecord["pair"][] {
     const newest = new Map<string, ModelRecord>();
     for (const record of this.records) {
