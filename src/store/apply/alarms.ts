@@ -18,7 +18,7 @@ export function applyAlarm(state: ReplicatedState, request: etcdserverpb.AlarmRe
   }
 }
 
-/** Operators look for alarms in every member's log and dashboard. */
+/** Logs the change and updates the metric: operators look for alarms in every member's log and dashboard. */
 function told({ logger, metrics }: ReplicatedState, change: "raised" | "disarmed", alarms: AlarmList): AlarmList {
   for (const { memberId, alarm } of alarms) {
     const name = enumName(AlarmType, alarm);

@@ -1,5 +1,5 @@
-// The comparisons of a transaction. One holds if it does for every key of its range. A missing key compares as all
-// zeros, except that no comparison of its value holds.
+// The comparisons of a transaction. A comparison is true if it is true for every key in its range. A missing key
+// compares as all zeros, except that a comparison of its value is always false.
 import { etcdError } from "../../platform/base/index.ts";
 import { etcdserverpb, mvccpb, PlainPuts } from "../../wire/protobuf/index.ts";
 import type { Found, Missing, Payload, Store } from "../mvcc/index.ts";
@@ -68,7 +68,7 @@ export function checkComparedKeys(
   }
 }
 
-/** For a range that is read in slices. @param nextSlice - resolves to nothing at the end */
+/** For a range that is read in slices. @param nextSlice - resolves to an empty array at the end */
 export async function compareInSlices(
   compare: Compare,
   nextSlice: () => Promise<readonly Payload[]>,
@@ -105,7 +105,7 @@ function holds(compare: Compare, pair: mvccpb.KeyValue): boolean {
     case CompareResult.LESS:
       return order < 0;
     default:
-      return true; // as etcd: an unknown operator holds
+      return true; // as in etcd: an unknown operator is true
   }
 }
 

@@ -3,7 +3,7 @@ import type { Steps } from "./steps.ts";
 
 /** Items processed in a step. */
 const stepItems = 256;
-/** Items sorted in one go: about half a millisecond. */
+/** Items sorted in one step: about half a millisecond. */
 const sortedRunItems = 1_024;
 
 export function* filterInSteps<T>(items: readonly T[], isWanted: (item: T) => boolean): Steps<T[]> {

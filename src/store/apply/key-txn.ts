@@ -130,7 +130,7 @@ export class KeyTxn {
     return count;
   }
 
-  /** The key must exist if the request keeps its value or lease. */
+  /** The key must exist if the request sets ignore_value or ignore_lease. */
   *put(request: PutRequest): Steps<PutResult> {
     const key = request.key.toString("latin1");
     const isPreviousWanted = request.prevKv && this.#isResponding;

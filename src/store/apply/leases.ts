@@ -15,7 +15,7 @@ export function grantLease({ lessor, metrics }: KeySpace, request: etcdserverpb.
   return granted;
 }
 
-/** Deletes the lease's keys in one revision, in key order. Results in the store's revision after it. */
+/** Deletes the lease's keys in one revision, in key order. Returns the store's revision after it. */
 export function revokeLease(space: KeySpace, request: etcdserverpb.LeaseRevokeRequest): number | Unfinished<number> {
   const keys = space.lessor.revoke(request.id);
   space.metrics.etcd_debugging_lease_revoked_total.inc();

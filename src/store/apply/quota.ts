@@ -3,7 +3,7 @@ import { allTxns } from "./txn-tree.ts";
 
 /** etcd's default quota: `--quota-backend-bytes 0`. */
 export const quotaDefaultBytes = 2 * 1024 * 1024 * 1024;
-/** Estimated overhead of a pair. */
+/** Estimated overhead of a key-value. */
 const pairOverheadBytes = 256;
 export const leaseCostBytes = 64;
 

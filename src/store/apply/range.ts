@@ -10,8 +10,8 @@ const { SortOrder, SortTarget } = etcdserverpb;
 /**
  * The store's query for a range request.
  *
- * One pair more than the limit shows whether there are more. Sorting and filtering need all pairs first (etcd: only an
- * explicit sort order counts; a sort target alone sorts what the limit left).
+ * One key-value more than the limit shows whether there are more. Sorting and filtering need all key-values first
+ * (etcd: only with an explicit sort order; a sort target alone sorts after the limit is applied).
  */
 export function rangeQuery(request: RangeRequest): RangeQuery {
   const isSorted = request.sortOrder !== SortOrder.NONE && orderOf(request) !== "as found";
@@ -32,17 +32,14 @@ export function keyRangeQuery({ key, rangeEnd }: Pick<RangeRequest, "key" | "ran
   return { key: key.toString("latin1"), end, revision: 0, limit: 0, countOnly: false };
 }
 
-/**
- * The nearest number; revisions and counts are never as large as those that it cannot represent, so comparisons stay
- * right.
- */
+/** Converts to the nearest safe integer. Revisions and counts never reach the limits, so comparisons stay correct. */
 export function clampToNumber(value: bigint): number {
   if (value > BigInt(Number.MAX_SAFE_INTEGER - 1)) return Number.MAX_SAFE_INTEGER - 1;
   if (value < BigInt(Number.MIN_SAFE_INTEGER)) return Number.MIN_SAFE_INTEGER;
   return Number(value);
 }
 
-/** Filters, sorts and limits the pairs found. If they are many, use `shapeInSteps`. */
+/** Filters, sorts and limits the key-values found. If they are many, use `shapeInSteps`. */
 export function shapeRange(request: RangeRequest, found: Found): RangeResult {
   const isWanted = filterOf(request);
   let payloads = found.payloads;
@@ -75,7 +72,7 @@ export function* shapeInSteps(request: RangeRequest, found: Found): Steps<RangeR
   return rangeResult(found, { payloads: answered, more });
 }
 
-/** The first pairs up to the limit. */
+/** The first key-values up to the limit. */
 function cut(
   request: RangeRequest,
   payloads: readonly Payload[],
@@ -101,7 +98,7 @@ export function hasFilter(request: RangeRequest): boolean {
   );
 }
 
-/** Which pairs match; undefined if all do. */
+/** Which key-values match; undefined if all do. */
 function filterOf(request: RangeRequest): ((payload: Payload) => boolean) | undefined {
   if (!hasFilter(request)) return undefined;
   const within = (value: number, min: bigint, max: bigint): boolean =>
@@ -115,7 +112,7 @@ function filterOf(request: RangeRequest): ((payload: Payload) => boolean) | unde
   };
 }
 
-/** A pair and its sort value. */
+/** A key-value and its sort value. */
 interface SortItem {
   readonly payload: Payload;
   readonly by: number | Buffer;
@@ -126,7 +123,7 @@ interface Sorting {
   compare(a: SortItem, b: SortItem): number;
 }
 
-/** The order of pairs that a request wants; the store returns them in key order. */
+/** The order of key-values that a request wants; the store returns them in key order. */
 function orderOf(request: RangeRequest): "as found" | "backwards" | Sorting {
   const descending = request.sortOrder === SortOrder.DESCEND;
   const by = sortedBy[request.sortTarget];

@@ -3,7 +3,7 @@
 import type { Payload, Store } from "../mvcc/index.ts";
 
 export interface ReadLimits {
-  /** Key-values in a response. */
+  /** Maximum number of key-values in a response. */
   readonly keys: number;
   /** Their encoded size. */
   readonly bytes: number;

@@ -42,6 +42,6 @@ export interface ReplicatedCluster {
   /** `3.5.0`; undefined until the members have agreed on one. */
   readonly version: string | undefined;
   applyRequest(request: etcdserverpb.InternalRaftRequest): void;
-  /** How members of 3.4 publish themselves and the cluster's version. */
+  /** Applies a v2 request, with which 3.4 members publish their attributes and the cluster version. */
   applyV2(request: etcdserverpb.Request, form: V2Form): void;
 }

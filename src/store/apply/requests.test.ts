@@ -46,13 +46,13 @@ test("a revoked lease's keys are deleted in one revision, and the lease is count
   assert.equal(state.metrics.etcd_debugging_lease_revoked_total.value, 1);
 });
 
-test("revoking a lease without keys makes no revision", async () => {
+test("revoking a lease without keys creates no revision", async () => {
   const { apply } = await start();
   apply(grant(7n, 100n));
   assert.equal(apply(revoke(7n)), 1);
 });
 
-test("a compaction is refused if its revision is compacted or in the future", async () => {
+test("a compaction is rejected if its revision is compacted or in the future", async () => {
   const { state, apply } = await start();
   for (const key of ["a", "b", "c"]) apply(put(key));
   apply(compact(3n));
@@ -65,7 +65,7 @@ test("a compaction is refused if its revision is compacted or in the future", as
   assert.throws(() => apply(compact(2n ** 63n - 1n)), future);
 });
 
-test("while any member has the alarm NOSPACE, requests that grow the store are refused and others are not", async () => {
+test("while any member has a NOSPACE alarm, requests that grow the store are rejected and others are not", async () => {
   const { apply } = await start();
   apply(put("a"));
   apply(alarm(AlarmAction.ACTIVATE, AlarmType.NOSPACE, 99n));
@@ -94,7 +94,7 @@ test("with CORRUPT nothing is read or written through the log, but the alarm can
   apply(put("a"));
 });
 
-test("alarms are logged and shown on the dashboard as they come and go", async () => {
+test("alarms are logged and shown on the dashboard when they are raised and disarmed", async () => {
   const { state, apply, warnings } = await start();
   const shown = (): number => state.metrics.etcd_debugging_server_alarms.labels("a", "NOSPACE").value;
   apply(alarm(AlarmAction.ACTIVATE, AlarmType.NOSPACE));
@@ -106,7 +106,7 @@ test("alarms are logged and shown on the dashboard as they come and go", async (
   assert.deepEqual(apply(alarm(AlarmAction.ACTIVATE, AlarmType.NONE)), []);
 });
 
-test("an empty request and an upstream member's query are refused", async () => {
+test("an empty request and an upstream member's query are rejected", async () => {
   const { apply } = await start();
   assert.throws(() => apply({}), { message: "etcdserver: not capable" });
   const range = etcdserverpb.RangeRequest.create();

@@ -1,4 +1,4 @@
-// What each request of the log does: a row for each kind, and a function that applies it. Pure: the same state and
+// Applies requests from the raft log: a table with a handler for each request kind. Pure: the same state and
 // request give the same result on every member.
 
 import { etcdError } from "../../platform/base/index.ts";
@@ -43,14 +43,14 @@ interface RequestRow<Request, Result> {
    * @throws {UnsupportedEntryError} the member must stop
    */
   apply(state: ReplicatedState, request: Request, entry: AppliedEntry): Result;
-  /** Bytes that it may add to the store. Requests with a cost are refused while the alarm NOSPACE is raised. */
+  /** Bytes that it may add to the store. Requests with a cost are rejected while the NOSPACE alarm is raised. */
   costBytes?(request: Request): number;
   /**
    * Permissions that its user needs while authentication is enabled. Without it, the proposer was checked before, if
    * necessary.
    */
   needs?(request: Request, lessor: ReplicatedState["lessor"]): readonly Need[];
-  /** It reads or writes data that may differ between members: it is refused while the alarm CORRUPT is raised. */
+  /** It reads or writes data that may differ between members: it is rejected while the CORRUPT alarm is raised. */
   readonly touchesData: boolean;
   /**
    * The first version that knows this kind; absent if 3.4 does, the oldest version that a member may have. 3.4 and 3.5
@@ -62,7 +62,7 @@ interface RequestRow<Request, Result> {
 const v35: Version = { major: 3, minor: 5, patch: 0 };
 const v36: Version = { major: 3, minor: 6, patch: 0 };
 
-/** Upstream members send some queries through the log. Here the member that is asked answers them. */
+/** Upstream members send some queries through the log. Here the member that receives such a query serves it locally. */
 const question = {
   touchesData: false,
   apply(): never {
@@ -167,7 +167,7 @@ export function costOf(request: Partial<InternalRaftRequest>): number {
   return kind === undefined ? 0 : (rowOf(kind).costBytes?.(request[kind]) ?? 0);
 }
 
-/** See `RequestRow.apply` for what it returns and throws. */
+/** See `RequestHandlerEntry.apply` for what it returns and throws. */
 export function applyRequest(
   state: ReplicatedState,
   request: InternalRaftRequest,
@@ -203,7 +203,7 @@ function* inTheEnd(unfinished: Unfinished, overQuota: (() => never) | undefined)
 }
 
 /**
- * The entry is in the log, so it is applied even beyond the quota; but the client gets the error that space ran out.
+ * The entry is in the log, so it is applied even beyond the quota; but the client gets a NoSpace error.
  * @returns a function that throws this error after the entry was applied
  */
 function noSpaceAfter({ store }: ReplicatedState): () => never {
@@ -221,7 +221,7 @@ export function needsOf(request: Partial<InternalRaftRequest>, lessor: Replicate
 }
 
 /**
- * Checked again at the request's place in the log, as its user's permissions may have changed since it was proposed.
+ * Checked again at the request's position in the log, as its user's permissions may have changed since it was proposed.
  */
 function checkNeeds({ auth, lessor }: ReplicatedState, request: InternalRaftRequest): void {
   const { username: user = "", authRevision: revision = 0 } = request.header ?? {};

@@ -1,14 +1,14 @@
 import type { Payload } from "../mvcc/index.ts";
 
-// Results of key-value requests. Pairs stay encoded as in the store, so that a response is built by copying, without
-// decoding anything.
+// Results of key-value requests. Key-values stay encoded as in the store, so that a response is built by copying,
+// without decoding anything.
 
 export interface RangeResult {
   readonly kind: "range";
   /** The store's revision as the reader saw it. */
   readonly revision: number;
   readonly payloads: readonly Payload[];
-  /** The limit left out pairs. */
+  /** More key-values matched than the limit allows. */
   readonly more: boolean;
   /** Keys of the range at the requested revision, before limit and filters. */
   readonly count: number;
@@ -17,7 +17,7 @@ export interface RangeResult {
 export interface PutResult {
   readonly kind: "put";
   readonly revision: number;
-  /** The previous pair, if it was requested and there was one. */
+  /** The previous key-value, if it was requested and there was one. */
   readonly previous: Payload | undefined;
 }
 
@@ -25,7 +25,7 @@ export interface DeleteRangeResult {
   readonly kind: "deleteRange";
   readonly revision: number;
   readonly deleted: number;
-  /** The previous pairs in key order, if they were requested. */
+  /** The previous key-values in key order, if they were requested. */
   readonly previous: readonly Payload[];
 }
 

@@ -52,7 +52,7 @@ export function* choosePath(txn: KeyTxn, request: etcdserverpb.TxnRequest): Step
   return path;
 }
 
-/** Errors of puts come first. @throws {EtcdError} why the transaction fails as a whole */
+/** Errors of puts come first. @throws {EtcdError} the error that fails the whole transaction */
 export function checkOperations(space: KeySpace, txn: KeyTxn, operations: readonly RequestOp[]): void {
   // The API rejects a put that follows a delete of its key, unless the range of the delete is open-ended.
   let deletedFrom: string | undefined;

@@ -29,7 +29,7 @@ interface Pair {
 class Rejected extends Error {}
 
 class Model {
-  /** The live pairs after each revision; revision 1 is the empty store. */
+  /** The live key-values after each revision; revision 1 is the empty store. */
   readonly history: Map<string, Pair>[] = [new Map(), new Map()];
 
   get revision(): number {
@@ -219,7 +219,7 @@ const deletion = fc
   .map((fields) => RequestOp.create({ requestDeleteRange: DeleteRangeRequest.create(fields) }));
 
 /**
- * Puts that keep the value and deletions are not combined in one transaction: the API refuses most such pairs as
+ * Puts that keep the value and deletions are not combined in one transaction: the API rejects most such combinations as
  * duplicates.
  */
 function txnOf(write: fc.Arbitrary<RequestOp>): fc.Arbitrary<TxnRequest> {
@@ -269,7 +269,7 @@ function stepByStep(state: ReplicatedState, request: TxnRequest): TxnResult {
   return result;
 }
 
-test("transactions of any shape answer, write and refuse as the API documents", async () => {
+test("transactions of any shape respond, write and fail as the API documents", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(request, { minLength: 1, maxLength: 8 }), async (requests) => {
       const state = await openState({ stepKeys: 1 });

@@ -1,5 +1,5 @@
 /**
- * The log has a request that this program cannot apply: if it went on, its data would differ from that of other
+ * The log has a request that this program cannot apply: if it continued, its data would differ from that of other
  * members.
  */
 export class UnsupportedEntryError extends Error {
@@ -9,7 +9,7 @@ export class UnsupportedEntryError extends Error {
   /** `kind` is the request's name in InternalRaftRequest. */
   constructor(kind: string) {
     super(
-      `Cannot apply a request of kind ${kind}, which this program does not support: want a cluster that does not use it`,
+      `Cannot apply a request of kind ${kind}, which this version does not support; this member cannot run in a cluster that uses it`,
     );
   }
 }

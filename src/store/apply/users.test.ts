@@ -68,7 +68,7 @@ const put = (fields: Partial<etcdserverpb.PutRequest> = {}) => PutRequest.create
 const inTxn = (operation: Partial<etcdserverpb.RequestOp>) =>
   TxnRequest.create({ success: [RequestOp.create(operation)] });
 
-test("a write is refused if its user may not make it at its place in the log", async () => {
+test("a write is rejected if its user lacks permission at its position in the log", async () => {
   const { state, apply, applyFor } = await start();
   apply("ann", { put: put() });
   assert.throws(() => apply("eve", { put: put() }), denied);
@@ -87,7 +87,7 @@ test("requests for previous values need the permission to read them", async () =
   apply("ann", { deleteRange: deleteRange(false) });
 });
 
-test("a transaction needs the permissions of both branches, of its comparisons and of nested transactions", async () => {
+test("a transaction needs the permissions of both branches, its comparisons and nested transactions", async () => {
   const { apply } = await start();
   const read = { requestRange: RangeRequest.create({ key: b }) };
   const write = { requestPut: put() };
@@ -125,7 +125,7 @@ test("only root changes users", async () => {
   assert.deepEqual(state.auth.userNames(), ["ann", "bob", "eve", "root"]);
 });
 
-test("a token is valid from its entry until its user is deleted or has a new password, or authentication is disabled", async () => {
+test("a token is valid from its entry until user deletion, a password change or disabling auth", async () => {
   const { apply, state } = await start();
   const letIn = (name: string, simpleToken: string) =>
     apply("", { authenticate: InternalAuthenticateRequest.create({ name, simpleToken }) });

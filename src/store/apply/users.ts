@@ -19,7 +19,7 @@ interface Named extends AnyMessage {
 
 const administer = (): readonly Need[] => [{ to: "administer" }];
 
-/** @param done - upstream etcd's words for the log */
+/** @param done - upstream etcd's log message */
 function change<Request extends Named>(done: string, make: (state: ReplicatedState, request: Request) => void) {
   return {
     touchesData: false,
@@ -52,7 +52,7 @@ function log(done: string, { logger, auth }: ReplicatedState, request: Named): v
   logger.info(done, { name: user ?? name, role, "auth-revision": auth.revision });
 }
 
-/** Rows for the table of all requests. */
+/** Entries for the table of request handlers. */
 export const userRows = {
   authEnable: change("enabled authentication", ({ auth }) => auth.enable()),
   authDisable: change("disabled authentication", ({ auth, tokens }) => {
@@ -60,7 +60,7 @@ export const userRows = {
     tokens.clear();
   }),
   /**
-   * The member that proposed it has checked the password, at an auth revision that it compares afterwards. Results in
+   * The member that proposed it has checked the password, at an auth revision that it compares afterwards. Returns
    * the index that is part of a simple token.
    */
   authenticate: {
@@ -102,7 +102,7 @@ export const userRows = {
   authRoleGrantPermission: change(
     "granted a permission to a role",
     ({ auth, cluster }, request: etcdserverpb.AuthRoleGrantPermissionRequest) =>
-      // Members of 3.4 grant empty ranges too, and all must do the same.
+      // 3.4 members grant empty ranges too, and all must do the same.
       auth.grantPermission(request, { takesEmptyRanges: has34(cluster.version) }),
   ),
   authRoleRevokePermission: change(

@@ -12,7 +12,7 @@ import { countBefore } from "./sorted.ts";
 type User = authpb.User;
 const { Role, User } = authpb;
 
-/** Users whose roles are looked at in one turn of the event loop. */
+/** Users whose roles are checked per event loop tick. */
 const usersPerTurn = 1_000;
 
 interface RoleRecord {
@@ -104,7 +104,8 @@ export class Accounts {
   }
 
   /**
-   * Takes the role from all users. Nobody sees it from the first step on; until the last one, nothing else may change.
+   * Removes the role from all users, in steps. It is invisible from the first step on; nothing else may change until
+   * the last.
    */
   *deleteRole(name: string): Generator<undefined, void> {
     this.#roles.delete(name);
@@ -160,8 +161,8 @@ class SortedNames {
 }
 
 /**
- * Where it is among names in Go's order, or belongs. Go compares their bytes, which differs from JavaScript's order
- * beyond U+FFFF.
+ * The index of the name in Go's string order, or its insertion point. Go compares bytes, which differs from
+ * JavaScript's order beyond U+FFFF.
  */
 export function placeOf(name: string, names: readonly string[]): number {
   const bytes = Buffer.from(name);

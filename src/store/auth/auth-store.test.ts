@@ -50,7 +50,7 @@ async function startEnabled() {
 
 const refused = (kind: string) => ({ name: "EtcdError", kind });
 
-test("while authentication is disabled, everybody may do everything", async () => {
+test("while authentication is disabled, every request is allowed", async () => {
   const { auth } = await start();
   assert.equal(auth.refusal(nobody, { to: "administer" }), undefined);
   assert.equal(auth.refusal(nobody, { to: "write", key: "a", end: "" }), undefined);
@@ -83,7 +83,7 @@ test("permissions for adjacent ranges are merged", async () => {
   assert.equal(rejection("root", { to: "write", key: "\0", end: "\0" }), undefined);
 });
 
-test("requests without a user are refused, and so are those of users who logged in before a change", async () => {
+test("requests without a user are rejected, and so are those of users who logged in before a change", async () => {
   const { auth } = await startEnabled();
   const key = { to: "read", key: "a", end: "" } as const;
   assert.equal(auth.refusal(nobody, key), "UserEmpty");
@@ -96,14 +96,14 @@ test("requests without a user are refused, and so are those of users who logged 
   }
 });
 
-test("only root administers, and others are told why they may not", async () => {
+test("admin operations require root, and others get the specific error", async () => {
   const { refusal: rejection } = await startEnabled();
   assert.equal(rejection("root", { to: "administer" }), undefined);
   assert.equal(rejection("ann", { to: "administer" }), "PermissionDenied");
   assert.equal(rejection("bob", { to: "administer" }), "UserNotFound");
 });
 
-test("users see themselves and their roles, root sees all", async () => {
+test("users can get themselves and their roles, and root can get all", async () => {
   const { refusal: rejection } = await startEnabled();
   assert.equal(rejection("ann", { to: "see user", name: "ann" }), undefined);
   assert.equal(rejection("ann", { to: "see user", name: "root" }), "PermissionDenied");
@@ -148,7 +148,7 @@ test("a change increases the revision by one, and one without effect does not", 
   assert.deepEqual([auth.rolesOf("ann"), auth.revision], [["a", "root"], 8]);
 });
 
-test("duplicate, unknown and empty names are refused", async () => {
+test("duplicate, unknown and empty names are rejected", async () => {
   const { auth } = await start();
   const none = { name: "", role: "", user: "" };
   assert.throws(() => auth.addRole(none), refused("RoleEmpty"));
@@ -219,10 +219,10 @@ test("a role with very many permissions is changed, checked and stored like othe
   addUser(auth, "ann", "large", "small");
   const count = 3_000;
   const keyOf = (n: number) => `k${String(n).padStart(6, "0")}`;
-  // In another order than theirs: 7 and the count have no common divisor.
+  // Inserted out of order: 7 and the count are coprime.
   for (let n = 0; n < count; n++) {
     const at = (7 * n) % count;
-    // Adjacent ranges, but for the last thousand.
+    // Adjacent ranges, except for the last thousand.
     grant(auth, "large", [READ, keyOf(at), at < 2_000 ? keyOf(at + 1) : ""]);
   }
   grant(auth, "small", [READ, keyOf(2_000), keyOf(2_500)]);
@@ -253,7 +253,7 @@ test("a role with very many permissions is changed, checked and stored like othe
   assert.equal(after.refusal(who, { to: "read", key: keyOf(2), end: "" }), "PermissionDenied");
 });
 
-test("while a role is taken from very many users, nobody has it", async () => {
+test("while a role is being removed from very many users, no user has it", async () => {
   const { auth, backend } = await start();
   auth.addRole({ name: "all" });
   const users = Array.from({ length: 2_500 }, (_, n) => `user ${n}`);

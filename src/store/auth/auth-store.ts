@@ -26,7 +26,7 @@ export interface Identity {
   /**
    * Set for the holder of a JWT, which expires with the next change of users or roles. The identity in a log entry
    * never has it: upstream members check the revision of an entry only for access to keys, and every member must apply
-   * it alike.
+   * it identically.
    */
   readonly expiresWithRevision?: true;
 }
@@ -50,8 +50,8 @@ type Asked<Request> = Omit<Request, "unknown">;
 type Ranges = { readonly [To in Access]: JoinedRanges };
 
 /**
- * Users, roles, and whether authentication is enabled: replicated, so every member decides alike. All errors are
- * `EtcdError`s.
+ * Users, roles, and whether authentication is enabled: replicated, so every member makes the same decisions. All errors
+ * are `EtcdError`s.
  */
 export class AuthStore {
   readonly #backend: Backend;
@@ -66,7 +66,7 @@ export class AuthStore {
     this.#accounts = new Accounts(backend);
   }
 
-  /** @param clock - lets others work in between @throws {BackendError | ProtobufError} */
+  /** @param clock - yields to other work @throws {BackendError | ProtobufError} */
   async load(clock: Pick<Clock, "yield">): Promise<void> {
     await this.#accounts.load(clock);
     this.#isEnabled = (await this.#backend.get("auth", enabledKey))?.[0] === 1;
@@ -74,7 +74,7 @@ export class AuthStore {
     if (revision?.length === 8) this.#revision = Math.max(1, Number(revision.readBigUInt64BE()));
   }
 
-  /** Without authentication everybody may do everything. */
+  /** While authentication is disabled, every request is allowed. */
   get isEnabled(): boolean {
     return this.#isEnabled;
   }
@@ -84,12 +84,12 @@ export class AuthStore {
     return this.#revision;
   }
 
-  /** The identity of the cluster itself: leases must expire whoever may write their keys. */
+  /** The cluster's own identity: leases must expire regardless of who may write their keys. */
   get itself(): Identity {
     return this.#isEnabled ? { user: root, revision: this.#revision } : nobody;
   }
 
-  /** Decides every permission. @returns why it is refused; undefined if it is allowed */
+  /** Makes every permission decision. @returns the error to reject the request with; undefined if it is allowed */
   refusal(who: Identity, need: Need): EtcdErrorKind | undefined {
     if (!this.#isEnabled) return undefined;
     const rejection = this.#upstreamRejection(who, need);
@@ -123,7 +123,7 @@ export class AuthStore {
     }
   }
 
-  /** @throws {EtcdError} why it is refused */
+  /** @throws {EtcdError} if permission is denied */
   check(who: Identity, need: Need): void {
     const rejection = this.refusal(who, need);
     if (rejection !== undefined) throw etcdError(rejection);

@@ -5,8 +5,8 @@ import { isGrantable, keyRangeOf } from "./key-ranges.ts";
 type Changes = Partial<Pick<etcdserverpb.InternalRaftRequest, "authRoleAdd" | "authRoleGrantPermission">>;
 
 /**
- * Why a change is invalid, whatever users and roles exist. Members of upstream etcd 3.4 apply it nevertheless, or
- * crash, so it must not get into the log.
+ * Validates a change independently of which users and roles exist, and returns the error, if any. Upstream etcd 3.4
+ * members apply an invalid change anyway, or crash, so it must not reach the log.
  */
 export function mistakeIn({ authRoleAdd, authRoleGrantPermission }: Changes): EtcdErrorKind | undefined {
   if (authRoleAdd?.name === "") return "RoleEmpty";

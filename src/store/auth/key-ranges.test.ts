@@ -7,7 +7,7 @@ const text = fc.string({ unit: fc.constantFrom("\0", "a", "b", "\xff"), minLengt
 const range = fc.record({ key: text, end: fc.oneof(text, fc.constantFrom("", "\0")) });
 const granted = fc.array(range.filter(isGrantable), { maxLength: 6 });
 
-/** As roles with some of the permissions each. */
+/** Splits the permissions among several roles. */
 function joined(ranges: readonly KeyRange[], parts = 1): JoinedRanges {
   const part = (at: number) => new KeyRanges(ranges.filter((_, n) => n % parts === at));
   return new JoinedRanges(Array.from({ length: parts }, (_, at) => part(at)));

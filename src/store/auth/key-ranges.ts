@@ -21,7 +21,7 @@ export interface KeyRange {
 
 /** Keys in byte order. */
 export interface OrderedKeys {
-  /** The first key that is not below this one. */
+  /** The first key >= this one. */
   from(key: string): string | undefined;
 }
 
@@ -30,9 +30,12 @@ function spanOf({ key, end }: KeyRange): Span {
   return { begin: key, end: end === "\0" ? afterAllKeys : end };
 }
 
-/** Which keys are covered. */
+/** A set of covered keys. */
 export interface Coverage {
-  /** An end up to which all keys from this one on are covered; undefined if it is not. From there on, more may be. */
+  /**
+   * The end of a covered range that starts at this key; undefined if the key is not covered. Keys after the end may be
+   * covered too.
+   */
   endFrom(key: string): string | undefined;
 }
 
@@ -54,7 +57,7 @@ export class KeyRanges implements Coverage {
     this.#spans = merged;
   }
 
-  /** The furthest of all; "" without ranges. */
+  /** The greatest range end; "" if there are no ranges. */
   get lastEnd(): string {
     return this.#spans.at(-1)?.end ?? "";
   }
@@ -66,7 +69,7 @@ export class KeyRanges implements Coverage {
   }
 }
 
-/** What several sets of permissions cover together: a request may span them. */
+/** The union of several sets of permissions: a request may span them. */
 export class JoinedRanges {
   readonly #parts: readonly Coverage[];
 

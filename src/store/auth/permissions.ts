@@ -1,5 +1,5 @@
 // The permissions of a role, which may have a hundred thousand. They are kept in chunks, so that a change sorts,
-// encodes and merges only a few of them. A list never changes: a change makes another one, which shares the other
+// encodes and merges only a few of them. A list is immutable: a change creates a new one, which shares the other
 // chunks.
 import { authpb } from "../../wire/protobuf/index.ts";
 import { type Coverage, JoinedRanges, KeyRanges, keyRangeOf } from "./key-ranges.ts";
@@ -14,7 +14,7 @@ const chunkPermissionsMax = 256;
 export type Access = "read" | "write";
 
 class Chunk {
-  /** By key, at least one. */
+  /** Sorted by key; not empty. */
   readonly permissions: readonly Permission[];
   #begin: string | undefined;
   #encoded: Buffer | undefined;
@@ -24,7 +24,7 @@ class Chunk {
     this.permissions = permissions;
   }
 
-  /** Does now what the next commit and the next check need. */
+  /** Precomputes what the next commit and the next permission check need. */
   prepare(): void {
     void [this.begin, this.encoded, this.ranges("read"), this.ranges("write")];
   }
@@ -33,7 +33,7 @@ class Chunk {
     return this.permissions[0]!.key;
   }
 
-  /** The first key as requests have it. */
+  /** The first key as a latin1 string, as in requests. */
   get begin(): string {
     this.#begin ??= this.first.toString("latin1");
     return this.#begin;
@@ -81,12 +81,12 @@ export class Permissions {
     this.#chunks = chunks;
   }
 
-  /** @param permissions - by key */
+  /** @param permissions - sorted by key */
   static of(permissions: readonly Permission[]): Permissions {
     return new Permissions(chunksOf(permissions));
   }
 
-  /** Whether all of them can be processed in one turn of the event loop. */
+  /** Whether all of them can be processed in one event loop tick. */
   get areFew(): boolean {
     return this.#chunks.length <= 1;
   }
@@ -111,7 +111,7 @@ export class Permissions {
     }
   }
 
-  /** The keys that they allow to read or write. */
+  /** The keys that these permissions allow reading or writing. */
   ranges(to: Access): Coverage {
     const known = this.#ranges[to];
     if (known !== undefined) return known;
@@ -135,14 +135,14 @@ export class Permissions {
       return this.#with(inFirst, permissions.with(first, changed));
     }
     const inLast = this.#chunkWith((chunk) => Buffer.compare(chunk.last, key) <= 0);
-    // Behind all: in the last chunk.
+    // A key greater than all others goes into the last chunk.
     const at = Math.min(inLast, Math.max(0, this.#chunks.length - 1));
     const others = this.#chunks[at]?.permissions ?? [];
     const place = countBefore(others.length, (n) => Buffer.compare(others[n]!.key, key) <= 0);
     return this.#with(at, others.toSpliced(place, 0, permission));
   }
 
-  /** Without those for a range; undefined if there is none. */
+  /** Returns a list without the permissions for this range; undefined if there are none. */
   without({ key, rangeEnd }: Pick<Permission, "key" | "rangeEnd">): Permissions | undefined {
     const begin = this.#chunkWith((chunk) => Buffer.compare(chunk.last, key) < 0);
     const end = this.#chunkWith((chunk) => Buffer.compare(chunk.first, key) <= 0);
@@ -163,8 +163,8 @@ export class Permissions {
   }
 
   /**
-   * With other permissions in a chunk. If they are too many, it is cut; at the end of all, those added in order fill
-   * their chunks.
+   * Replaces the permissions of a chunk, and splits it if it is too large. The last chunk is split unevenly, so that
+   * permissions added in ascending order fill their chunks.
    */
   #with(at: number, permissions: readonly Permission[]): Permissions {
     const isLast = at >= this.#chunks.length - 1;
@@ -190,8 +190,8 @@ function isBelow(permission: Permission, key: Buffer): boolean {
 }
 
 /**
- * What the roles of a user allow together. Small ones are merged, so that a check takes the same time however many
- * there are.
+ * The union of the permissions of a user's roles. Small roles are merged, so that a check takes the same time however
+ * many there are.
  */
 export function joinedRanges(roles: readonly Permissions[], to: Access): JoinedRanges {
   const small = roles.filter(({ areFew }) => areFew).flatMap((role) => role.toArray());

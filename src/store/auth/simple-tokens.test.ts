@@ -21,7 +21,7 @@ test("a token expires some time after its last use", () => {
   assert.equal(tokens.userOf("other"), undefined);
 });
 
-test("expired tokens make room, and so do the oldest if there are too many", () => {
+test("expired tokens are evicted, and so are the oldest if there are too many", () => {
   const { tokens, time } = start();
   tokens.admit("ann", "a");
   tokens.admit("ann", "b");
@@ -34,7 +34,7 @@ test("expired tokens make room, and so do the oldest if there are too many", () 
   assert.equal(tokens.userOf("b0"), "bob");
 });
 
-test("a user's tokens end together, and none is kept for users with another kind of token", () => {
+test("a user's tokens are invalidated together, and none is stored for users with another token type", () => {
   const { tokens } = start();
   tokens.admit("ann", "a");
   tokens.admit("bob", "b");
@@ -45,7 +45,7 @@ test("a user's tokens end together, and none is kept for users with another kind
   assert.equal(tokens.userOf("b"), undefined);
 });
 
-test("a token consists of letters and an index", () => {
+test("a token consists of a random prefix and an index", () => {
   assert.deepEqual(parseSimpleToken("abc.17"), { letters: "abc", index: 17 });
   for (const text of ["", "abc", "abc.", ".17", "abc.x", "abc.1.2", "abc.-1", `abc.${"9".repeat(17)}`]) {
     assert.equal(parseSimpleToken(text), undefined);

@@ -2,10 +2,10 @@
 // member learns them from the log and keeps them in memory.
 import type { Clock, MonotonicMs } from "../../platform/base/index.ts";
 
-/** Maximum number of valid tokens; the least recently used make room. Clients have one for each connection. */
+/** Maximum number of valid tokens; the least recently used are evicted. Clients have one for each connection. */
 export const simpleTokensMax = 100_000;
 
-/** Expired tokens that a login removes: more than it adds. */
+/** Maximum number of expired tokens removed per login: more than a login adds. */
 const removedAtOnce = 100;
 
 interface Token {
@@ -21,7 +21,7 @@ interface TokenOptions {
 
 export class SimpleTokens {
   readonly #options: TokenOptions;
-  /** By letters, in order of expiry, accurate to a tenth of the lifetime. */
+  /** Keyed by the random prefix, in order of expiry, accurate to a tenth of the TTL. */
   readonly #byLetters = new Map<string, Token>();
 
   constructor(options: TokenOptions) {
@@ -32,7 +32,7 @@ export class SimpleTokens {
     return this.#byLetters.size;
   }
 
-  /** Records a login. Without letters, the user has another kind of token. */
+  /** Records a login. An empty prefix means that the user has another token type. */
   admit(user: string, letters: string): void {
     if (letters === "") return;
     const nowMs = this.#options.clock.monotonicMs();
@@ -45,7 +45,7 @@ export class SimpleTokens {
     this.#byLetters.set(letters, { user, endMs: nowMs + this.#options.ttlMs });
   }
 
-  /** The user of a token; undefined if it is not valid. Extends its life. */
+  /** The user of a token; undefined if it is not valid. Refreshes its TTL. */
   userOf(letters: string): string | undefined {
     const token = this.#byLetters.get(letters);
     if (token === undefined) return undefined;
@@ -64,7 +64,7 @@ export class SimpleTokens {
     return token.user;
   }
 
-  /** Ends the tokens of a user who was deleted or has a new password. */
+  /** Invalidates the tokens of a user who was deleted or has a new password. */
   forget(user: string): void {
     for (const [letters, token] of this.#byLetters) {
       if (token.user === user) this.#byLetters.delete(letters);

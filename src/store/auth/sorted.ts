@@ -1,4 +1,4 @@
-/** How many of `length` sorted items come before the one that is sought. */
+/** Binary search: the number of items, out of `length` sorted ones, for which `isBefore` is true. */
 export function countBefore(length: number, isBefore: (at: number) => boolean): number {
   let low = 0;
   let high = length;

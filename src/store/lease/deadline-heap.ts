@@ -1,6 +1,6 @@
 import { assert } from "../../platform/base/index.ts";
 
-/** An item's place in a heap; keep it to remove the item before its time. */
+/** An item's place in a heap; keep it to remove the item before its deadline. */
 export interface HeapNode<Item> {
   readonly item: Item;
   readonly atMs: number;
@@ -8,7 +8,7 @@ export interface HeapNode<Item> {
   position: number;
 }
 
-/** Items by time, the earliest first. Adding, removing and taking cost O(log n). */
+/** Items by time, the earliest first. Insertion and removal cost O(log n). */
 export class DeadlineHeap<Item> {
   readonly #nodes: HeapNode<Item>[] = [];
 

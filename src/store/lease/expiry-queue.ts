@@ -5,7 +5,7 @@ import { expiredRetryMs, expiriesPerSecondMax, startStepLeases } from "./lease-l
 
 export interface Checkpoint {
   readonly id: bigint;
-  /** Whole seconds left, rounded up; 0 forgets the checkpoint. */
+  /** Whole seconds left, rounded up; 0 clears the checkpoint. */
   readonly remainingTtl: bigint;
 }
 
@@ -15,7 +15,7 @@ interface PrimaryTimesOptions {
   readonly checkpointIntervalMs: number | undefined;
 }
 
-/** When leases expire: exists only while this member is the primary. */
+/** Lease expiry and checkpoint deadlines. Exists only while this member is the primary. */
 export class ExpiryQueue {
   readonly #clock: Pick<Clock, "monotonicMs">;
   readonly #checkpointIntervalMs: number | undefined;
@@ -32,7 +32,7 @@ export class ExpiryQueue {
   }
 
   /**
-   * Gives every lease its time plus `extendMs`, so that clients have a chance to find the new leader. Handles the first
+   * Gives every lease its TTL plus `extendMs`, so that clients have a chance to find the new leader. Handles the first
    * `startStepLeases` of them; `continueStart` handles the rest.
    */
   addAll(leases: Iterable<Lease>, extendMs: number): void {
@@ -52,7 +52,7 @@ export class ExpiryQueue {
 
   *#startAll(leases: Iterable<Lease>): Generator<undefined, void> {
     let steps = 0;
-    // Most leases share a few times to live in whole seconds, so only those few are sorted.
+    // Most leases share a few TTLs in whole seconds, so only those few are sorted.
     const groups = new Map<number, Lease[]>();
     for (const lease of leases) {
       const group = groups.get(secondsLeft(lease));
@@ -91,7 +91,7 @@ export class ExpiryQueue {
     lease.time = undefined;
   }
 
-  /** Restarts the full time from now. */
+  /** Resets the deadline to the full TTL from now. */
   renew(lease: Lease): void {
     const deadlineMs = this.#clock.monotonicMs() + lease.ttlSeconds * 1_000;
     const time = this.#timeOf(lease);
@@ -147,7 +147,7 @@ export class ExpiryQueue {
       const lease = node.item;
       this.scheduleCheckpoint(lease);
       const remainingTtlSeconds = Math.ceil(this.remainingMs(lease) / 1_000);
-      // Expired leases are about to be revoked, and one that has (nearly) all its time needs no checkpoint.
+      // Expired leases are about to be revoked, and one that has (nearly) its full TTL needs no checkpoint.
       if (remainingTtlSeconds <= 0 || remainingTtlSeconds >= lease.ttlSeconds) continue;
       due.push({ id: lease.id, remainingTtl: BigInt(remainingTtlSeconds) });
     }

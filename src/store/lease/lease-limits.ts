@@ -1,6 +1,6 @@
 import { assert } from "../../platform/base/index.ts";
 
-/** Longest time to live that can be requested (etcd: MaxLeaseTTL), about 285 years. */
+/** Maximum TTL that can be requested (etcd: MaxLeaseTTL), about 285 years. */
 export const leaseTtlSecondsMax = 9_000_000_000;
 
 /** Maximum number of leases that `expired` returns at once (etcd: leaseRevokeRate / 2 each 500 ms). */
@@ -23,7 +23,7 @@ export const startStepLeases = 2_000;
 /** Time between two checkpoints of a lease (etcd: defaultLeaseCheckpointInterval). */
 export const checkpointIntervalMsDefault = 5 * 60 * 1_000;
 
-/** Most leases in one checkpoint request (etcd: maxLeaseCheckpointBatchSize). */
+/** Maximum number of leases in one checkpoint request (etcd: maxLeaseCheckpointBatchSize). */
 export const checkpointsPerRequestMax = 1_000;
 
 assert(leaseTtlSecondsMax * 1_000 < Number.MAX_SAFE_INTEGER / 2, "deadlines are exact");

@@ -40,14 +40,14 @@ function kindOf(run: () => unknown): string {
   return "none";
 }
 
-test("a grant raises a short or negative time to live to the minimum", async () => {
+test("a grant raises a short or negative TTL to the minimum", async () => {
   const { lessor } = await setUp();
   assert.equal(lessor.grant(1n, 1n).ttl, 2n);
   assert.equal(lessor.grant(2n, -5n).ttl, 2n);
   assert.equal(lessor.grant(3n, 60n).ttl, 60n);
 });
 
-test("a grant is refused when the time is too large, the ID taken or zero", async () => {
+test("a grant is rejected if the TTL is too large, or the ID is in use or zero", async () => {
   const { lessor } = await setUp();
   lessor.grant(1n, 9_000_000_000n);
   assert.equal(
@@ -64,7 +64,7 @@ test("a grant is refused when the time is too large, the ID taken or zero", asyn
   );
 });
 
-test("a revocation returns the attached keys in byte order and forgets them", async () => {
+test("a revocation returns the attached keys in byte order and detaches them", async () => {
   const { lessor } = await setUp();
   lessor.grant(1n, 10n);
   for (const key of ["b", "a\xff", "a", "c"]) lessor.attach(1n, key);
@@ -92,7 +92,7 @@ test("a key belongs to the lease that it was last attached to", async () => {
   assert.deepEqual([...lessor.revoke(2n)], []);
 });
 
-test("only the primary renews leases, knows their time to live and lets them expire", async () => {
+test("only the primary renews leases, reports their TTL and expires them", async () => {
   const { lessor, clock } = await setUp();
   lessor.grant(1n, 10n);
   clock.nowMs += 60_000;
@@ -108,7 +108,7 @@ test("only the primary renews leases, knows their time to live and lets them exp
   assert.deepEqual(lessor.expired(), []);
 });
 
-test("the time to live is truncated to whole seconds and a renewal restores all of it", async () => {
+test("the TTL is truncated to whole seconds and a renewal restores the full TTL", async () => {
   const { lessor, clock } = await setUp();
   lessor.promote(0);
   lessor.grant(1n, 10n);
@@ -189,7 +189,7 @@ test("a promotion handles a limited number of leases in each step", async () => 
   assert.ok(steps >= 10, `${steps} steps`);
 });
 
-test("the primary lists leases by the time they have left", async () => {
+test("the primary lists leases by remaining TTL", async () => {
   const { lessor } = await setUp();
   lessor.grant(1n, 30n);
   lessor.grant(2n, 10n);
@@ -240,7 +240,7 @@ test("a checkpoint of a revoked lease is ignored", async () => {
   assert.equal(time.kind === "found" && time.ttl, 5n);
 });
 
-test("leases survive a restart: with their checkpoint if it was stored, else with their full time", async () => {
+test("leases survive a restart: with their checkpoint if it was stored, else with their full TTL", async () => {
   for (const persists of [true, false]) {
     const { lessor, backend, options } = await setUp({ persistsCheckpoints: () => persists });
     lessor.grant(0x7fff_ffff_ffff_ffffn, 600n);

@@ -19,7 +19,7 @@ export interface LessorOptions {
   /** Shorter grants are raised to this (etcd: 3/2 election timeouts in whole seconds, rounded up). */
   readonly minTtlSeconds: number;
   /**
-   * Whether the primary regularly records remaining times in the log (etcd's --experimental-enable-lease-checkpoint).
+   * Whether the primary regularly records remaining TTLs in the log (etcd's --experimental-enable-lease-checkpoint).
    */
   readonly checkpointing: boolean;
   /** @default 5 minutes */
@@ -56,7 +56,7 @@ export interface LeaseLeft {
 
 /**
  * The leader is the primary and keeps the deadlines; the other members only have the leases. Deadlines are not
- * replicated: a new primary computes them anew.
+ * replicated: a new primary recomputes them.
  */
 type Role = { readonly kind: "secondary" } | { readonly kind: "primary"; readonly times: ExpiryQueue };
 
@@ -255,8 +255,8 @@ export class Lessor {
   }
 
   /**
-   * This member has become the leader. Every lease gets its time (what was left at the last checkpoint) plus
-   * `extendMs`, usually the election timeout. With very many leases, `continuePromotion` has to follow.
+   * This member has become the leader. Every lease gets its TTL (the remaining TTL at the last checkpoint) plus
+   * `extendMs`, usually the election timeout. With very many leases, `continuePromotion` must be called afterwards.
    */
   promote(extendMs: number): void {
     assert(this.#role.kind === "secondary", "a primary is not promoted");
@@ -285,12 +285,12 @@ export class Lessor {
     return this.#role.times.expired(max).map((lease) => lease.id);
   }
 
-  /** Remaining times to propose as one request; call again while it returns `max` of them. */
+  /** Remaining TTLs to propose as one request; call again while it returns `max` of them. */
   dueCheckpoints(max = checkpointsPerRequestMax): Checkpoint[] {
     return this.#role.kind === "primary" ? this.#role.times.dueCheckpoints(max) : [];
   }
 
-  /** Applies replicated remaining times. Those of revoked leases are ignored. */
+  /** Applies replicated remaining TTLs. Those of revoked leases are ignored. */
   applyCheckpoints(checkpoints: readonly Checkpoint[]): void {
     for (const { id, remainingTtl } of checkpoints) {
       const lease = this.#leases.get(id);

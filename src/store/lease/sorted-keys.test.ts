@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { SeededRandom } from "../../platform/base/testing/seeded-random.ts";
 import { SortedKeys } from "./sorted-keys.ts";
 
-test("they behave like a sorted set, in random and in ascending order", () => {
+test("the keys behave like a sorted set, inserted in random or ascending order", () => {
   for (const [seed, draw] of [
     [1, (random: SeededRandom) => random.below(5_000)],
     [2, (random: SeededRandom, n: number) => n - random.below(3)],

@@ -35,7 +35,7 @@ export class SortedKeys implements Iterable<string> {
     return true;
   }
 
-  /** The first key that is not below this one. */
+  /** The first key >= this one. */
   from(key: string): string | undefined {
     const at = this.#chunkFor(key);
     const chunk = this.#chunks[at]!;

@@ -9,7 +9,7 @@ const { Attributes, ClusterMemberAttrSetRequest, ClusterVersionSetRequest, Downg
 const id = 0x8e9e05c52164694dn;
 const attributes = { name: "default", clientUrls: ["http://localhost:2379"] };
 
-test("a member publishes its attributes as members of 3.4 and 3.5 do", () => {
+test("a member publishes its attributes as 3.4 and 3.5 members do", () => {
   const request = attributesRequest(id, attributes);
   assert.equal(request.method, "PUT");
   assert.equal(request.path, "/0/members/8e9e05c52164694d/attributes");
@@ -36,12 +36,12 @@ test("other v2 requests do not concern the cluster", () => {
   }
 });
 
-test("attributes that are not JSON are refused", () => {
+test("attributes that are not JSON are rejected", () => {
   const request = Request.create({ method: "PUT", path: "/0/members/1/attributes", val: "x" });
   assert.throws(() => decodeV2Request(request), MembershipFormatError);
 });
 
-test("members of 3.6 send the same as v3 requests", () => {
+test("3.6 members send the same changes as v3 requests", () => {
   const decode = (fields: Partial<etcdserverpb.InternalRaftRequest>) =>
     decodeClusterRequest(InternalRaftRequest.create(fields));
   const clusterMemberAttrSet = ClusterMemberAttrSetRequest.create({

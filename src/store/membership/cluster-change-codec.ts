@@ -1,7 +1,7 @@
-// Cluster changes as log entries. Members of 3.4 and 3.5 write them as v2 requests, later ones as fields of
+// Cluster changes as log entries. 3.4 and 3.5 members write them as v2 requests, later ones as fields of
 // InternalRaftRequest. The fields are known since 3.5; the v2 form is read until 3.6, and ignored by 3.7:
 //
-//   clusterMemberAttrSet   PUT /0/members/<hex id>/attributes   {"name":"default","clientURLs":["http://localhost:2379"]}
+//   clusterMemberAttrSet   PUT /0/members/<hex id>/attributes   {"name":"default","clientURLs":[..]}
 //   clusterVersionSet      PUT /0/version                       3.5.0
 import { idText } from "../../platform/base/index.ts";
 import { etcdserverpb, membershippb } from "../../wire/protobuf/index.ts";

@@ -15,7 +15,7 @@ function next(
   return nextClusterVersion({ clusterVersion, downgrade, servers });
 }
 
-test("the first version is the lowest that members run, or 3.0 while one of them does not answer", () => {
+test("the first version is the lowest that members run, or 3.0 while one of them does not respond", () => {
   assert.equal(next(undefined, ["3.5.17"]), "3.5.0");
   assert.equal(next(undefined, ["3.5.17", "3.4.23", "3.6.1"]), "3.4.0");
   assert.equal(next(undefined, ["3.5.17", undefined]), "3.0.0");
@@ -31,7 +31,7 @@ test("the version rises with the lowest member and never falls by itself", () =>
   assert.equal(next("3.4.0", ["4.0.0"]), undefined);
 });
 
-test("while a downgrade is under way the version goes down to its target and stays there", () => {
+test("while a downgrade is in progress the version goes down to its target and stays there", () => {
   assert.equal(next("3.5.0", ["3.5.17", "3.5.17"], to34), "3.4.0");
   assert.equal(next("3.5.0", ["3.5.17", undefined], to34), "3.4.0");
   assert.equal(next("3.4.0", ["3.5.17", "3.5.17"], to34), undefined);
@@ -54,7 +54,7 @@ test("the storage version is the cluster's version, but at least 3.5", () => {
   assert.equal(storageVersionOf("3.7.0"), "3.7.0");
 });
 
-test("a member older than its cluster is refused, unless the cluster is on its way down to it", () => {
+test("a member older than its cluster is rejected, unless the cluster is being downgraded to its version", () => {
   const rejection = (own: string, clusterVersion: string | undefined, downgrade = none) =>
     rejectionOfVersion(own, { clusterVersion, downgrade });
   assert.equal(rejection("3.5.17", undefined), undefined);
@@ -66,7 +66,7 @@ test("a member older than its cluster is refused, unless the cluster is on its w
   assert.match(rejection("3.5.17", "x") ?? "", /cannot compare/);
 });
 
-test("a learner is ready with nine tenths of the leader's log", () => {
+test("a learner is ready with 90% of the leader's log", () => {
   assert.ok(isLearnerReady({ learner: 90, leader: 100 }));
   assert.ok(!isLearnerReady({ learner: 89, leader: 100 }));
   assert.ok(isLearnerReady({ learner: 0, leader: 0 }));

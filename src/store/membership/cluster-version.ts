@@ -1,7 +1,7 @@
 import type { Downgrade } from "./membership-change.ts";
 import { clusterVersionOf, compareMinors, isNewer, parseVersion, type Version } from "./version.ts";
 
-/** Version of a cluster until all members have answered (etcd: MinClusterVersion). */
+/** Version of a cluster until all members have responded (etcd: MinClusterVersion). */
 const clusterVersionMin = "3.0.0";
 
 /** The oldest storage version that an appliance member reports. */
@@ -19,7 +19,7 @@ interface VersionsView {
   /** `3.5.0`; undefined until one was set. */
   readonly clusterVersion: string | undefined;
   readonly downgrade: Downgrade;
-  /** The version that each member runs, `3.5.17`; undefined for one that could not be asked. */
+  /** The version that each member runs, `3.5.17`; undefined for one that could not be queried. */
   readonly servers: readonly (string | undefined)[];
 }
 
@@ -63,7 +63,7 @@ export interface MemberVersion {
 /**
  * Some members run the target version of the downgrade, and all others are appliances, which need not be replaced: it
  * is complete, as the former keep the cluster's version down. (etcd: versionsMatchTarget)
- * @param members undefined for one that could not be asked
+ * @param members undefined for one that could not be queried
  */
 export function isDowngraded(
   { enabled, targetVersion }: Downgrade,

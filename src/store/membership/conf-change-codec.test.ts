@@ -46,13 +46,13 @@ test("each change has the type and context that etcd gives it, and is read back"
   }
 });
 
-test("etcd's isPromote false is an addition", () => {
+test("isPromote false, as etcd writes it, means adding a member", () => {
   const context = Buffer.from('{"id":5,"peerURLs":["http://a:1"],"isPromote":false}');
   const change = ConfChange.create({ type: ConfChangeType.ConfChangeAddNode, nodeId: 5n, context });
   assert.equal(decodeConfChange(change).kind, "add");
 });
 
-test("a context that is missing, malformed or of another member is refused", () => {
+test("a context that is missing, malformed or of another member is rejected", () => {
   for (const context of [undefined, Buffer.from("{"), Buffer.from('{"id":6}')]) {
     const change = ConfChange.create({ type: ConfChangeType.ConfChangeAddNode, nodeId: 5n, context });
     assert.throws(() => decodeConfChange(change), MembershipFormatError);

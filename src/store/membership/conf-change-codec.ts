@@ -8,7 +8,7 @@ import type { ConfigurationChange } from "./membership-change.ts";
 
 const { ConfChange, ConfChangeType } = raftpb;
 
-/** `requestId` is how the proposer finds its answer; 0 for entries that nobody waits for. */
+/** `requestId` matches the response to the proposer's request; 0 for entries that nobody waits for. */
 export function encodeConfChange(change: ConfigurationChange, requestId: bigint): raftpb.ConfChange {
   const { nodeId, type, context } = partsOf(change);
   return ConfChange.create({ id: requestId, nodeId, type, context });

@@ -18,7 +18,7 @@ export function hasReachedTarget({ clusterVersion, downgrade }: DowngradeView): 
 
 /**
  * Whether all members can be in a cluster of this version. Upstream members may be at most one minor version above it.
- * @param members undefined for one that could not be asked
+ * @param members undefined for one that could not be queried
  */
 export function canAllFollow(members: readonly (MemberVersion | undefined)[], clusterVersion: string): boolean {
   const wanted = parseVersion(clusterVersion);

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { fc } from "../../platform/base/testing/fast-check.ts";
 import { parseExactJson } from "./exact-json.ts";
 
-test("whole numbers of 64 bits are read exactly, anywhere in the text", () => {
+test("64-bit integers are read exactly, anywhere in the text", () => {
   const text =
     '{"id":18446744073709551615,"list":[-9223372036854775808,0],"text":"18446744073709551615 \\" 1","f":1.5,"e":1e3}';
   assert.deepEqual(parseExactJson(text), {
@@ -15,7 +15,7 @@ test("whole numbers of 64 bits are read exactly, anywhere in the text", () => {
   });
 });
 
-test("output of JSON.stringify is read back, with whole numbers as bigint", () => {
+test("output of JSON.stringify is read back, with integers as bigint", () => {
   const leaf = fc.oneof(fc.string(), fc.boolean(), fc.constant(null), fc.constant(0.25));
   const { tree } = fc.letrec<{ tree: unknown }>((tie) => ({
     tree: fc.oneof(
@@ -31,7 +31,7 @@ test("output of JSON.stringify is read back, with whole numbers as bigint", () =
   );
 });
 
-test("text that is not JSON is refused", () => {
+test("text that is not JSON is rejected", () => {
   for (const text of ["", "{", '{"id":}', '"\\', "01x"]) {
     assert.throws(() => parseExactJson(text), SyntaxError);
   }

@@ -1,4 +1,4 @@
-// JSON with exact whole numbers: identifiers are JSON numbers beyond 2^53, which JSON.parse would round.
+// JSON with exact integers: identifiers are JSON numbers beyond 2^53, which JSON.parse would round.
 
 const stringOrNumber = /"(?:[^"\\]|\\.)*"|-?\d+(?:\.\d+)?(?:[eE][-+]?\d+)?/g;
 const wholeNumber = /^-?\d+$/;

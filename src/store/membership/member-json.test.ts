@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { ClusterMember } from "./member.ts";
 import { decodeMember, decodeMembers, encodeMember, encodeMembers, MembershipFormatError } from "./member-json.ts";
 
-// The texts are answers of etcd 3.4.23 at /members.
+// The fixtures are responses of etcd 3.4.23 at /members.
 const first = '{"id":4863430785728769341,"peerURLs":["http://127.0.0.1:9999"]}';
 const second =
   '{"id":10276657743932975437,"peerURLs":["http://localhost:2380"],"name":"default","clientURLs":["http://localhost:2379"]}';
@@ -37,7 +37,7 @@ test("missing and null fields are empty", () => {
   assert.equal(encodeMember(empty), '{"id":1,"peerURLs":null}');
 });
 
-test("JSON of another shape is refused", () => {
+test("JSON of another shape is rejected", () => {
   for (const text of [
     "",
     "[]",

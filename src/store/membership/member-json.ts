@@ -1,14 +1,15 @@
 // A member as JSON, used in bucket `members`, in configuration changes and at /members of the peer port:
 //
-//   {"id":10276657743932975437,"peerURLs":["http://localhost:2380"],"isLearner":true,"name":"default","clientURLs":[..]}
+//   {"id":10276657743932975437,"peerURLs":["http://localhost:2380"],"isLearner":true,
+//    "name":"default","clientURLs":[..]}
 //
-// id is a number of up to 64 bits; isLearner, name and clientURLs are left out when false or empty. peerURLs may be
+// id is a number of up to 64 bits; isLearner, name and clientURLs are omitted when false or empty. peerURLs may be
 // null.
 import { goJsonString, goJsonStrings } from "../../platform/base/index.ts";
 import { parseExactJson } from "./exact-json.ts";
 import { byId, type ClusterMember } from "./member.ts";
 
-/** JSON from a disk or a peer differs from what etcd writes there. */
+/** JSON from disk or from a peer is not in etcd's format. */
 export class MembershipFormatError extends Error {
   override readonly name = "MembershipFormatError";
   readonly code = "membership-format";

@@ -1,4 +1,4 @@
-/** One member of the cluster, as all members store it. */
+/** A cluster member, as stored by every member. */
 export interface ClusterMember {
   /** Unsigned, 64 bits, never 0. */
   readonly id: bigint;

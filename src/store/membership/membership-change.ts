@@ -7,8 +7,8 @@ export type ConfigurationChange =
       readonly kind: "add";
       readonly member: ClusterMember;
       /**
-       * The proposer's `--max-learners`, so that all appliances decide alike. Absent in the entries of upstream
-       * members.
+       * The proposer's `--max-learners`, so that all appliances make the same decision. Absent in the entries of
+       * upstream members.
        */
       readonly learnersMax?: number;
     }

@@ -12,7 +12,7 @@ function memberWith(id: bigint, fields: Partial<ClusterMember> = {}): ClusterMem
   return { id, name: "", peerUrls, clientUrls: [], isLearner: false, ...fields };
 }
 
-/** Checks and applies a change; returns the refusal. */
+/** Checks and applies a change; returns the error. */
 function apply(membership: MembershipStore, change: ConfigurationChange): string {
   try {
     membership.validate(change);
@@ -41,7 +41,7 @@ test("members are listed in order of their IDs, as unsigned numbers", async () =
   );
 });
 
-test("an ID or peer URL in use is refused", async () => {
+test("an ID or peer URL in use is rejected", async () => {
   const membership = await loadMembership({ backend: await createMemoryBackend() });
   assert.equal(add(membership, memberWith(1n)), "ok");
   assert.equal(add(membership, memberWith(1n, { peerUrls: ["http://x:1"] })), "MemberExist");
@@ -54,7 +54,7 @@ test("an ID or peer URL in use is refused", async () => {
   assert.deepEqual(membership.member(2n)!.peerUrls, ["http://m2:2380", "http://z:1"]);
 });
 
-test("a removed member never comes back", async () => {
+test("a removed member cannot rejoin", async () => {
   const membership = await loadMembership({ backend: await createMemoryBackend() });
   add(membership, memberWith(1n));
   add(membership, memberWith(2n));

@@ -80,7 +80,7 @@ export class MembershipStore implements MembershipView {
     validateChange(this, change, this.#learnersMaxFor(change));
   }
 
-  /** Members of 3.4 allow only one learner. While there may be any, all members must decide as they do. */
+  /** 3.4 members allow only one learner. While there may be any, all members must decide as they do. */
   #learnersMaxFor(change: ConfigurationChange): number | undefined {
     const isOld = this.#version === undefined || isNewer(firstWithMoreLearners, this.#version);
     if (isOld) return learnersMaxDefault;

@@ -12,7 +12,7 @@ test("peer URLs are trimmed and sorted", () => {
   ]);
 });
 
-test("URLs without host and port, with a path or of another scheme are refused", () => {
+test("URLs without host and port, with a path or of another scheme are rejected", () => {
   for (const urls of [
     [],
     [""],

@@ -31,7 +31,7 @@ function verdict(run: () => void): string {
   return "ok";
 }
 
-test("a voter may be added when the started voters make a quorum of the larger cluster", () => {
+test("a voter may be added when the started voters form a quorum of the larger cluster", () => {
   const add = (letters: string): string => {
     const members = cluster(letters);
     const reach = reachOf(members.map((_, index) => index + 1));
@@ -54,7 +54,7 @@ test("a learner may always be added, whichever members have started", () => {
   );
 });
 
-test("a member may be added while the connected voters make a quorum of the larger cluster", () => {
+test("a member may be added while the connected voters form a quorum of the larger cluster", () => {
   for (const isLearner of [true, false]) {
     const add = (letters: string, reach: ReachableMembers): string =>
       verdict(() => checkAddition(cluster(letters), { isLearner, reach }));
@@ -82,7 +82,7 @@ test("a voter may be removed if the rest has a started and connected quorum", ()
   assert.equal(remove("sl", 2, reachOf([])), "ok");
 });
 
-test("a learner may be promoted when the started voters and it make a quorum", () => {
+test("a learner may be promoted when the started voters and it form a quorum", () => {
   const promote = (letters: string): string => verdict(() => checkPromotion(cluster(letters)));
   assert.equal(promote("sl"), "ok");
   assert.equal(promote("sul"), "ok");

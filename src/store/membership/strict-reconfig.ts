@@ -1,5 +1,5 @@
 // --strict-reconfig-check: before a change is proposed, whether the cluster would still work after it. Depends on the
-// current view of the member asked, unlike validate-change.ts.
+// current view of the member that receives the request, unlike validate-change.ts.
 import { etcdError } from "../../platform/base/index.ts";
 import { type ClusterMember, isStarted } from "./member.ts";
 
@@ -22,21 +22,24 @@ export function checkAddition(
 ): void {
   const voters = votersOf(members);
   if (!isLearner && !canAddVoter(voters)) throw etcdError("MemberNotEnoughStarted");
-  // The new member may never start: the others must make a quorum without it. A cluster of one can always grow.
+  // The new member may never start: the others must form a quorum without it. A cluster of one can always grow.
   const isAlone = voters.length === 1;
   if (!isAlone && connectedVoters(voters, reach) < quorum(voters.length + 1)) {
     throw etcdError("Unhealthy");
   }
 }
 
-/** The started voters make a quorum of the larger cluster. A cluster of one can always grow. */
+/** The started voters form a quorum of the larger cluster. A cluster of one can always grow. */
 function canAddVoter(voters: readonly ClusterMember[]): boolean {
   const started = voters.filter(isStarted).length;
   const after = voters.length + 1;
   return (started === 1 && after === 2) || started >= quorum(after);
 }
 
-/** An unknown id passes: applying the change refuses it. @throws {EtcdError} MemberNotEnoughStarted, Unhealthy */
+/**
+ * An unknown id passes this check: it is rejected when the change is applied.
+ * @throws {EtcdError} MemberNotEnoughStarted, Unhealthy
+ */
 export function checkRemoval(
   members: readonly ClusterMember[],
   { id, reach }: { readonly id: bigint; readonly reach: ReachableMembers },

@@ -120,7 +120,7 @@ const refused: readonly [name: string, bytes: Buffer, message: RegExp][] = [
 ];
 
 for (const [name, bytes, message] of refused) {
-  test(`${name} is refused`, () => {
+  test(`${name} is rejected`, () => {
     assert.throws(
       () => decodeV2State(bytes),
       (error) => error instanceof MembershipFormatError && message.test(error.message),

@@ -1,4 +1,4 @@
-// Reads the v2 tree (layout in v2-state.ts) from a snapshot made by a member of 3.4 or 3.5.
+// Reads the v2 tree (layout in v2-state.ts) from a snapshot made by a 3.4 or 3.5 member.
 import { idText } from "../../platform/base/index.ts";
 import { byId, type ClusterMember } from "./member.ts";
 import { type JsonObject, MembershipFormatError, memberOf, parseObject } from "./member-json.ts";
@@ -51,7 +51,7 @@ export function decodeV2State(bytes: Buffer): V2State {
   };
 }
 
-/** After all users and roles are deleted, some empty directories and a switch remain. */
+/** After all users and roles are deleted, some empty directories and the auth flag remain. */
 function isCustom(name: string, node: Node): boolean {
   if (name === "0") return false;
   const below = [...childrenOf(node).values()];
@@ -92,7 +92,7 @@ function nodeOf(path: string, json: unknown): Node {
   return { path, value, json: object };
 }
 
-/** All identifiers of the tree are in names and texts, so no number needs to be exact. */
+/** All identifiers of the tree are in names and strings, so no number needs to be exact. */
 function parse(bytes: Buffer): unknown {
   try {
     return JSON.parse(bytes.toString());

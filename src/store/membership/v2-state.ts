@@ -1,4 +1,4 @@
-// The membership as etcd's v2 tree, which raft snapshots contain for members of 3.4 and 3.5:
+// The membership as etcd's v2 tree, which raft snapshots contain for 3.4 and 3.5 members:
 //
 //   /0/members/<hex id>/raftAttributes   {"peerURLs":[..],"isLearner":true}
 //   /0/members/<hex id>/attributes       {"name":"default","clientURLs":[..]}

@@ -13,9 +13,9 @@ export interface MembershipView {
 }
 
 /**
- * Whether a committed change can be applied: all members decide the same. A refused change is still passed to raft, as
+ * Whether a committed change can be applied: all members decide the same. A rejected change is still passed to raft, as
  * a change of node 0.
- * @throws {EtcdError} MemberNotFound (also for removed IDs, which never come back), MemberExist, PeerURLExist,
+ * @throws {EtcdError} MemberNotFound (also for removed IDs, which cannot rejoin), MemberExist, PeerURLExist,
  *   MemberNotLearner, TooManyLearners, MemberNotEnoughStarted.
  */
 export function validateChange(

@@ -28,7 +28,7 @@ export function clusterVersionOf({ major, minor }: Version): string {
   return `${major}.${minor}.0`;
 }
 
-/** Compares major and minor. Texts that are not versions are never newer. */
+/** Compares major and minor. Strings that are not versions are never newer. */
 export function isNewer(text: string, than: string): boolean {
   const version = parseVersion(text);
   const other = parseVersion(than);

@@ -20,7 +20,7 @@ const names = [
 ] as const;
 
 export type CountName = (typeof names)[number];
-/** Requests that this member has applied or answered. */
+/** Requests that this member has applied or served. */
 export type Counts = Record<CountName, number>;
 
 /** @param known - counts to begin with; others are 0 */

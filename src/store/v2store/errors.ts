@@ -1,7 +1,7 @@
-// Errors of the v2 API, with its numbers and texts.
+// Errors of the v2 API, with its codes and messages.
 import { textJson } from "./event.ts";
 
-/** Number, text and HTTP status of each error. */
+/** Code, message and HTTP status of each error. */
 const errors = {
   keyNotFound: [100, "Key not found", 404],
   compareFailed: [101, "Compare failed", 412],
@@ -31,11 +31,11 @@ export function errorJson({ number, message, subject, index }: V2Error, root: st
   return `{"errorCode":${number},"message":${textJson(message)}${shown},"index":${index}}`;
 }
 
-/** A refusal that the client gets. */
+/** A v2 API error that is returned to the client. */
 export class V2Error extends Error {
   override readonly name = "V2Error";
   readonly kind: V2ErrorKind;
-  /** What it is about: usually the key. */
+  /** The `cause` field of the response: usually the key. */
   readonly subject: string;
   /** Index of the store; 0 if the request did not reach it. */
   readonly index: number;

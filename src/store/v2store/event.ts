@@ -25,7 +25,7 @@ export interface V2Event {
   readonly isRefresh?: boolean;
 }
 
-/** Whether there was no such node before. */
+/** Whether the event created the node. */
 export function isCreation({ action, previous }: V2Event): boolean {
   return action === "create" || (action === "set" && previous === undefined);
 }
@@ -75,7 +75,7 @@ export function fieldsBehindNodes({ modifiedIndex, createdIndex }: NodeView): st
 
 const nsPerMs = 1_000_000n;
 
-/** Unix time, as requests have it. */
+/** Unix time in nanoseconds, as used in requests. */
 export function unixNs(clock: Pick<Clock, "wallMs">): bigint {
   return BigInt(Math.floor(clock.wallMs())) * nsPerMs;
 }
@@ -89,7 +89,7 @@ export function timeText(ns: bigint): string {
   return digits === "" ? `${seconds}Z` : `${seconds}.${digits}Z`;
 }
 
-/** The inverse of `timeText`; undefined for Go's zero time, which means never. */
+/** The inverse of `formatTime`; undefined for Go's zero time, which means never. */
 export function parseTime(text: string): bigint | undefined {
   const match = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(Z|[+-]\d\d:\d\d)$/.exec(text);
   if (match === null || text.startsWith("0001-")) return undefined;

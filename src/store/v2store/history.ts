@@ -3,12 +3,12 @@ import type { V2Event } from "./event.ts";
 import { historyBytesMax, historyEvents } from "./limits.ts";
 import { isBelow } from "./paths.ts";
 
-/** What a watcher waits for. */
+/** The events that a watcher waits for. */
 export interface Interest {
   readonly path: string;
   /** Also changes below the path. */
   readonly isRecursive: boolean;
-  /** The first index that counts. */
+  /** The lowest index that matches. */
   readonly since: number;
 }
 

@@ -34,7 +34,7 @@ interface Open {
   hasAny: boolean;
 }
 
-/** Yields a piece of text for each node, or "" to let others run. Hidden nodes below the first one are left out. */
+/** Yields a piece of text for each node, or "" to let others run. Hidden nodes below the first one are omitted. */
 export function* listingJson(path: string, node: TreeNode, options: ListingOptions): Generator<string> {
   const { isRecursive, root, nowNs } = options;
   const stack: Open[] = [];
@@ -80,7 +80,7 @@ function* visibleChildren({ children }: TreeNode): Generator<readonly [string, T
   for (const child of children!.entries()) if (!isHiddenName(child[0])) yield child;
 }
 
-/** Sorts parts that fit into one turn, and merges them pair by pair. */
+/** Sorts runs that fit into one tick, then merges them pairwise. */
 function* inOrder(
   children: Iterable<readonly [string, TreeNode]>,
 ): Generator<string, IterableIterator<readonly [string, TreeNode]>> {

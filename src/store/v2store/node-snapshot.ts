@@ -8,7 +8,7 @@ interface Found {
   readonly node: TreeNode;
   /** The store's index at the time of the read. */
   readonly index: number;
-  /** Keeps the nodes as they are. */
+  /** Freezes the tree, so that the nodes do not change. */
   freeze(): void;
 }
 

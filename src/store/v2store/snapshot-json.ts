@@ -1,7 +1,9 @@
 // The v2 store as upstream members up to 3.5 have it in raft snapshots:
 //
-//   {"Root":{"Path":"/","CreatedIndex":0,"ModifiedIndex":0,"ExpireTime":"0001-01-01T00:00:00Z","Value":"","Children":{..}},
-//    "WatcherHub":{"EventHistory":{"Queue":{"Events":[..],"Size":3,"Front":0,"Back":3,"Capacity":1000},"StartIndex":1,"LastIndex":3}},
+//   {"Root":{"Path":"/","CreatedIndex":0,"ModifiedIndex":0,"ExpireTime":"0001-01-01T00:00:00Z",
+//      "Value":"","Children":{..}},
+//    "WatcherHub":{"EventHistory":{"Queue":{"Events":[..],"Size":3,"Front":0,"Back":3,"Capacity":1000},
+//      "StartIndex":1,"LastIndex":3}},
 //    "CurrentIndex":3,"Stats":{"getsSuccess":0,..},"CurrentVersion":2}
 //
 // `Children` is null for a key. The node /0 holds member attributes. It is built from, and restored to, the membership.

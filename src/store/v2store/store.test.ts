@@ -52,7 +52,7 @@ function writeRandomly(store: V2Store, random: SeededRandom): void {
   }
 }
 
-test("a store is the same after it was loaded, and after it went through a snapshot", async (t) => {
+test("a store is unchanged after a reload and after a snapshot round trip", async (t) => {
   t.diagnostic(`seed ${seed}`);
   const { store, backend } = await openStore();
   writeRandomly(store, new SeededRandom(seed));
@@ -67,12 +67,12 @@ test("a store is the same after it was loaded, and after it went through a snaps
   assert.equal(listOf(sent), listOf(store));
   assert.equal(sent.index, store.index);
   assert.deepEqual(historyOf(sent), historyOf(store));
-  // Both go on in the same way.
+  // Both behave the same from here on.
   for (const one of [store, sent]) apply(one, { method: "SYNC", time: startNs + 1_000n * second });
   assert.equal(listOf(sent), listOf(store));
 });
 
-test("what was read stays as it was, however long that takes", async () => {
+test("a read sees a consistent snapshot, however long it takes", async () => {
   const { store } = await openStore();
   for (let n = 0; n < 3_000; n++) apply(store, { path: `/1/many/k${n}`, val: "old" });
   const before = listOf(store);
@@ -86,7 +86,7 @@ test("what was read stays as it was, however long that takes", async () => {
   assert.notEqual(listOf(store), before);
 });
 
-test("refusals are results, and change nothing", async () => {
+test("client errors are returned as results, and change nothing", async () => {
   const { store } = await openStore();
   apply(store, { path: "/1/a", val: "1" });
   const refused = apply(store, { path: "/1/a/b", val: "2" });
@@ -98,7 +98,7 @@ test("refusals are results, and change nothing", async () => {
   assert.equal(read.value, "1");
 });
 
-test("watchers get what belongs to them, also when another store takes over", async () => {
+test("watchers get their matching events, even after the store is replaced", async () => {
   const { store } = await openStore();
   const heard: string[] = [];
   const watch = (path: string, isRecursive: boolean): void =>

@@ -99,7 +99,7 @@ export class V2Store {
     }
   }
 
-  /** Takes over another state, and stores it. This store must be empty. */
+  /** Restores the given records and writes them to the backend. This store must be empty. */
   adopt(records: Iterable<StoredRecord>): void {
     for (const record of records) {
       this.restore(record);
@@ -180,7 +180,7 @@ export class V2Store {
     }
   }
 
-  /** The same in one turn, for a store that nobody uses yet. */
+  /** Like `apply`, but synchronous, for a store that is not in use yet. */
   applyAtOnce(request: Request, clusterVersion: string | undefined): void {
     const steps = this.apply(request, clusterVersion);
     while (!steps.next().done);
@@ -287,7 +287,7 @@ export class V2Store {
     const old = this.#counted("update", () => this.#find(path));
     if (old.children !== undefined) {
       if (change.value !== "") throw this.#error("notFile", path);
-      // Members of 3.5 refuse a new TTL for a directory.
+      // 3.5 members reject a new TTL for a directory.
       if (clusterVersion?.startsWith("3.5.")) {
         throw new V2Error("raftInternal", `nodePath ${path} : Not a file ()`);
       }
@@ -309,7 +309,7 @@ export class V2Store {
     return event;
   }
 
-  /** Gives a node another value and TTL. */
+  /** Updates a node's value and TTL. */
   #change(
     action: "update" | "compareAndSwap",
     path: string,
@@ -425,7 +425,7 @@ export class V2Store {
     throw this.#error(found.isKey ? "notDirectory" : "keyNotFound", found.path);
   }
 
-  /** @param counted - upstream counts some refusals as successes */
+  /** @param counted - upstream counts some errors as successes */
   #rejectRoots(path: string, counted?: CountName): void {
     if (path !== "/" && path !== "/0" && path !== keysRoot) return;
     if (counted !== undefined) this.#counts[counted]++;

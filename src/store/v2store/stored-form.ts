@@ -5,8 +5,8 @@
 //   h<8 bytes: index>     an event of the history
 //   s                     {"index":7,"counts":{..}}
 //
-// All values are JSON. The expiration is a text with Unix nanoseconds, or empty. Upstream etcd keeps the same in its
-// raft snapshots only, and replays the log behind them.
+// All values are JSON. The expiration is a string with Unix nanoseconds, or empty. Upstream etcd keeps the same in its
+// raft snapshots only, and replays the log after them.
 import type { Backend, BackendSnapshot } from "../backend/index.ts";
 import type { Counts } from "./counts.ts";
 import type { NodeView, V2Event } from "./event.ts";

@@ -25,7 +25,7 @@ interface DeadEnd {
 }
 
 /**
- * The nodes by their paths. Reads that need many turns freeze it: later changes then go to copies of the directories.
+ * The nodes by their paths. Reads that need many ticks freeze it: later changes then go to copies of the directories.
  */
 export class Tree {
   #generation = 0;
@@ -77,7 +77,7 @@ export class Tree {
     parent.delete(name);
   }
 
-  /** The children of a node's parent, to be changed. */
+  /** The mutable children of a node's parent, copied first if frozen. */
   #placeOf(path: string): { parent: ShardedMap<string, TreeNode>; name: string } {
     const parts = partsOf(path);
     const name = parts.pop()!;

@@ -3,7 +3,7 @@ import type { Interest } from "./history.ts";
 import { childPath, isBelow, isHiddenFrom, partsOf } from "./paths.ts";
 
 export interface V2Watcher extends Interest {
-  /** Also set when another store takes over. */
+  /** Also updated when the store is replaced. */
   since: number;
   /** The watcher receives all events, not only the first. */
   readonly isStream: boolean;

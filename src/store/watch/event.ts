@@ -30,7 +30,7 @@ export class WatchEvent {
     return this.#field;
   }
 
-  /** The same with the previous pair, unless that is compacted. */
+  /** The same with prev_kv, unless that is compacted. */
   fieldWithPrevious(store: Pick<Store, "at">): Buffer | Missing {
     if (this.change.isCreate) return this.field();
     if (this.#fieldWithPrevious !== undefined) return this.#fieldWithPrevious;

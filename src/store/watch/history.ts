@@ -21,7 +21,7 @@ interface HistorySlice {
 const changesLimits = { revisionsMax: catchUpRevisionsMax, bytesMax: catchUpBytesMax };
 
 /**
- * The history as lagging watchers read it. Many of them tend to need the same part of it, one after the other, so the
+ * The history as read by unsynced watchers. Many of them tend to need the same part of it, one after the other, so the
  * last slice and the last selection from it are cached, with the events already encoded.
  */
 export class WatchHistory {
@@ -60,7 +60,10 @@ export class WatchHistory {
     return this.#slice;
   }
 
-  /** Ends before the first revision whose previous pair is not in memory; if that is the first one, asks for pages. */
+  /**
+   * Ends before the first revision whose previous key-value is not in memory; if that is the first one, returns the
+   * missing pages.
+   */
   #select(slice: HistorySlice, group: WatchGroup, from: number): MissedEvents | Missing {
     const fields: Buffer[] = [];
     const pages = new Set<PageRef>();

@@ -7,7 +7,7 @@ import { createWatchWorld, type WatchWorld } from "./testing/world.ts";
 
 // For any order of writes, compactions, watches and cancellations, and for clients of any speed: each watcher gets
 // exactly the events of its range from its start revision on, in order, whole revisions at a time, or is canceled
-// because of a compaction; and a progress response is true when it is sent.
+// because of a compaction; and a progress response is accurate when it is sent.
 
 const { FilterType } = etcdserverpb;
 
@@ -144,7 +144,7 @@ class Model {
     watcher.state = "cancelled";
   }
 
-  /** Takes the responses received and checks what they claim. */
+  /** Consumes the responses received and verifies them. */
   receive(): void {
     for (const client of this.clients) {
       for (const response of client.take()) {

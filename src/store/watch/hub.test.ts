@@ -104,7 +104,7 @@ test("a watcher that starts in the future waits for its revision", async () => {
   assert.deepEqual(client.takeLines(), ["id 0 rev 1 created", "id 0 rev 4: put a=2@4"]);
 });
 
-test("watchers read the history in turns, a thousand revisions at a time", async () => {
+test("watchers read the history round-robin, a thousand revisions at a time", async () => {
   const world = await createWatchWorld();
   const client = world.client();
   for (let n = 0; n < 2_500; n++) world.put("a", "1");
@@ -116,7 +116,7 @@ test("watchers read the history in turns, a thousand revisions at a time", async
   assert.deepEqual(sizes, ["0: 1000", "1: 1000", "0: 1000", "1: 1000", "0: 500", "1: 500"]);
 });
 
-test("a start revision at the compact revision is served; a lower one is canceled and told it", async () => {
+test("a watch from the compact revision is served; a lower one is canceled with that revision", async () => {
   const world = await createWatchWorld();
   const client = world.client();
   for (const value of ["0", "1", "2"]) world.put("a", value);
@@ -133,7 +133,7 @@ test("a start revision at the compact revision is served; a lower one is cancele
   assert.equal(world.hub.metrics.watchers, 1);
 });
 
-test("a negative start revision and an empty range are refused", async () => {
+test("a negative start revision and an empty range are rejected", async () => {
   const world = await createWatchWorld();
   const client = world.client();
   client.create({ key: "a", startRevision: -1n });
@@ -146,7 +146,7 @@ test("a negative start revision and an empty range are refused", async () => {
   ]);
 });
 
-test("ids are assigned from 0 upward, skipping those in use, and a used one is refused", async () => {
+test("ids are assigned from 0 upward, skipping those in use, and a used one is rejected", async () => {
   const world = await createWatchWorld();
   const client = world.client();
   client.create({ key: "a", watchId: 1n });
@@ -162,7 +162,7 @@ test("ids are assigned from 0 upward, skipping those in use, and a used one is r
   );
 });
 
-test("a cancelled watcher gets one response that says so, and nothing more", async () => {
+test("a cancelled watcher gets one cancel response, and nothing more", async () => {
   const world = await createWatchWorld();
   const client = world.client();
   client.create({ key: "a" });
@@ -192,7 +192,7 @@ test("filters leave events out, and responses that would be empty", async () => 
   ]);
 });
 
-test("prev_kv is the previous pair, unless the key was just created or that pair is compacted", async () => {
+test("prev_kv is the previous key-value, unless the key was just created or that key-value is compacted", async () => {
   const world = await createWatchWorld();
   const client = world.client();
   client.create({ key: "a", prevKv: true });
@@ -224,7 +224,7 @@ test("a deletion event has only the key and mod_revision", async () => {
   assert.equal(kv!.version, 0);
 });
 
-test("the header names the answering member", async () => {
+test("the header identifies the responding member", async () => {
   const world = await createWatchWorld();
   const client = world.client();
   client.create({ key: "a" });
@@ -301,7 +301,7 @@ test("idle synced watchers get a progress notification every interval", async ()
   assert.deepEqual(client.takeLines(), ["id 0 rev 2", "id 1 rev 2"]);
 });
 
-test("a progress request is answered when all watchers of the stream have caught up", async () => {
+test("a progress request gets a response when all watchers of the stream have caught up", async () => {
   const world = await createWatchWorld();
   const client = world.client();
   world.put("a", "1");
@@ -328,7 +328,7 @@ test("a progress request waits for watchers that start in the future", async () 
   assert.deepEqual(client.takeLines(), ["id -1 rev 2"]);
 });
 
-test("closing a stream ends only its own watchers", async () => {
+test("closing a stream cancels only its own watchers", async () => {
   const world = await createWatchWorld();
   const client = world.client({ roomMax: 3 });
   const other = world.client();
@@ -343,7 +343,7 @@ test("closing a stream ends only its own watchers", async () => {
   assert.deepEqual(world.hub.metrics, { streams: 1, watchers: 1, slowWatchers: 0, eventsSent: 3 });
 });
 
-test("a stream that fails during a send ends only its own watchers", async () => {
+test("a stream that fails during a send cancels only its own watchers", async () => {
   const world = await createWatchWorld();
   const failing = world.client();
   const other = world.client();
@@ -412,7 +412,7 @@ test("a thousand watchers of one key share the bytes of its events", async () =>
   assert.equal(events.size, 1);
 });
 
-test("if a key has very many watchers, they are told in steps, and each gets all changes in order", async () => {
+test("if a key has very many watchers, they are notified in batches, and each gets all changes in order", async () => {
   const world = await createWatchWorld({ toldAtOnceMax: 500 });
   const client = world.client();
   for (let n = 0; n < 600; n++) client.create({ key: "a" });

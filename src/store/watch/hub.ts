@@ -15,11 +15,12 @@ interface WatchHubOptions {
   /** --max-request-bytes: watchers that allow it get larger responses in fragments (from 512 KiB above it). */
   readonly requestBytesMax: number;
   /**
-   * `catchUp` has work: some watcher is behind and can continue. Not called again before that has returned "idle". It
-   * should only schedule the work. Also called when a first stream is opened, which needs `tick` from then on.
+   * `catchUp` has work: some watcher is unsynced and can make progress. Not called again until `catchUp` has returned
+   * "idle". It should only schedule the work. Also called when a first stream is opened, which needs `tick` from then
+   * on.
    */
   readonly onLag: () => void;
-  /** @default toldAtOnceMax */
+  /** @default syncNotifyWatchersMax */
   readonly toldAtOnceMax?: number;
 }
 
@@ -31,15 +32,15 @@ interface WatchStreamOptions {
 export type CatchUpResult =
   /** No watcher can continue: all have caught up, or wait for their clients. */
   | { readonly kind: "idle" }
-  /** Call again, after other work has had its turn. */
+  /** Call again after yielding to other work. */
   | { readonly kind: "more" }
-  /** Load these pages, hold them, and call again. */
+  /** Load these pages, pin them, and call again. */
   | Missing;
 
 interface WatchMetrics {
   readonly streams: number;
   readonly watchers: number;
-  /** Watchers that are behind the store: etcd's slow watchers. */
+  /** Unsynced watchers: etcd's slow watchers. */
   readonly slowWatchers: number;
   /** Events sent since the start, counted once for each watcher. */
   readonly eventsSent: number;
@@ -47,7 +48,7 @@ interface WatchMetrics {
 
 /**
  * Delivers changes to watchers. A watcher is either synced and gets changes as they are made, or reads the history in
- * steps until it has caught up. A client that does not keep up costs no memory: its watchers are no longer synced, and
+ * steps until it has caught up. A client that does not keep up costs no memory: its watchers become unsynced, and
  * continue where they were when it accepts events again.
  */
 export class WatchHub {
@@ -170,7 +171,7 @@ export class WatchHub {
     }
   }
 
-  /** The encoded events for a group. undefined: previous pairs must be read from the disk first. */
+  /** The encoded events for a group. undefined: previous key-values must be read from the disk first. */
   #fieldsFor(options: WatchOptions, events: readonly WatchEvent[]): readonly Buffer[] | undefined {
     const fields: Buffer[] = [];
     for (const event of events) {
@@ -194,7 +195,7 @@ export class WatchHub {
     for (const part of fragmentedResponses(response, this.#fragmentBytes)) stream.sendEvents(part);
   }
 
-  /** Takes one lagging watcher a step further: reads at most 1000 revisions of the history. */
+  /** Advances one lagging watcher by one step: reads at most 1000 revisions of the history. */
   catchUp(): CatchUpResult {
     const [ended] = this.#endedStreams;
     if (ended?.removeSome()) this.#endedStreams.delete(ended);
@@ -207,7 +208,7 @@ export class WatchHub {
       return { kind: "idle" };
     }
     const { state } = watcher;
-    assert(state.kind === "catching-up", "only lagging watchers wait for their turn");
+    assert(state.kind === "catching-up", "only lagging watchers are queued");
     const missing = this.#step(watcher, state.nextRevision);
     if (missing !== undefined) return missing;
     this.#roster.lagging.shift();
@@ -240,7 +241,7 @@ export class WatchHub {
     watcher.stream.answerProgress();
   }
 
-  /** Sends progress notifications to idle watchers, and pending answers to progress requests. */
+  /** Sends progress notifications to idle watchers, and pending responses to progress requests. */
   tick(nowMs: number): void {
     for (const stream of this.#streams) stream.tick(nowMs);
   }
@@ -254,7 +255,10 @@ export class WatchHub {
     this.#lagAll(nextRevision);
   }
 
-  /** Makes watchers (by default all) read the history from this revision on, or from their start revision. */
+  /**
+   * Marks watchers (by default all) as unsynced, so that they read the history from this revision on, or from their
+   * start revision.
+   */
   #lagAll(revision: number, span?: ChangedSpan): void {
     for (const group of this.#roster.ranges.groups()) {
       if (span !== undefined && !group.range.overlaps(span)) continue;

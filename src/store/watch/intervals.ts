@@ -22,8 +22,8 @@ type Tree<I> = Node<I> | undefined;
 
 /**
  * A set of intervals, as a treap: a search tree by start, in which every node has a random priority, higher than those
- * below it. That keeps it balanced. A change takes O(log n), and finding the intervals that contain a key also the
- * number of hits.
+ * below it. That keeps it balanced. An update takes O(log n); finding the k intervals that contain a key takes O(log n
+ * + k).
  */
 export class IntervalSet<I extends Interval> {
   #root: Tree<I>;

@@ -21,7 +21,7 @@ async function watchers(count: number): Promise<Watcher[]> {
   }));
 }
 
-test("watchers take turns in order of arrival, and the first stays until it is done", async () => {
+test("watchers are served in order of arrival, and the first stays until it is done", async () => {
   const queue = new LaggingQueue();
   const [a, b, c] = await watchers(3);
   assert.equal(queue.first(), undefined);

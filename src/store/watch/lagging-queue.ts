@@ -1,6 +1,6 @@
 import type { Watcher } from "./watcher.ts";
 
-/** Watchers that wait for their turn to read the history. Cancelled ones are skipped. */
+/** Unsynced watchers queued to read the history. Cancelled ones are skipped. */
 export class LaggingQueue {
   #watchers: Watcher[] = [];
   #at = 0;

@@ -4,8 +4,8 @@ import { assert } from "../../platform/base/index.ts";
 export const catchUpRevisionsMax = 1_000;
 
 /**
- * Payload bytes after which such a step ends, or a few thousand small changes. One revision is never cut, so a step may
- * read more.
+ * Payload bytes after which such a step ends, or a few thousand small changes. One revision is never split, so a step
+ * may read more.
  */
 export const catchUpBytesMax = 1024 * 1024;
 
@@ -13,17 +13,15 @@ export const catchUpBytesMax = 1024 * 1024;
 export const catchUpPagesMax = 64;
 
 /**
- * Watchers that get a change at once, in the turn that applies it. If there are more, they read it from the history, in
- * later turns.
+ * Maximum number of watchers notified synchronously, in the tick that applies a change. Any others read the change from
+ * the history in later ticks.
  */
 export const toldAtOnceMax = 2_000;
 
-/**
- * Watchers that one step of catching up takes from the many that fell behind together, or from a stream that has ended.
- */
+/** Watchers that one catch-up step moves out of an unsynced batch, or removes from a closed stream. */
 export const watchersPerStep = 100;
 
-/** Watchers on one stream; further create requests are refused. etcd has no such limit. */
+/** Watchers on one stream; further create requests are rejected. etcd has no such limit. */
 export const watchersPerStreamMax = 100_000;
 
 /** A watcher that allows it gets larger responses in fragments: above the request limit plus gRPC's overhead (etcd). */

@@ -37,7 +37,7 @@ test("a key is found among single keys and ranges", () => {
   assert.deepEqual(rangesAt(ranges, "\xff"), ["b-\0"]);
 });
 
-test("a range is forgotten when its last watcher leaves", () => {
+test("a range is removed when its last watcher leaves", () => {
   const ranges = new WatchRanges();
   const range = ranges.join("a", "c", everything);
   ranges.join("a", "c", everything);

@@ -1,7 +1,7 @@
 // A watch response in pieces, in field order: what all watchers share is encoded only once.
 //
 //   0a len  ResponseHeader          the same for all responses at one revision
-//   10 id                           WatchResponse.watch_id, the watcher's; 0 is left out
+//   10 id                           WatchResponse.watch_id, the watcher's; 0 is omitted
 //   38 01                           WatchResponse.fragment, if more of the same revision follows
 //   5a len  Event                   for each event, see event.ts
 import { emptyBytes, etcdserverpb, sizeVarint64, writeVarint64Before } from "../../wire/protobuf/index.ts";

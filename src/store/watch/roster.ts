@@ -4,13 +4,15 @@ import { watchersPerStep } from "./limits.ts";
 import { WatchRanges } from "./ranges.ts";
 import type { Watcher, WatcherStream, WatchGroup, WatchOptions } from "./watcher.ts";
 
-/** Synced watchers of a group that have fallen behind together. Their states change in `WatchRoster.gather`. */
+/**
+ * Synced watchers of a group that have fallen behind together. Their states change in `WatcherRegistry.requeueBatch`.
+ */
 interface UnsyncedBatch {
   readonly watchers: Iterator<Watcher>;
   readonly nextRevision: number;
 }
 
-/** All watchers and their states; every change of state is made here. */
+/** The registry of all watchers and their states; every change of state is made here. */
 export class WatchRoster {
   readonly ranges = new WatchRanges();
   /** Lagging watchers whose clients accept events. The others wait in `WatcherStream.parked`. */
@@ -59,7 +61,10 @@ export class WatchRoster {
     if (watcher.group.synced.delete(watcher)) this.#synced--;
   }
 
-  /** The watcher reads the history from `nextRevision` on, when its turn comes and its client accepts events. */
+  /**
+   * The watcher reads the history from `nextRevision` on, when it reaches the front of the queue and its client accepts
+   * events.
+   */
   lag(watcher: Watcher, nextRevision: number): void {
     this.#unsync(watcher);
     watcher.state = { kind: "catching-up", nextRevision };
@@ -100,7 +105,7 @@ export class WatchRoster {
     this.announce();
   }
 
-  /** There is work for `WatchHub.catchUp`. */
+  /** Signals that there is work for `WatchHub.catchUp`. */
   announce(): void {
     if (this.#isLagAnnounced) return;
     this.#isLagAnnounced = true;
@@ -113,7 +118,7 @@ export class WatchRoster {
     parked.clear();
   }
 
-  /** `lagging` was found empty after `gather`. */
+  /** Call when `lagging` is empty after `requeueBatch`. */
   settled(): void {
     this.#isLagAnnounced = false;
   }

@@ -8,14 +8,15 @@ import type { Watcher, WatcherStream } from "./watcher.ts";
 
 /**
  * Receives the responses of one stream, in order. `send` always accepts the response, returns false if the client is
- * slower than the responses, and never throws. After a false the hub sends no events until `WatchStream.drained`. It
- * still answers requests, so the caller must not read further requests either until the stream has drained.
+ * slower than the responses, and never throws. After it returns false, the hub sends no events until
+ * `WatchStream.drained`. It still responds to requests, so the caller must not read further requests either until the
+ * stream has drained.
  */
 export interface WatchSink {
   send(response: WatchPieces): boolean;
 }
 
-/** What a stream needs of the hub. */
+/** The hub operations that a stream uses. */
 export interface WatchHost {
   readonly headers: ResponseHeaders;
   readonly roster: WatchRoster;
@@ -27,12 +28,12 @@ export interface WatchHost {
   ended(stream: WatchStream): void;
 }
 
-/** One Watch call, with the watchers that a client has on it. */
+/** One Watch RPC and the watchers that a client has created on it. */
 export class WatchStream implements WatcherStream {
   readonly #host: WatchHost;
   readonly #sink: WatchSink;
   readonly #watchers = new Map<bigint, Watcher>();
-  /** Ids of watchers ended by a compaction: upstream etcd keeps them taken until the client cancels them too. */
+  /** Ids of watchers canceled by a compaction: upstream etcd keeps them reserved until the client cancels them too. */
   readonly #spentIds = new Set<bigint>();
   readonly #progressIntervalMs: number;
   readonly parked = new Set<Watcher>();
@@ -62,7 +63,7 @@ export class WatchStream implements WatcherStream {
     return this.#watchers.has(id) || this.#spentIds.has(id);
   }
 
-  /** Adds a watcher, or sends the reason why not. The caller has checked the client's permission. */
+  /** Adds a watcher, or sends a cancel response with the reason. The caller has checked the client's permission. */
   create(request: etcdserverpb.WatchCreateRequest): void {
     const spec = parseWatch(request);
     if (spec.kind === "refused") {
@@ -84,7 +85,7 @@ export class WatchStream implements WatcherStream {
     this.#host.start(watcher);
   }
 
-  /** Answers a create request that fails, for example because permission is denied. */
+  /** Rejects a create request, for example because permission is denied. */
   refuse(cancelReason: string): void {
     this.#control({ watchId: noWatchId, created: true, canceled: true, cancelReason });
   }

@@ -3,7 +3,7 @@ import type { WatchEvent } from "./event.ts";
 import { aboveAllKeys, type Interval } from "./intervals.ts";
 import type { WatchPieces } from "./response.ts";
 
-/** What a client wants to see of a range. */
+/** Which events of a range a client wants. */
 export interface WatchOptions {
   readonly prevKv: boolean;
   readonly puts: boolean;
@@ -69,7 +69,7 @@ export class WatchRange implements Interval {
   }
 }
 
-/** Only the roster moves a watcher from one state to another. */
+/** Only the registry moves a watcher from one state to another. */
 export type WatcherState =
   /** No events may be sent before the created response. */
   | { readonly kind: "created"; readonly fromRevision: number }
@@ -82,13 +82,13 @@ export type WatcherState =
 
 /** A watcher's connection to its client. */
 export interface WatcherStream {
-  /** The client accepts no events now: watchers that have some fall behind. */
+  /** The client accepts no events now: watchers with pending events become unsynced. */
   readonly isFull: boolean;
-  /** Lagging watchers that wait for the client. Only the roster changes it. */
+  /** Lagging watchers that wait for the client. Only the registry changes it. */
   readonly parked: Set<Watcher>;
   /** Only while not full. */
   sendEvents(response: WatchPieces): void;
-  /** Ends a watcher whose next event is compacted. */
+  /** Cancels a watcher whose next event is compacted. */
   cancelCompacted(watcher: Watcher, compactRevision: number): void;
   /** A watcher has caught up: a progress response may be due. */
   answerProgress(): void;

@@ -10,7 +10,7 @@ const { WatchCreateRequest, WatchResponse } = etcdserverpb;
 export class WatchClient implements WatchSink {
   readonly stream: WatchStream;
   readonly responses: etcdserverpb.WatchResponse[] = [];
-  /** Responses accepted before it reports to be full, from the next `drain` on. */
+  /** Responses accepted before the sink reports that it is full, from the next `drain` on. */
   roomMax: number;
   #room: number;
 
