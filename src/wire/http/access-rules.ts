@@ -1,11 +1,11 @@
-// --cors and --host-whitelist: what browsers may do with the plain HTTP endpoints, and by which names those may be
-// reached.
+// --cors and --host-whitelist: what browsers may do with the plain HTTP endpoints, and which Host header values are
+// accepted.
 import type { HttpHandler, HttpRequest, HttpResponse } from "./http-handler.ts";
 
 export interface AccessRules {
   /** `--cors`: allowed origins; "*" allows all. */
   readonly corsOrigins: readonly string[];
-  /** `--host-whitelist`: names by which plain HTTP may be reached; "*" allows all. */
+  /** `--host-whitelist`: host names accepted over plain HTTP; "*" allows all. */
   readonly hosts: readonly string[];
 }
 
@@ -31,7 +31,7 @@ export function hostRejection(
   return {
     status: 421,
     headers: { "Content-Type": "text/plain; charset=utf-8" },
-    body: `Refused: host ${JSON.stringify(name)} is not in --host-whitelist (${hosts.join(",")}). Reach the member by a listed name, or add this one.\n`,
+    body: `Request rejected: host ${JSON.stringify(name)} is not in --host-whitelist (${hosts.join(",")}). Use a listed host name, or add this one to the list.\n`,
   };
 }
 

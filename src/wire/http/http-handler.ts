@@ -1,7 +1,7 @@
 import type { Readable } from "node:stream";
 import type { Peer } from "../http2/index.ts";
 
-/** A plain HTTP request, whichever HTTP version it came by. */
+/** A plain HTTP request, over HTTP/1.1 or HTTP/2. */
 export interface HttpRequest {
   readonly method: string;
   /** Without the query. */
@@ -17,7 +17,7 @@ export interface HttpRequest {
   readonly peer: Peer;
   /** Chunks are Buffers. Handlers may leave it unread. */
   readonly body: Readable;
-  /** The request stands for an accepted websocket. Most of its headers are dropped. */
+  /** The request represents an accepted websocket. Most of its headers are dropped. */
   readonly isWebsocket?: boolean;
   /** `listener` runs once if the client disconnects before the response is complete. */
   onGone(listener: () => void): void;

@@ -64,7 +64,7 @@ export class Http2Outlet {
     this.#stream.sendHeaders([[":status", String(status)], ...fields]);
   }
 
-  /** Resolves when the client can take more. */
+  /** Resolves when the client can accept more data. */
   async write(bytes: Buffer): Promise<void> {
     if (this.#isLost || this.#stream.sendPieces([bytes])) return;
     this.#drained = Promise.withResolvers();

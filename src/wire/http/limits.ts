@@ -8,21 +8,21 @@ export const jsonBytesPerMessageByte = 8;
 /** JSON of requests above `pieceBytes` that is being received or waits to be decoded, over all connections. */
 export const bufferedJsonBytesMax = 1024 ** 3;
 /**
- * Requests that are decoded at a time, by the size of their JSON. A decoded request may take forty times that size.
- * Smaller requests are decoded within a tick, and need no limit.
+ * Maximum number of requests decoded concurrently, by the size of their JSON. A decoded request may take forty times
+ * that size. Smaller requests are decoded within a tick, and need no limit.
  */
 export const decodingLanes = [
   { aboveBytes: 256 * 1024, requestsMax: 2 },
   { aboveBytes: 4 * 1024, requestsMax: 8 },
 ] as const;
-/** Requests that wait in one of these lanes. */
+/** Maximum number of requests queued in one of these lanes. */
 export const decodingWaitingMax = 10_000;
 /** Responses up to this size are sent whole, larger ones in pieces of it. */
 export const pieceBytes = 64 * 1024;
-/** Time spent on JSON per turn of the event loop. */
+/** Time spent on JSON per event loop tick. */
 export const turnMs = 2;
 /**
- * HTTP/1.1 requests that wait behind the one that is being served on their connection. Beyond it the connection is
+ * HTTP/1.1 requests that may be queued after the one being served on a connection. Beyond it the connection is
  * closed.
  */
 export const pipelinedRequestsMax = 1_000;

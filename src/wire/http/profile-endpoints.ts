@@ -36,7 +36,7 @@ async function cpuProfile(profiler: Pick<Profiler, "cpu">, { query, onGone }: Ht
   const given = query.get("seconds");
   const seconds = given === null ? secondsDefault : Number(given);
   if (!(seconds > 0 && seconds <= secondsMax)) {
-    return textResponse(400, `Cannot profile for ${given} seconds: want 1 to ${secondsMax}\n`);
+    return textResponse(400, `Cannot profile for ${given} seconds; expected 1 to ${secondsMax}\n`);
   }
   const stop = Promise.withResolvers<void>();
   const timer = setTimeout(stop.resolve, seconds * 1_000);

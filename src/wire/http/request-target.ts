@@ -1,7 +1,7 @@
 // The only parser of request targets. Members route by its result and proxies decide by it, so the two cannot disagree.
 import type { HttpRequest } from "./http-handler.ts";
 
-/** Requests to proxies may have the whole URL (RFC 9112 section 3.2.2). */
+/** Requests to proxies may have an absolute URL (RFC 9112 section 3.2.2). */
 const absoluteForm = /^https?:\/\/[^/?]*/i;
 
 export interface RequestTarget extends Pick<HttpRequest, "path" | "query" | "rawQuery"> {

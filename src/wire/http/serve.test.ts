@@ -49,7 +49,7 @@ for (const [sent, wanted] of [
   ["http://any.host", "/ "],
   ["/health", "/health "],
 ] as const) {
-  test(`${sent} is answered`, async (t) => {
+  test(`${sent} gets a response`, async (t) => {
     const { client } = await connected(t, echo);
     client.write(`GET ${sent} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n`);
     let response = "";

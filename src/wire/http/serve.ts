@@ -59,7 +59,7 @@ interface Http1Options extends ServeOptions {
   readonly headTimeout?: HeadTimeout;
 }
 
-/** An HTTP/1.1 server around endpoints; sockets are handed to it by its "connection" event. */
+/** An HTTP/1.1 server for the endpoints; sockets are handed to it by its "connection" event. */
 export function http1Server(
   endpoints: HttpEndpoints,
   logger: Logger,

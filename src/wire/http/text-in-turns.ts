@@ -1,7 +1,7 @@
 import type { Clock } from "../../platform/base/index.ts";
 import { pieceBytes, turnMs } from "./limits.ts";
 
-/** Joins short texts to pieces of about `pieceBytes`, with pauses for other work. */
+/** Joins short strings into pieces of about `pieceBytes`, yielding to the event loop periodically. */
 export async function* textInTurns(texts: Iterable<string>, clock: Clock): AsyncGenerator<string> {
   let text = "";
   let sinceMs = clock.monotonicMs();

@@ -28,7 +28,7 @@ export class Websockets {
     handleProtocols: (protocols) => (protocols.has("Bearer") ? "Bearer" : false),
   });
 
-  /** @param answer - handles the request that a websocket represents */
+  /** @param handler - handles the request that a websocket represents */
   constructor(answer: (request: HttpRequest) => Promise<HttpResponse>, onInternalError: OnInternalError) {
     this.#answer = answer;
     this.#onInternalError = onInternalError;

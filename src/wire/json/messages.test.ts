@@ -1,4 +1,4 @@
-// Reading and writing of messages. What upstream etcd's protojson makes of the same is in test/server/json-gateway.
+// Reading and writing of messages. The comparison with upstream etcd's protojson is in test/server/json-gateway.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../../platform/base/testing/fast-check.ts";
@@ -23,7 +23,7 @@ function written(codec: unknown, message: unknown): string {
   return [...writeMessage(any, any.encode(message as never))].join("");
 }
 
-test("every request comes back as it was written", () => {
+test("every request round-trips", () => {
   const requests = Object.values(services).flatMap((service) =>
     Object.values(service).map(({ request }) => request as unknown as AnyCodec),
   );
@@ -38,7 +38,7 @@ test("every request comes back as it was written", () => {
   }
 });
 
-test("fields go by both of their names, numbers as text or not, enums by name or number", () => {
+test("fields are accepted by both names, numbers quoted or not, and enums by name or number", () => {
   const wanted = RangeRequest.create({
     key: Buffer.from("a"),
     rangeEnd: Buffer.from([0xfb, 0xff]),
@@ -53,12 +53,12 @@ test("fields go by both of their names, numbers as text or not, enums by name or
   ];
   assert.deepEqual(read(RangeRequest, same[0]!), wanted);
   assert.deepEqual(read(RangeRequest, same[1]!), wanted);
-  // Go reads past the ends of lines in base64, but then takes no padding.
+  // Go skips line breaks in base64, but then accepts no padding.
   assert.throws(() => read(RangeRequest, same[2]!), JsonError);
   assert.deepEqual(read(RangeRequest, same[2]!.replace("\\n=", "=")), wanted);
 });
 
-test("a name that an enum does not have is left out, as later versions may have it", () => {
+test("an unknown enum name is ignored, as later versions may define it", () => {
   assert.deepEqual(read(RangeRequest, '{"sort_order":"SIDEWAYS"}'), RangeRequest.create());
 });
 
@@ -88,7 +88,7 @@ const mistakes: readonly (readonly [unknown, string | Buffer, string])[] = [
 ];
 
 for (const [codec, text, wanted] of mistakes) {
-  test(`${JSON.stringify(String(text))} is refused in the words of protojson`, () => {
+  test(`${JSON.stringify(String(text))} is rejected with protojson's message`, () => {
     assert.throws(() => read(codec, text), { name: "JsonError", message: `proto: ${wanted}` });
   });
 }
@@ -99,13 +99,13 @@ test("transactions may be nested as deeply as over gRPC", () => {
   assert.throws(() => read(TxnRequest, nested(5_000)), { message: "proto: exceeded max recursion depth" });
 });
 
-test("what is zero or empty is left out, but not what somebody has chosen", () => {
+test("zero and empty fields are omitted, unless they have explicit presence", () => {
   assert.equal(written(RangeRequest, RangeRequest.create()), "{}");
   const compare = etcdserverpb.Compare.create({ target: CompareTarget.VERSION, version: 0n });
   assert.equal(written(etcdserverpb.Compare, compare), '{"version":"0"}');
 });
 
-test("a large answer comes in small pieces, in the order of the .proto file", () => {
+test("a large response is written in small pieces, in the field order of the .proto file", () => {
   const kvs = Array.from({ length: 5_000 }, (_, n) =>
     mvccpb.KeyValue.create({ key: Buffer.from(`key ${n}`), value: Buffer.alloc(20) }),
   );

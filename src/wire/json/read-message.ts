@@ -20,7 +20,7 @@ const readAtATime = 200;
  * @param value - a complete JSON value, checked by `ValueScanner`
  * @param options.itemsMax - limit for the items of all lists together: three bytes of JSON can become an object of a
  * hundred
- * @throws {JsonError} with protojson's text
+ * @throws {JsonError} with protojson's message
  */
 export function* readMessage<T extends AnyMessage>(
   codec: Codec<T>,
@@ -204,7 +204,7 @@ const digitsMax = 20;
 
 /**
  * Reads a JSON number with an integer value, such as `100`, `1e2` or `100.0`.
- * @returns undefined if it is no integer or has more digits than a uint64
+ * @returns undefined if it is not an integer or has more digits than a uint64
  */
 function readWholeNumber(text: string): bigint | undefined {
   if (plainPattern.test(text)) return BigInt(text);

@@ -24,7 +24,7 @@ export class TokenReader {
     this.#text = value.toString("utf8");
   }
 
-  /** @throws {JsonError} if protojson refuses the string */
+  /** @throws {JsonError} if protojson rejects the string */
   next(): Token {
     const at = this.#skip();
     const character = this.#text[at]!;
@@ -59,7 +59,7 @@ export class TokenReader {
     return this.mistake(at, `unexpected token ${raw}`, "syntax error ");
   }
 
-  /** Skips blanks, and commas and colons, whose places are checked already. */
+  /** Skips whitespace, commas and colons, whose positions have already been validated. */
   #skip(): number {
     const text = this.#text;
     if (text.charCodeAt(this.#at) > 0x3a) return this.#at;

@@ -28,7 +28,7 @@ function valuesOf(text: string, cut = 0): string[] {
   return found;
 }
 
-/** What Go 1.26's json.Decoder makes of these. */
+/** The results of Go 1.26's json.Decoder for these inputs. */
 const asGo: readonly (readonly [string, ...string[]])[] = [
   [""],
   [" \n\t"],
@@ -65,7 +65,7 @@ for (const [text, ...wanted] of asGo) {
   });
 }
 
-test("it does not matter where bytes are cut", () => {
+test("the result does not depend on where the input is split", () => {
   const part = fc.constantFrom(...'{}[],:"\\u1-.eE+ \n'.split(""), '"a"', "true", "12", '{"a":1}');
   fc.assert(
     fc.property(fc.array(part, { maxLength: 12 }), fc.nat(), (parts, cut) => {

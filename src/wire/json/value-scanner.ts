@@ -1,5 +1,5 @@
-// Finds the end of JSON values in a stream of bytes, and reports syntax errors in the words of Go's encoding/json. Like
-// Go's decoder, it does not look beyond the end of a value.
+// Finds the end of JSON values in a stream of bytes, and reports syntax errors with the messages of Go's encoding/json.
+// Like Go's decoder, it does not look beyond the end of a value.
 import { goQuoteText } from "../../platform/base/index.ts";
 import { JsonError } from "./json-error.ts";
 

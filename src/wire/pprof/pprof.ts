@@ -1,4 +1,4 @@
-// Converts profiles of V8 to the format of pprof. Both are samples of call stacks: V8 has them as a tree of calls,
+// Converts V8 profiles to the pprof format. Both are samples of call stacks: V8 has them as a tree of calls,
 // pprof as lists.
 import { pprof } from "../protobuf/index.ts";
 
@@ -70,7 +70,7 @@ export function toPprof(root: SampledCall, facts: ProfileFacts): Buffer {
 
 const mappingId = 1;
 
-/** Functions, their locations and all texts, each listed once. */
+/** Functions, their locations and all strings, each listed once. */
 class Tables {
   readonly #texts = new Map([["", 0]]);
   readonly #locationIds = new Map<string, number>();

@@ -5,7 +5,7 @@ import { gzip } from "node:zlib";
 import type { Clock } from "../../platform/base/index.ts";
 import { type SampledCall, toPprof } from "./pprof.ts";
 
-/** As Go's profiler: 100 samples a second. */
+/** As Go's profiler: 100 samples per second. */
 const cpuPeriodMs = 10;
 /** Allocated bytes between two samples of the heap. */
 const heapPeriodBytes = 1024 * 1024;
@@ -35,7 +35,7 @@ export class Profiler {
     return profiler;
   }
 
-  /** Resolves after `stop`. @returns undefined if a CPU profile is being taken already */
+  /** Resolves after `stop`. @returns undefined if a CPU profile is already in progress */
   async cpu(stop: Promise<void>): Promise<Buffer | undefined> {
     if (this.#isProfilingCpu) return undefined;
     this.#isProfilingCpu = true;

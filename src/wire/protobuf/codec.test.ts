@@ -63,7 +63,7 @@ test("decoded bytes are views of the input", () => {
   assert.equal(value.toString(), "x".repeat(100));
 });
 
-test("a message nested 100 deep is read, one deeper is refused", () => {
+test("a message nested 100 deep is read, one deeper is rejected", () => {
   const nested = (depth: number): raftpb.Message =>
     raftpb.Message.create(depth === 0 ? {} : { responses: [nested(depth - 1)] });
   const deepest = raftpb.Message.encode(nested(100));
@@ -74,7 +74,7 @@ test("a message nested 100 deep is read, one deeper is refused", () => {
   );
 });
 
-test("the last member of a oneof counts", () => {
+test("the last member of a oneof wins", () => {
   const { Compare } = etcdserverpb;
   const twice = Buffer.concat([
     Compare.encode(Compare.create({ version: 0n })),
@@ -140,7 +140,7 @@ function decodesOrRefuses(codec: AnyCodec, bytes: Buffer): void {
   }
 }
 
-test("hostile bytes are decoded or refused with ProtobufError", () => {
+test("hostile bytes are decoded or rejected with ProtobufError", () => {
   const edit = fc.tuple(fc.nat({ max: 3 }), fc.nat({ max: 4096 }), fc.nat({ max: 255 }));
   const edits = fc.array(edit, { minLength: 1, maxLength: 5 });
   for (const codec of everyMessage) {
@@ -159,7 +159,7 @@ test("hostile bytes are decoded or refused with ProtobufError", () => {
   }
 });
 
-test("every prefix of a message is decoded or refused", () => {
+test("every prefix of a message is decoded or rejected", () => {
   const { RequestOp, PutRequest, TxnRequest } = etcdserverpb;
   const put = PutRequest.create({ key: Buffer.from("k"), value: Buffer.alloc(200), lease: -1n });
   const bytes = TxnRequest.encode(TxnRequest.create({ success: [RequestOp.create({ requestPut: put })] }));

@@ -35,7 +35,7 @@ export interface Codec<T> extends CodecParts<T> {
   encode(message: T): Buffer;
   /**
    * Reads `bytes[start..end)`. Byte fields and `unknown` are zero-copy views of `bytes`: copy them to keep them after
-   * `bytes` is reused. If a singular field occurs twice, the last one counts.
+   * `bytes` is reused. If a singular field occurs twice, the last one wins.
    * @throws {ProtobufError} If the bytes are not such a message.
    */
   decode(bytes: Buffer, start?: number, end?: number): T;
@@ -66,7 +66,7 @@ interface ScalarField extends FieldBase {
 
 interface WideField extends FieldBase {
   readonly type: "int64" | "uint64";
-  /** Its type in JavaScript: numbers beyond 2^53 - 1 are refused. */
+  /** Its type in JavaScript: numbers beyond 2^53 - 1 are rejected. */
   readonly held: "number" | "bigint";
 }
 
@@ -117,12 +117,12 @@ export function defineCodec<T>(parts: CodecParts<T>): Codec<T> {
     write(message, into, at) {
       const end = at + size(message);
       assert(at >= 0 && end <= into.length, "a message fits its buffer");
-      assert(writeBefore(message, into, end) === at, "a message has the size it announced");
+      assert(writeBefore(message, into, end) === at, "a message has its precomputed size");
       return end;
     },
     encode(message) {
       const into = Buffer.allocUnsafe(size(message));
-      assert(writeBefore(message, into, into.length) === 0, "a message has the size it announced");
+      assert(writeBefore(message, into, into.length) === 0, "a message has its precomputed size");
       return into;
     },
     decode(bytes, start = 0, end = bytes.length) {

@@ -12,7 +12,7 @@ function wordsFor(codec: AnyCodec, hex: string): string {
   return "";
 }
 
-test("faults are reported in the words of upstream etcd", () => {
+test("decoding errors use upstream etcd's messages", () => {
   const { RangeRequest, TxnRequest } = etcdserverpb;
   assert.equal(wordsFor(RangeRequest, "0a0561"), "unexpected EOF");
   const negative = "proto: negative length found during unmarshaling";
@@ -25,6 +25,6 @@ test("faults are reported in the words of upstream etcd", () => {
   assert.equal(wordsFor(TxnRequest, "0801"), "proto: wrong wireType = 0 for field Compare");
 });
 
-test("faults that upstream etcd accepts have the appliance's own message", () => {
+test("input that only upstream etcd accepts gets the appliance's own error message", () => {
   assert.match(wordsFor(etcdserverpb.RangeRequest, "8a80808080010161"), /tag over 32 bits/);
 });

@@ -3,7 +3,7 @@ import type { ProtobufError } from "./protobuf-error.ts";
 const endOfGroup = 4;
 
 /**
- * The message of upstream etcd's decoder for the same bytes, for clients that see it as part of a status. Two faults
+ * The message of upstream etcd's decoder for the same bytes, for clients that see it as part of a status. Two errors
  * exist only here: upstream etcd follows nesting to any depth, and uses the low half of tags over 32 bits.
  */
 export function goWords({ fault, where, wireType, message }: ProtobufError): string {

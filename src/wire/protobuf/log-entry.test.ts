@@ -40,7 +40,7 @@ test("a transaction of plain puts becomes the same entry as with the codec", () 
   );
 });
 
-test("other entries, including damaged ones, are encoded and decoded by the codec", () => {
+test("other entries, including corrupt ones, are encoded and decoded by the codec", () => {
   const outcome = (run: () => etcdserverpb.InternalRaftRequest): unknown => {
     try {
       return InternalRaftRequest.encode(run());
@@ -120,7 +120,7 @@ test("a proposal has none of the client's unknown fields, wherever they are", ()
   }
 });
 
-test("a v2 request is recognised, and a damaged v3 request is not taken for one", () => {
+test("a v2 request is recognised, and a corrupt v3 request is not mistaken for one", () => {
   for (const method of ["PUT", "POST", "DELETE", "QGET", "SYNC"]) {
     const request = Request.create({ id: 1n, method, path: "/1/a" });
     assert.deepEqual(decodeEntry(Request.encode(request)), { kind: "v2", request });

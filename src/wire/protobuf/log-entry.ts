@@ -34,7 +34,7 @@ export function decodeEntry(data: Buffer): EntryContent {
   }
 }
 
-/** A damaged InternalRaftRequest often decodes as a v2 request too, but without a method. */
+/** A corrupt InternalRaftRequest often decodes as a v2 request too, but without a method. */
 function decodeV2(data: Buffer): etcdserverpb.Request | undefined {
   try {
     const request = Request.decode(data);

@@ -118,7 +118,7 @@ test("a duplicate key is found among keys chosen to collide", () => {
   assert.equal(read(encoded(twice.map((key) => put({ key }))))?.givesKeyTwice, true);
   const set = new KeySet(Buffer.concat(keys));
   for (let n = 0; n < keys.length; n++) set.add(8 * n, 8 * n + 8);
-  // Comparing all pairs would take 200 million probes.
+  // Comparing all keys pairwise would take 200 million probes.
   assert.ok(set.probes < 10 * keys.length, `${set.probes} probes`);
 });
 

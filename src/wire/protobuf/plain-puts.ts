@@ -1,5 +1,5 @@
-// A transaction that only puts pairs, as sent by clients that write many keys. Creating an object, or three, for each
-// put would cost more than everything else a server does for one, so none is created here:
+// A transaction that only puts key-values, as sent by clients that write many keys. Creating an object, or three, for
+// each put would cost more than everything else a server does for one, so none is created here:
 //
 //   TxnRequest  2 success (repeated RequestOp, tag 0x12)
 //   RequestOp   2 request_put (tag 0x12)

@@ -1,4 +1,4 @@
-/** What is wrong with the encoded message. */
+/** The reason why a message cannot be decoded. */
 export type ProtobufFault =
   | "truncated"
   | "negative length"
@@ -24,7 +24,7 @@ export class ProtobufError extends Error {
   readonly where: string;
   /** Offset in the buffer that was being decoded, in bytes. */
   readonly position: number;
-  /** The refused tag; 0 if the fault does not concern a tag. */
+  /** Wire type of the rejected tag; 0 if the error does not concern a tag. */
   readonly wireType: number;
 
   constructor(fault: ProtobufFault, { where, position, wireType = 0 }: ProtobufErrorPlace) {

@@ -74,7 +74,7 @@ function toOurs(codec: AnyCodec, theirs: Readonly<Record<string, unknown>>): Any
 const shared = everyMessage.filter((codec) => root.lookup(codec.name) !== null);
 
 for (const codec of shared) {
-  test(`${codec.name} goes to protobufjs and comes from it`, () => {
+  test(`${codec.name} round-trips through protobufjs`, () => {
     const type = root.lookupType(codec.name);
     fc.assert(
       fc.property(messageArbitrary(codec, { unknown: false }), (message) => {

@@ -21,7 +21,7 @@ function assertRejected(
 
 const put = "etcdserverpb.PutRequest";
 
-test("a length past the end is refused, naming the field", () => {
+test("a length past the end is rejected, naming the field", () => {
   const fault = "truncated";
   assertRejected(etcdserverpb.PutRequest, "0a05616263", { fault, where: `${put}.key`, position: 2 });
   assertRejected(etcdserverpb.PutRequest, "0affffffff7f", { fault, where: `${put}.key`, position: 6 });
@@ -37,7 +37,7 @@ test("a nested message cannot reach past the one around it", () => {
   assertRejected(mvccpb.Event, "12040a050102030405", { fault: "truncated", where: "mvccpb.KeyValue.key", position: 4 });
 });
 
-test("a varint that ends too early or too late is refused", () => {
+test("a varint that ends too early or too late is rejected", () => {
   const where = `${put}.lease`;
   assertRejected(etcdserverpb.PutRequest, "1880", { fault: "truncated", where, position: 2 });
   assertRejected(etcdserverpb.PutRequest, `18${"80".repeat(9)}`, { fault: "truncated", where, position: 10 });
@@ -53,7 +53,7 @@ test("a varint may be longer than it needs to be", () => {
   assert.equal(lease, 1n);
 });
 
-test("tags that no encoder writes are refused", () => {
+test("tags that no encoder writes are rejected", () => {
   const where = put;
   const codec = etcdserverpb.PutRequest;
   assertRejected(codec, "0001", { fault: "field number 0", where, position: 1 });
@@ -65,14 +65,14 @@ test("tags that no encoder writes are refused", () => {
   assertRejected(codec, "7f00", { fault, where, position: 1 });
 });
 
-test("a known field with the wire type of another is refused", () => {
+test("a known field with the wire type of another is rejected", () => {
   const fault = "wire type of another field type";
   assertRejected(etcdserverpb.PutRequest, "0801", { fault, where: `${put}.key`, position: 1 });
   assertRejected(etcdserverpb.PutRequest, "1a0101", { fault, where: `${put}.lease`, position: 1 });
   assertRejected(etcdserverpb.PutRequest, "2500000000", { fault, where: `${put}.prev_kv`, position: 1 });
 });
 
-test("truncated unknown fields are refused", () => {
+test("truncated unknown fields are rejected", () => {
   const where = put;
   for (const hex of ["7a05aabb", "79aabbccddeeff00", "7daabbcc", "78ff"]) {
     assert.throws(
@@ -83,7 +83,7 @@ test("truncated unknown fields are refused", () => {
   }
 });
 
-test("revisions and indexes beyond 2^53 are refused, naming the field", () => {
+test("revisions and indexes beyond 2^53 are rejected, naming the field", () => {
   const fault = "number over 2^53";
   assertRejected(etcdserverpb.ResponseHeader, "188080808080808010", {
     fault,
@@ -108,7 +108,7 @@ test("reading part of a buffer ignores the rest", () => {
   assert.throws(() => etcdserverpb.PutRequest.decode(bytes, 2, 4), ProtobufError);
 });
 
-test("bounds outside the buffer are a bug of the caller", () => {
+test("bounds outside the buffer are a caller bug", () => {
   assert.throws(() => new Reader(Buffer.alloc(3), 0, 4), /stays in its buffer/);
   assert.throws(() => new Reader(Buffer.alloc(3), 2, 1), /stays in its buffer/);
 });

@@ -30,7 +30,7 @@ type ReadMode = "strict" | "known" | "committed";
 const startOfGroup = 3;
 const endOfGroup = 4;
 
-/** Positions of unknown fields: start and end of each run, in turn. */
+/** Positions of unknown fields: start and end of each run, alternating. */
 export type UnknownRuns = number[];
 
 /**
@@ -46,7 +46,7 @@ export class Reader {
   /** Whether any unknown field was skipped. */
   hasSkipped = false;
   #mode: ReadMode = "strict";
-  /** Reads the recursive fields that were put off. */
+  /** Reads the recursive fields that were deferred. */
   #deferred: (() => void)[] | undefined;
   #depth = 0;
   #tagAt = 0;
@@ -88,7 +88,7 @@ export class Reader {
     return message;
   }
 
-  /** The outermost message stays strict: that tells the two kinds of log entries apart. */
+  /** The outermost message stays strict: that distinguishes the two kinds of log entries. */
   get #isLenient(): boolean {
     return this.#mode === "committed" && this.#depth > 0;
   }

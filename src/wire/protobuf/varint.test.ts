@@ -44,7 +44,7 @@ test("safe integers are written as defined, at every boundary and at random", ()
   fc.assert(fc.property(fc.maxSafeInteger(), check));
 });
 
-test("numbers that are not safe integers are refused", () => {
+test("numbers that are not safe integers are rejected", () => {
   for (const value of [2 ** 53, -(2 ** 53), 1.5, Number.NaN, Number.POSITIVE_INFINITY]) {
     assert.throws(() => sizeVarint(value), /safe integer/);
     assert.throws(() => writeVarintBefore(value, Buffer.alloc(10), 10), /safe integer/);
@@ -66,7 +66,7 @@ test("written numbers are read back, at every boundary", () => {
   }
 });
 
-test("numbers are read if they are safe integers and refused otherwise, at every boundary", () => {
+test("numbers are read if they are safe integers and rejected otherwise, at every boundary", () => {
   const limit = BigInt(Number.MAX_SAFE_INTEGER);
   for (const edge of edges) {
     const bytes = reference(edge);

@@ -1,4 +1,4 @@
-// A varint is a 64-bit integer in groups of seven bits, least significant first, one group a byte; the top bit of a
+// A varint is a 64-bit integer in groups of seven bits, least significant first, one group per byte; the top bit of a
 // byte says that another follows. Negative integers are their 64-bit two's complement and so take ten bytes.
 //
 // Functions whose names end in Before write so that the last byte lands just before `end`, and return the position of
@@ -29,7 +29,7 @@ export function sizeVarint(value: number): number {
   return value < 0 ? 10 : sizeWords(value >>> 0, Math.floor(value / twoTo32));
 }
 
-/** Length of `value` as a varint. Signed or unsigned, 64 bits; more bits are a bug of the caller. */
+/** Length of `value` as a varint. Signed or unsigned, 64 bits; more bits are a caller bug. */
 export function sizeVarint64(value: bigint): number {
   signed[0] = value;
   return sizeWords(words[lowWord]!, words[highWord]!);

@@ -70,7 +70,7 @@ test("tokens and metadata go with the call, other headers do not", async () => {
   assert.deepEqual(heard, ["grpcgateway-accept=", "authorization=Bearer x", "hasleader=true"]);
 });
 
-test("a client certificate with a name is refused while authentication is enabled", async () => {
+test("a client certificate with a CN is rejected while authentication is enabled", async () => {
   const named = { isTls: true, peer: peerNamed("root") };
   assert.equal((await setUp().ask("{}", named)).status, 200);
   const { ask } = setUp({ isAuthEnabled: true });
@@ -97,7 +97,7 @@ test("a method that the server does not have is not implemented", async () => {
   assert.deepEqual(shown(await ask("{}", { path })), [501, '{"code":12,"message":"Not Implemented"}']);
 });
 
-test("a large response counts until it is released, even if its body is never read", async () => {
+test("a large response counts against the budget until it is released, even if its body is never read", async () => {
   const { ask } = setUp({ valueBytes: 100_000 });
   const responses = await Promise.all([ask("{}"), ask("{}"), ask("{}")]);
   assert.deepEqual(

@@ -57,7 +57,10 @@ function findStatus(error: unknown): Pick<StatusError, "code" | "message"> | und
   return undefined;
 }
 
-/** The gateway ignores names in certificates. Upstream refuses such requests, so that nobody relies on the name. */
+/**
+ * The gateway ignores the CN of a client certificate. Upstream rejects such requests, so that no client relies on the
+ * CN.
+ */
 function rejectCertificate({ isTls, peer }: HttpRequest, { isAuthEnabled }: GatewayOptions): HttpResponse | undefined {
   if (!isTls || !isAuthEnabled() || !peer.certificate()?.subject?.CN) return undefined;
   return textResponse(
@@ -224,7 +227,7 @@ function errorLine(error: StatusError): string {
 /** `Grpc-Metadata-X: y` becomes the metadata `x: y`. */
 function metadataOf({ headers }: HttpRequest): Metadata {
   const prefix = "grpc-metadata-";
-  // Marks the call as coming from a gateway, like upstream's: then the name in the certificate is not a user.
+  // Marks the call as coming from a gateway, like upstream's: then the certificate's CN is not used as the user.
   const accept = { name: "grpcgateway-accept", value: headers.get("accept") ?? "" };
   const fields: HeaderField[] = [{ ...accept, flaw: undefined }];
   for (const [name, value] of headers) {

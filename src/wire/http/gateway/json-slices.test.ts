@@ -42,7 +42,7 @@ test("encoding a long list yields every few hundred items", async () => {
   assert.ok(clock.yields >= items / 500, `${clock.yields} yields`);
 });
 
-test("a text can be interrupted after each of its pieces, even an empty one", async () => {
+test("text output can be interrupted after each of its pieces, even an empty one", async () => {
   const clock = new SliceMeter();
   function* pieces(): Generator<string> {
     for (let n = 0; n < 100; n++) {

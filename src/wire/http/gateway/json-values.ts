@@ -3,7 +3,7 @@ import type { Clock } from "../../../platform/base/index.ts";
 import { StatusCode, StatusError } from "../../grpc/index.ts";
 import { ValueScanner } from "../../json/index.ts";
 
-/** Bytes scanned per turn of the event loop. */
+/** Bytes scanned per event loop tick. */
 const sliceBytes = 64 * 1024;
 
 interface ValueOptions {

@@ -19,7 +19,7 @@ test("a request with more list items than its message could hold is rejected whi
 test("only two large requests are decoded at a time", async () => {
   const manual = new ManualClock();
   let [nowMs, paused, pausedMax] = [0, 0, 0];
-  // Time passes at every reading of the clock, so each decoder pauses at every step.
+  // The clock advances on every read, so each decoder pauses at every step.
   const clock = Object.assign(new ManualClock(), {
     monotonicMs: () => ++nowMs * 10,
     async yield() {

@@ -5,7 +5,7 @@ import type { AnyCodec } from "../../protobuf/index.ts";
 import { turnMs } from "../limits.ts";
 import { textInTurns } from "../text-in-turns.ts";
 
-/** Runs a generator to its end, with pauses for other work. */
+/** Runs a generator to completion, yielding to the event loop periodically. */
 export async function unhurried<Result>(work: Generator<unknown, Result>, clock: Clock): Promise<Result> {
   let sinceMs = clock.monotonicMs();
   for (let step = work.next(); ; step = work.next()) {
