@@ -139,7 +139,7 @@ test("a write that an isolated leader accepted is executed after another leader 
   }
 });
 
-test("an isolated member answers neither writes nor reads, and says why", async (t) => {
+test("an isolated member serves neither writes nor reads, and says why", async (t) => {
   const cluster = await Cluster.start(t);
   const cut = cluster.followers[0]!;
   cluster.network.isolated.add(cut.id);
@@ -160,7 +160,7 @@ test("a leader whose disk stalls transfers leadership before an election timeout
     await clock.advance(5);
   }
   assert.ok(clock.monotonicMs() - startMs < options.electionTimeoutMs, "nobody had to time out");
-  assert.match(slow.slowness ?? "", /a write to the log takes \d+ ms/);
+  assert.match(slow.slowness ?? "", /a WAL write has been pending for \d+ ms/);
   await cluster.put(cluster.leader, "meanwhile", "1");
   stall.resolve(undefined);
   await write;
@@ -171,7 +171,7 @@ test("a leader whose disk stalls transfers leadership before an election timeout
   assert.equal(await cluster.get(slow, "meanwhile"), "1");
 });
 
-test("a leader whose process ended is replaced before an election timeout, and requests sent to it fail then", async (t) => {
+test("a leader whose process exited is replaced before an election timeout, and requests sent to it fail then", async (t) => {
   const cluster = await Cluster.start(t);
   const { leader: old, followers, clock } = cluster;
   const startMs = clock.monotonicMs();

@@ -19,7 +19,7 @@ function startQuestions(leader = 0n) {
     here: async () => (raft.leader === ownId ? "own answer" : undefined),
     there: async (member) => {
       asked.push(member);
-      const response = responses.shift() ?? new Error("no answer");
+      const response = responses.shift() ?? new Error("no response");
       if (response instanceof Error) throw response;
       return response;
     },
@@ -33,13 +33,13 @@ function startQuestions(leader = 0n) {
   return { clock, asked, answers: responses, elect, ask: () => questions.ask(question) };
 }
 
-test("the leader answers its own questions", async () => {
+test("the leader serves its own requests locally", async () => {
   const { asked, ask } = startQuestions(ownId);
   assert.equal(await ask(), "own answer");
   assert.deepEqual(asked, []);
 });
 
-test("the current leader is asked again until it answers", async () => {
+test("a request is retried at the current leader until it responds", async () => {
   const { clock, asked, answers: responses, elect, ask } = startQuestions(2n);
   responses.push(new Error("connection refused"), etcdError("NotLeader"), "its answer");
   const response = ask();
@@ -52,7 +52,7 @@ test("the current leader is asked again until it answers", async () => {
   assert.deepEqual(asked, [2n, 2n, 3n]);
 });
 
-test("a member that becomes the leader meanwhile answers itself", async () => {
+test("a member that becomes the leader meanwhile serves the request locally", async () => {
   const { clock, elect, ask } = startQuestions();
   const response = ask();
   await clock.yield();
@@ -63,14 +63,14 @@ test("a member that becomes the leader meanwhile answers itself", async () => {
   assert.equal(await response, "own answer");
 });
 
-test("a question that the leader refuses is not repeated", async () => {
+test("a request that the leader rejects is not retried", async () => {
   const { asked, answers: responses, ask } = startQuestions(2n);
   responses.push(etcdError("LearnerNotReady"));
   await assert.rejects(ask(), { kind: "LearnerNotReady" });
   assert.deepEqual(asked, [2n]);
 });
 
-test("without a leader, or without its answer, a question times out", async () => {
+test("without a leader, or without its response, a request times out", async () => {
   const alone = startQuestions();
   const unanswered = assert.rejects(alone.ask(), { kind: "NoLeader" });
   await alone.clock.yield();

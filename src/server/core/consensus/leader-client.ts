@@ -5,7 +5,7 @@ import type { LeaderWatch } from "./leader-watch.ts";
 export interface Question<Response> {
   /** Describes the request, for messages. */
   readonly what: string;
-  /** The answer if this member is the leader; undefined if it is not. */
+  /** Serves the request locally if this member is the leader; otherwise returns undefined. */
   here(): Promise<Response | undefined>;
   there(leader: bigint): Promise<Response>;
   /** Whether the error is the leader's response. Other errors are retried. */
@@ -24,7 +24,7 @@ interface Deps {
 /** Delay before a retry when the leader does not respond or has changed (etcd: 50 ms). */
 const retryMs = 50;
 
-/** Asks the current leader, which may be this member. */
+/** Sends requests to the current leader, which may be this member. */
 export class LeaderClient {
   readonly #deps: Deps;
 
@@ -59,7 +59,7 @@ export class LeaderClient {
       return await question.there(leader);
     } catch (error) {
       if (error instanceof EtcdError && question.isFinal(error)) throw error;
-      this.#deps.logger.debug("the leader did not answer, trying again", {
+      this.#deps.logger.debug("the leader did not respond; retrying", {
         what: question.what,
         leader: leader.toString(16),
         error: error instanceof Error ? error.message : String(error),

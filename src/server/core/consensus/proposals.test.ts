@@ -28,7 +28,7 @@ function startProposals() {
   return { clock, proposals, propose, lost };
 }
 
-test("a leader's proposal is only answered by the entry with its index and term", async () => {
+test("a leader's proposal is only resolved by the entry with its index and term", async () => {
   const { proposals, propose, lost } = startProposals();
   const { proposal, answer: response } = propose();
   proposals.logged(proposal, { index: 5, term: 2 });
@@ -85,7 +85,7 @@ test("a proposal that waited for a leader keeps its deadline", async () => {
   await late;
 });
 
-test("proposals sent to a lost leader are given up once an entry of the next term is applied", async () => {
+test("proposals sent to a lost leader fail once an entry of the next term is applied", async () => {
   const { clock, proposals, propose } = startProposals();
   const [answered, lost, later] = [propose(), propose(), propose()];
   proposals.forwarded(answered.proposal);

@@ -25,7 +25,7 @@ interface Logged {
 
 interface ProposalsOptions {
   readonly clock: Clock;
-  /** The error for a request, started at this time, that was not answered in time. */
+  /** The error for a request, started at this time, that timed out. */
   timeoutError(startedMs: MonotonicMs): EtcdError;
   /** The proposal's entry will never be committed: another one has replaced it. It may be proposed again. */
   lost(proposal: Proposal): void;
@@ -104,7 +104,7 @@ export class Proposals {
     return waiting;
   }
 
-  /** The proposal of this leader's committed entry; the caller must answer it. */
+  /** The proposal of this leader's committed entry; the caller must settle it. */
   take(entry: { readonly index: number; readonly term: number }): Proposal | undefined {
     const logged = this.#byIndex.get(entry.index);
     if (logged === undefined) return undefined;
@@ -120,7 +120,7 @@ export class Proposals {
     return this.#byId.size > 0;
   }
 
-  /** The proposal with this id that was sent to a leader; the caller must answer it. */
+  /** The proposal with this id that was sent to a leader; the caller must settle it. */
   takeForwarded(id: bigint): Proposal | undefined {
     const proposal = this.#byId.get(id);
     if (proposal === undefined) return undefined;

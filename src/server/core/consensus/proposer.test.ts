@@ -65,7 +65,7 @@ function startProposer() {
 
 const rejectedWith = (text: string) => ({ message: `etcdserver: ${text}` });
 
-test("a request in the log is answered by the entry at its index", async () => {
+test("a request in the log is resolved by the entry at its index", async () => {
   const { deps, proposer, proposals } = startProposer();
   deps.next = { kind: "accepted", index: 5, term: 1 };
   const response = proposer.request(put);
@@ -73,7 +73,7 @@ test("a request in the log is answered by the entry at its index", async () => {
   assert.equal(await response, "done");
 });
 
-test("an exception in the consensus core stops the member, not only the request", async () => {
+test("an exception in the raft node stops the member, not only the request", async () => {
   const { raft, proposer, failures } = startProposer();
   const broken = new Error("broken");
   raft.propose = () => {
@@ -83,7 +83,7 @@ test("an exception in the consensus core stops the member, not only the request"
   assert.deepEqual(failures, [broken]);
 });
 
-test("a request larger than the limit is refused and not proposed", async () => {
+test("a request larger than the limit is rejected and not proposed", async () => {
   const { proposer, proposed } = startProposer();
   const request = etcdserverpb.PutRequest.create({ value: Buffer.alloc(1_001) });
   await assert.rejects(proposer.request({ put: request }), rejectedWith("request is too large"));
@@ -120,7 +120,7 @@ test("a request that finds no leader in time fails and is counted", async () => 
   assert.equal(proposals.failed, 1);
 });
 
-test("a request sent to the leader is only answered by the entry with its id", async () => {
+test("a request sent to the leader is only resolved by the entry with its id", async () => {
   const { deps, proposer, proposals, proposed } = startProposer();
   deps.next = { kind: "forwarded", to: 2n };
   const response = proposer.request(put);
@@ -160,14 +160,14 @@ test("while the disk is full nothing is proposed", async () => {
   assert.equal(proposed.length, 0);
 });
 
-test("a leader that is far behind in applying refuses requests", async () => {
+test("a leader that is far behind in applying rejects requests", async () => {
   const { deps, proposer } = startProposer();
   deps.role = "leader";
   deps.committed = applyLagEntriesMax + 1;
   await assert.rejects(proposer.request(put), rejectedWith("too many requests"));
 });
 
-test("a stop fails waiting requests and refuses new ones", async () => {
+test("a stop fails waiting requests and rejects new ones", async () => {
   const { deps, proposer } = startProposer();
   deps.next = { kind: "accepted", index: 1, term: 1 };
   const response = assert.rejects(proposer.request(put), rejectedWith("server stopped"));

@@ -21,7 +21,7 @@ interface ProposerDeps {
   readonly clock: Clock;
   readonly requestBytesMax: number;
   readonly timeoutMs: number;
-  /** Why nothing can be made durable at the moment: then nothing is proposed. */
+  /** Why writes cannot be persisted right now. While set, nothing is proposed. */
   diskTrouble(): string | undefined;
   /** Whether all members of the cluster can apply such a request. */
   isKnownToAll(fields: Fields): boolean;
@@ -41,7 +41,7 @@ export class Proposer {
 
   /**
    * @param who - the identity whose permissions are checked when the request is applied
-   * @throws {EtcdError} the client's error if the request is not accepted, refused when applied, or times out.
+   * @throws {EtcdError} the client's error if the request is not accepted, rejected when applied, or times out.
    */
   request<Asked extends Fields>(fields: Asked, who: Identity = nobody): Promise<ResultOf<keyof Asked & RequestKind>> {
     return this.#request(fields, { asLeader: false, who });

@@ -19,7 +19,7 @@ import { RaftLoop } from "./raft-loop.ts";
 const nobody = (): void => undefined;
 const logger: Logger = { debug: nobody, info: nobody, warn: nobody, error: nobody };
 
-/** A log whose writes complete when the test says so. */
+/** A WAL whose writes are completed by the test. */
 class HeldLog {
   /** Indexes of the entries of each append, in order. */
   readonly appends: number[][] = [];
@@ -155,7 +155,7 @@ test("nothing is committed before it is durable", async () => {
   assert.deepEqual(committed, [1, 2]);
 });
 
-test("a full disk is reported once, retried every second, and reported as over after the write", async () => {
+test("a full disk is reported once, retried every second, and reported as resolved after the write", async () => {
   const { clock, loop, log, propose, committed, troubles } = await startLeader();
   propose();
   await turn();
@@ -212,7 +212,7 @@ test("a stop waits for the write in flight and starts no other", async () => {
   assert.deepEqual(committed, [1], "what became durable is applied by the next start");
 });
 
-test("a stop with a full disk ends the retries", async () => {
+test("a stop with a full disk cancels the retries", async () => {
   const { clock, log, loop, propose } = await startLeader();
   propose();
   await turn();
@@ -241,7 +241,7 @@ function fromLeader(fields: Partial<Message>): Message {
 const metadata = { index: 10, term: 2, confState: { ...emptyConfState, voters: [1n, 2n, 3n] } };
 const snapshot = { data: Buffer.alloc(0), metadata };
 
-test("a leader's snapshot is saved, marked in the log, applied to the state, and only then acknowledged", async () => {
+test("a leader's snapshot is saved, marked in the WAL, applied to the state, and only then acknowledged", async () => {
   const { raft, loop, log, steps, committed } = startLoop();
   raft.step(fromLeader({ type: MessageType.snap, snapshot }));
   loop.poke();
@@ -376,7 +376,7 @@ test("an append carries the commit index, and no separate message follows", asyn
   assert.deepEqual(tellings, ["2: 4", "3: 4"]);
 });
 
-test("a follower whose client waits is answered without delay", async () => {
+test("a follower whose client waits gets the commit index without delay", async () => {
   const { hear, propose, store, tellings } = await startLeaderOfThree();
   const entries = [{ term: 0, index: 0, type: 0, data: Buffer.from("x") }] as const;
   await hear({ type: MessageType.prop, from: 3n, term: 0, entries });

@@ -16,23 +16,25 @@ import { isNoSpace } from "./full-disk.ts";
 interface RaftLoopOutputs {
   /** Sends messages to other members; may drop them. */
   send(messages: readonly Message[]): void;
-  /** Sends a message with a snapshot. The result must be reported to the core in any case. */
+  /** Sends a message with a snapshot. The result must be reported to the raft node in any case. */
   sendSnapshot(message: Message): void;
   /**
-   * Makes a snapshot from the leader durable, and its mark in the log; the commit index that covers it follows. Called
-   * again, like `restoreSnapshot`, if the disk was full.
+   * Makes a snapshot from the leader durable, and its snapshot record in the WAL; the commit index that covers it
+   * follows. Called again, like `restoreSnapshot`, if the disk was full.
    */
   saveSnapshot(snapshot: Snapshot): Promise<void>;
   /** Replaces the state by a durable snapshot; no later entry is committed before. */
   restoreSnapshot(snapshot: Snapshot): Promise<void>;
   /** Entries to apply, in order, without gaps or repeats. */
   commit(entries: readonly Entry[]): void;
-  /** A linearizable read may be answered once `index` is applied. */
+  /** A linearizable read may be served once `index` is applied. */
   readAt(index: number, context: Buffer): void;
   roleChanged(state: SoftState): void;
-  /** The disk is full, or (undefined) has room again. Nothing is acknowledged meanwhile; earlier entries are safe. */
+  /**
+   * The disk is full, or (undefined) has free space again. Nothing is acknowledged meanwhile; earlier entries are safe.
+   */
   diskFull(error: Error | undefined): void;
-  /** The log cannot be trusted any more: nothing will be acknowledged until a restart. */
+  /** The WAL cannot be trusted any more: nothing will be acknowledged until a restart. */
   diskFailed(error: unknown): void;
 }
 
@@ -48,15 +50,14 @@ const diskRetryMs = 1_000;
 
 type State =
   | { readonly kind: "running" }
-  /** The write in flight met a full disk and will be retried. */
+  /** The write in flight hit a full disk and will be retried. */
   | { readonly kind: "full"; readonly retry: Timer }
   | { readonly kind: "failed" }
   | { readonly kind: "stopped" };
 
 /**
- * Carries out the decisions of the consensus core. One write to the log is in flight at a time; everything proposed
- * meanwhile goes into the next one (group commit), while messages to followers are sent without waiting for the local
- * disk.
+ * Carries out the decisions of the raft node. One WAL write is in flight at a time; everything proposed meanwhile goes
+ * into the next one (group commit), while messages to followers are sent without waiting for the local disk.
  */
 export class RaftLoop {
   readonly #deps: RaftLoopDeps;
@@ -67,16 +68,16 @@ export class RaftLoop {
   #writingSinceMs: MonotonicMs | undefined;
   #writesBegun = 0;
   #isWriting = false;
-  /** Runs while some followers have not been told the commit index. */
+  /** Runs while some followers have not been sent the commit index. */
   #commitTimer: Timer | undefined;
-  /** All followers were told that the log is committed up to here. */
+  /** All followers have been sent this commit index. */
   #toldIndex = 0;
 
   constructor(deps: RaftLoopDeps) {
     this.#deps = deps;
   }
 
-  /** Call this before the first turn: the outputs themselves need the loop. */
+  /** Call this before the first iteration: the outputs themselves need the loop. */
   connect(outputs: RaftLoopOutputs): void {
     this.#outputs = outputs;
   }
@@ -88,13 +89,13 @@ export class RaftLoop {
 
   /**
    * Number of the write in flight, which stays the same for retries; undefined if there is none. Everything that
-   * reached the core before it began is in it, or in an earlier one.
+   * reached the raft node before it began is in it, or in an earlier one.
    */
   get writeUnderWay(): number | undefined {
     return this.#isWriting ? this.#writesBegun : undefined;
   }
 
-  /** Call this after any input to the core. All input of one turn of the event loop is handled together. */
+  /** Call this after any input to the raft node. All input of one event loop tick is handled together. */
   poke(): void {
     if (this.#turnDue || !this.#isAlive()) return;
     this.#turnDue = true;
@@ -104,12 +105,12 @@ export class RaftLoop {
     });
   }
 
-  /** Like `poke`, but within this call: for input that a reader in the same turn of the event loop must not miss. */
+  /** Like `poke`, but within this call: for input that a reader in the same event loop tick must not miss. */
   run(): void {
     if (this.#isAlive()) this.#turn();
   }
 
-  /** Runs no more turns; resolves once the write in flight is done. */
+  /** Runs no more iterations; resolves once the write in flight is done. */
   async stop(): Promise<void> {
     if (this.#state.kind === "full") this.#state.retry.cancel();
     this.#state = { kind: "stopped" };
@@ -125,7 +126,7 @@ export class RaftLoop {
     const { raft } = this.#deps;
     const { committedIndex } = raft;
     // If nothing more is in progress there may be no append for long, and followers' readers would miss the last write.
-    // All followers are told at once: a client that gets its response from one member may then read from another.
+    // All followers are notified at once: a client that gets its response from one member may then read from another.
     if (committedIndex === raft.lastIndex && committedIndex > this.#toldIndex) {
       this.#toldIndex = committedIndex;
       raft.tellCommit();
@@ -143,7 +144,7 @@ export class RaftLoop {
     while (this.#isAlive() && raft.hasReady()) this.#handle(raft.ready());
   }
 
-  /** Sends the commit index soon to followers that were not told, unless an append carries it before. */
+  /** Sends the commit index soon to followers that lack it, unless an append carries it first. */
   #mindCommit(): void {
     const { raft, clock } = this.#deps;
     const isOwed = this.#isAlive() && raft.owesCommit;
@@ -194,7 +195,7 @@ export class RaftLoop {
     this.#written(ready);
   }
 
-  /** After a crash before the last step the log begins with the snapshot: the next start completes that step. */
+  /** After a crash before the last step the log begins with the snapshot: the next startup completes that step. */
   async #append({ entries, hardState, snapshot }: Ready): Promise<void> {
     const { wal, clock } = this.#deps;
     if (snapshot !== undefined) await this.#outputs.saveSnapshot(snapshot);
@@ -205,8 +206,8 @@ export class RaftLoop {
       this.#writingSinceMs = undefined;
     }
     if (snapshot === undefined) return;
-    // The snapshot's mark only counts up to the commit index. Otherwise the next start would find a store whose voters
-    // are not in the log.
+    // The WAL's snapshot record is only valid up to the commit index. Otherwise the next startup would find a store
+    // whose voters are not in the log.
     await wal.sync();
     await this.#outputs.restoreSnapshot(snapshot);
   }
@@ -225,7 +226,7 @@ export class RaftLoop {
     this.#outputs.diskFailed(error);
   }
 
-  /** After a full disk the core still expects the same data to be written: the same Ready is appended again. */
+  /** After a full disk the raft node still expects the same data to be written: the same Ready is appended again. */
   async #retry(ready: Ready): Promise<void> {
     try {
       await this.#deps.wal.recover();
@@ -246,7 +247,7 @@ export class RaftLoop {
     this.#isWriting = false;
     raft.persisted(ready);
     this.#send(ready.messages);
-    // Continue in the turn in which the write completed: waiting for another one would only add latency.
+    // Continue in the tick in which the write completed: waiting for another one would only add latency.
     this.#turn();
   }
 }

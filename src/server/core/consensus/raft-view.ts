@@ -7,7 +7,7 @@ import type { OpenedLog } from "./opened-log.ts";
 import type { RaftLoop } from "./raft-loop.ts";
 import type { ReadIndexSource } from "./read-barrier.ts";
 
-/** A member's consensus core as seen from outside. */
+/** A member's raft node as seen from outside. */
 export interface RaftView {
   readonly term: number;
   readonly leader: bigint;
@@ -20,7 +20,7 @@ export interface RaftView {
   readonly confState: ConfState;
 }
 
-/** The consensus core, started from the log. A tick is one heartbeat interval. */
+/** The raft node, started from the log. A tick is one heartbeat interval. */
 export function createRaft(
   options: MemberOptions,
   { log, random, logger }: { readonly log: OpenedLog; readonly random: Random; readonly logger: Logger },

@@ -58,7 +58,7 @@ test("a confirmed read waits until its index is applied", async () => {
   await read;
 });
 
-test("an unanswered round is repeated, and readers time out", async () => {
+test("a round without a response is retried, and readers time out", async () => {
   const { barrier, asked, clock } = setUp();
   const read = assert.rejects(barrier.wait()!, /request timed out/);
   await clock.advance(7500);
@@ -69,7 +69,7 @@ test("an unanswered round is repeated, and readers time out", async () => {
   assert.equal(clock.pendingTimers, 0);
 });
 
-test("answers of an old leader are ignored, and its readers ask the new one", async () => {
+test("responses of an old leader are ignored, and its readers retry with the new one", async () => {
   const { barrier, asked } = setUp();
   const read = barrier.wait();
   barrier.leaderChanged();

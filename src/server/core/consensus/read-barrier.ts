@@ -1,12 +1,12 @@
 import { type Clock, etcdError, type Timer } from "../../../platform/base/index.ts";
 import type { ReadIndexResult } from "../../../raft/index.ts";
 
-/** The consensus core's functions for linearizable reads. */
+/** The raft node's functions for linearizable reads. */
 export interface ReadIndexSource {
   /** True if the commit index can be used directly: the leader is the only voter, and has committed in its term. */
   readonly leadsAlone: boolean;
   readonly committed: number;
-  /** Requests a confirmed index; the answer is passed to `ReadBarrier.confirmed` with the same context. */
+  /** Requests a confirmed index; the response is passed to `ReadBarrier.confirmed` with the same context. */
   readIndex(context: Buffer): ReadIndexResult;
 }
 
@@ -21,7 +21,7 @@ interface Round {
   readonly waiters: Waiter[];
 }
 
-/** Interval at which an unanswered round is repeated (etcd: readIndexRetryTime). */
+/** Interval at which a round without a response is retried (etcd: readIndexRetryTime). */
 const retryMs = 500;
 /** Reads that may wait for a confirmation or for being applied; above it clients get "too many requests". */
 const waitersMax = 100_000;
@@ -52,7 +52,7 @@ export class ReadBarrier {
       readonly clock: Clock;
       readonly timeoutMs: number;
       readonly applied: number;
-      /** Unique in the cluster: identifies the answer. */
+      /** Unique in the cluster: identifies the response. */
       nextId(): bigint;
     },
   ) {
@@ -95,7 +95,7 @@ export class ReadBarrier {
     });
   }
 
-  /** A quorum has confirmed: reads of this round may be answered once `index` is applied. */
+  /** A quorum has confirmed: reads of this round may be served once `index` is applied. */
   confirmed(index: number, context: Buffer): void {
     const round = this.#round;
     if (round === undefined || !round.context.equals(context)) return;
@@ -113,8 +113,8 @@ export class ReadBarrier {
   }
 
   /**
-   * A round requested from an old leader will not be answered: its readers, which have not read anything yet, ask the
-   * new one. (etcd fails them with "leader changed"; asking again is just as safe.)
+   * A round requested from an old leader gets no response: its readers, which have not read anything yet, retry with
+   * the new one. (etcd fails them with "leader changed"; retrying is just as safe.)
    */
   leaderChanged(): void {
     this.#next = [...(this.#round?.waiters ?? []), ...this.#next];

@@ -18,7 +18,7 @@ function peerHash(fields: Partial<PeerHash> = {}): PeerHash {
   return { hash: 7, compactRevision: 5, revision: 20, ...fields };
 }
 
-/** Member 1 asks members 2 and 3, which give the same answers at every revision except those in `answers`. */
+/** Member 1 queries members 2 and 3, which give the same responses at every revision except those in `responses`. */
 function startSources(responses: Record<number, PeerHash | Error> = {}) {
   const lines: string[] = [];
   const tell = (message: string): void => void lines.push(message);
@@ -62,7 +62,7 @@ test("a member with different data at the same revisions may not start", async (
   await assert.rejects(checkInitially(deps), { message: "1 found data inconsistency with peers" });
 });
 
-test("at the start, members that cannot be compared are skipped", async () => {
+test("at startup, members that cannot be compared are skipped", async () => {
   const { deps, lines } = startSources({ 2: peerHash({ hash: 8, compactRevision: 4 }), 3: etcdError("FutureRev") });
   await checkInitially(deps);
   assert.ok(lines.includes("found different compact revision values from remote peer"));
@@ -81,7 +81,7 @@ for (const { name, answer: response, own = [], corrupt } of [
   { name: "an own hash that changed", answer: peerHash(), own: [hashAt(20), hashAt(20, { hash: 9 })], corrupt: true },
   { name: "a local hash of more data", answer: peerHash(), own: [hashAt(20), hashAt(21, { hash: 9 })], corrupt: false },
 ]) {
-  test(`the periodic check takes ${name} for ${corrupt ? "corruption" : "health"}`, async () => {
+  test(`the periodic check treats ${name} as ${corrupt ? "corruption" : "health"}`, async () => {
     const { deps, own: hashes } = startSources({ 2: response });
     hashes.push(...own);
     assert.equal(await checkPeriodically(deps), corrupt);

@@ -16,7 +16,7 @@ const reasons: Partial<Record<EtcdError["kind"], string>> = {
 
 /**
  * Compares this member's data with the others' before it serves clients (`--experimental-initial-corrupt-check`).
- * Members that do not answer are skipped, and so are those compacted at another revision.
+ * Members that do not respond are skipped, and so are those compacted at another revision.
  * @throws {Error} if a member has different data
  */
 export async function checkInitially(deps: InitialCheckDeps): Promise<void> {

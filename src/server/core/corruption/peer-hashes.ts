@@ -12,7 +12,7 @@ export interface PeerHashResponse {
   readonly answer: PeerHash | Error;
 }
 
-/** Asks all other members concurrently. */
+/** Queries all other members concurrently. */
 export function hashesOfPeers(
   { ownId, cluster, queries }: HashSources,
   revision: number,

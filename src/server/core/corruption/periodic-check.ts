@@ -12,7 +12,7 @@ export interface PeriodicCheckDeps extends HashSources {
 
 /**
  * The leader compares its data with the others' (`--experimental-corrupt-check-time`). Its own is hashed before and
- * after the others are asked: they may be behind it, never ahead.
+ * after the others are queried: they may be behind it, never ahead.
  * @returns whether there is a mismatch
  */
 export async function checkPeriodically(deps: PeriodicCheckDeps): Promise<boolean> {

@@ -1,6 +1,6 @@
 import type { Logger } from "../../../platform/base/index.ts";
 
-/** Why writes cannot become durable, by the part that noticed it. */
+/** Why writes cannot be persisted, by the component that detected it. */
 export class DiskState {
   readonly #logger: Logger;
   readonly #troubles = new Map<"log" | "store" | "state", string>();
@@ -9,20 +9,20 @@ export class DiskState {
     this.#logger = logger;
   }
 
-  /** Why nothing can be made durable at the moment; undefined if it can. */
+  /** Why writes cannot be persisted right now; undefined if they can. */
   get trouble(): string | undefined {
     return this.#troubles.values().next().value;
   }
 
-  /** The disk used by this part is full or, without an error, has room again. */
+  /** The disk used by this component is full or, without an error, has free space again. */
   full(part: "log" | "store", error: Error | undefined): void {
     if (error === undefined) {
       this.#troubles.delete(part);
-      this.#logger.warn("the disk has room again: writes are accepted", { part });
+      this.#logger.warn("the disk has free space again: writes are accepted", { part });
       return;
     }
     this.#troubles.set(part, error.message);
-    this.#logger.error("the disk is full: no write is taken until there is room", { part, error: error.message });
+    this.#logger.error("the disk is full: writes are rejected until space is freed", { part, error: error.message });
   }
 
   /** State or disk cannot be trusted any more. Permanent. */

@@ -31,7 +31,7 @@ test("an idle member counts as alive", async () => {
   assert.deepEqual(complaints, []);
 });
 
-test("entries that are committed but not applied for too long are noticed", async () => {
+test("entries that are committed but not applied for too long are detected", async () => {
   const { clock, work, liveness, complaints } = watched();
   assert.equal(liveness.isAlive(), true);
   work.committedIndex = 20;
@@ -39,7 +39,7 @@ test("entries that are committed but not applied for too long are noticed", asyn
   assert.equal(liveness.isAlive(), true);
   await clock.advance(1);
   assert.equal(liveness.isAlive(), false);
-  assert.deepEqual(complaints, ["the member stands still"]);
+  assert.deepEqual(complaints, ["the member is stalled"]);
 });
 
 test("a member that makes progress within one long entry counts as alive", async () => {
@@ -66,7 +66,7 @@ test("a member that applies slowly, or continues after a stall, counts as alive"
   assert.equal(liveness.isAlive(), true);
 });
 
-test("a write to the log that never ends is noticed", async () => {
+test("a WAL write that never completes is detected", async () => {
   const { clock, work, liveness } = watched();
   work.writingSinceMs = clock.monotonicMs();
   await clock.advance(walWriteMaxMs);

@@ -7,13 +7,13 @@ export interface WorkInProgress {
   readonly appliedIndex: number;
   /** Increases while a long entry is applied. Restarting the member would only start that entry again. */
   readonly appliedSteps: number;
-  /** When the log's write in progress began; undefined if there is none. */
+  /** When the WAL write in progress began; undefined if there is none. */
   readonly writingSinceMs: MonotonicMs | undefined;
 }
 
 /**
- * Notices a member that is stuck although its event loop runs: committed entries are not applied, or a write to the log
- * never ends. A full disk does not count: the member waits for room, and serves reads meanwhile.
+ * Detects a member that is stuck although its event loop runs: committed entries are not applied, or a WAL write never
+ * completes. A full disk does not count: the member waits for free space, and serves reads meanwhile.
  */
 export class Liveness {
   readonly #work: WorkInProgress;
@@ -42,7 +42,7 @@ export class Liveness {
     const applyStallMs = nowMs - this.#progressAtMs;
     const walWriteMs = writingSinceMs === undefined ? 0 : nowMs - writingSinceMs;
     if (applyStallMs <= applyStallMaxMs && walWriteMs <= walWriteMaxMs) return true;
-    this.#logger.error("the member stands still", {
+    this.#logger.error("the member is stalled", {
       "committed-index": committedIndex,
       "applied-index": appliedIndex,
       "apply-stall-ms": Math.round(applyStallMs),

@@ -45,7 +45,7 @@ test("a healthy leader stays leader", async () => {
   assert.deepEqual(told, []);
 });
 
-test("a write that takes half an election timeout makes the leader step aside, once", async () => {
+test("a write that takes half an election timeout makes the leader transfer leadership, once", async () => {
   const { clock, deps, care, live, told, handedTo, causes } = patient();
   await live(1_000);
   deps.writingSinceMs = clock.monotonicMs();
@@ -53,14 +53,14 @@ test("a write that takes half an election timeout makes the leader step aside, o
   assert.deepEqual(handedTo, []);
   await live(tickMs);
   assert.deepEqual(handedTo, [2n]);
-  assert.match(care.trouble ?? "", /a write to the log takes 500 ms/);
+  assert.match(care.trouble ?? "", /a WAL write has been pending for 500 ms/);
   await live(5_000);
   assert.deepEqual(handedTo, [2n]);
   assert.deepEqual(causes, ["disk"]);
-  assert.deepEqual(told, ["member is too slow to lead", "leader steps aside"]);
+  assert.deepEqual(told, ["member is too slow to lead", "slow leader is transferring leadership"]);
 });
 
-test("an event loop blocked for half an election timeout makes the leader step aside", async () => {
+test("an event loop blocked for half an election timeout makes the leader transfer leadership", async () => {
   const { clock, care, live, handedTo, causes } = patient();
   await live(1_000);
   await clock.advance(tickMs + electionTimeoutMs / 2);
@@ -69,7 +69,7 @@ test("an event loop blocked for half an election timeout makes the leader step a
   assert.deepEqual(causes, ["event-loop"]);
 });
 
-test("a full disk makes the leader step aside", async () => {
+test("a full disk makes the leader transfer leadership", async () => {
   const { deps, care, live, handedTo } = patient();
   deps.diskTrouble = "no space left on device";
   await live(tickMs);
@@ -87,7 +87,7 @@ test("when the symptom has been gone for long enough the member may lead again",
   assert.notEqual(care.trouble, undefined);
   await live(tickMs);
   assert.equal(care.trouble, undefined);
-  assert.equal(told.at(-1), "member is quick enough to lead again");
+  assert.equal(told.at(-1), "member is fast enough to lead again");
 });
 
 test("a slow follower logs it and has no leadership to transfer", async () => {

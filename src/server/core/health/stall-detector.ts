@@ -6,9 +6,9 @@ interface StallDetectorDeps {
   readonly logger: Logger;
   readonly electionTimeoutMs: number;
   readonly isLeader: boolean;
-  /** When the log's write in progress began; undefined if there is none. */
+  /** When the WAL write in progress began; undefined if there is none. */
   readonly writingSinceMs: MonotonicMs | undefined;
-  /** Why nothing can be made durable at the moment: a full disk. */
+  /** Why writes cannot be persisted right now: a full disk. */
   readonly diskTrouble: string | undefined;
   /** The voter that should lead instead; undefined while no other one could. */
   readonly successor: bigint | undefined;
@@ -24,7 +24,7 @@ type State =
   /** `lastSeenMs`: when the symptom was seen last. */
   | { readonly kind: "unwell"; readonly cause: Cause; readonly symptom: string; readonly lastSeenMs: MonotonicMs };
 
-/** A symptom that was not seen for this long is over. */
+/** The member has recovered once no symptom was seen for this long. */
 export const recoveryMs = 10_000;
 /** Minimum time between two transfers; doubled each time, as the others may not be better. */
 export const pauseMinMs = 30_000;
@@ -72,10 +72,10 @@ export class StallDetector {
     if (diskTrouble !== undefined) return { cause: "disk", symptom: diskTrouble };
     const writingMs = writingSinceMs === undefined ? 0 : nowMs - writingSinceMs;
     if (writingMs >= this.#stallMs) {
-      return { cause: "disk", symptom: `a write to the log takes ${Math.round(writingMs)} ms` };
+      return { cause: "disk", symptom: `a WAL write has been pending for ${Math.round(writingMs)} ms` };
     }
     if (lateMs < this.#stallMs) return undefined;
-    return { cause: "event-loop", symptom: `the member stood still for ${Math.round(lateMs)} ms` };
+    return { cause: "event-loop", symptom: `the event loop was blocked for ${Math.round(lateMs)} ms` };
   }
 
   #fallIll(found: Omit<State & { kind: "unwell" }, "kind">): void {
@@ -91,7 +91,7 @@ export class StallDetector {
 
   #recover(nowMs: MonotonicMs): void {
     if (this.#state.kind === "well" || nowMs - this.#state.lastSeenMs < recoveryMs) return;
-    this.#deps.logger.info("member is quick enough to lead again", { after: this.#state.cause });
+    this.#deps.logger.info("member is fast enough to lead again", { after: this.#state.cause });
     this.#state = { kind: "well" };
   }
 
@@ -100,7 +100,7 @@ export class StallDetector {
     // Act only on a current symptom. Earlier ones were handled when they were seen.
     if (!isLeader || lastSeenMs !== nowMs || successor === undefined) return;
     if (!this.#mayHandOver(nowMs)) return;
-    logger.warn("leader steps aside", { cause, symptom, to: successor.toString(16) });
+    logger.warn("slow leader is transferring leadership", { cause, symptom, to: successor.toString(16) });
     this.#deps.steppedAside(cause);
     this.#deps.handOver(successor);
   }

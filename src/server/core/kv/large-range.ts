@@ -3,7 +3,7 @@ import { type RangeResult, type Steps, shapeInSteps, sortInSteps } from "../../.
 import { type Found, Slicer } from "../../../store/mvcc/index.ts";
 import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
 
-/** Like `shapeRange`, for any number of pairs: in slices, with the event loop free in between. */
+/** Like `shapeRange`, for any number of key-values: in slices, with the event loop free in between. */
 export function shapeLargeRange(request: etcdserverpb.RangeRequest, found: Found, clock: Clock): Promise<RangeResult> {
   return inSlices(shapeInSteps(request, found), new Slicer(clock));
 }

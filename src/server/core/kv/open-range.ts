@@ -4,12 +4,12 @@ import type { Cursor, Found, Payload, Store } from "../../../store/mvcc/index.ts
 import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { shapeLargeRange } from "./large-range.ts";
 
-/** Pairs read before other requests get their turn: about a millisecond's work. */
+/** Key-values read before yielding to other requests: about a millisecond's work. */
 export const sliceRecordsMax = 2_000;
 
 /** A range of any size at the revision when this was created. Compactions wait until it is read or closed. */
 export class OpenRange {
-  /** Number of pairs to read. */
+  /** Number of key-values to read. */
   readonly pairs: number;
   readonly #request: etcdserverpb.RangeRequest;
   readonly #cursor: Cursor;

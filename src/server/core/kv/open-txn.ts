@@ -20,7 +20,7 @@ interface Choice {
 /** A transaction with only ranges, all at the revision when it was opened. */
 export interface OpenTxn {
   readonly revision: number;
-  /** Number of pairs that are still to be read, at most. */
+  /** Number of key-values that are still to be read, at most. */
   readonly pairs: number;
   /** @throws {EtcdError | CompactedError | FutureRevisionError} */
   choose(clock: Clock): Choice | Promise<Choice>;
@@ -29,7 +29,7 @@ export interface OpenTxn {
 }
 
 /**
- * In one turn, so that comparisons and ranges see the same state. "missing": pages that the comparisons read must be
+ * Synchronous, so that comparisons and ranges see the same state. "missing": pages that the comparisons read must be
  * loaded first.
  * @throws {EtcdError | CompactedError | FutureRevisionError}
  */
@@ -74,8 +74,8 @@ class Branch {
 }
 
 /**
- * Compares more keys than one turn of the event loop has time for. The state changes meanwhile, so both branches are
- * opened first.
+ * Compares more keys than one event loop tick has time for. The state changes meanwhile, so both branches are opened
+ * first.
  */
 class LongTxn implements OpenTxn {
   readonly revision: number;

@@ -97,7 +97,7 @@ test("a compaction waits for the parts, but after a release the rest may be comp
   await assert.rejects(released.next(), { kind: "Compacted" });
 });
 
-test("a compacted or future revision is refused at once", async () => {
+test("a compacted or future revision is rejected at once", async () => {
   const store = await filled();
   assert.throws(() => new RangeParts(store, request({ revision: 1n << 40n })), { kind: "FutureRev" });
   store.compact(5);

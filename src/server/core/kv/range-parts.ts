@@ -9,20 +9,21 @@ import {
 } from "../../../store/mvcc/index.ts";
 import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
 
-/** Size of a part: it ends with the pair that exceeds this. */
+/** Size of a part: it ends with the key-value that exceeds this. */
 export const partRecordsMax = 1_000;
 export const partBytes = 256 * 1024;
 
 /**
- * The response to a range in parts, all at one revision, of any size: only one part is in memory. The pairs come in key
- * order; requests that sort or filter are not supported. Compactions keep what is still to be read until `release`.
+ * The response to a range in parts, all at one revision, of any size: only one part is in memory. The key-values come
+ * in key order; requests that sort or filter are not supported. Compactions keep what is still to be read until
+ * `release`.
  */
 export class RangeParts {
   readonly #store: Store;
   readonly #query: RangeQuery;
   readonly #keysOnly: boolean;
   readonly #checkAccess: () => void;
-  /** The fields of the whole response except the pairs. */
+  /** The fields of the whole response except the key-values. */
   readonly #whole: RangeResult;
   #leftCount: number;
   #cursor: Cursor | undefined;

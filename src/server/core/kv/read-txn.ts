@@ -11,7 +11,7 @@ interface TxnReading extends Omit<ReadDeps, "store"> {
 }
 
 /**
- * Answers a transaction with only ranges, without the log: all of them are read at the revision of its comparisons,
+ * Serves a transaction with only ranges, without the log: all of them are read at the revision of its comparisons,
  * however long that takes.
  * @throws {EtcdError | CompactedError | FutureRevisionError}
  */

@@ -4,7 +4,7 @@ import type { Found, Missing, Store } from "../../../store/mvcc/index.ts";
 import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { OpenRange, sliceRecordsMax } from "./open-range.ts";
 
-/** Large ranges read concurrently: each may hold as many pairs as there are keys. */
+/** Large ranges read concurrently: each may hold as many key-values as there are keys. */
 export const largeReadsMax = 8;
 export const largeReadsWaitingMax = 100_000;
 
@@ -16,7 +16,7 @@ export interface ReadDeps {
 }
 
 /**
- * Reads a range of the current state. Small ranges in memory are answered at once; large ones are read in slices at one
+ * Reads a range of the current state. Small ranges in memory are served at once; large ones are read in slices at one
  * revision, and pages that are not in memory are loaded, while other requests are served.
  * @throws {EtcdError | CompactedError | FutureRevisionError}
  */

@@ -48,7 +48,7 @@ function start({ id = 1n, voters = [1n, 3n, leader], preVote = true, role }: Dep
   return { clock, raft, asked, log, gone };
 }
 
-test("the first of the remaining members campaigns at once, a few times, and then in its turns", async () => {
+test("the first of the remaining members campaigns at once, a few times, and then in its time slots", async () => {
   const { clock, raft, asked, gone } = start();
   gone.gone(leader);
   assert.equal(raft.leader, 0n);
@@ -57,7 +57,7 @@ test("the first of the remaining members campaigns at once, a few times, and the
   assert.equal(clock.pendingTimers, 0);
 });
 
-test("the others wait for their turns, in the order of their ids", async () => {
+test("the others wait for their time slots, in the order of their ids", async () => {
   const { clock, asked, gone } = start({ id: 3n });
   gone.gone(leader);
   await clock.advance(10_000);
@@ -89,7 +89,7 @@ test("no member campaigns once there is a leader, a newer term or an election in
   }
 });
 
-test("a member that has withdrawn for another one lets a turn pass before it campaigns again", async () => {
+test("a member that has withdrawn for another one skips a time slot before it campaigns again", async () => {
   const { clock, raft, asked, gone } = start({ id: 3n });
   gone.gone(leader);
   await clock.advance(165);

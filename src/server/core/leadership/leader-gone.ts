@@ -8,20 +8,22 @@ interface LeaderGoneDeps {
   readonly preVote: boolean;
   readonly heartbeatIntervalMs: number;
   readonly electionTimeoutMs: number;
-  /** The consensus core has something to do. */
+  /** Wakes the raft loop. */
   poke(): void;
 }
 
-/** Attempts in a member's first turn, after pauses that double: the others may learn of the loss a little later. */
+/**
+ * Attempts in a member's first time slot, with exponential backoff: the others may learn of the loss a little later.
+ */
 const firstAsks = 4;
 /**
- * The first pause as a fraction of a turn: all attempts are in its first half, so that the answers arrive before its
- * end.
+ * The first delay as a fraction of a time slot: all attempts are in its first half, so that the responses arrive before
+ * its end.
  */
 const firstPause = 1 / 16;
 
 interface Turns {
-  /** This member's position in the order of turns, from 0. */
+  /** This member's position in the order of time slots, from 0. */
   readonly rank: number;
   readonly members: number;
   readonly turnMs: number;
@@ -31,10 +33,11 @@ interface Turns {
 type Attempt = { readonly kind: "asked" } | { readonly kind: "waiting"; readonly untilMs: number };
 
 /**
- * Elects a new leader when the process of the old one is known to have ended, without waiting for the election timeout.
- * The remaining voters take turns in order of their ids, to avoid split votes: a turn is a heartbeat interval, which
- * should be about a round trip. Pre-votes first check whether an election could be won: a leader that a quorum still
- * hears is never disturbed. The election timeout keeps running, and decides if all this fails.
+ * Elects a new leader when the process of the old one is known to have exited, without waiting for the election
+ * timeout. The remaining voters campaign in time slots, in order of their ids, to avoid split votes: a slot is a
+ * heartbeat interval, which should be about a round trip. Pre-votes first check whether an election could be won: a
+ * leader that a quorum still hears is never disturbed. The election timeout keeps running, and decides if all this
+ * fails.
  */
 export class LeaderGone {
   readonly #deps: LeaderGoneDeps;
@@ -45,12 +48,12 @@ export class LeaderGone {
     this.#deps = deps;
   }
 
-  /** The process of this member has ended. */
+  /** The process of member `id` has exited. */
   gone(id: bigint): void {
     const { raft, logger, preVote } = this.#deps;
-    // Without pre-votes, a mistake would depose a working leader.
+    // Without pre-votes, a false positive would depose a working leader.
     if (!preVote || raft.role !== "follower" || raft.leader !== id) return;
-    // Members that remember a recently heard leader refuse all vote requests.
+    // Members that remember a recently heard leader reject all vote requests.
     raft.forgetLeader();
     this.#deps.poke();
     const { voters, votersOutgoing } = raft.confState();
@@ -63,7 +66,8 @@ export class LeaderGone {
     }
     logger.info("the leader is gone: electing another one before the election timeout", { ...fields, rank });
     const { heartbeatIntervalMs: turnMs, electionTimeoutMs } = this.#deps;
-    // By then a member that was not told has forgotten the leader, too, and every member has had a turn since.
+    // By then a member that did not detect the loss has forgotten the leader, too, and every member has had a slot
+    // since.
     const lastMs = electionTimeoutMs + left.length * turnMs;
     this.stop();
     this.#attempt = { kind: "waiting", untilMs: 0 };
@@ -88,7 +92,7 @@ export class LeaderGone {
 
   #ask(nowMs: number): void {
     const { raft, poke, heartbeatIntervalMs: turnMs } = this.#deps;
-    // It has withdrawn for another member. Answers to its earlier requests may still arrive, and would make both of
+    // It has withdrawn for another member. Responses to its earlier requests may still arrive, and would make both of
     // them candidates.
     if (this.#attempt.kind === "asked" && raft.role === "follower") {
       this.#attempt = { kind: "waiting", untilMs: nowMs + turnMs };

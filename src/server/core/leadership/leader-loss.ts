@@ -12,7 +12,7 @@ const electionTimeoutsMax = 3;
 
 /**
  * Notifies clients that do not want to stay connected to an isolated member. It waits a while: moving a running stream
- * to another member costs a client more than a refused call.
+ * to another member costs a client more than a rejected call.
  */
 export class LeaderLoss {
   readonly #deps: LeaderLossDeps;

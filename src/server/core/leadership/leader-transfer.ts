@@ -6,7 +6,7 @@ interface TransferDeps {
   readonly ownId: bigint;
   readonly cluster: Pick<Cluster, "members">;
   readonly leaderWatch: LeaderWatch;
-  /** Asks the consensus core to transfer leadership; may fail silently. */
+  /** Asks the raft node to transfer leadership; may fail silently. */
   transfer(target: bigint): void;
   readonly timeoutMs: number;
 }

@@ -25,11 +25,11 @@ interface LeadershipDeps {
   readonly logger: Logger;
   readonly metrics: EtcdMetrics;
   readonly peers: Peers;
-  /** When the log's write in progress began; undefined if there is none. */
+  /** When the WAL write in progress began; undefined if there is none. */
   writingSinceMs(): MonotonicMs | undefined;
-  /** Why nothing can be made durable at the moment. */
+  /** Why writes cannot be persisted right now. */
   diskTrouble(): string | undefined;
-  /** The consensus core has something to do. */
+  /** Wakes the raft loop. */
   poke(): void;
 }
 
@@ -106,7 +106,7 @@ export class Leadership {
     });
   }
 
-  /** The process of a member has ended. */
+  /** The process of a member has exited. */
   gone(id: bigint): void {
     this.#gone.gone(id);
   }
@@ -142,7 +142,7 @@ export class Leadership {
     if (raft.termOf(index) === raft.term) lessor.promote(this.#options.electionTimeoutMs);
   }
 
-  /** The error for a request, started at this time, that was not answered in time. */
+  /** The error for a request, started at this time, that timed out. */
   timeoutError(startedMs: MonotonicMs): EtcdError {
     const { ownId, raft, cluster, peers } = this.#deps;
     return timeoutError(startedMs, {
@@ -183,7 +183,7 @@ export class Leadership {
       activeSinceMs: (id) => peers.activeSinceMs(id),
       moveLeader: (target) => {
         const transfer = (to: bigint): void => this.handOver(to);
-        // Within an election timeout the transfer has succeeded, or the core has aborted it.
+        // Within an election timeout the transfer has succeeded, or the raft node has aborted it.
         const timeoutMs = this.#options.electionTimeoutMs;
         return moveLeader({ ownId, cluster, leaderWatch: this.watch, transfer, timeoutMs }, target);
       },

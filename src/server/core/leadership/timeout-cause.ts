@@ -13,7 +13,7 @@ export interface TimeoutFacts {
   activeSinceMs(id: bigint): MonotonicMs | undefined;
 }
 
-/** The error for a request, started at this time, that was not answered in time (etcd: parseProposeCtxErr). */
+/** The error for a request, started at this time, that timed out (etcd: parseProposeCtxErr). */
 export function timeoutError(startedMs: MonotonicMs, facts: TimeoutFacts): EtcdError {
   const { electedMs, electionTimeoutMs, leader } = facts;
   // Assume that the old leader failed at most two election timeouts before the election.

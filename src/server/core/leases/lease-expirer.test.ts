@@ -62,7 +62,7 @@ test("expired leases are revoked a few at a time, and all before the next pass",
   keeper.stop();
 });
 
-test("a refused revocation is logged, and the keeper continues", async () => {
+test("a rejected revocation is logged, and the expirer continues", async () => {
   const { clock, keeper, revokes, warnings } = startKeeper([[-1n], [2n]]);
   await clock.advance(leaseExpiryIntervalMs);
   revokes[0]!.end(new Error("etcdserver: request timed out"));
@@ -82,7 +82,7 @@ test("due checkpoints are proposed until there are none left", async () => {
   keeper.stop();
 });
 
-test("a stopped keeper runs no more, even if it stops in the middle of a pass", async () => {
+test("a stopped expirer runs no more, even if it stops in the middle of a pass", async () => {
   const { clock, keeper, revokes } = startKeeper([[1n], [2n]]);
   await clock.advance(leaseExpiryIntervalMs);
   keeper.stop();

@@ -7,11 +7,11 @@ interface LeaseExpirerDeps {
   readonly state: { readonly lessor: Lessor };
   readonly clock: Clock;
   readonly logger: Logger;
-  /** The consensus core's term: findings of one term must not be acted on in the next. */
+  /** The raft node's term: leases found expired in one term must not be revoked in the next. */
   term(): number;
-  /** Proposes the revocation; rejects if it was refused. */
+  /** Proposes the revocation; rejects if the proposal fails. */
   revoke(id: bigint): Promise<unknown>;
-  /** Proposes to record these remaining times (`--experimental-enable-lease-checkpoint`). */
+  /** Proposes to record these remaining TTLs (`--experimental-enable-lease-checkpoint`). */
   checkpoint(checkpoints: readonly Checkpoint[]): Promise<unknown>;
   /** Number of expired leases, for metrics. */
   expired(count: number): void;
@@ -19,7 +19,7 @@ interface LeaseExpirerDeps {
 
 /**
  * The leader revokes expired leases through the log, so that all members delete the keys at the same revision. A few
- * revocations run at a time; a failed one is repeated at the next pass. If enabled, the remaining times of leases are
+ * revocations run at a time; a failed one is repeated at the next pass. If enabled, the remaining TTLs of leases are
  * regularly recorded in the log too, so that they survive a change of leader.
  */
 export class LeaseExpirer {

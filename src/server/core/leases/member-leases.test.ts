@@ -36,7 +36,7 @@ function startLeases({ leader = 1n, committedIndex = 0 } = {}) {
   const propose = async (fields: unknown) => void proposed.push(fields);
   const ask = async (id: bigint, lease: bigint) => {
     asked.push([id, lease]);
-    const response = responses.shift() ?? new Error("no answer");
+    const response = responses.shift() ?? new Error("no response");
     if (response instanceof Error) throw response;
     return response;
   };
@@ -117,14 +117,14 @@ test("renewing an expired lease waits until it is revoked", async () => {
   assert.equal(await ttl, 0n);
 });
 
-test("renewing voids a checkpoint", async () => {
+test("renewing clears a checkpoint", async () => {
   const { leases, renewals, proposed } = startLeases();
   renewals.push({ ...renewed, forgetCheckpoint: true });
   await leases.renew(5n);
   assert.equal(proposed.length, 1);
 });
 
-test("other members forward renewals to the leader until it answers", async () => {
+test("other members forward renewals to the leader until it responds", async () => {
   const { clock, leases, asked, answers: responses } = startLeases({ leader: 2n });
   responses.push(new Error("connection refused"), etcdError("NotLeader"), 60n);
   const ttl = leases.renew(5n);
@@ -142,7 +142,7 @@ test("other members forward renewals to the leader until it answers", async () =
   assert.equal(await leases.renew(5n), 0n);
 });
 
-test("the leader knows how much time a lease has left; other members ask it", async () => {
+test("the leader knows how much time a lease has left; other members query it", async () => {
   const { leases, times } = startLeases();
   times.push(found, found, { kind: "not-found" });
   const query = { leaseId: 5n, keys: true };
@@ -158,7 +158,7 @@ test("the leader knows how much time a lease has left; other members ask it", as
   assert.deepEqual(follower.asked, [[2n, 5n]]);
 });
 
-test("a leader answers another member once it has applied everything committed, within a second", async () => {
+test("a leader responds to another member once it has applied everything committed, within a second", async () => {
   const { clock, leases, renewals, times, appliedWait } = startLeases({ committedIndex: 3 });
   renewals.push(renewed, { kind: "not-found" }, { kind: "not-primary" });
   times.push(found);

@@ -21,7 +21,7 @@ const applyWaitMs = 1_000;
 /** Leases listed between two checks of the clock. */
 const leasesPerCheck = 100;
 
-/** The lease in question. */
+/** A time-to-live query for a lease. */
 interface LeaseQuery {
   readonly leaseId: bigint;
   /** Whether to return its keys too. */
@@ -38,7 +38,7 @@ interface LeaseDeps {
   readonly queries: Pick<PeerQueries, "renewLease" | "leaseTimeToLive">;
   readonly appliedWait: AppliedWait;
   readonly raft: { readonly committedIndex: number; readonly term: number };
-  /** Proposes requests that grow the store, or refuses them. */
+  /** Proposes requests that grow the store, or rejects them. */
   write<Fields extends Partial<Pick<etcdserverpb.InternalRaftRequest, "leaseGrant" | "leaseRevoke">>>(
     fields: Fields,
     who: Identity,
@@ -47,7 +47,7 @@ interface LeaseDeps {
 
 /**
  * Leases as clients see them. Their existence is replicated; only the leader knows how much time they have left, and
- * other members ask it. Rejections are `EtcdError`s.
+ * other members query it. Rejections are `EtcdError`s.
  */
 export class MemberLeases {
   readonly #deps: LeaseDeps;
@@ -95,7 +95,7 @@ export class MemberLeases {
   }
 
   /**
-   * Replicates the remaining times of leases; 0 for one that has its full time again.
+   * Replicates the remaining TTLs of leases; 0 for one that has its full TTL again.
    * @throws {EtcdError} also NotLeader
    */
   async checkpoint(checkpoints: readonly Checkpoint[]): Promise<void> {
@@ -131,7 +131,7 @@ export class MemberLeases {
     return ids;
   }
 
-  /** The lease's full time in seconds; 0 if it does not exist. Renewing an expired lease waits for its revocation. */
+  /** The lease's full TTL in seconds; 0 if it does not exist. Renewing an expired lease waits for its revocation. */
   async renew(id: bigint, who: Identity = nobody): Promise<bigint> {
     const { leaderClient, queries, state } = this.#deps;
     state.auth.check(who, { to: "enter" });
@@ -176,7 +176,7 @@ export class MemberLeases {
   }
 
   /**
-   * Whether this member was still the leader after the renewal: if so, any next leader gives the lease its full time
+   * Whether this member was still the leader after the renewal: if so, any next leader gives the lease its full TTL
    * again. A member that was paused may have been deposed without noticing, and the lease may be revoked (etcd:
    * ensureLeadership).
    */
@@ -240,7 +240,7 @@ export class MemberLeases {
     }
   }
 
-  /** Waits until this member knows everything that the asking member may know. */
+  /** Waits until this member knows everything that the requesting member may know. */
   async #catchUp(): Promise<void> {
     const { appliedWait, raft } = this.#deps;
     const isThere = await appliedWait.reach(raft.committedIndex, applyWaitMs);

@@ -65,7 +65,7 @@ test("a follower does not compact", async () => {
   compactor.stop();
 });
 
-test("a refused compaction is retried, one already done is not", async () => {
+test("a rejected compaction is retried, one already done is not", async () => {
   const { clock, compacted, state, compactor } = run({ kind: "revision", revisions: 10 });
   state.revision = 100;
   state.refuse = "etcdserver: request timed out";

@@ -12,7 +12,7 @@ interface CompactionTarget {
   currentRevision(): number;
   /** Only the leader compacts; the others follow through the log. */
   isLeader(): boolean;
-  /** Proposes a compaction; rejects if it was refused. */
+  /** Proposes a compaction; rejects if the proposal fails. */
   compact(revision: number): Promise<void>;
 }
 

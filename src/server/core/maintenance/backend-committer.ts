@@ -21,9 +21,7 @@ interface BackendCommitterDeps {
  */
 const bytesMax = 1024 * 1024;
 
-/**
- * Writes the store regularly, after the log. Nothing waits for it: the log has everything that a crash loses.
- */
+/** Commits the backend periodically, after the WAL. Nothing waits for it: the WAL has everything that a crash loses. */
 export class BackendCommitter {
   readonly #options: BackendCommitterOptions;
   readonly #deps: BackendCommitterDeps;

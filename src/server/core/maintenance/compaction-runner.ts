@@ -20,7 +20,7 @@ export class CompactionRunner {
     this.#deps = deps;
   }
 
-  /** Call this after each compaction, and at the start of a member that stopped during one. */
+  /** Call this after each compaction, and at startup, as the member may have stopped during one. */
   run(): void {
     const { state, failed } = this.#deps;
     const { store } = state;

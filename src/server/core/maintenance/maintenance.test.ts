@@ -14,7 +14,7 @@ import { Maintenance } from "./maintenance.ts";
 
 const minuteMs = 60_000;
 
-/** The parts that do the work have their own tests; this checks how they are connected. */
+/** The components that do the work have their own tests; this checks how they are connected. */
 function startUpkeep(options: Partial<MemberOptions> = {}) {
   const clock = new ManualClock();
   const metrics = new Metrics().etcd;
@@ -82,7 +82,7 @@ test("applied entries are committed to the store in time, and measured, until th
   assert.deepEqual(told, ["commit", "commit"]);
 });
 
-test("an interrupted compaction is finished at the start, and a new one when it is requested", () => {
+test("an interrupted compaction is finished at startup, and a new one when it is requested", () => {
   const { told, store, upkeep } = startUpkeep();
   upkeep.start();
   upkeep.compact();

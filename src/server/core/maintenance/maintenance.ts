@@ -14,7 +14,7 @@ import { WatchPump } from "./watch-pump.ts";
 
 const { AlarmType, CompactionRequest } = etcdserverpb;
 
-/** Requests that upkeep proposes to the cluster. */
+/** Requests that maintenance proposes to the cluster. */
 interface Requests {
   readonly raft: Pick<RaftView, "isLeader" | "term">;
   readonly leases: Pick<MemberLeases, "revokeExpired" | "checkpoint">;
@@ -81,7 +81,7 @@ export class Maintenance {
     this.#pump.wake();
   }
 
-  /** A request was refused because the store is full. */
+  /** A request was rejected because the store is full. */
   spaceExhausted(): void {
     const { member, logger } = this.#deps;
     member.alarms.raise(AlarmType.NOSPACE).catch((error: unknown) => {
@@ -95,7 +95,7 @@ export class Maintenance {
     this.#pump.stop();
   }
 
-  /** Stop this part last: until then there may be something to write. */
+  /** Call this last: until then there may be something to write. */
   stopCommits(): void {
     this.#committer.stop();
   }

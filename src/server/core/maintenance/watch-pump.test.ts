@@ -36,7 +36,7 @@ async function turns(clock: ManualClock): Promise<void> {
   for (let n = 0; n < 5; n++) await clock.yield();
 }
 
-test("after a wake-up the pump runs once, and rests until the next", async () => {
+test("after a wake-up the pump runs once, and is idle until the next", async () => {
   const { clock, pump, looks } = startPump([]);
   pump.wake();
   pump.wake();
@@ -59,7 +59,7 @@ test("a hub that fails is reported", async () => {
   pump.stop();
 });
 
-test("the hub gets the time while it has streams, until the pump stops", async () => {
+test("the hub is ticked while it has streams, until the pump stops", async () => {
   const { clock, pump, metrics, ticks } = startPump([]);
   pump.wake();
   await turns(clock);
@@ -77,7 +77,7 @@ test("the hub gets the time while it has streams, until the pump stops", async (
   assert.equal(clock.pendingTimers, 0);
 });
 
-test("the hub gets the time more often if the progress interval is short", async () => {
+test("the hub is ticked more often if the progress interval is short", async () => {
   const { clock, pump, ticks } = startPump([], undefined, 200);
   pump.wake();
   await turns(clock);

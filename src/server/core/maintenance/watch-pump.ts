@@ -16,9 +16,7 @@ interface WatchPumpDeps {
 const tickMsMin = 10;
 const tickMsMax = 100;
 
-/**
- * Lets lagging watchers catch up, in slices between other work, and passes the time to the hub while it has streams.
- */
+/** Lets lagging watchers catch up, in slices between other work, and ticks the hub while it has streams. */
 export class WatchPump {
   readonly #deps: WatchPumpDeps;
   #running = false;
@@ -55,7 +53,7 @@ export class WatchPump {
   async #run(): Promise<void> {
     const { hub, state, clock } = this.#deps;
     let lease: PageLease | undefined;
-    // Not in the current turn: the apply or request that caused it goes first.
+    // Not in the current tick: the apply or request that caused it goes first.
     await clock.yield();
     let sliceStartMs = clock.monotonicMs();
     while (!this.#stopped) {
@@ -77,7 +75,7 @@ export class WatchPump {
       await clock.yield();
       sliceStartMs = clock.monotonicMs();
     }
-    // In the same turn as the hub's "idle": a watcher that lags from now on wakes the pump again.
+    // In the same tick as the hub's "idle": a watcher that lags from now on wakes the pump again.
     this.#running = false;
     lease?.release();
     this.#keepTime();

@@ -13,7 +13,7 @@ interface AlarmDeps {
   readonly state: { readonly alarms: Pick<LiveState["alarms"], "list"> };
   readonly cluster: { readonly version: string | undefined };
   readonly proposer: Pick<Proposer, "request">;
-  /** Why nothing can be made durable at the moment; undefined if it can. */
+  /** Why writes cannot be persisted right now; undefined if they can. */
   diskTrouble(): string | undefined;
 }
 
@@ -26,7 +26,7 @@ export class MemberAlarms {
   }
 
   /**
-   * Reads are answered locally while nothing can be written: an operator must be able to see why.
+   * Reads are served locally while nothing can be written: an operator must be able to see why.
    * @throws {EtcdError}
    */
   async request(request: etcdserverpb.AlarmRequest): Promise<Alarms> {

@@ -10,7 +10,7 @@ import { Member, type MemberComponents } from "./member.ts";
 
 const { DeleteRangeRequest, InternalRaftRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;
 
-test("a transaction that reads more than the page cache holds is answered for any cache content", async () => {
+test("a transaction that reads more than the page cache holds succeeds for any cache content", async () => {
   const state = await openState({ pageCacheBytesMax: 70_000 });
   const clock = new ManualClock();
   const keys = Array.from({ length: 40 }, (_, n) => Buffer.from(`k${100 + n}`));
@@ -69,7 +69,7 @@ test("an empty store reports the same size as upstream etcd's, and a larger one 
   assert.ok(member.sizeInUseBytes > 30_000);
 });
 
-test("large reads that wait for their turn are dropped when their caller gives up", async () => {
+test("queued large reads are dropped when their caller cancels", async () => {
   const state = await openState();
   for (let n = 0; n <= sliceRecordsMax; n++) {
     const put = PutRequest.create({ key: Buffer.from(`k${n}`) });

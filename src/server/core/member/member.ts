@@ -91,7 +91,7 @@ export interface MemberComponents {
   readonly oldestVersion: OldestVersion;
   readonly hub: WatchHub;
   raftStatus(): RaftStatus;
-  /** Asks the consensus core to transfer leadership to another member. */
+  /** Asks the raft node to transfer leadership to another member. */
   transfer(target: bigint): void;
   /** See `Member.onLeaderLoss`. */
   onLeaderLoss(listener: () => void): () => void;
@@ -100,7 +100,7 @@ export interface MemberComponents {
   activeSinceMs(id: bigint): MonotonicMs | undefined;
   /** Interval of progress notifications for a watch stream; different for each stream. */
   progressIntervalMs(): number;
-  /** Why nothing can be made durable at the moment; undefined if it can. */
+  /** Why writes cannot be persisted right now; undefined if they can. */
   diskTrouble(): string | undefined;
   /** See `Member.isAlive`. */
   isAlive(): boolean;
@@ -163,10 +163,10 @@ export class Member {
     return ResponseHeader.create({ clusterId, memberId: id, revision, raftTerm: raft.term });
   }
 
-  // Key space. The default identity, `nobody`, has no permissions while authentication is enabled. A large read that
-  // waits for its turn is dropped when its caller gives up.
+  // Key space. The default identity, `nobody`, has no permissions while authentication is enabled. A queued large read
+  // is dropped when its caller cancels.
 
-  /** Answers synchronously if possible, and returns a promise only if it must wait. */
+  /** Returns synchronously if possible, and returns a promise only if it must wait. */
   range(
     request: etcdserverpb.RangeRequest,
     who: Identity = nobody,
@@ -312,7 +312,7 @@ export class Member {
     return this.#deps.state.onChanges(listener);
   }
 
-  /** Refuses requests that would grow a full store before they cost anything, and raises the alarm. */
+  /** Rejects requests that would grow a full store before they cost anything, and raises the alarm. */
   async #write<Fields extends Partial<etcdserverpb.InternalRaftRequest>>(
     fields: Fields,
     who: Identity = nobody,
@@ -417,7 +417,7 @@ export class Member {
     }
   }
 
-  /** For health checks: resolves when a read is answered. */
+  /** For health checks: resolves when a read succeeds. */
   async checkRead({ serializable }: { readonly serializable: boolean }): Promise<void> {
     if (!serializable) await this.#deps.barrier.wait();
     this.keyState("");

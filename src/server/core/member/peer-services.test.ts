@@ -27,7 +27,7 @@ test("the member list is etcd's JSON, and is available before the member", () =>
   assert.deepEqual([services.isRemoved(3n), services.isRemoved(4n)], [true, false]);
 });
 
-test("a peer's question about a lease is answered by this member, and never forwarded", async () => {
+test("a peer's lease query is served by this member, and never forwarded", async () => {
   const { services, begin } = serve();
   begin({
     leases: {

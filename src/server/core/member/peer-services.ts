@@ -41,8 +41,8 @@ export function peerServices({ member, cluster }: { member(): Member; readonly c
 }
 
 /**
- * What needs the role root at the client port is not open at the peer port either. A peer with a member's certificate
- * is trusted, since it may send any raft message.
+ * Operations that need the root role on the client port need it on the peer port too. A peer with a member's
+ * certificate is trusted, since it may send any raft message.
  * @throws {EtcdError} unless authentication is disabled, the caller is a member, or its token is that of an
  * administrator
  */

@@ -61,7 +61,7 @@ test("entries that 3.4 cannot apply are reported if they follow the version that
   assert.equal(cuts, 2);
 });
 
-test("a member older than its cluster is refused, also when the cluster is upgraded later", async () => {
+test("a member older than its cluster is rejected, also when the cluster is upgraded later", async () => {
   const cluster = await emptyCluster();
   cluster.checkOwnVersion();
   cluster.applyV2(versionRequest("3.5.0"));

@@ -125,9 +125,9 @@ export class Cluster {
   }
 
   /**
-   * Applies a configuration change. One that does not fit the membership does not change the consensus core, and its
+   * Applies a configuration change. One that does not fit the membership does not change the raft node, and its
    * proposer gets an error.
-   * @param isNew - false: the membership on disk already contains it, only the consensus core does not.
+   * @param isNew - false: the membership on disk already contains it, only the raft node does not.
    * @throws {EtcdError}
    */
   applyConfChange(
@@ -138,7 +138,7 @@ export class Cluster {
       apply,
     }: {
       readonly isNew: boolean;
-      /** The members in the consensus core's configuration. */
+      /** The members in the raft node's configuration. */
       readonly learners: readonly bigint[];
       apply(change: ConfChange | ConfChangeV2): ConfState;
     },
@@ -161,7 +161,7 @@ export class Cluster {
     return this.members();
   }
 
-  /** Whether a change that the membership already contains was applied or refused. `learners`: those before it. */
+  /** Whether a change that the membership already contains was applied or rejected. `learners`: those before it. */
   wasMade(change: raftpb.ConfChange, learners: readonly bigint[]): boolean {
     const { membership } = this.#deps;
     return wasMade(decodeConfChange(change), { membership, learners });
@@ -244,6 +244,6 @@ export class Cluster {
   }
 }
 
-/** Upstream members of this version refuse a snapshot with v2 keys. */
+/** Upstream members of this version reject a snapshot with v2 keys. */
 const firstWithoutV2 = "3.6.0";
 const noContext = Buffer.alloc(0);

@@ -29,7 +29,7 @@ interface DowngradeDeps extends VersionSources {
  * version: `3.7`.
  *
  * Once a downgrade is enabled the leader lowers the cluster's version to the target (`VersionMonitor`), and each member
- * starts its log anew after that, so that older members never see an entry which they cannot apply; from then on they
+ * compacts its raft log after that, so that older members never see an entry which they cannot apply; from then on they
  * may join. As appliance members need not be replaced, the next downgrade may follow at once.
  */
 export class Downgrades {
@@ -80,7 +80,7 @@ export class Downgrades {
     return this.#version();
   }
 
-  /** @throws {EtcdError} also NotCapable, while there is a member of the older version, or one that does not answer */
+  /** @throws {EtcdError} also NotCapable, while there is a member of the older version, or one that does not respond */
   async cancel(): Promise<string> {
     const { proposer, cluster } = this.#deps;
     const { clusterVersion } = cluster.versions;

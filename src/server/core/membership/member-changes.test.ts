@@ -95,7 +95,7 @@ test("an added member is proposed under an identifier made of its URLs and the t
   assert.deepEqual(decodeConfChange(proposed[0]!), { kind: "add", member: added, learnersMax: 1 });
 });
 
-test("invalid URLs are refused before anything is proposed", async () => {
+test("invalid URLs are rejected before anything is proposed", async () => {
   const { changes, proposed } = await startChanges();
   const nonsense = { kind: "MemberBadURLs" };
   await assert.rejects(changes.add({ peerUrls: ["x"], isLearner: false }), nonsense);
@@ -144,7 +144,7 @@ test("an update keeps the order of the URLs and says whether the member is a lea
   assert.deepEqual(decodeConfChange(proposed[0]!), { kind: "update", id: 2n, peerUrls, isLearner: true });
 });
 
-test("the leader promotes a learner that has nine tenths of its log", async () => {
+test("the leader promotes a learner that has 90% of its log", async () => {
   const members = [member(1n), member(2n, { isLearner: true })];
   const behind = [follower(1n, 100), follower(2n, 89)];
   const { changes, proposed, metrics } = await startChanges({ members, followers: behind });
@@ -159,7 +159,7 @@ test("the leader promotes a learner that has nine tenths of its log", async () =
   assert.equal(ready.metrics.etcd_server_learner_promote_successes.value, 1);
 });
 
-test("other members forward a promotion to the leader, and return its answer", async () => {
+test("other members forward a promotion to the leader, and return its response", async () => {
   const { changes, proposed, promoted } = await startChanges({ leader: 3n });
   assert.equal((await changes.promote(2n)).length, 3);
   await assert.rejects(changes.promote(9n), { kind: "LearnerNotReady" });

@@ -40,7 +40,7 @@ interface ChangeDeps {
   /** Since when a member has been reachable; undefined if it is not. */
   activeSinceMs(id: bigint): MonotonicMs | undefined;
   raftStatus(): RaftStatus;
-  /** `--strict-reconfig-check`: refuse changes that would cost the cluster its quorum. */
+  /** `--strict-reconfig-check`: reject changes that would cost the cluster its quorum. */
   readonly strictReconfigCheck: boolean;
   readonly learnersMax: number;
 }

@@ -11,7 +11,7 @@ export interface VersionSources {
   readonly queries: Pick<PeerQueries, "version">;
 }
 
-/** The version of each member; undefined for one that does not answer. */
+/** The version of each member; undefined for one that does not respond. */
 export function versionsOfMembers({
   ownId,
   ownVersion,

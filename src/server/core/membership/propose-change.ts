@@ -12,8 +12,8 @@ export type ChangeProposer = V2Proposer;
 
 /**
  * Upstream 3.4 panics on the new form and 3.7.1 on the old one. While the version is undecided, a member that has not
- * started yet may be either, so only appliances are told; `Restating` tells the others later. A new version is judged
- * by itself: all members run at least that.
+ * started yet may be either, so the change is visible only to appliances; `Republisher` republishes it for the others
+ * later. For a version change, the new version decides the form: all members run at least that.
  */
 export function formFor(change: StatedChange, clusterVersion: string | undefined): ChangeForm {
   const version = change.kind === "version" ? change.version : clusterVersion;

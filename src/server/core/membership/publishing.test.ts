@@ -11,7 +11,7 @@ const logger = { debug: silent, info: silent, warn: silent, error: silent };
 const identity = { memberId: 7n, clusterId: 1n };
 const publication = { name: "seven", clientUrls: ["http://seven:2379"] };
 
-/** Member 7, which only knows of its cluster what `tell` says. */
+/** Member 7, whose view of its cluster is set by `tell`. */
 function start(version?: string, outcomes: (() => Promise<unknown>)[] = [], catchUp = async () => {}) {
   const clock = new ManualClock();
   const listeners = new Set<(event: ClusterEvent) => void>();

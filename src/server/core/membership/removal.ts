@@ -5,7 +5,7 @@ const delayMs = 1_000;
 
 export const removedText = "the member has been permanently removed from the cluster";
 
-/** Ends a member that was removed from the cluster. */
+/** Stops a member that was removed from the cluster. */
 export class Removal {
   readonly #clock: Clock;
   readonly #logger: Logger;

@@ -20,7 +20,7 @@ for (const { name, change, made } of [
   { name: "a removal", change: { kind: "remove", id: 2n } },
   { name: "the removal of nobody", change: { kind: "remove", id: 3n }, made: false },
 ] satisfies { name: string; change: ConfigurationChange; made?: boolean }[]) {
-  test(`${name} is ${made === false ? "not " : ""}made again`, () => {
+  test(`${name} is ${made === false ? "not " : ""}applied again`, () => {
     assert.equal(wasMade(change, view), made !== false);
   });
 }

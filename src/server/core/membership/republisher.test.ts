@@ -86,7 +86,7 @@ test("a stopped member publishes nothing more", async () => {
   assert.deepEqual([proposed, clock.pendingTimers], [[], 0]);
 });
 
-test("what only appliances were told is published again once the version is decided", async () => {
+test("changes visible only to appliances are republished once the version is decided", async () => {
   const { clock, proposed, say } = start(undefined);
   say(versionSet("3.0.0"), "hidden");
   say(published(2n), "hidden");

@@ -13,7 +13,9 @@ interface RepublisherDeps {
   readonly logger: Logger;
 }
 
-/** Delay between members' turns. A member republishes a change only if the previous one has not done so by then. */
+/**
+ * Delay between members' time slots. A member republishes a change only if the previous one has not done so by then.
+ */
 const turnMs = 500;
 
 /** A change is republished when a later form becomes possible. */

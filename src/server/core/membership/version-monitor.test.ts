@@ -7,7 +7,7 @@ import type { Cluster, ClusterEvent } from "./cluster.ts";
 import type { ChangeProposer } from "./propose-change.ts";
 import { VersionMonitor, versionIntervalMs } from "./version-monitor.ts";
 
-/** Member 1 of three; the others answer with `servers`. */
+/** Member 1 of three; the others respond with `servers`. */
 function startMonitor() {
   const clock = new ManualClock();
   const servers = new Map<bigint, string>([[2n, "3.5.17"]]);
@@ -83,7 +83,7 @@ function startMonitor() {
   };
 }
 
-test("a new leader sets a cluster version at once, and the right one when all members have answered", async () => {
+test("a new leader sets a cluster version at once, and the right one when all members have responded", async () => {
   const { clock, servers, versions, forms, monitor, pass } = startMonitor();
   monitor.lookNow();
   await clock.yield();

@@ -105,7 +105,7 @@ export class VersionMonitor {
     const { cluster, downgrades, logger } = this.#deps;
     const { clusterVersion, downgrade } = cluster.versions;
     const downgradeInfoSet = DowngradeInfoSetRequest.create();
-    // Members of 3.4 do not support downgrades, and cannot be told that one has ended.
+    // Members of 3.4 do not support downgrades, and cannot be notified that one has ended.
     if (!isKnownToAll({ downgradeInfoSet }, clusterVersion)) return;
     if (!isDowngraded(downgrade, members)) return;
     logger.info("the cluster has been downgraded", { "cluster-version": clusterVersion });

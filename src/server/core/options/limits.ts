@@ -4,10 +4,10 @@ import { assert } from "../../../platform/base/index.ts";
 export const requestTimeoutBaseMs = 5_000;
 
 /**
- * Entries that may be committed but not yet applied before a leader refuses new proposals (etcd:
+ * Entries that may be committed but not yet applied before a leader rejects new proposals (etcd:
  * maxGapBetweenApplyAndCommitIndex, on every member). A follower is often that far behind, whenever its disk was a
  * moment slower than the others'. Its proposals wait at the leader, so its clients are served a little later, not
- * refused.
+ * rejected.
  */
 export const applyLagEntriesMax = 5_000;
 
@@ -19,10 +19,10 @@ export const pendingProposalBytesMax = 256 * 1024 * 1024;
 /** Requests that may wait for a leader; each holds its bytes meanwhile. */
 export const leaderlessRequestsMax = 1_000;
 
-/** How long one turn of the apply loop may hold the event loop. */
+/** How long one iteration of the apply loop may block the event loop. */
 export const applySliceMs = 5;
 
-/** Keys that a request deletes before the event loop gets its turn: less than a millisecond. */
+/** Keys that a request deletes before yielding to the event loop: less than a millisecond. */
 export const stepKeysDefault = 1_000;
 
 /** An entry that is still being applied after this time is logged. */
@@ -33,10 +33,10 @@ export const longEntryMs = 2_000;
  * it.
  */
 export const applyStallMaxMs = 60_000;
-/** A log write that takes longer is considered stuck. Slow disks take seconds at worst. */
+/** A WAL write that takes longer is considered stuck. Slow disks take seconds at worst. */
 export const walWriteMaxMs = 60_000;
 
-/** Forwarded requests of other members held while there is no leader to take them: bytes and time. */
+/** Forwarded requests of other members held while there is no leader to accept them: bytes and time. */
 export const heldProposalBytesMax = 32 * 1024 * 1024;
 export const heldProposalMaxMs = 5_000;
 
@@ -44,8 +44,8 @@ export const heldProposalMaxMs = 5_000;
 export const grpcOverheadBytes = 512 * 1024;
 
 /**
- * Bytes of entries that a follower accepts while one write of its log is in progress; more are dropped, and the leader
- * sends them again. Otherwise a full or slow disk would fill the memory: a leader sends up to 512 MiB ahead.
+ * Bytes of entries that a follower accepts while one WAL write is in progress; more are dropped, and the leader sends
+ * them again. Otherwise a full or slow disk would fill the memory: a leader sends up to 512 MiB ahead.
  */
 export const unwrittenBytesMax = 64 * 1024 * 1024;
 
@@ -62,7 +62,7 @@ export const heldLogBytesMax = 512 * 1024 * 1024;
  * memory including data in transit.
  */
 export const clientSnapshotsMax = 4;
-/** How long preparing a client's snapshot may hold the event loop at a time. */
+/** How long preparing a client's snapshot may block the event loop at a time. */
 export const clientSnapshotSliceMs = 1;
 /** Pause between two chunks while there are writes: 1 GB then takes some 27 s, and 4 s without writes. */
 export const clientSnapshotRestMs = 4;

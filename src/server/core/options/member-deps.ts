@@ -5,13 +5,13 @@ import type { Sha1 } from "../../../store/membership/index.ts";
 import type { PeerHandler, PeerTransport } from "../../peer/index.ts";
 import type { Credentials } from "./credentials.ts";
 
-/** Ids of the cluster and the member that own the log and the store. */
+/** Ids of the cluster and the member that own the WAL and the backend. */
 export interface MemberIdentity {
   readonly memberId: bigint;
   readonly clusterId: bigint;
 }
 
-/** The outside world, passed in by the composition root. */
+/** External dependencies, passed in by the composition root. */
 export interface MemberDeps {
   readonly clock: Clock;
   readonly random: Random;
@@ -20,13 +20,13 @@ export interface MemberDeps {
   readonly metrics: Metrics;
   /** The member's open store, at the path `dirs.store`. */
   readonly backend: Backend;
-  /** @default an unusable store ends the start */
+  /** @default startup fails if the store is unusable */
   readonly renewal?: StoreRecovery;
   readonly sha1: Sha1;
   readonly credentials: Credentials;
   /** Opens the connection to the other members, and theirs to `handler`. Called once, before anything is sent. */
   connect(own: MemberIdentity, handler: PeerHandler): PeerTransport;
-  /** The member cannot continue: the process must end. */
+  /** The member cannot continue: the process must exit. */
   fatal(error: unknown): void;
 }
 
@@ -48,6 +48,6 @@ export interface MemberPlace {
 export interface MemberDirs {
   readonly wal: string;
   readonly snap: string;
-  /** Path of `MemberWorld.backend`, for messages. */
+  /** Path of `MemberDeps.backend`, for messages. */
   readonly store: string;
 }

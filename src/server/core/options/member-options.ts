@@ -31,7 +31,7 @@ export interface MemberOptions {
   readonly backendBatchIntervalMs: number;
   readonly backendBatchEntries: number;
   readonly autoCompaction: CompactionPolicy;
-  /** Keys that a request deletes before other work gets its turn. @default 1,000 */
+  /** Keys that a request deletes before yielding to other work. @default 1,000 */
   readonly stepKeys?: number;
   readonly compactionBatchRecords: number;
   readonly compactionPauseMs: number;
@@ -40,7 +40,7 @@ export interface MemberOptions {
   readonly pageCacheBytesMax: number;
   readonly leaseCheckpoint: boolean;
   readonly leaseCheckpointPersist: boolean;
-  /** Refuses changes of membership that would cost the cluster its quorum. */
+  /** Rejects changes of membership that would cost the cluster its quorum. */
   readonly strictReconfigCheck: boolean;
   /** Must be the same on all members: each decides whether one more fits. */
   readonly learnersMax: number;

@@ -12,7 +12,7 @@ interface InboxDeps {
   failed(error: RaftError): void;
 }
 
-/** Passes other members' messages to the consensus core; those of one turn of the event loop are handled together. */
+/** Passes other members' messages to the raft node; those of one event loop tick are handled together. */
 export class Inbox {
   readonly #deps: InboxDeps;
   readonly #held: HeldProposals;

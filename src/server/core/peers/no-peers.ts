@@ -2,7 +2,7 @@ import type { PeerTransport } from "../../peer/index.ts";
 
 /** The transport of a single member: there are no others. */
 export function noPeers(): PeerTransport {
-  const nobody = (id: bigint) => Promise.reject(new Error(`no way to member ${id.toString(16)}`));
+  const nobody = (id: bigint) => Promise.reject(new Error(`no transport to member ${id.toString(16)}`));
   return {
     send: () => undefined,
     sendSnapshot: (_, body) => body.close(),

@@ -10,7 +10,7 @@ import { noPeers } from "./no-peers.ts";
 import type { PeerServices } from "./peers.ts";
 import { Peers } from "./peers.ts";
 
-/** Member 1, with a record of the calls to its core and its transport. */
+/** Member 1, with a record of the calls to its raft node and its transport. */
 function startPeers() {
   const told: string[] = [];
   const raft = {
@@ -64,7 +64,7 @@ function startPeers() {
 
 const append = messageInTest({ type: MessageType.app, from: 2n, to: 1n });
 
-test("messages of other members are passed to the core, and the loop runs", () => {
+test("messages of other members are passed to the raft node, and the loop runs", () => {
   const { peers, handler, said } = startPeers();
   handler.receive(append);
   assert.deepEqual(said(), [`step ${MessageType.app}`, "run"]);
@@ -72,7 +72,7 @@ test("messages of other members are passed to the core, and the loop runs", () =
   assert.deepEqual(said(), [`step ${MessageType.app}`, "run"]);
 });
 
-test("unreachable members and results of snapshots are reported to the core, and the loop runs", () => {
+test("unreachable members and results of snapshots are reported to the raft node, and the loop runs", () => {
   const { handler, said } = startPeers();
   handler.unreachable(2n);
   assert.deepEqual(said(), ["unreachable 2", "poke"]);
@@ -80,7 +80,7 @@ test("unreachable members and results of snapshots are reported to the core, and
   assert.deepEqual(said(), ["snapshot 2 false", "poke"]);
 });
 
-test("other requests are passed to the responsible parts", async () => {
+test("other requests are passed to the responsible components", async () => {
   const { handler, said } = startPeers();
   await handler.receiveSnapshot(append, { format: "bolt", chunks: (async function* () {})() });
   handler.gone(2n);
@@ -112,7 +112,7 @@ test("a proposal waits for a leader", () => {
   assert.deepEqual(said(), [`step ${MessageType.prop}`, "poke"]);
 });
 
-test("a member that has lost committed entries stops, and so does one that is told to", async () => {
+test("a member that has lost committed entries fails, and a stopped one ignores messages", async () => {
   const broken = startPeers();
   broken.raft.lostEntries = true;
   broken.handler.receive(append);

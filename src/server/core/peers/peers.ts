@@ -40,7 +40,7 @@ interface PeersDeps {
   failed(error: RaftError): void;
 }
 
-/** A member's connection to the others, between the transport and the consensus core. */
+/** A member's connection to the others, between the transport and the raft node. */
 export class Peers {
   readonly stats: AppendStats;
   readonly #deps: PeersDeps;
@@ -88,7 +88,7 @@ export class Peers {
     this.#inbox.retryHeld();
   }
 
-  /** Call this at the start and whenever the configuration may have changed. */
+  /** Call this at startup and whenever the configuration may have changed. */
   membersChanged(): void {
     this.#roster.update();
   }

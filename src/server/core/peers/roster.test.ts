@@ -27,7 +27,7 @@ function member(id: bigint, url: string): ClusterMember {
   return { id, name: "", peerUrls: [url], clientUrls: [], isLearner: false };
 }
 
-test("the transport is told of other members once, and again when their URLs change", () => {
+test("the transport is notified of other members once, and again when their URLs change", () => {
   const { cluster, update } = startRoster();
   cluster.list = [member(1n, "http://a"), member(2n, "http://b")];
   assert.deepEqual(update(), ["set 2 http://b"]);

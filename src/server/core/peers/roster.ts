@@ -24,7 +24,7 @@ export class Roster {
   }
 
   /**
-   * Call this at the start and whenever the configuration may have changed. A member that is not in the log yet may be
+   * Call this at startup and whenever the configuration may have changed. A member that is not in the log yet may be
    * known from the settings: only removed members are dropped.
    */
   update(): void {

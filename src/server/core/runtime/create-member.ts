@@ -36,7 +36,7 @@ interface MemberParts extends RuntimeDeps {
   failed(error: unknown): void;
 }
 
-/** The member's interface for its API, on top of the parts that do the work. */
+/** The member's interface for its API, on top of the components that do the work. */
 export function createMember(options: MemberOptions, parts: MemberParts): Member {
   const { log, view, raft, leadership, peers, disk, clock, logger, random } = parts;
   const { watchProgressNotifyMs, txnOperationsMax, requestBytesMax, strictReconfigCheck } = options;

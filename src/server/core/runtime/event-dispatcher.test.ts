@@ -96,7 +96,7 @@ async function isResolved(promise: Promise<void>): Promise<boolean> {
   return isDone;
 }
 
-test("applied entries are reported to all parts, the core first and the loop last", () => {
+test("applied entries are reported to all components, the raft node first and the loop last", () => {
   const { dispatcher, heard } = follow();
   dispatcher.applied(6);
   assert.deepEqual(heard(), [
@@ -154,7 +154,7 @@ test("a voter with other voters waits for an election, also in a joint configura
   }
 });
 
-test("a configuration change is applied to the membership and the core, then the peers are updated", () => {
+test("a configuration change is applied to the membership and the raft node, then the peers are updated", () => {
   const { dispatcher, raft, heard } = follow();
   dispatcher.started();
   heard();
@@ -164,7 +164,7 @@ test("a configuration change is applied to the membership and the core, then the
   assert.equal(dispatcher.isLoneVoter, true);
 });
 
-test("a change included in a snapshot does not change the core", () => {
+test("a change included in a snapshot does not change the raft node", () => {
   const { dispatcher, raft, heard } = follow();
   raft.firstIndex = change.index + 1;
   dispatcher.confChange(change, false);
@@ -185,7 +185,7 @@ test("a removed member stops; a leader transfers leadership before", () => {
   assert.deepEqual(heard().slice(2), ["peers changed", "removal"]);
 });
 
-test("a replacement state is complete before any part uses it", () => {
+test("a replacement state is complete before any component uses it", () => {
   const { dispatcher, heard } = follow();
   dispatcher.stateReplaced({ backend: { consistentIndex: { index: 30, term: 4 } } } as unknown as LoadedState);
   assert.deepEqual(heard(), [
@@ -218,7 +218,7 @@ test("proposals that wait for a leader keep waiting while there is none", () => 
   assert.deepEqual(heard(), ["leadership follower", "barrier: another leader", "propose again", "held again"]);
 });
 
-test("proposals are given up when the leader's process ends, not another member's", () => {
+test("proposals fail when the leader's process exits, not another member's", () => {
   const { dispatcher, heard } = follow();
   dispatcher.memberGone(3n);
   assert.deepEqual(heard(), ["leadership: 3 is gone"]);

@@ -40,8 +40,8 @@ interface EventDispatcherDeps {
 }
 
 /**
- * Dispatches events between a member's parts, and defines the order in which they react. Created before the parts so
- * that each can reference it, and connected to them last.
+ * Dispatches events between a member's components, and defines the order in which they react. Created before the
+ * components so that each can reference it, and connected to them last.
  */
 export class EventDispatcher {
   #deps!: EventDispatcherDeps;
@@ -81,7 +81,7 @@ export class EventDispatcher {
    */
   confChange(entry: Entry, isNew: boolean): unknown {
     const { raft, cluster } = this.#deps;
-    // If a snapshot includes this entry, the core's configuration is already replaced.
+    // If a snapshot includes this entry, the raft node's configuration is already replaced.
     const isOutdated = entry.index < raft.firstIndex;
     const result = cluster.applyConfChange(entry, {
       isNew,
@@ -92,7 +92,7 @@ export class EventDispatcher {
     return result;
   }
 
-  /** Another state replaces the running one: all parts that use the old one switch to the new one. */
+  /** Another state replaces the running one: all components that use the old one switch to the new one. */
   stateReplaced(loaded: LoadedState): void {
     const { cluster, state, leadership, snapshots, upkeep } = this.#deps;
     cluster.replaceMembership(loaded.membership);
@@ -124,7 +124,7 @@ export class EventDispatcher {
     this.#deps.upkeep.compact();
   }
 
-  /** A request was refused because the store is full. */
+  /** A request was rejected because the store is full. */
   spaceExhausted(): void {
     this.#deps.upkeep.spaceExhausted();
   }
@@ -149,7 +149,7 @@ export class EventDispatcher {
     this.retryProposals();
   }
 
-  /** Another member's process has ended. */
+  /** Another member's process has exited. */
   memberGone(id: bigint): void {
     const { raft, proposals, leadership } = this.#deps;
     if (raft.leader === id) proposals.leaderGone(raft.term);

@@ -42,7 +42,7 @@ export interface RunningMember {
   stop(): Promise<void>;
 }
 
-/** Connects a member's parts and takes them down again. The work is in their own files. */
+/** Wires up a member's components and shuts them down. Their logic is in their own files. */
 export class MemberRuntime {
   readonly #options: MemberOptions;
   readonly #deps: RuntimeDeps;
@@ -70,7 +70,7 @@ export class MemberRuntime {
   #stopping: Promise<void> | undefined;
   #stopped = false;
 
-  /** Each part is created after those it needs. Events go through `#consequences`. */
+  /** Each component is created after those it needs. Events go through `#dispatcher`. */
   constructor(options: MemberOptions, deps: RuntimeDeps) {
     const { clock, log, logger, state, metrics } = deps;
     const { memberId: ownId } = log.identity;
@@ -149,7 +149,7 @@ export class MemberRuntime {
     });
   }
 
-  /** Connects raft's decisions to the parts that carry them out. */
+  /** Connects raft's decisions to the components that carry them out. */
   #connect(ownId: bigint): void {
     this.#loop.connect({
       send: (messages) => this.#peers.send(messages),
@@ -359,7 +359,7 @@ export class MemberRuntime {
     await this.#snapshots.stopReceiving();
     this.#upkeep.stopCommits();
     const { backend, store } = state;
-    // Otherwise this would wait forever for room on a full disk. The log has everything that the store lacks.
+    // Otherwise this would wait forever for space on a full disk. The WAL has everything that the store lacks.
     const wasFull = this.#disk.trouble !== undefined;
     if (wasFull) await backend.close();
     await this.#snapshots.settled();
@@ -379,7 +379,7 @@ export class MemberRuntime {
       activeSinceMs: (id) => this.#peers.activeSinceMs(id),
     });
 
-  /** State or disk cannot be trusted: nothing more is acknowledged, and the process ends. */
+  /** State or disk cannot be trusted: nothing more is acknowledged, and the process exits. */
   readonly #fail = (error: unknown): void => {
     if (this.#stopped) return;
     this.#disk.failed(error);

@@ -12,7 +12,7 @@ import type { IndexFile } from "../state-machine/index-file.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
 import type { LoadedState, LoadOptions } from "../state-machine/load-state.ts";
 
-/** What a member needs to run: the outside world, and the content of its data directory. */
+/** What a member needs to run: its external dependencies, and the content of its data directory. */
 export interface RuntimeDeps {
   readonly clock: Clock;
   readonly random: Random;

@@ -1,14 +1,13 @@
-// A store as the files of its database, one after the other. Numbers are big-endian, checksums CRC-32.
+// A store as the files of its database, one frame after the other. Numbers are big-endian, checksums CRC-32.
 //
-//   a file      u8 1, u8 length of its name, name, u64 length of the file, the file, u32 checksum of all that
-//   the moment  u8 3, u32 length of the rest, u32 length of the snapshot, raftpb.Snapshot, for each file to keep: u8
-//   length of
-//               its name, name; u32 checksum of all that; exactly once
-//   the index   u8 2, u32 length of its image (see src/store/mvcc/index-image.ts), the image, u32 checksum of all that; after the
-//               moment, at most once
-//   the end     u8 0, u32 number of files, u32 checksum of both
+//   file      u8 1, u8 name length, name, u64 file length, file content, u32 checksum of the frame
+//   manifest  u8 3, u32 length of the rest, u32 snapshot length, raftpb.Snapshot, then for each file to keep:
+//             u8 name length, name; u32 checksum of the frame. Exactly once.
+//   index     u8 2, u32 image length, image (see src/store/mvcc/index-image.ts), u32 checksum of the frame.
+//             After the manifest, at most once.
+//   end       u8 0, u32 number of files, u32 checksum of both
 //
-// Files before the moment are tables sent ahead: those that it does not name do not belong to the snapshot. All files
+// Files before the manifest are tables sent ahead: those that it does not name do not belong to the snapshot. All files
 // after it do.
 
 import type { Snapshot } from "../../../raft/index.ts";
@@ -40,12 +39,12 @@ export function encodeMoment({ snapshot, stays }: Moment): Buffer {
 /** @throws {RangeError | ProtobufError} if it is invalid */
 export function decodeMoment(bytes: Buffer): Moment {
   const snapshotEnd = lengthBytes + bytes.readUInt32BE(0);
-  if (snapshotEnd > bytes.length) throw new RangeError("its snapshot is cut off");
+  if (snapshotEnd > bytes.length) throw new RangeError("its snapshot is truncated");
   const snapshot = readSnapshot(bytes.subarray(lengthBytes, snapshotEnd));
   const stays: string[] = [];
   for (let at = snapshotEnd; at < bytes.length; ) {
     const end = at + 1 + bytes[at]!;
-    if (end > bytes.length) throw new RangeError("a name is cut off");
+    if (end > bytes.length) throw new RangeError("a file name is truncated");
     stays.push(bytes.toString("latin1", at + 1, end));
     at = end;
   }

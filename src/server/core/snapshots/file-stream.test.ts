@@ -135,23 +135,23 @@ test("tables sent ahead are not sent again, unless they grew or the database was
   assert.ok(bytes.length - content < 500, "each was sent once, or twice where it had changed");
 });
 
-test("an image that is too large is refused by its size, and so are frames out of order", async () => {
+test("an image that is too large is rejected by its size, and so are frames out of order", async () => {
   const refused = (hex: string, message: RegExp) =>
     assert.rejects(readFileStream(inPieces(Buffer.from(hex, "hex"), 3), new KeptFiles()), message);
   const whole = await streamOf(new Map());
   const moment = whole.subarray(0, whole.length - 9).toString("hex");
   const image = `0200000000${crcText("0200000000")}`;
-  await refused(`${moment}0202000001`, /the index has 33554433 bytes, and 33554432 are allowed/);
-  await refused(moment + image + image, /there are two indexes/);
-  await refused(image, /the index comes before its moment/);
-  await refused(moment + moment, /there are two moments/);
-  await refused("0302000001", /the moment has 33554433 bytes, and 33554432 are allowed/);
-  await refused(`0000000000${crcText("0000000000")}`, /they are of no moment/);
-  await refused("04", /one begins with 4/);
+  await refused(`${moment}0202000001`, /the index has 33554433 bytes; expected at most 33554432/);
+  await refused(moment + image + image, /duplicate index frame/);
+  await refused(image, /the index frame precedes the manifest/);
+  await refused(moment + moment, /duplicate manifest frame/);
+  await refused("0302000001", /the manifest has 33554433 bytes; expected at most 33554432/);
+  await refused(`0000000000${crcText("0000000000")}`, /missing manifest frame/);
+  await refused("04", /unknown frame type 4/);
   for (const content of ["", "00000001", "000000000561", "0000000205", "0000000161"]) {
     const length = (content.length / 2).toString(16).padStart(8, "0");
     const frame = `03${length}${content}`;
-    await refused(frame + crcText(frame), /the moment is none/);
+    await refused(frame + crcText(frame), /invalid manifest/);
   }
 });
 
@@ -179,7 +179,7 @@ function crcText(hex: string): string {
   return crc32(Buffer.from(hex, "hex")).toString(16).padStart(8, "0");
 }
 
-test("a stream that is truncated, has a flipped bit, or continues after its end is refused", async () => {
+test("a stream that is truncated, has a flipped bit, or continues after its end is rejected", async () => {
   const ahead = [shared(new Map([["000005.ldb", some.get("000005.ldb")!]]))];
   const bytes = await streamOf(some, { indexImage: [new SeededRandom(5).bytes(700)], ahead });
   const refused = async (changed: Buffer, what: string) =>
@@ -201,8 +201,8 @@ test("a stream that is truncated, has a flipped bit, or continues after its end 
 test("a file that has become shorter ends the stream, and is closed", async () => {
   const files = shared(some);
   const longer = files.files.map((file) => ({ ...file, sizeBytes: file.sizeBytes + 1 }));
-  await assert.rejects(streamOf(some, { files: { ...files, files: longer } }), /cut off/);
-  await assert.rejects(streamOf(some, { ahead: [{ ...files, files: longer }] }), /cut off/);
+  await assert.rejects(streamOf(some, { files: { ...files, files: longer } }), /is truncated/);
+  await assert.rejects(streamOf(some, { ahead: [{ ...files, files: longer }] }), /is truncated/);
   assert.equal(open, 0);
 });
 

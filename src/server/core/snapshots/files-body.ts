@@ -9,16 +9,16 @@ interface FilesBodyDeps {
   readonly backend: Pick<Backend, "tables" | "checkpoint">;
   readonly store: Pick<Store, "imageIndex">;
   /**
-   * Runs at the moment of a checkpoint, and returns a function that creates the snapshot for the position of its store.
+   * Runs when a checkpoint is taken, and returns a function that creates the snapshot for the position of its store.
    * @throws {Error} if it must not be sent
    */
   snapshotAt(): (position: ConsistentIndex) => Snapshot;
 }
 
 /**
- * A store as files. Tables never change, so they are sent ahead while the store stays in use, and the snapshot's moment
- * comes after them: the receiver then only lacks what was written while the last files were sent. Rejects if files
- * cannot be shared between directories.
+ * A store as files. Tables never change, so they are sent ahead while the store stays in use, and the snapshot's
+ * manifest comes after them: the receiver then only lacks what was written while the last files were sent. Rejects if
+ * files cannot be shared between directories.
  */
 export async function filesBody(deps: FilesBodyDeps): Promise<SnapshotBody> {
   const source = new SharedStore(deps);
@@ -79,11 +79,11 @@ class SharedStore {
     this.#held = files;
     if (!this.#isClosed) return;
     this.#release();
-    throw new Error("it is not sent any more");
+    throw new Error("the snapshot transfer was aborted");
   }
 
   #release(): void {
-    // Any remaining files are removed at the next start.
+    // Any remaining files are removed at the next startup.
     this.#held?.close().catch(() => undefined);
     this.#held = undefined;
   }

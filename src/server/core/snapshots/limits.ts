@@ -11,9 +11,9 @@ export const indexImageBytesMax = 32 << 20;
 export const fileStreamBlockBytes = 1 << 20;
 
 /**
- * Tables are sent ahead of the snapshot's moment, and then those created meanwhile, as long as they have at least this
- * size: with less, the receiver can soon catch up with what was written while they were sent. The second value limits
- * the rounds for a store that grows faster than it is sent.
+ * Tables are sent ahead of the snapshot's manifest, and then those created meanwhile, as long as they have at least
+ * this size: with less, the receiver can soon catch up with what was written while they were sent. The second value
+ * limits the rounds for a store that grows faster than it is sent.
  */
 export const aheadAgainBytesMin = 16 << 20;
 export const aheadRoundsMax = 4;
@@ -24,11 +24,11 @@ export const aheadRoundsMax = 4;
 export const momentBytesMax = 32 << 20;
 
 /**
- * How long the log is not shortened after a snapshot has arrived, so that its receiver can continue from there (etcd:
- * releaseDelayAfterSnapshot).
+ * How long raft log compaction is suspended after a snapshot has arrived, so that its receiver can continue from there
+ * (etcd: releaseDelayAfterSnapshot).
  */
 export const logHeldAfterSnapshotMs = 30_000;
 
-/** A member that has lost its store asks all others for theirs this many times, with a pause in between. */
+/** A member that has lost its store requests one from all other members this many times, with a pause in between. */
 export const storeRoundsMax = 60;
 export const storeRetryMs = 1_000;

@@ -64,8 +64,7 @@ async function takeV2Store(
 /**
  * Creates a successor from a store received as files of a database, with the snapshot that they belong to.
  * @throws {SnapshotRejectedError | BackendError | MembershipFormatError} if it is damaged or not the snapshot's, with
- * nothing
- *   left of the successor
+ *   nothing left of the successor
  */
 export async function successorOfFiles(
   backend: Backend,
@@ -94,8 +93,7 @@ export async function successorOfFiles(
  * Creates a successor from another member's store, received as a bbolt file without a snapshot. The file contains its
  * log position.
  * @throws {SnapshotRejectedError | BoltError | RevisionPairError | MembershipFormatError} if it is damaged or ends
- * before `begin`,
- *   with nothing left of the successor
+ *   before `begin`, with nothing left of the successor
  */
 export async function successorOfOtherMember(
   backend: Backend,

@@ -88,7 +88,7 @@ test("a snapshot is due after a number of entries; the store is durable before a
   assert.equal(deps.base, 18);
 });
 
-test("the commit index in the log reaches up to the mark", async () => {
+test("the commit index in the WAL reaches up to the snapshot record", async () => {
   const { snapshots, deps, steps } = makeWorld();
   deps.lastIndex = 20;
   deps.commit = 3;
@@ -97,7 +97,7 @@ test("the commit index in the log reaches up to the mark", async () => {
   assert.deepEqual(steps.slice(1, 4), ["file 20", "commit 20", "mark 20"]);
 });
 
-test("the log is not shortened while a member receives a snapshot, unless it grows too large", async () => {
+test("the log is not compacted while a member receives a snapshot, unless it grows too large", async () => {
   const entryBytes = 64 * 1024 * 1024;
   const { apply, deps } = makeWorld({ entryBytes });
   deps.holdsLog = true;
@@ -137,7 +137,7 @@ test("a single member keeps few entries, and as few bytes as possible", async ()
   assert.equal(learner.deps.base, 4_996, "only the entries that every cluster drops");
 });
 
-test("a full disk delays the snapshot, any other failure ends the member", async () => {
+test("a full disk delays the snapshot, any other failure stops the member", async () => {
   const { apply, deps, steps, failures } = makeWorld();
   deps.saveError = new WalError("no-space", "full");
   await apply(11);

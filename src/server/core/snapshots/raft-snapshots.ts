@@ -45,11 +45,11 @@ const aloneBytesMax = 32 * 1024 * 1024;
 const noData = Buffer.alloc(0);
 
 /**
- * Shortens the log. From time to time the store is made durable up to an index; then a snapshot file and a mark in the
- * log record this, much older entries are dropped from memory, and files with only such entries are removed. Entries
- * are dropped earlier if they take too many bytes: members that need them then receive the current state instead.
+ * Compacts the raft log. Periodically the backend is synced up to an index; then a snapshot file and a WAL snapshot
+ * record say so, much older entries are dropped from memory, and files with only such entries are removed. Entries are
+ * dropped earlier if they take too many bytes: members that need them then receive the current state instead.
  *
- * The order matters: the store must be durable before anything says so.
+ * The order matters: the backend must be durable before anything refers to that index.
  */
 export class RaftSnapshots {
   readonly #deps: RaftSnapshotsDeps;
@@ -80,7 +80,7 @@ export class RaftSnapshots {
           this.#deps.failed(error);
           return;
         }
-        // The snapshot is not urgent: it is due again when entries are applied, which also needs room on the disk.
+        // The snapshot is not urgent: it is due again when entries are applied, which also needs disk space.
         this.#lastIndex = before;
         this.#isCutDue = isCut;
         this.#deps.logger.warn("failed to save snapshot: the disk is full", { error: String(error) });
@@ -144,7 +144,7 @@ export class RaftSnapshots {
     await state.backend.commit({ sync: true });
     const snapshot = { data, metadata: { index, term, confState } };
     await files.save(snapshot);
-    // A mark only counts up to the commit index in the log, which may be behind the applied index.
+    // A snapshot record is only valid up to the commit index in the WAL, which may be behind the applied index.
     const { hardState } = wal;
     if (hardState.commit < index) await wal.append({ entries: [], hardState: { ...hardState, commit: index } });
     await wal.saveSnapshot({ index, term, confState });

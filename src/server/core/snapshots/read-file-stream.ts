@@ -30,21 +30,21 @@ export async function readFileStream(chunks: AsyncIterable<Buffer>, files: Files
           count++;
           continue;
         case frameKinds.moment:
-          if (moment !== undefined) throw damaged("there are two moments");
+          if (moment !== undefined) throw damaged("duplicate manifest frame");
           moment = asMoment(await readFrame(bytes, { kind, ...momentFrame }));
           await files.keepOnly(moment.stays);
           continue;
         case frameKinds.index:
-          if (moment === undefined) throw damaged("the index comes before its moment");
-          if (indexImage !== undefined) throw damaged("there are two indexes");
+          if (moment === undefined) throw damaged("the index frame precedes the manifest");
+          if (indexImage !== undefined) throw damaged("duplicate index frame");
           indexImage = await readFrame(bytes, { kind, ...indexFrame });
           continue;
         case frameKinds.end:
-          if (moment === undefined) throw damaged("they are of no moment");
+          if (moment === undefined) throw damaged("missing manifest frame");
           await readEnd(bytes, { count, sum: crc32(kind) });
           return { bytes: bytes.count, snapshot: moment.snapshot, indexImage };
         default:
-          throw damaged(`one begins with ${kind[0]}`);
+          throw damaged(`unknown frame type ${kind[0]}`);
       }
     }
   } finally {
@@ -52,7 +52,7 @@ export async function readFileStream(chunks: AsyncIterable<Buffer>, files: Files
   }
 }
 
-const momentFrame = { what: "the moment", bytesMax: momentBytesMax } as const;
+const momentFrame = { what: "the manifest", bytesMax: momentBytesMax } as const;
 const indexFrame = { what: "the index", bytesMax: indexImageBytesMax } as const;
 
 async function readFile(bytes: ByteReader, { files, sum }: { readonly files: FilesSink; sum: number }): Promise<void> {
@@ -71,7 +71,7 @@ async function readFile(bytes: ByteReader, { files, sum }: { readonly files: Fil
     await files.write(some);
   }
   const found = await bytes.exactly(sumBytes);
-  if (found.readUInt32BE() !== sum) throw damaged(`the sum of ${name} is wrong`);
+  if (found.readUInt32BE() !== sum) throw damaged(`checksum mismatch in ${name}`);
   await files.end();
 }
 
@@ -84,11 +84,11 @@ interface Frame {
 async function readFrame(bytes: ByteReader, { kind, what, bytesMax }: Frame): Promise<Buffer> {
   const length = await bytes.exactly(lengthBytes);
   const size = length.readUInt32BE();
-  if (size > bytesMax) throw damaged(`${what} has ${size} bytes, and ${bytesMax} are allowed`);
+  if (size > bytesMax) throw damaged(`${what} has ${size} bytes; expected at most ${bytesMax}`);
   const content = await bytes.exactly(size);
   const found = await bytes.exactly(sumBytes);
   if (found.readUInt32BE() !== crc32(content, crc32(length, crc32(kind)))) {
-    throw damaged(`the sum of ${what} is wrong`);
+    throw damaged(`checksum mismatch in ${what}`);
   }
   return content;
 }
@@ -98,7 +98,7 @@ function asMoment(content: Buffer): Moment {
   try {
     return decodeMoment(content);
   } catch (error) {
-    throw damaged(`the moment is none: ${(error as Error).message}`);
+    throw damaged(`invalid manifest: ${(error as Error).message}`);
   }
 }
 
@@ -108,11 +108,11 @@ async function readEnd(
 ): Promise<void> {
   const counted = await bytes.exactly(4);
   const found = await bytes.exactly(sumBytes);
-  if (found.readUInt32BE() !== crc32(counted, sum)) throw damaged("the sum of their end is wrong");
+  if (found.readUInt32BE() !== crc32(counted, sum)) throw damaged("checksum mismatch in the end frame");
   if (counted.readUInt32BE() !== count) {
-    throw damaged(`there are ${count}, and ${counted.readUInt32BE()} were sent`);
+    throw damaged(`received ${count} files; expected ${counted.readUInt32BE()}`);
   }
-  if (!(await bytes.isAtEnd())) throw damaged("more comes behind their end");
+  if (!(await bytes.isAtEnd())) throw damaged("unexpected data after the end frame");
 }
 
 function damaged(reason: string): SnapshotRejectedError {
@@ -134,7 +134,7 @@ class ByteReader {
 
   /** This many bytes, or fewer if not all have arrived, but at least one; valid until the next call. */
   async some(wanted: bigint): Promise<Buffer> {
-    if (await this.isAtEnd()) throw damaged("the body was cut off");
+    if (await this.isAtEnd()) throw damaged("the body is truncated");
     const there = this.#chunk.length - this.#at;
     const end = this.#at + (wanted < BigInt(there) ? Number(wanted) : there);
     const taken = this.#chunk.subarray(this.#at, end);

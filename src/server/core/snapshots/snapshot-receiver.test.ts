@@ -76,7 +76,7 @@ async function leadersSnapshot(): Promise<{
 const asFiles = (chunks: AsyncIterable<Buffer>) => ({ format: "files" as const, chunks });
 const asBolt = (chunks: AsyncIterable<Buffer>) => ({ format: "bolt" as const, chunks });
 
-/** A receiver with a core that accepts snapshots by default. */
+/** A receiver with a raft node that accepts snapshots by default. */
 async function makeWorld({ takes = true }: { takes?: boolean } = {}) {
   const disk = new MemoryDisk();
   await disk.makeDirectory("/snap");
@@ -170,7 +170,7 @@ for (const { title, bodyOf, before: stepsBefore = [] } of carriers) {
   });
 }
 
-test("for files the snapshot in the stream counts, not the one announced", async () => {
+test("for files, the snapshot in the stream takes precedence over the one announced", async () => {
   const { message, files } = await leadersSnapshot();
   const { receiver, delivered } = await makeWorld();
   const metadata = { ...message.snapshot!.metadata, index: index - 100 };
@@ -180,16 +180,16 @@ test("for files the snapshot in the stream counts, not the one announced", async
   await receiver.stop();
 });
 
-test("files that are damaged, foreign or of another index are refused before the core is involved", async () => {
+test("files that are damaged, foreign or of another index are rejected before the raft node is involved", async () => {
   const { message, files, withMoment } = await leadersSnapshot();
   const garbled = Buffer.from(files);
   garbled[Math.floor(files.length / 2)]! ^= 1;
   const foreign = { ...emptyConfState, voters: [77n] };
   const cases: readonly [string, ReceivedMessage, Buffer, RegExp][] = [
-    ["cut", message, files.subarray(0, files.length / 2), /cut off/],
-    ["garbled", message, garbled, /sum of .* is wrong/],
-    ["empty", message, Buffer.alloc(0), /cut off/],
-    ["of bbolt", message, Buffer.alloc(10_000, 3), /the moment has 50529027 bytes/],
+    ["cut", message, files.subarray(0, files.length / 2), /is truncated/],
+    ["garbled", message, garbled, /checksum mismatch in ./],
+    ["empty", message, Buffer.alloc(0), /is truncated/],
+    ["of bbolt", message, Buffer.alloc(10_000, 3), /the manifest has 50529027 bytes/],
     ["older", message, await withMoment({ index: 299 }), /at index 300 of term 3, the snapshot at 299/],
     ["of another term", message, await withMoment({ term: 4 }), /the snapshot at 300 of 4/],
     ["foreign", message, await withMoment({ confState: foreign }), /not in its configuration/],
@@ -205,7 +205,7 @@ test("files that are damaged, foreign or of another index are refused before the
   }
 });
 
-test("a snapshot that the core does not accept leaves nothing behind", async () => {
+test("a snapshot that the raft node does not accept leaves nothing behind", async () => {
   const { message, body } = await leadersSnapshot();
   const { receiver, found, names, delivered } = await makeWorld({ takes: false });
   const before = await contentOf(found.loaded);
@@ -215,7 +215,7 @@ test("a snapshot that the core does not accept leaves nothing behind", async () 
   assert.deepEqual(await contentOf(found.loaded), before);
 });
 
-test("a snapshot without news is only reported to the core, and its body is not read", async () => {
+test("an outdated snapshot is only reported to the raft node, and its body is not read", async () => {
   const { message } = await leadersSnapshot();
   const { receiver, raft, delivered } = await makeWorld({ takes: false });
   raft.committedIndex = index;
@@ -230,7 +230,7 @@ test("a snapshot without news is only reported to the core, and its body is not 
   assert.deepEqual(delivered, [message]);
 });
 
-test("a truncated, damaged or foreign snapshot, or one of another index, is refused before the core is involved", async () => {
+test("a truncated, damaged or foreign snapshot, or one of another index, is rejected before the raft node is involved", async () => {
   const { message, body } = await leadersSnapshot();
   const foreign = { ...emptyConfState, voters: [77n] };
   const other = (metadata: object): ReceivedMessage => ({
@@ -277,7 +277,7 @@ test("a member that stops while it receives a snapshot discards it", async () =>
   const { message, body } = await leadersSnapshot();
   const { receiver, names, delivered } = await makeWorld();
   const receiving = receiver.receive(message, asBolt(inPieces(body, 1_000)));
-  const refused = assert.rejects(receiving, /the member stops/);
+  const refused = assert.rejects(receiving, /the member is stopping/);
   await receiver.stop();
   await refused;
   assert.deepEqual(delivered, []);

@@ -14,7 +14,7 @@ import type { StoreFiles } from "./store-files.ts";
 interface SnapshotReceiverDeps {
   readonly ownId: bigint;
   readonly raft: Pick<RaftNode, "committedIndex" | "firstIndex">;
-  /** Passes a message to the consensus core, synchronously. */
+  /** Passes a message to the raft node, synchronously. */
   deliver(message: ReceivedMessage): void;
   readonly wal: Pick<Wal, "saveSnapshot">;
   readonly snapshotFiles: Pick<SnapshotFiles, "save">;
@@ -48,13 +48,13 @@ interface Prepared {
 type Phase =
   | { readonly kind: "idle" }
   | { readonly kind: "receiving" }
-  /** The core has accepted the snapshot. */
+  /** The raft node has accepted the snapshot. */
   | { readonly kind: "taken"; readonly prepared: Prepared }
   | { readonly kind: "stopped" };
 
 /**
  * Receives a leader's snapshot. The data is stored, and a second state created from it beside the running one. So all
- * errors are found before the consensus core is involved, and switching to the new state is quick. The core may still
+ * errors are found before the raft node is involved, and switching to the new state is quick. The raft node may still
  * decide that it does not need the snapshot. One is received at a time.
  */
 export class SnapshotReceiver {
@@ -90,7 +90,7 @@ export class SnapshotReceiver {
     }
     const { metadata, data = emptyData } = snapshot;
     this.#requireNamed(metadata.confState);
-    if (this.#phase.kind === "stopped") throw new SnapshotRejectedError("the member stops");
+    if (this.#phase.kind === "stopped") throw new SnapshotRejectedError("the member is stopping");
     if (this.#phase.kind !== "idle") throw new SnapshotRejectedError("another snapshot is in progress");
     return metadata.index > this.#deps.raft.committedIndex ? { data, metadata } : undefined;
   }
@@ -110,7 +110,7 @@ export class SnapshotReceiver {
       const stored = await this.#store(snapshot, of.body);
       const { successor, bytes } = stored;
       const prepared = await this.#prepare(stored);
-      logger.info("made a store of the leader's snapshot", {
+      logger.info("created a backend from the leader's snapshot", {
         "incoming-snapshot-index": prepared.index,
         "incoming-snapshot-size-bytes": bytes,
         format: of.body.format,
@@ -119,7 +119,7 @@ export class SnapshotReceiver {
       if (!this.#isTaken(prepared, { ...of.message, snapshot: stored.snapshot })) {
         await prepared.loaded.store.close();
         await successor.abandon();
-        if (this.#isStopped()) throw new SnapshotRejectedError("the member stops");
+        if (this.#isStopped()) throw new SnapshotRejectedError("the member is stopping");
       }
     } finally {
       if (this.#phase.kind !== "taken") this.#deps.secondGone();
@@ -150,7 +150,7 @@ export class SnapshotReceiver {
     }
   }
 
-  /** Only a loaded state is known to be sound, and only then may a start after a crash use it. */
+  /** Only a loaded state is known to be valid, and only then may a start after a crash use it. */
   async #prepare({ snapshot, successor, indexImage }: Stored): Promise<Prepared> {
     const { index, confState } = snapshot.metadata;
     try {
@@ -165,7 +165,7 @@ export class SnapshotReceiver {
     }
   }
 
-  /** Whether the core replaces its log by the snapshot. */
+  /** Whether the raft node replaces its log by the snapshot. */
   #isTaken(prepared: Prepared, message: ReceivedMessage): boolean {
     if (this.#isStopped()) return false;
     const { raft, deliver } = this.#deps;
@@ -180,14 +180,14 @@ export class SnapshotReceiver {
     return this.#phase.kind === "stopped";
   }
 
-  /** Makes the accepted snapshot durable, and its mark in the log. May be called again after a full disk. */
+  /** Makes the accepted snapshot durable, and its snapshot record in the WAL. May be called again after a full disk. */
   async save(snapshot: Snapshot): Promise<void> {
     const { snapshotFiles, wal } = this.#deps;
     await snapshotFiles.save(snapshot);
     await wal.saveSnapshot(snapshot.metadata);
   }
 
-  /** Replaces the running state. If the member crashes before this, the next start does it. */
+  /** Replaces the running state. If the member crashes before this, the next startup does it. */
   async restore({ metadata }: Snapshot): Promise<void> {
     const phase = this.#phase;
     if (phase.kind !== "taken" || phase.prepared.index !== metadata.index) {
@@ -208,7 +208,8 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Call this when the raft loop has stopped: an accepted snapshot that is not restored yet is left to the next start.
+   * Call this when the raft loop has stopped: an accepted snapshot that is not restored yet is left to the next
+   * startup.
    */
   async stop(): Promise<void> {
     const phase = this.#phase;

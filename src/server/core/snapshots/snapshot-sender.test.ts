@@ -110,7 +110,7 @@ test("a member that supports files gets those of the database, others get a bbol
   assert.ok(names.includes("CURRENT"));
 });
 
-test("files are sent without an image of the index if there is none for this moment", async () => {
+test("files are sent without an image of the index if there is none for the checkpoint", async () => {
   const { sender, sent, settled, takesFiles, compact } = await makeWorld();
   takesFiles.add(follower);
   compact();
@@ -150,7 +150,7 @@ test("a snapshot of files is taken after the tables that were sent ahead", async
   body.close();
 });
 
-test("a leader deposed before that moment stops sending files", async () => {
+test("a leader deposed before the checkpoint stops sending files", async () => {
   const { sender, sent, settled, takesFiles, raft, deps } = await makeWorld();
   takesFiles.add(follower);
   sender.send(asked());
@@ -158,10 +158,10 @@ test("a leader deposed before that moment stops sending files", async () => {
   await settled();
   raft.term = 7;
   const read = (n: number) => readFileStream(received(sent[n]!.body), sinkOf([]));
-  await assert.rejects(read(0), /not the leader any more/);
+  await assert.rejects(read(0), /no longer the leader/);
   raft.term = 6;
   deps.applied = 41;
-  await assert.rejects(read(1), /still catches up with its own log/);
+  await assert.rejects(read(1), /is still replaying its own log/);
   for (const { body } of sent) body.close();
 });
 
@@ -177,7 +177,7 @@ test("if files cannot be shared, a bbolt file is sent", async () => {
   );
 });
 
-test("the log is not shortened while a snapshot is sent, and for a while after", async () => {
+test("the log is not compacted while a snapshot is sent, and for a while after", async () => {
   const { clock, sender, sent, settled } = await makeWorld();
   assert.equal(sender.holdsLog, false);
   sender.send(asked());

@@ -30,7 +30,7 @@ interface Outgoing {
   readonly body: SnapshotBody;
 }
 
-/** The content of a snapshot at one moment, besides the store. */
+/** The content of a snapshot at a point in time, besides the store. */
 interface Moment {
   readonly applied: number;
   readonly confState: ConfState;
@@ -39,8 +39,8 @@ interface Moment {
 }
 
 /**
- * Sends the current state when the core asks for a snapshot: a later one than the core has recorded is just as good,
- * and nothing has to be kept for this case.
+ * Sends the current state when the raft node asks for a snapshot: a later one than the raft node has recorded is just
+ * as good, and nothing has to be kept for this case.
  */
 export class SnapshotSender {
   readonly #deps: SnapshotSenderDeps;
@@ -57,7 +57,7 @@ export class SnapshotSender {
     return this.#sending > 0 || this.#release !== undefined;
   }
 
-  /** Sends the message with the current state, or reports a failure: then the core tries again. */
+  /** Sends the message with the current state, or reports a failure: then the raft node tries again. */
   send(message: Message): void {
     if (this.#stopped || this.#sending >= outgoingSnapshotsMax) {
       this.#deps.failed(message.to);
@@ -148,7 +148,7 @@ export class SnapshotSender {
 
   #snapshotOf({ to }: Message, { index, term }: ConsistentIndex, moment: Moment): Snapshot {
     const { applied, confState, v2State } = moment;
-    if (index !== applied) throw new Error("the member still catches up with its own log");
+    if (index !== applied) throw new Error("the member is still replaying its own log");
     if (![...confState.voters, ...confState.learners].includes(to)) {
       throw new Error("its receiver is not in the applied configuration yet");
     }
@@ -158,8 +158,8 @@ export class SnapshotSender {
   /** Reading the store has taken some time, so check again. */
   #checkTimely({ term }: Message): void {
     const { raft } = this.#deps;
-    if (this.#stopped) throw new Error("the member stops");
-    if (raft.role !== "leader" || raft.term !== term) throw new Error("it is not the leader any more");
+    if (this.#stopped) throw new Error("the member is stopping");
+    if (raft.role !== "leader" || raft.term !== term) throw new Error("this member is no longer the leader");
   }
 
   #counted({ format, sizeBytes, chunks, close }: SnapshotBody): SnapshotBody {

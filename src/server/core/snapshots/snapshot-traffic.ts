@@ -30,12 +30,12 @@ interface TrafficDeps {
   readonly peers: Peers;
   /** Replaces the running state. */
   replaceState(loaded: LoadedState): void;
-  /** The consensus core has something to do. */
+  /** Wakes the raft loop. */
   poke(): void;
   failed(error: unknown): void;
 }
 
-/** All snapshots of the log: those that shorten it here, and those that bring another member up to date. */
+/** All snapshots of the log: those that compact it here, and those that bring another member up to date. */
 export class SnapshotTraffic {
   readonly #own: RaftSnapshots;
   readonly #sender: SnapshotSender;

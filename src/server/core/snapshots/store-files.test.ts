@@ -60,7 +60,7 @@ test("an interrupted body leaves nothing, at any disk operation", async () => {
   }
 });
 
-test("a file that is not a bbolt store is refused and closed", async () => {
+test("a file that is not a bbolt store is rejected and closed", async () => {
   const { disk, files } = await makeFiles();
   await files.receive(1, inPieces(Buffer.alloc(50_000, 1), 4_096));
   await assert.rejects(files.open(1), { name: "BoltError", code: "corrupt" });

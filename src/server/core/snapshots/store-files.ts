@@ -49,7 +49,7 @@ export class StoreFiles {
       await this.#disk.syncDirectory(this.#options.dir);
       return bytes;
     } catch (error) {
-      // If this fails as well, the next start removes it.
+      // If this fails as well, the next startup removes it.
       await this.#removeIfThere(building).catch(() => undefined);
       await this.#removeIfThere(path).catch(() => undefined);
       throw error;
@@ -83,7 +83,7 @@ export class StoreFiles {
       const read = async (offset: number, length: number): Promise<Buffer> => {
         const bytes = Buffer.allocUnsafeSlow(length);
         const found = await file.read(bytes, offset);
-        if (found < length) throw new Error(`Cannot read ${this.pathOf(index)}: it was cut off`);
+        if (found < length) throw new Error(`Cannot read ${this.pathOf(index)}: the file is truncated`);
         return bytes;
       };
       return { file: await openBolt({ sizeBytes, read }), close };

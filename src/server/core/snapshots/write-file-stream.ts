@@ -97,7 +97,7 @@ class FileStreamWriter {
       for (let at = 0; at < sizeBytes; ) {
         if (this.#filled === this.#block.length) yield this.#take();
         const into = this.#block.subarray(this.#filled, this.#filled + sizeBytes - at);
-        if ((await file.read(into, at)) < into.length) throw new Error(`${name} was cut off`);
+        if ((await file.read(into, at)) < into.length) throw new Error(`${name} is truncated`);
         sum = crc32(into, sum);
         this.#filled += into.length;
         at += into.length;

@@ -102,7 +102,7 @@ test("a store that is not behind is kept, and unused stores of snapshots are rem
   assert.equal(await finishReplacement({ persisted: unmarked }, deps), own.live.backend);
 });
 
-test("a damaged store of a snapshot is refused, and it and the member's own store are kept", async () => {
+test("a damaged store of a snapshot is rejected, and it and the member's own store are kept", async () => {
   const { own, body, storeFiles, persisted, deps, names } = await afterCrash();
   const before = await contentOf(own.loaded);
   await storeFiles.receive(200, inPieces(body.subarray(0, body.length / 2), 50_000));

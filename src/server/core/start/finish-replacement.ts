@@ -14,11 +14,11 @@ interface Replacement {
 
 /**
  * Completes a replacement interrupted by a crash: if the log begins with a leader's snapshot that the store does not
- * include yet, the store created from that snapshot replaces it. Earlier versions created it at the next start, from
+ * include yet, the store created from that snapshot replaces it. Earlier versions created it at the next startup, from
  * the bbolt file that came with the snapshot. After that nothing that came with snapshots is needed any more: all is
  * removed.
  * @returns the backend to use
- * @throws {SnapshotRefusedError | BoltError | RevisionPairError} if the file is damaged, with the store unchanged
+ * @throws {SnapshotRejectedError | BoltError | RevisionPairError} if the file is damaged, with the store unchanged
  */
 export async function finishReplacement(
   { persisted: { snapshot } }: Pick<OpenedLog, "persisted">,
@@ -35,7 +35,7 @@ export async function finishReplacement(
     successor = await successorOfStoreFile(backend, { snapshot, storeFiles, clock, logger });
   }
   if (successor !== undefined) {
-    logger.info("replaced the store by that of the leader's snapshot", {
+    logger.info("replaced the backend with the leader's snapshot", {
       "store-index": backend.consistentIndex.index,
       "snapshot-index": successor.backend.consistentIndex.index,
     });

@@ -107,7 +107,7 @@ test("an uncommitted change of members is replaced, with what follows it", async
   }
 });
 
-test("a member whose addition was refused is not removed, as far as the store shows", async () => {
+test("a member whose addition was rejected is not removed, as far as the store shows", async () => {
   for (const storeIndex of [2, 3]) {
     const { log } = await logOf(ofThree.slice(0, 5), 5);
     const forced = await force(log, { storeIndex, refused: 0xcn });
@@ -166,7 +166,7 @@ test("a single member keeps its log, including entries not known to be committed
   await log.wal.close();
 });
 
-test("a removed member cannot come back", async () => {
+test("a removed member cannot rejoin", async () => {
   const { log } = await logOf(ofThree, 5);
   await assert.rejects(force(log, { removed: own }), (error) => {
     assert.ok(error instanceof StartError);

@@ -1,4 +1,4 @@
-// --force-new-cluster: the other members are lost for good, and this one continues alone with all its data.
+// --force-new-cluster: the other members are permanently lost, and this one continues alone with all its data.
 import { assert, idText, type Logger } from "../../../platform/base/index.ts";
 import {
   type ConfState,
@@ -21,7 +21,7 @@ interface ForceOptions {
   readonly peerUrls: readonly string[];
   /** Whether the member was removed. A removed ID can never rejoin. */
   isRemoved(id: bigint): boolean;
-  /** Whether a change in the store was applied or refused; `learners` are those before it. */
+  /** Whether a change in the store was applied or rejected; `learners` are those before it. */
   wasMade(change: raftpb.ConfChange, learners: readonly bigint[]): boolean;
   readonly logger: Logger;
 }
@@ -37,7 +37,7 @@ interface ForceOptions {
  * Everything is one append. After a crash in the middle the log either ends with these changes or is unchanged, at most
  * with some of them not committed; a new start with the same setting then repeats it.
  *
- * @throws {StartError} if this member was removed from the cluster: its identifier cannot come back.
+ * @throws {StartError} if this member was removed from the cluster: its ID cannot be reused.
  */
 export async function forceNewCluster(log: OpenedLog, options: ForceOptions): Promise<OpenedLog> {
   const { persisted, wal } = log;
@@ -56,7 +56,7 @@ export async function forceNewCluster(log: OpenedLog, options: ForceOptions): Pr
   }
   if (options.isRemoved(memberId)) {
     throw new StartError(
-      `Cannot force a new cluster: member ${idText(memberId)} was removed from its cluster, and its identifier cannot come back; restore a snapshot into an empty directory instead`,
+      `Cannot force a new cluster: member ${idText(memberId)} was removed from its cluster, and its ID cannot be reused; restore a snapshot into an empty directory instead`,
     );
   }
   const { term, vote, commit } = kept.hardState;

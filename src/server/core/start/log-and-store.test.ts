@@ -103,7 +103,7 @@ test("a crash during that leaves the log unchanged or continued", async () => {
   }
 });
 
-test("a store that ends before the log begins is refused", async () => {
+test("a store that ends before the log begins is rejected", async () => {
   const log = await logOfThree(new MemoryDisk());
   const metadata = { index: 9, term: 2, confState: emptyConfState };
   const snapshot = { data: Buffer.alloc(0), metadata };
@@ -111,11 +111,11 @@ test("a store that ends before the log begins is refused", async () => {
   await assert.rejects(reconcile({ ...log, persisted }, storeAt({ index: 8, term: 2 })), {
     name: "StartError",
     message:
-      "Cannot start: the store at /store ends at the log's index 8, but the log begins behind index 9; put the store back, or restore a snapshot into an empty directory",
+      "Cannot start: the backend at /store is at index 8, but the WAL starts after index 9; put the backend back, or restore a snapshot into an empty directory",
   });
 });
 
-test("a refused change of members is not in the configuration", () => {
+test("a rejected change of members is not in the configuration", () => {
   const add = (index: number, nodeId: bigint): Entry => {
     const data = raftpb.ConfChange.encode(raftpb.ConfChange.create({ nodeId }));
     return { term: 1, index, type: EntryType.confChange, data };

@@ -1,5 +1,6 @@
-// Checks that the log and the store of a data directory fit together before the member starts. The store is written
-// after the log, so it ends inside the log: after the snapshot that the log begins with, and not after the log's end.
+// Checks that the WAL and the backend of a data directory are consistent before the member starts. The backend is
+// written after the WAL, so its consistent index is within the WAL: not before the snapshot that the WAL begins with,
+// and not after the WAL's last entry.
 
 import type { Logger } from "../../../platform/base/index.ts";
 import {
@@ -31,13 +32,14 @@ interface StoreSide {
 type StoreMembers = readonly { readonly id: bigint; readonly isLearner: boolean }[];
 
 /**
- * Makes sure that the log can bring the store up to date, and that the log can be continued.
+ * Makes sure that the WAL can bring the backend up to date, and that the WAL can be appended to.
  *
- * If a damaged tail was cut off, the store may already contain some of its entries. The log then continues after the
- * store: a snapshot mark says that everything up to the store's index is in the store. Otherwise new entries would get
- * indexes that count as applied. The lost entries may include changes of members, so the store determines the voters.
+ * If a damaged WAL tail was truncated, the backend may already contain some of its entries. The WAL then continues
+ * after the backend: a snapshot record says that everything up to the consistent index is in the backend. Otherwise new
+ * entries would get indexes that count as applied. The lost entries may include changes of members, so the store
+ * determines the voters.
  *
- * @throws {StartError} If entries between the store's end and the log's beginning are missing.
+ * @throws {StartError} If entries between the backend's consistent index and the start of the WAL are missing.
  */
 export async function reconcile(log: OpenedLog, store: StoreSide): Promise<OpenedLog> {
   const { persisted } = log;
@@ -45,7 +47,7 @@ export async function reconcile(log: OpenedLog, store: StoreSide): Promise<Opene
   const begin = persisted.snapshot?.metadata.index ?? 0;
   if (index < begin) {
     throw new StartError(
-      `Cannot start: the store at ${store.storePath} ends at the log's index ${index}, but the log begins behind index ${begin}; put the store back, or restore a snapshot into an empty directory`,
+      `Cannot start: the backend at ${store.storePath} is at index ${index}, but the WAL starts after index ${begin}; put the backend back, or restore a snapshot into an empty directory`,
     );
   }
   const end = begin + persisted.entries.length;
@@ -53,7 +55,7 @@ export async function reconcile(log: OpenedLog, store: StoreSide): Promise<Opene
 }
 
 /**
- * Everything in the store was committed, even if a power cut lost the commit index. Otherwise a leader would have to
+ * Everything in the store was committed, even if a power loss lost the commit index. Otherwise a leader would have to
  * commit it again before it could send its store to a member that is far behind, and might need that member for it.
  */
 function withCommitOf(log: OpenedLog, { index, term }: ConsistentIndex): OpenedLog {
@@ -67,7 +69,7 @@ function withCommitOf(log: OpenedLog, { index, term }: ConsistentIndex): OpenedL
 async function continueBehindStore(log: OpenedLog, store: StoreSide): Promise<OpenedLog> {
   const { wal, files, persisted } = log;
   const { index, term } = store.consistentIndex;
-  store.logger.warn("the log ends before the store; continuing it after the store", {
+  store.logger.warn("the WAL ends before the backend's consistent index; continuing the WAL from that index", {
     "log-index": wal.lastIndex,
     "store-index": index,
   });
@@ -80,7 +82,7 @@ async function continueBehindStore(log: OpenedLog, store: StoreSide): Promise<Op
   await files.save(snapshot);
   await wal.saveSnapshot({ index, term, confState });
   await wal.append({ entries: [], hardState });
-  // Without the commit index the mark would not count after a power cut.
+  // Without the commit index the snapshot record would not be valid after a power loss.
   await wal.sync();
   return { ...log, persisted: { hardState, confState, snapshot, entries: [], applied: index } };
 }
@@ -93,7 +95,7 @@ function configurationOf(members: StoreMembers): ConfState {
   return confStateOf(membershipFrom(confState));
 }
 
-/** Whether a change was applied or refused; `learners` are those before it. */
+/** Whether a change was applied or rejected; `learners` are those before it. */
 type WasMade = (
   change: raftpb.ConfChange,
   of: { readonly index: number; readonly learners: readonly bigint[] },

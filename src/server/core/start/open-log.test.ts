@@ -51,7 +51,7 @@ test("all members of a new cluster start with the same committed entries, one fo
   );
 });
 
-test("a new log interrupted by a crash is created again, if the settings are for the same member", async () => {
+test("a new WAL interrupted by a crash is created again, if the settings are for the same member", async () => {
   const disk = new MemoryDisk();
   const { identity } = await openLog(disk, settings({ join }));
   assert.deepEqual(identity, { memberId: 7n, clusterId: 99n });
@@ -65,7 +65,7 @@ test("a new log interrupted by a crash is created again, if the settings are for
   assert.equal(begun.persisted.entries.length, 3);
 });
 
-test("an old log in --wal-dir is not used for a restored store", async () => {
+test("an old WAL in --wal-dir is not used for a restored store", async () => {
   const disk = new MemoryDisk();
   const elsewhere = { ...dirs, wal: "/elsewhere" };
   await openLog(disk, settings(), elsewhere);
@@ -73,7 +73,7 @@ test("an old log in --wal-dir is not used for a restored store", async () => {
   await openLog(disk, settings());
   await assert.rejects(openLog(disk, settings(), elsewhere), {
     name: "StartError",
-    message: /a log in \/elsewhere \(--wal-dir\) and another one beside the store, in \/wal;/,
+    message: /a WAL in \/elsewhere \(--wal-dir\) and another one next to the backend, in \/wal;/,
   });
 });
 

@@ -43,7 +43,7 @@ interface LogPlace {
 }
 
 /**
- * Opens the log of the member in this directory, or creates one for a new member.
+ * Opens the WAL of the member in this directory, or creates one for a new member.
  * @throws {WalCorruptionError | WalMissingError | WalError | StartError}
  */
 export async function openMemberLog(
@@ -70,7 +70,7 @@ export async function openMemberLog(
     storeIndex: backend.consistentIndex.index,
   });
   if (!isBlank(log.persisted)) return log;
-  // A new log, or one whose creation was interrupted by a crash: no other member was told anything.
+  // A new WAL, or one whose creation was interrupted by a crash: nothing was sent to other members.
   await makeNamesDurable(disk, dirs.wal);
   await makeNamesDurable(disk, dirs.snap);
   if (beginsCluster(log.identity, options, sha1)) return beginLog(log, membersOf(options, sha1));
@@ -88,7 +88,7 @@ export function expectedMembers(own: MemberIdentity, options: MemberOptions, sha
 }
 
 /**
- * Whether an empty log belongs to a member of a new cluster. A joining member gets its first entries from the leader.
+ * Whether an empty WAL belongs to a member of a new cluster. A joining member gets its first entries from the leader.
  */
 function beginsCluster(own: MemberIdentity, options: MemberOptions, sha1: Sha1): boolean {
   if (options.join !== undefined) return false;
@@ -106,24 +106,22 @@ async function openOrCreate(
     return reopenLog(place);
   }
   if (storeIndex > 0) {
-    throw new WalMissingError(
-      `Cannot start: ${walDir} holds no log, but the store was written up to the log's index ${storeIndex}`,
-    );
+    throw new WalMissingError(`Cannot start: ${walDir} contains no WAL, but the backend is at index ${storeIndex}`);
   }
   if (await holdsFiles(disk, snapDir, ".snap")) {
     throw new StartError(
-      `Cannot start: ${snapDir} holds snapshots of a log, but ${walDir} holds no log; put the log back, or restore a snapshot into an empty directory`,
+      `Cannot start: ${snapDir} contains raft snapshots, but ${walDir} contains no WAL; put the WAL back, or restore a snapshot into an empty directory`,
     );
   }
   return createLog(place, identity());
 }
 
-/** A restored member has its log beside its store, while an old one may still be in `--wal-dir`. */
+/** A restored member has its WAL next to its backend, while an old one may still be in `--wal-dir`. */
 async function rejectSecondLog({ disk, walDir, snapDir }: LogPlace): Promise<void> {
   const beside = join(dirname(snapDir), "wal");
   if (beside === walDir || !(await holdsFiles(disk, beside, ".wal"))) return;
   throw new StartError(
-    `Cannot start: there is a log in ${walDir} (--wal-dir) and another one beside the store, in ${beside}; after a restore the store's own is the latter: put its files in the place of those in ${walDir}`,
+    `Cannot start: there is a WAL in ${walDir} (--wal-dir) and another one next to the backend, in ${beside}; after a restore the latter belongs to the backend: replace the files in ${walDir} with its files`,
   );
 }
 
@@ -148,7 +146,7 @@ async function holdsFiles(disk: Disk, dir: string, suffix: ".wal" | ".snap"): Pr
   return (await disk.readDirectory(dir)).some(({ name }) => name.endsWith(suffix));
 }
 
-/** Whether a log contains nothing but its owner's ids. */
+/** Whether a WAL contains nothing but its owner's ids. */
 function isBlank({ hardState, snapshot }: PersistedState): boolean {
   return snapshot === undefined && hardState.term === 0 && hardState.commit === 0;
 }
@@ -182,17 +180,17 @@ async function beginLog(log: OpenedLog, members: readonly ClusterMember[]): Prom
   return { ...log, persisted: { ...log.persisted, hardState, entries } };
 }
 
-/** Opens the log of an existing member, after its newest usable snapshot. */
+/** Opens the WAL of an existing member, after its newest usable snapshot. */
 async function reopenLog(place: LogPlace): Promise<OpenedLog> {
   const { disk, walDir: dir, clock, logger, onWrite } = place;
   const files = new SnapshotFiles(disk, { dir: place.snapDir, clock, logger });
-  // A snapshot renamed but not synced by a killed process would be used now, and be lost in a power cut.
+  // A snapshot renamed but not synced by a killed process would be used now, and be lost in a power loss.
   await disk.syncDirectory(place.snapDir);
   const snapshot = await newestSnapshot(disk, files, { dir, clock });
   const start = snapshot?.metadata ?? { index: 0, term: 0 };
   const opened = await openWal(disk, { dir, clock, logger, onWrite, start });
   if (opened.repaired !== undefined) {
-    logger.warn("repaired the log's tail after a crash", { ...opened.repaired });
+    logger.warn("repaired the WAL tail after a crash", { ...opened.repaired });
   }
   const metadata = Metadata.decode(opened.metadata);
   return {
@@ -203,7 +201,7 @@ async function reopenLog(place: LogPlace): Promise<OpenedLog> {
       hardState: withTermOf(opened.entries.at(-1), opened.hardState),
       confState: snapshot?.metadata.confState ?? emptyConfState,
       snapshot,
-      // The log's reader refuses entries of any type that raft does not know.
+      // The WAL reader rejects entries of any type that raft does not know.
       entries: opened.entries as readonly Entry[],
       applied: snapshot?.metadata.index ?? 0,
     },

@@ -17,7 +17,7 @@ import { StartError } from "./start-error.ts";
 
 interface StateParts {
   readonly backend: Backend;
-  /** undefined: an unusable store is refused. */
+  /** undefined: an unusable store is rejected. */
   readonly renewal: StoreRecovery | undefined;
   readonly storeFiles: StoreFiles;
   readonly clock: Clock;
@@ -42,7 +42,7 @@ export async function openState(found: OpenedLog, parts: StateParts): Promise<Lo
   } catch (error) {
     const isLost = begin > 0 && others.length === 0;
     if (renewal === undefined || isLost || !isStoreDamage(error)) throw error;
-    logger.warn("the store is damaged and will be rebuilt", { error: String(error) });
+    logger.warn("the backend is damaged and will be rebuilt", { error: String(error) });
     await backend.close();
     empty = await renewal.putAside();
   }
@@ -76,17 +76,17 @@ async function storeOfAnother(empty: Backend, parts: OtherStores): Promise<Backe
   for (let round = 1; round <= storeRoundsMax; round++) {
     for (const { id, peerUrls, clientUrls } of others) {
       const from = { "remote-peer-id": idText(id), "peer-urls": peerUrls };
-      logger.info("the store lacks entries that are no longer in the log; asking another member for its store", from);
+      logger.info("the backend lacks entries that are no longer in the WAL; fetching a copy from another member", from);
       try {
         await storeFiles.receive(begin, renewal.fetch(identity, { id, peerUrls, clientUrls }));
         const successor = await successorOfOtherMember(empty, { begin, storeFiles, clock, logger });
         await successor.takeOver();
         const { index } = successor.backend.consistentIndex;
-        logger.info("the store is made anew", { ...from, "store-index": index });
+        logger.info("rebuilt the backend from another member", { ...from, "store-index": index });
         return successor.backend;
       } catch (error) {
         failure = error;
-        logger.warn("failed to get the store of another member", { ...from, error: String(error) });
+        logger.warn("failed to fetch the backend of another member", { ...from, error: String(error) });
       } finally {
         await storeFiles.remove(begin).catch(() => undefined);
       }
@@ -94,7 +94,7 @@ async function storeOfAnother(empty: Backend, parts: OtherStores): Promise<Backe
     await new Promise<void>((resolve) => clock.after(storeRetryMs, resolve));
   }
   throw new StartError(
-    `Cannot start: the log begins behind index ${begin}, the store lacks earlier entries, and no other member gave its own store; start one of them, or put the store back`,
+    `Cannot start: the WAL starts after index ${begin}, the backend lacks earlier entries, and no other member sent a copy of its backend; start one of them, or put the backend back`,
     { cause: failure },
   );
 }

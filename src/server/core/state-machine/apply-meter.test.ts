@@ -28,7 +28,7 @@ function startMeter() {
 
 const put = InternalRaftRequest.create({ put: PutRequest.create() });
 
-test("the time of each kind of request is measured separately, including refused ones", () => {
+test("the time of each kind of request is measured separately, including rejected ones", () => {
   const { meter, timesOf } = startMeter();
   meter.took(put, 3, undefined);
   meter.took(put, 5, undefined);

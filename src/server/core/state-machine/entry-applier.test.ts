@@ -80,7 +80,7 @@ function put(key: string, value: string | Buffer = "v"): Buffer {
   return InternalRaftRequest.encode(InternalRaftRequest.create({ put: request }));
 }
 
-test("the entries of a turn are applied in one slice, together with the store's index", async () => {
+test("the entries of a tick are applied in one slice, together with the store's index", async () => {
   const { state, applier, seen } = await startApplier();
   applier.enqueue([entryOf(1, put("a")), entryOf(2, put("b")), entryOf(3, Buffer.alloc(0))]);
   assert.deepEqual(seen, ["applied 3"]);
@@ -99,7 +99,7 @@ test("what the store already contains is not applied again", async () => {
   assert.deepEqual(seen, ["applied 2", "applied 3"]);
 });
 
-test("configuration changes reach the consensus core even if the store already contains them", async () => {
+test("configuration changes reach the raft node even if the store already contains them", async () => {
   const { applier, seen } = await startApplier({ consistentIndex: 5 });
   applier.enqueue([entryOf(1, Buffer.alloc(0), EntryType.confChange)]);
   assert.deepEqual(seen, ["conf change 1", "applied 1"]);
@@ -141,7 +141,7 @@ test("v2 requests and configuration changes are identified by their ids too", as
   assert.equal(await addition.answer, "changed");
 });
 
-test("a refused entry changes nothing, and only its proposer gets the error", async () => {
+test("a rejected entry changes nothing, and only its proposer gets the error", async () => {
   const { state, proposals, propose, applier, failures } = await startApplier();
   const request = PutRequest.create({ key: Buffer.from("a"), lease: 404n });
   const data = InternalRaftRequest.encode(InternalRaftRequest.create({ put: request }));
@@ -154,7 +154,7 @@ test("a refused entry changes nothing, and only its proposer gets the error", as
   assert.deepEqual(failures, []);
 });
 
-test("an entry without a key is refused instead of stopping the member", async () => {
+test("an entry without a key is rejected instead of stopping the member", async () => {
   const { applier, failures } = await startApplier();
   applier.enqueue([entryOf(1, put(""))]);
   assert.deepEqual([applier.applied, failures], [1, []]);
@@ -227,7 +227,7 @@ function deletion(key: string, rangeEnd: string, prevKv = false): Buffer {
   return InternalRaftRequest.encode(request);
 }
 
-/** An applier that has put a to e and deletes them, two per turn; the first step is done. */
+/** An applier that has put a to e and deletes them, two per tick; the first step is done. */
 async function startDeleting() {
   const started = await startApplier({ stepKeys: 2 });
   const { applier, proposals, propose, state, seen } = started;
@@ -290,7 +290,7 @@ test("requests for the whole state wait for the end of a delete", async () => {
   assert.equal(state.store.whenWritten(), undefined);
 });
 
-test("an applier stopped during a delete finishes it first, and answers", async () => {
+test("an applier stopped during a delete finishes it first, and resolves its proposal", async () => {
   const { state, applier, clock, answer: response } = await startDeleting();
   const committed = state.backend.commit({ sync: true });
   await applier.stop();

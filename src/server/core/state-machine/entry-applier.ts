@@ -22,12 +22,12 @@ const { AlarmType } = etcdserverpb;
 interface ApplierHooks {
   /**
    * A ConfChange or ConfChangeV2; `isNew` is false if the backend already contains its effect. Returns the result for
-   * the proposer; throws an EtcdError to refuse it.
+   * the proposer; throws an EtcdError to reject it.
    */
   confChange(entry: Entry, isNew: boolean): unknown;
   /** Everything up to `index` is applied; called once per slice. */
   applied(index: number): void;
-  /** A request was refused because the store is full. */
+  /** A request was rejected because the store is full. */
   spaceExhausted(): void;
   /** A compaction was applied: its data must be removed. */
   compacted(): void;
@@ -56,7 +56,7 @@ interface Taken {
   readonly entry: Entry;
   /** undefined for a configuration change, an empty entry, and one that the store already contains. */
   readonly content: EntryContent | undefined;
-  /** Of the client that waits for it at this member. */
+  /** The proposal of the client that waits for it on this member. */
   readonly proposal: Proposal | undefined;
 }
 
@@ -69,7 +69,7 @@ interface Replacement {
 }
 
 /**
- * Applies committed entries in order, in slices that leave the event loop free in between, and answers their proposals.
+ * Applies committed entries in order, in slices that leave the event loop free in between, and settles their proposals.
  * The only writer of replicated state.
  */
 export class EntryApplier {
@@ -187,7 +187,7 @@ export class EntryApplier {
       }
     }
     this.#endSlice();
-    // In the same turn as the check of the queue: entries that arrive from now on start a new run.
+    // In the same tick as the check of the queue: entries that arrive from now on start a new run.
     this.#running = false;
   }
 
@@ -214,7 +214,7 @@ export class EntryApplier {
     done.resolve();
   }
 
-  /** Members of 3.4 send passwords in the clear. @returns undefined if the entry has none */
+  /** Members of 3.4 send passwords in plaintext. @returns undefined if the entry has none */
   #hashPassword(content: EntryContent | undefined): Promise<EntryContent> | undefined {
     if (content?.kind !== "v3") return undefined;
     const password = clearPasswordOf(content.request);
@@ -267,7 +267,7 @@ export class EntryApplier {
     release();
   }
 
-  /** Completes an entry. @param result its result, or the refusal */
+  /** Completes an entry. @param result its result, or the rejection */
   #settle({ entry, content, proposal }: Taken, result: unknown): void {
     const { hooks, state } = this.#deps;
     const request = content?.kind === "v3" ? content.request : undefined;
@@ -280,7 +280,7 @@ export class EntryApplier {
       return;
     }
     this.#countTime(request, result);
-    // An alarm that is already raised is the reason for the refusal, and raises no other.
+    // An alarm that is already raised is the reason for the rejection, and raises no other.
     const isNews = !state.alarms.isActive(AlarmType.NOSPACE);
     if (result.kind === "NoSpace" && isNews) hooks.spaceExhausted();
     proposal?.reject(result);
@@ -321,7 +321,7 @@ export class EntryApplier {
     return entry.index > this.#skipUntil ? proposals.takeForwarded(requestIdOf(entry, content)) : undefined;
   }
 
-  /** The result of an entry, or the refusal. */
+  /** The result of an entry, or the rejection. */
   #resultOf(taken: Taken): unknown {
     try {
       return this.#effectOf(taken);

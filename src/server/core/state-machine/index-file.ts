@@ -8,7 +8,7 @@
 //        the blocks, one after the other: see `src/store/mvcc/saved-index.ts`
 //        u32  CRC-32             of the blocks
 //
-// It exists only while no member runs, and is not required. It is not synced: after a power cut a partial file has a
+// It exists only while no member runs, and is not required. It is not synced: after a power loss a partial file has a
 // wrong checksum, and a store that has lost data, or was used by another version, has another log position.
 import { crc32 } from "node:zlib";
 import type { Disk, DiskFile, Logger } from "../../../platform/base/index.ts";
@@ -34,8 +34,8 @@ export class IndexFile {
   }
 
   /**
-   * Saves the index of a closed store with everything committed. If it cannot be written, the next start works without
-   * it.
+   * Saves the index of a closed store with everything committed. If it cannot be written, the next startup works
+   * without it.
    */
   async save(store: Pick<Store, "saveIndex">, position: ConsistentIndex): Promise<void> {
     try {

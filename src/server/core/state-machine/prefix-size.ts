@@ -9,10 +9,10 @@ import {
 } from "../../../store/mvcc/index.ts";
 import type { LiveState } from "./live-state.ts";
 
-/** Pairs read at a time. */
+/** Key-values read at a time. */
 const stepRecords = 1_000;
 
-/** Number and size of the current pairs below a prefix. All pairs are read once; then changes are added. */
+/** Number and size of the current key-values below a prefix. All key-values are read once; then changes are added. */
 export class PrefixSize {
   readonly #state: Pick<LiveState, "store" | "onChanges">;
   readonly #prefix: string;
@@ -119,7 +119,7 @@ export class PrefixSize {
     }
   }
 
-  /** Subtracts the previous pair, which may have to be loaded first. */
+  /** Subtracts the previous key-value, which may have to be loaded first. */
   #subtractPrevious(store: Store, { key, main }: Change): void {
     const before = store.at(key, main - 1);
     if (before === undefined) return;

@@ -4,9 +4,7 @@ import type { PeerHandler, PeerTransport } from "../../peer/index.ts";
 import type { MemberIdentity } from "../options/member-deps.ts";
 import { noPeers } from "../peers/no-peers.ts";
 
-/**
- * An in-memory network between members in one process: in order, lossless, with a delay of one turn of the event loop.
- */
+/** An in-memory network between members in one process: in order, lossless, with a delay of one event loop tick. */
 export class MemoryNetwork {
   readonly #clock: Clock;
   readonly #handlers = new Map<bigint, PeerHandler>();
@@ -35,7 +33,7 @@ export class MemoryNetwork {
     };
   };
 
-  /** These members consider that one gone, whether it is or not. */
+  /** Reports member `gone` as gone to the given members, whether it is or not. */
   tellGone(gone: bigint, told: readonly bigint[]): void {
     for (const id of told) this.#handlers.get(id)?.gone(gone);
   }

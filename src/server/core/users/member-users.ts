@@ -68,7 +68,7 @@ interface UserDeps {
 class CurrentUser implements Identity {
   readonly #state: UserDeps["state"];
   readonly user: string;
-  /** Of the simple token, if there is one. */
+  /** The random prefix of the simple token, if there is one. */
   readonly letters: string | undefined;
 
   constructor(state: UserDeps["state"], user: string, letters?: string) {
@@ -77,7 +77,7 @@ class CurrentUser implements Identity {
     this.letters = letters;
   }
 
-  /** @throws {EtcdError} InvalidAuthToken, if the token has ended while its request waited */
+  /** @throws {EtcdError} InvalidAuthToken, if the token expired while its request waited */
   get revision(): number {
     if (this.letters !== undefined) known(this.#state.tokens.userOf(this.letters));
     return this.#state.auth.revision;
@@ -87,7 +87,10 @@ class CurrentUser implements Identity {
 /** Identifies callers, logs users in, and changes users and roles. Rejections are `EtcdError`s. */
 export class MemberUsers {
   readonly #deps: UserDeps;
-  /** By simple tokens that were valid once. It saves parsing them; each use still checks that they are valid. */
+  /**
+   * Cache keyed by simple tokens that were valid once. It saves parsing them; each use still checks that they are
+   * valid.
+   */
   readonly #owners = new Map<string, CurrentUser>();
   #newTokenWaits = 0;
 
@@ -137,9 +140,9 @@ export class MemberUsers {
   }
 
   /**
-   * The clear text that goes into the log beside the hash. Members of 3.4 read only this field, and would take an empty
-   * one for an empty password. One that has not started yet gets random text: it must reject logins, and the password
-   * is not exposed for its sake.
+   * The plaintext password that goes into the log next to the hash. Members of 3.4 read only this field, and would
+   * treat an empty one as an empty password. One that has not started yet gets random text: it must reject logins, and
+   * the password is not exposed for its sake.
    */
   async #clearPart(password: string, hashedPassword: string): Promise<string> {
     const { cluster, oldestVersion } = this.#deps;
@@ -148,7 +151,7 @@ export class MemberUsers {
     return isDecided(cluster.version) ? "" : this.#randomLetters();
   }
 
-  /** While authentication is enabled. @throws {EtcdError} why it is refused */
+  /** While authentication is enabled. @throws {EtcdError} why it is rejected */
   check(who: Identity, need: Need): void {
     this.#deps.state.auth.check(who, need);
   }
@@ -228,8 +231,8 @@ export class MemberUsers {
 
   /**
    * Checks permissions before costly work or a proposal, because older upstream members check less when they apply it.
-   * This member may be behind, so it catches up with the leader before it refuses.
-   * @throws {EtcdError} why it is refused
+   * This member may be behind, so it catches up with the leader before it rejects.
+   * @throws {EtcdError} why it is rejected
    */
   confirm(who: Identity, fields: Partial<etcdserverpb.InternalRaftRequest>): void | Promise<void> {
     const { state, barrier } = this.#deps;
@@ -251,7 +254,7 @@ export class MemberUsers {
     await this.#deps.proposer.request(fields, who);
   }
 
-  /** Whether authentication is enabled, and its revision. Needs no token, but an invalid one is refused. */
+  /** Whether authentication is enabled, and its revision. Needs no token, but an invalid one is rejected. */
   async status(_who: Identity): Promise<Pick<AuthStore, "isEnabled" | "revision">> {
     await this.#deps.barrier.wait();
     return this.#deps.state.auth;
@@ -266,7 +269,7 @@ export class MemberUsers {
   }
 }
 
-/** A password's hash as requests of the log have it: Base64. */
+/** A password hash as it appears in log entries: Base64. */
 export async function hashForStore(passwords: Passwords, password: string): Promise<string> {
   return Buffer.from(await passwords.hash(password), "latin1").toString("base64");
 }

@@ -1,12 +1,12 @@
 import { type Cancellable, Semaphore } from "../../../platform/base/index.ts";
 import type { Passwords } from "../options/credentials.ts";
 
-/** As many as there may be threads for them. A password that a thread has been given cannot be taken back. */
+/** One per hashing thread. A job that was handed to a thread cannot be cancelled. */
 const passwordsAtOnce = 4;
-/** Each takes some 60 ms. Further requests are refused. */
+/** Each takes some 60 ms. Further requests are rejected. */
 const passwordsWaitingMax = 1_000;
 
-/** The passwords that clients of both APIs have sent, in their turn. Rejections are those of `Semaphore`. */
+/** Queues password hashing and checks for clients of both APIs. Rejections are those of `Semaphore`. */
 export class PasswordQueue {
   readonly #credentials: { readonly passwords: Passwords };
   readonly #turns = new Semaphore(passwordsAtOnce, passwordsWaitingMax);

@@ -48,14 +48,14 @@ export class MemberV2 {
   async readAgreed(request: etcdserverpb.Request): Promise<NodeSnapshot> {
     const result = await this.#propose({ ...request, method: "QGET" });
     if (result instanceof NodeSnapshot) return result;
-    throw new Error("Cannot read the v2 store: the entry was of another kind");
+    throw new Error("Cannot read the v2 store: unexpected result type");
   }
 
   /** @throws {V2Error | EtcdError} */
   async write(request: etcdserverpb.Request): Promise<V2Event> {
     const result = await this.#propose(request);
     if (result !== undefined && !(result instanceof NodeSnapshot)) return result;
-    throw new Error("Cannot write to the v2 store: the entry was of another kind");
+    throw new Error("Cannot write to the v2 store: unexpected result type");
   }
 
   async #propose(request: etcdserverpb.Request): Promise<V2Event | NodeSnapshot | undefined> {
@@ -74,8 +74,8 @@ export class MemberV2 {
   }
 
   /**
-   * When a node with this TTL expires. No two nodes get the same moment from one member, as their order would depend on
-   * the program that removes them. Very long TTLs overflow as in upstream etcd.
+   * When a node with this TTL expires. No two nodes get the same expiration from one member, as their order would
+   * depend on the program that removes them. Very long TTLs overflow as in upstream etcd.
    */
   expirationAfter(ttlSeconds: bigint): bigint {
     const nowNs = unixNs(this.#deps.clock);
