@@ -65,7 +65,7 @@ async function reach(one: TestPeer, urls: readonly string[]): Promise<void> {
   await one.clock.advance(livedMs);
 }
 
-test("a process that dies is gone at once, and reported once for each death", async (t) => {
+test("a process that exits is gone at once, and reported once for each exit", async (t) => {
   const one = await TestPeer.start(t, 1n);
   const two = await Process.start(t);
   await reach(one, [two.url]);
@@ -73,7 +73,7 @@ test("a process that dies is gone at once, and reported once for each death", as
   await until("it is gone", () => one.gone.length > 0);
   for (let n = 0; n < 30; n++) await one.clock.advance(100);
   assert.deepEqual(one.gone, [2n]);
-  assert.equal(one.complaints("peer is gone: nobody listens at any of its URLs").length, 1);
+  assert.equal(one.complaints("peer is gone: all of its URLs refuse connections").length, 1);
 
   await two.restart();
   await until("it is reached again", () => {
@@ -96,7 +96,7 @@ test("a process with broken streams that still accepts connections is not gone",
   await one.clock.advance(6_000);
   await until("they are given up", () => {
     const failed = one.complaints("failed to open a stream of a remote peer");
-    return failed.filter(({ fields }) => String(fields?.error).includes("no answer")).length === 2;
+    return failed.filter(({ fields }) => String(fields?.error).includes("no response")).length === 2;
   });
   assert.deepEqual(one.gone, []);
 });

@@ -1,4 +1,4 @@
-// Requests to a peer port from strangers and from broken members.
+// Requests to a peer port from unknown senders and from broken members.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect } from "node:net";
@@ -30,7 +30,7 @@ async function ask(peer: TestPeer, sent: Sent): Promise<readonly [number, string
   return [response.status, (await response.text()).trim()];
 }
 
-test("a request of another cluster, version or name is refused as in etcd", async (t) => {
+test("a request of another cluster, version or name is rejected as in etcd", async (t) => {
   const peer = await TestPeer.start(t, 1n, { handler: { isRemoved: (id) => id === 9n } });
   peer.transport.setMember(2n, [peer.url]);
   const stream = (headers: Record<string, string>, path = "/raft/stream/message/2") =>
@@ -58,7 +58,7 @@ test("a request of another cluster, version or name is refused as in etcd", asyn
   assert.deepEqual(peer.received, []);
 });
 
-test("a member of another cluster gets no hash, as a difference would be taken for corruption", async (t) => {
+test("a member of another cluster gets no hash, as a difference would look like corruption", async (t) => {
   const peer = await TestPeer.start(t, 1n);
   const statusFor = async (clusterId: string): Promise<number> => {
     const headers = { "X-Etcd-Cluster-ID": clusterId };
@@ -68,7 +68,7 @@ test("a member of another cluster gets no hash, as a difference would be taken f
   assert.deepEqual([await statusFor("c2"), await statusFor("c1")], [412, noQuestion]);
 });
 
-test("wrong methods and paths are refused", async (t) => {
+test("wrong methods and paths are rejected", async (t) => {
   const peer = await TestPeer.start(t, 1n);
   const posts = ["/raft", "/raft/snapshot", "/leases", "/leases/internal", "/members/promote/1"];
   const gets = ["/raft/stream/message/2", "/raft/probing", "/members", "/members/hashkv", "/version"];
@@ -84,7 +84,7 @@ test("wrong methods and paths are refused", async (t) => {
   }
 });
 
-test("bytes that are not a message are refused, and logged once", async (t) => {
+test("bytes that are not a message are rejected, and logged once", async (t) => {
   const peer = await TestPeer.start(t, 1n);
   for (let i = 0; i < 20; i++) {
     const response = await ask(peer, { body: Buffer.from("ffff", "hex") });
@@ -134,7 +134,7 @@ test("a connection that sends no request, or half of one, is closed", async (t) 
   await until("all are closed", () => closed.length === 3);
 });
 
-test("anything but HTTP is refused", async (t) => {
+test("anything but HTTP is rejected", async (t) => {
   const peer = await TestPeer.start(t, 1n);
   const socket = connect(Number(new URL(peer.url).port), "127.0.0.1");
   t.after(() => socket.destroy());
@@ -183,7 +183,7 @@ test("a stream of an unknown kind, or with absurd lengths, is closed", async (t)
   ]) {
     const peer = await readerOf(t, bytes);
     const complaint = "lost TCP streaming connection with remote peer";
-    await until("the stream is given up", () => peer.complaints(complaint).length > 0);
+    await until("the stream is closed", () => peer.complaints(complaint).length > 0);
     assert.deepEqual(peer.received, []);
     await peer.transport.stop();
   }
@@ -206,7 +206,7 @@ test("a message with another sender or receiver than its stream is dropped", asy
   );
 });
 
-test("strangers are forgotten, the oldest first, so that they cannot fill the memory", async (t) => {
+test("unknown senders are evicted, the oldest first, so that they cannot fill the memory", async (t) => {
   const peer = await TestPeer.start(t, 1n);
   for (let id = 100; id < 200; id++) {
     const headers = { ...ours, "X-Server-From": id.toString(16), "X-PeerURLs": "http://127.0.0.1:1" };

@@ -2,8 +2,8 @@
 // are in milliseconds, sizes in bytes.
 
 /**
- * A connection counts as broken after this much silence, or if a write is blocked for this long. ConnReadTimeout,
- * ConnWriteTimeout.
+ * A connection is considered broken after being idle this long, or if a write is blocked for this long.
+ * ConnReadTimeout, ConnWriteTimeout.
  */
 export const silenceMaxMs = 5_000;
 
@@ -34,7 +34,7 @@ export const socketBacklogBytesMax = 1024 * 1024;
 /** Chunks of a stream up to this size are joined by copying, which costs less than writing several buffers. */
 export const joinedChunkBytesMax = 8 * 1024;
 
-/** Encoded appends that are kept, as other followers may need the same: those of one turn. */
+/** Encoded appends that are kept, as other followers may need the same: those of one tick. */
 export const sharedFramesBytesMax = 4 * 1024 * 1024;
 
 /** POST /raft: concurrent requests (connPerPipeline) and messages waiting for one (defaultPipelineBufSize). */
@@ -62,8 +62,8 @@ export const snapshotSilenceMaxMs = 30_000;
 /**
  * Timeout for the response after the last byte of a snapshot was written: a second more for every 4 MiB, in which the
  * receiver builds its store. A small snapshot fits into the buffers of a stalled proxy, so this is the only timeout
- * that notices the stall. A receiver that is merely slow finishes without the connection, and tells the leader through
- * raft.
+ * that notices the stall. A receiver that is merely slow finishes without the connection, and notifies the leader
+ * through raft.
  */
 export function snapshotResponseTimeoutMs(bodyBytes: number): number {
   return snapshotSilenceMaxMs + bodyBytes / 4_096;
@@ -113,6 +113,6 @@ export const strangerUrlsMax = 16;
 /** /raft/probing, to measure round trips. ConnectionTimeout and probing interval of etcd. */
 export const probeIntervalMs = 4_000;
 
-/** Each cause of trouble is logged once in this time, with the number of suppressed lines. */
+/** Each cause of errors is logged once in this time, with the number of suppressed lines. */
 export const complaintIntervalMs = 10_000;
 export const complaintSubjectsMax = 256;

@@ -24,7 +24,7 @@ export interface PeerTransport {
  */
 export type SnapshotFormat = "bolt" | "files";
 
-/** The store at one moment. */
+/** The store at a point in time. */
 export interface SnapshotBody {
   readonly format: SnapshotFormat;
   /** undefined if it is unknown before the last chunk */
@@ -41,7 +41,7 @@ export interface ReceivedSnapshotBody {
   readonly chunks: AsyncIterable<Buffer>;
 }
 
-/** This member's store at one moment, as a bbolt file. The caller must close it in any case. */
+/** This member's store at a point in time, as a bbolt file. The caller must close it in any case. */
 export interface StoreCopy {
   /** Resolves with the size in bytes. */
   prepare(): Promise<number>;
@@ -131,7 +131,7 @@ export interface PeerHandler {
    */
   gone(id: bigint): void;
   snapshotSent(id: bigint, ok: boolean): void;
-  /** Whether the member was removed. Its ID is never reused, and its requests are refused. */
+  /** Whether the member was removed. Its ID is never reused, and its requests are rejected. */
   isRemoved(id: bigint): boolean;
   /** Another member says that this one was removed from the cluster. */
   removed(): void;
@@ -155,7 +155,7 @@ export interface PeerHandler {
    * @throws {EtcdError} if the caller lacks the permission
    */
   copyStore(caller: PeerCaller): StoreCopy | undefined;
-  /** Whether the cluster is being downgraded: asked by a member of 3.5 or later that joins. Absent: not served. */
+  /** Whether the cluster is being downgraded: queried by a member of 3.5 or later that joins. Absent: not served. */
   downgradeEnabled?(): Promise<boolean>;
 }
 

@@ -23,7 +23,7 @@ test("messages of every kind arrive, each kind in order", async (t) => {
   );
 });
 
-test("a member tells what others had when they last asked it for a vote", async (t) => {
+test("a member reports the log positions in the last vote requests of others", async (t) => {
   const [one, two] = await startTwo(t);
   const asking = { type: MessageType.preVote, logTerm: 4 };
   one.transport.send([message({ ...asking, index: 8 }), message({ ...asking, index: 9 }), append(70, [])]);
@@ -126,7 +126,7 @@ test("a member that returns is reached again", async (t) => {
   await until("a message arrives", () => second.received.length === 1);
 });
 
-test("a member with several URLs is reached at the one that answers", async (t) => {
+test("a member with several URLs is reached at the one that responds", async (t) => {
   const one = await TestPeer.start(t, 1n);
   const two = await TestPeer.start(t, 2n);
   const dead = await listen(t, (socket) => socket.destroy());

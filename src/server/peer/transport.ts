@@ -255,7 +255,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
       return;
     }
     this.#deps.metrics.receiveFailed(idText(sender));
-    this.#complaints.warn("dropped a Raft message that is not between the ends of its stream", idText(sender), {
+    this.#complaints.warn("dropped a Raft message whose sender or receiver does not match its stream", idText(sender), {
       "remote-peer-id": idText(sender),
       from: idText(message.from),
       to: idText(message.to),

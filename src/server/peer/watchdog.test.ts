@@ -18,7 +18,7 @@ test("silence is reported once it has lasted as long as allowed", async () => {
   assert.equal(clock.pendingTimers, 0);
 });
 
-test("a new limit starts again, and a stop ends the watch", async () => {
+test("a new limit starts again, and a stop cancels the watchdog", async () => {
   const clock = new ManualClock();
   let told = 0;
   const watchdog = new Watchdog(clock, 100, () => told++);

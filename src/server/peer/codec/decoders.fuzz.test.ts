@@ -23,7 +23,7 @@ function feed(decoder: StreamDecoder, chunks: readonly Buffer[]): void {
 
 const decoders = [() => new MsgAppDecoder({ from: 1n, to: 2n }), () => new MessageStreamDecoder()] as const;
 
-test("random bytes are refused with the right error", () => {
+test("random bytes are rejected with the right error", () => {
   const noise = fc.uint8Array({ maxLength: 2_000 }).map((array) => Buffer.from(array));
   // Lengths that start with zeros get further than others.
   const plausible = fc
@@ -36,7 +36,7 @@ test("random bytes are refused with the right error", () => {
   );
 });
 
-test("streams with changed, missing or duplicate bytes are read or refused", () => {
+test("streams with changed, missing or duplicate bytes are read or rejected", () => {
   const damage = fc.array(
     fc.record({ at: fc.nat(), how: fc.constantFrom("change", "cut", "double"), byte: fc.nat(255) }),
     { minLength: 1, maxLength: 4 },

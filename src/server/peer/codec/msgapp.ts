@@ -135,10 +135,10 @@ export function readLength(queue: ByteQueue, max: number): number {
   const { bytes, at } = queue;
   const value = bytes.readUInt32BE(at) * 0x1_0000_0000 + bytes.readUInt32BE(at + 4);
   if (value <= max) return value;
-  throw new PeerProtocolError(`Cannot take a number of ${value} from a raft stream: want at most ${max}`);
+  throw new PeerProtocolError(`Invalid number ${value} in a raft stream; expected at most ${max}`);
 }
 
-/** Invalid protobuf from a member is that member's fault. */
+/** Invalid protobuf from a member is a protocol error. */
 export function asProtocolError(error: unknown): unknown {
   return error instanceof ProtobufError ? new PeerProtocolError(error.message, { cause: error }) : error;
 }
@@ -257,7 +257,7 @@ export class MsgAppDecoder implements StreamDecoder {
   }
 }
 
-/** A member sent something that is not raft traffic; its connection is closed, and nothing of it was used. */
+/** A member sent invalid raft traffic; its connection is closed, and nothing of it was used. */
 export class PeerProtocolError extends Error {
   override readonly name = "PeerProtocolError";
 }

@@ -54,7 +54,7 @@ test("a unix socket is dialled by its name", async (t) => {
 test("a response that is too long or too late is an error that names the URL", async (t) => {
   const url = await serve(t, () => "x".repeat(101));
   const long = exchange(deps(t), new URL("/long", url), options);
-  await assert.rejects(long, /GET http:.*\/long: the answer is over 100 bytes/);
+  await assert.rejects(long, /GET http:.*\/long: the response exceeds 100 bytes/);
   const { dial, clock } = deps(t);
   const hung = createServer(() => {});
   t.after(() => {
@@ -72,5 +72,5 @@ test("a response that is too long or too late is an error that names the URL", a
     void clock.advance(100);
     return failure !== "";
   });
-  assert.match(failure, /\/hung: no answer within 1000 ms/);
+  assert.match(failure, /\/hung: no response within 1000 ms/);
 });

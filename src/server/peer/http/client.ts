@@ -79,7 +79,7 @@ export function exchange(
     const headers = { ...options.headers, "Content-Length": body?.length ?? 0 };
     const outgoing = dial(url, { method, headers, pooled: true });
     const timer = clock.after(timeoutMs, () => {
-      outgoing.destroy(new Error(`no answer within ${timeoutMs} ms`));
+      outgoing.destroy(new Error(`no response within ${timeoutMs} ms`));
     });
     const fail = (error: Error): void => {
       timer.cancel();
@@ -96,7 +96,7 @@ export function exchange(
           chunks.push(chunk);
           return;
         }
-        fail(new Error(`the answer is over ${responseBytesMax} bytes`));
+        fail(new Error(`the response exceeds ${responseBytesMax} bytes`));
         outgoing.destroy();
       });
       incoming.on("end", () => {
@@ -155,7 +155,7 @@ export class UrlPicker {
   }
 }
 
-export interface AskOptions extends Omit<ExchangeOptions, "answerBytesMax"> {
+export interface AskOptions extends Omit<ExchangeOptions, "responseBytesMax"> {
   readonly path: string;
   /** The member's name in errors. */
   readonly name: string;
@@ -166,7 +166,7 @@ export interface AskDeps {
   readonly dial: PeerDialer;
 }
 
-/** Asks one URL after another until one responds, whatever the response. */
+/** Tries one URL after another until one responds, whatever the response. */
 export async function askAny(
   deps: AskDeps,
   urls: readonly string[],
@@ -188,7 +188,7 @@ export async function askAny(
     }
   }
   const reason = cause instanceof Error ? cause.message : "it has no peer URL";
-  throw new Error(`Cannot ask ${name}: ${reason}`, { cause });
+  throw new Error(`Cannot query ${name}: ${reason}`, { cause });
 }
 
 /** Parses a response with `read`. @throws {Error} that names its sender, whatever `read` throws */
@@ -201,6 +201,6 @@ export async function readResponse<T>(
     return await read(body);
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);
-    throw new Error(`Cannot read what ${name} answered: ${reason}`, { cause });
+    throw new Error(`Cannot parse the response of ${name}: ${reason}`, { cause });
   }
 }

@@ -55,7 +55,7 @@ test("versions are compared by major and minor, in both directions", () => {
   }
 });
 
-test("a member of another cluster is refused", () => {
+test("a member of another cluster is rejected", () => {
   const theirs = received(requestHeaders({ ...own, clusterId: 1n }));
   assert.equal(rejectionOf(theirs, own), "cluster ID mismatch");
   delete theirs["x-etcd-cluster-id"];

@@ -88,7 +88,7 @@ export function speaksForCluster(headers: IncomingHttpHeaders, own: PeerIdentity
 
 export const snapshotFormatHeader = "X-Etcd-Appliance-Snapshot";
 
-/** Increase it if the format of the files, or the meaning of the pairs in them, changes. */
+/** Increase it if the format of the files, or the meaning of the key-values in them, changes. */
 const filesVersion = "leveldb-files/4";
 
 /** Sent by a member that accepts files. */

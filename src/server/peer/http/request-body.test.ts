@@ -7,7 +7,7 @@ import { RequestBody } from "./request-body.ts";
 
 const chunkBytes = 64 * 1024;
 const chunk = (n: number): Buffer => Buffer.alloc(chunkBytes, n);
-/** Waits for what a stream does in later turns. */
+/** Waits for what a stream does in later ticks. */
 const turns = async (): Promise<void> => {
   for (let n = 0; n < 20; n++) await new Promise((resolve) => setImmediate(resolve));
 };
@@ -64,7 +64,7 @@ test("a body that is closed before its end is incomplete", async () => {
   await assert.rejects(all(), /aborted the snapshot/);
 });
 
-test("silence only counts while the next chunk is awaited", async () => {
+test("the idle timeout only runs while the next chunk is awaited", async () => {
   const { sender, clock, body } = begin();
   sender.write(chunk(1));
   await turns();

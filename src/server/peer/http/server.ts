@@ -36,7 +36,7 @@ export class HttpServer {
   ) {
     this.#clock = clock;
     this.#complaints = complaints;
-    // This class enforces the timeouts; a stream or a large snapshot may take longer than any.
+    // This class enforces the timeouts; a stream or a large snapshot may take longer than any of Node's.
     const times = { headersTimeout: 0, requestTimeout: 0, keepAliveTimeout: 0 };
     this.#server = createServer({ ...times, maxHeaderSize: requestHeadBytesMax }, (request, response) => {
       this.#begun(request.socket, response);
@@ -109,7 +109,7 @@ export class HttpServer {
   }
 }
 
-/** Names and texts may come from outside, so they are cut. */
+/** Names and texts may come from remote peers, so they are truncated. */
 const aboutCharactersMax = 100;
 
 interface Subject {
@@ -117,7 +117,10 @@ interface Subject {
   heldBack: number;
 }
 
-/** Logs problems that others can cause at will: each cause once per interval, with the number of suppressed lines. */
+/**
+ * Rate-limits logs of problems that remote peers can trigger: each cause once per interval, with the number of
+ * suppressed lines.
+ */
 export class Complaints {
   readonly #clock: Clock;
   readonly #logger: Logger;
@@ -243,7 +246,7 @@ interface BodyLimits {
  * @throws {RequestError}
  */
 export async function readBody(request: IncomingMessage, { clock, bodies, bytesMax }: BodyLimits): Promise<Buffer> {
-  const tooLarge = () => new RequestError(413, `the body is over ${bytesMax} bytes`);
+  const tooLarge = () => new RequestError(413, `the body exceeds ${bytesMax} bytes`);
   if (Number(request.headers["content-length"] ?? 0) > bytesMax) throw tooLarge();
   const chunks: Buffer[] = [];
   let size = 0;

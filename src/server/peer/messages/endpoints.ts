@@ -28,7 +28,7 @@ export interface PeerDirectory {
   saidTakesFiles(id: bigint, takes: boolean): void;
   /** Passes a message for this member on. */
   receive(message: ReceivedMessage): void;
-  /** Members that have asked for votes. */
+  /** Members that have requested votes. */
   candidates(): readonly PeerCandidate[];
   /** A sender that is not a member here, or not yet, expects responses at these URLs. */
   addStranger(id: bigint, urls: readonly string[]): void;
@@ -44,7 +44,7 @@ export interface RaftEndpointOptions {
   readonly metrics: PeerMetrics;
 }
 
-/** Sets the headers of every response to raft traffic, and refuses senders that do not belong to the cluster. */
+/** Sets the headers of every response to raft traffic, and rejects senders that do not belong to the cluster. */
 export function admit(
   { own, complaints }: Pick<RaftEndpointOptions, "own" | "complaints">,
   request: IncomingMessage,
@@ -54,7 +54,7 @@ export function admit(
   const refusal = rejectionOf(request.headers, own);
   if (refusal === undefined) return;
   const from = headerOf(request.headers, "X-Server-From") ?? "unknown";
-  complaints.warn("refused a request of another member", `${from} ${refusal}`, {
+  complaints.warn("rejected a request from another member", `${from} ${refusal}`, {
     error: refusal,
     "local-member-id": idText(own.memberId),
     "local-member-cluster-id": idText(own.clusterId),
@@ -150,7 +150,7 @@ export async function serveMessage(
     throw new RequestError(412, "to field mismatch");
   }
   if (message.type === MessageType.snap) {
-    throw new RequestError(400, "a snapshot comes with the store that belongs to it");
+    throw new RequestError(400, "a snapshot message must be sent to /raft/snapshot, with its database");
   }
   const sender = idFromText(headerOf(request.headers, "X-Server-From"));
   if (sender !== undefined) directory.saidTakesFiles(sender, takesFiles(request.headers));

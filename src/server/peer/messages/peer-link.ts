@@ -58,7 +58,7 @@ export class PeerLink {
   readonly #readers: readonly StreamReader[];
   /** Whether the member last reported that it accepts files: see `PeerTransport`. */
   takesFiles = false;
-  /** When it last asked for a vote, and where its log ended. */
+  /** When it last requested a vote, and where its log ended. */
   asked: { readonly atMs: MonotonicMs; readonly index: number; readonly term: number } | undefined;
 
   constructor(urls: readonly string[], options: LinkOptions) {
@@ -256,7 +256,7 @@ export class Pipeline {
       picker.failed(url);
       const reason = response.body.toString("latin1").trim();
       if (isRemoval(response.status, reason) && speaksForCluster(response.headers, own)) onRemoved();
-      return `answered ${response.status}: ${reason}`;
+      return `responded with ${response.status}: ${reason}`;
     } catch (error) {
       picker.failed(url);
       return error instanceof Error ? error.message : String(error);

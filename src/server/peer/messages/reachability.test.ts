@@ -69,12 +69,12 @@ test("a stream closed by this member means nothing", () => {
   assert.equal(told.gone, 0);
 });
 
-test("a URL that answers or is silent no longer counts as refusing, nor does a new one", () => {
+test("a URL that responds or times out no longer counts as refusing, nor does a new one", () => {
   const { reachability, picker, told, open, breakOff } = start([one, two]);
   open();
   breakOff();
   reachability.dialFailed(one, refused);
-  reachability.dialFailed(one, "no answer within 5000 ms");
+  reachability.dialFailed(one, "no response within 5000 ms");
   reachability.dialFailed(two, refused);
   assert.equal(told.gone, 0);
   picker.update([two, "http://three:2380"]);

@@ -70,7 +70,7 @@ export class Reachability {
     const { picker, logger, onGone } = this.#deps;
     if (!picker.all.every((one) => refusing.has(one))) return;
     this.#refusing = undefined;
-    logger.warn("peer is gone: nobody listens at any of its URLs", { "peer-id": this.#peerId });
+    logger.warn("peer is gone: all of its URLs refuse connections", { "peer-id": this.#peerId });
     onGone();
   }
 }

@@ -118,7 +118,7 @@ export class StreamReader {
     if (request === undefined) return;
     const attempt: Attempt = { request, url };
     const timer = deps.clock.after(dialTimeoutMs, () => {
-      this.#ended(attempt, `no answer within ${dialTimeoutMs} ms`);
+      this.#ended(attempt, `no response within ${dialTimeoutMs} ms`);
     });
     this.#state = { kind: "dialling", attempt, timer };
     request.on("error", (error) => this.#ended(attempt, error));
@@ -171,7 +171,7 @@ export class StreamReader {
     } else if (reason === rejections.incompatibleVersion) {
       this.#ended(attempt, reason, dialRetryRefusedMs);
     } else {
-      this.#ended(attempt, `answered ${statusCode}: ${reason}`);
+      this.#ended(attempt, `responded with ${statusCode}: ${reason}`);
     }
   }
 

@@ -138,7 +138,7 @@ export class StreamWriter {
     if (stuckSinceMs === undefined) {
       writeChunk(socket, [encoder.heartbeat], encoder.heartbeat.length);
     } else if (this.#options.clock.monotonicMs() - stuckSinceMs >= silenceMaxMs) {
-      this.#lost(response, `the reader took nothing for ${silenceMaxMs} ms`);
+      this.#lost(response, `the reader stalled for ${silenceMaxMs} ms`);
       return;
     }
     connection.timer = this.#heartbeatTimer();

@@ -208,8 +208,8 @@ function decoded<T>(decode: () => T): T {
 type FailureTable = Partial<Record<EtcdErrorKind, { readonly status: number; readonly message: string }>>;
 
 /**
- * The result of `ask`. Errors that are not in the table keep their text, as another member may understand it.
- * @throws {RequestError} for a refusal
+ * The result of `call`. Errors that are not in the table keep their text, as another member may understand it.
+ * @throws {RequestError} for a rejection
  */
 async function answered<T>(table: FailureTable, ask: () => T | Promise<T>): Promise<T> {
   try {

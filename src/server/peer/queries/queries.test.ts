@@ -6,7 +6,7 @@ import type { PeerHandler } from "../port.ts";
 import { listen, TestPeer, until } from "../testing/test-peer.ts";
 import { fetchMembers, fetchVersion } from "./queries.ts";
 
-/** Member 1, which asks, and member 2, which answers like this. */
+/** Member 1, which sends queries, and member 2, which serves them with this handler. */
 async function asking(t: TestContext, handler: Partial<PeerHandler>) {
   const one = await TestPeer.start(t, 1n);
   const two = await TestPeer.start(t, 2n, { handler });
@@ -40,7 +40,7 @@ test("a downgrade is returned as text", async (t) => {
   assert.equal(await (await fetch(`${two.url}/downgrade/enabled`)).text(), "false");
 });
 
-test("before it has joined, a member can ask by URL", async (t) => {
+test("before it has joined, a member can query by URL", async (t) => {
   const two = await TestPeer.start(t, 2n, { clusterId: 0xfedc_ba98_7654_3210n });
   const { dial, close } = peerDialer();
   t.after(close);
@@ -110,7 +110,7 @@ test("errors of another member arrive as they were thrown there", async (t) => {
 
 test("a member that fails, hangs or is unknown is named", async (t) => {
   const { one, queries } = await asking(t, { hashKv: () => Promise.reject(new Error("of no concern to others")) });
-  await assert.rejects(queries.hashKv(2n, 1), /member 2 answered .* with 500: Internal Server/);
+  await assert.rejects(queries.hashKv(2n, 1), /member 2 responded to .* with 500: Internal Server/);
   await assert.rejects(queries.version(5n), /member 5/);
   one.transport.setMember(6n, [await listen(t, () => {})]);
   let failure = "";
@@ -122,7 +122,7 @@ test("a member that fails, hangs or is unknown is named", async (t) => {
     return failure !== "";
   });
   await hung;
-  assert.match(failure, /member 6.*no answer within 2000 ms/);
+  assert.match(failure, /member 6.*no response within 2000 ms/);
 });
 
 test("a member whose response is invalid is named, too", async (t) => {
@@ -133,16 +133,16 @@ test("a member whose response is invalid is named, too", async (t) => {
       socket.on("data", () => socket.end(head + body, "latin1"));
     });
     one.transport.setMember(6n, [url]);
-    await assert.rejects(queries.version(6n), /^Error: Cannot read what member 6 answered: /);
-    await assert.rejects(queries.renewLease(6n, 1n), /^Error: Cannot read what member 6 answered: /);
+    await assert.rejects(queries.version(6n), /^Error: Cannot parse the response of member 6: /);
+    await assert.rejects(queries.renewLease(6n, 1n), /^Error: Cannot parse the response of member 6: /);
     const lease = queries.leaseTimeToLive(6n, { leaseId: 1n, keys: true });
-    await assert.rejects(lease, /^Error: Cannot read what member 6 answered: /);
+    await assert.rejects(lease, /^Error: Cannot parse the response of member 6: /);
     const { dial, close } = peerDialer();
     t.after(close);
     const asked = fetchVersion(url, { dial, clock: one.clock });
-    await assert.rejects(asked, new RegExp(`^Error: Cannot read what ${url} answered: `));
+    await assert.rejects(asked, new RegExp(`^Error: Cannot parse the response of ${url}: `));
     if (body === "{}") continue;
-    await assert.rejects(queries.hashKv(6n, 1), /^Error: Cannot read what member 6 answered: /);
+    await assert.rejects(queries.hashKv(6n, 1), /^Error: Cannot parse the response of member 6: /);
   }
 });
 

@@ -97,7 +97,8 @@ async function askMember(
   if (response.status === 200) return response;
   const text = response.body.toString("utf8").trim();
   throw (
-    errorFromText(text) ?? new Error(`${name} answered ${options.path} with ${response.status}: ${text.slice(0, 256)}`)
+    errorFromText(text) ??
+    new Error(`${name} responded to ${options.path} with ${response.status}: ${text.slice(0, 256)}`)
   );
 }
 
@@ -144,7 +145,7 @@ function fieldOf(value: unknown, name: string): unknown {
 function numberIn(value: unknown, name: string): number {
   const found = fieldOf(value, name) ?? 0;
   if (typeof found === "number" && Number.isSafeInteger(found)) return found;
-  throw new Error(`Cannot read ${name} in a member's answer: want a whole number`);
+  throw new Error(`Cannot read ${name} in a member's response; expected an integer`);
 }
 
 /** A probe response is little more than a timestamp. */
@@ -206,7 +207,7 @@ export class Prober {
   }
 }
 
-/** Errors between etcd's members, whose words sometimes differ from those for clients. */
+/** Errors between etcd's members, whose texts sometimes differ from those for clients. */
 export const queryTexts = {
   memberNotFound: "membership: ID not found",
   memberNotLearner: "membership: can only promote a learner member",
@@ -252,7 +253,7 @@ interface FetchedMembers {
 export async function fetchMembers(url: string, options: FetchOptions): Promise<FetchedMembers> {
   const response = await fetchOk(url, "/members", options);
   const clusterId = idFromText(headerOf(response.headers, clusterIdHeader));
-  if (clusterId === undefined) throw new Error(`${url}/members names no cluster ID`);
+  if (clusterId === undefined) throw new Error(`${url}/members returned no cluster ID`);
   return { clusterId, membersJson: response.body.toString() };
 }
 
@@ -265,7 +266,7 @@ async function fetchOk(url: string, path: string, options: FetchOptions) {
   const { timeoutMs = versionTimeoutMs, ...deps } = options;
   const response = await askAny(deps, [url], { path, name: url, timeoutMs });
   if (response.status === 200) return response;
-  throw new Error(`${url}${path} answered ${response.status}`);
+  throw new Error(`${url}${path} responded with ${response.status}`);
 }
 
 /** @throws {Error} If the bytes are not a response of `/version`. */
@@ -280,5 +281,5 @@ function versionsFrom(body: Buffer): PeerVersions {
       return { server: isFlexible ? appliance : server, cluster, isFlexible };
     }
   }
-  throw new Error("the answer names no versions");
+  throw new Error("the response contains no versions");
 }

@@ -42,7 +42,7 @@ class SnapshotHead {
   }
 }
 
-/** `POST /raft/snapshot`: answered once the handler has stored it. */
+/** `POST /raft/snapshot`: responds once the handler has stored it. */
 export class SnapshotEndpoint {
   readonly #options: SnapshotEndpointOptions;
   readonly #senders = new Set<bigint>();
@@ -80,7 +80,7 @@ export class SnapshotEndpoint {
     if (format !== undefined) return format;
     const error = `unknown ${snapshotFormatHeader}`;
     const from = headerOf(headers, "X-Server-From") ?? "unknown";
-    this.#options.complaints.warn("refused a database snapshot", `${from} ${error}`, {
+    this.#options.complaints.warn("rejected a database snapshot", `${from} ${error}`, {
       "remote-snapshot-sender-id": from,
       format: headerOf(headers, snapshotFormatHeader),
       error,
@@ -111,7 +111,7 @@ export class SnapshotEndpoint {
     const { own, handler, complaints } = this.#options;
     const from = idText(message.from);
     const refuse = (status: number, error: string): never => {
-      complaints.warn("refused a database snapshot", `${from} ${error}`, {
+      complaints.warn("rejected a database snapshot", `${from} ${error}`, {
         "remote-snapshot-sender-id": from,
         "message-type": message.type,
         error,

@@ -87,7 +87,7 @@ test("the first contact with a member shows that it accepts files", async (t) =>
   await until("a stream has told it", () => one.transport.takesFiles(2n));
 });
 
-test("members of the appliance tell each other that they accept files, and the form of a store", async (t) => {
+test("appliance members advertise that they accept files, and send the format of a store", async (t) => {
   const formats: string[] = [];
   const [one] = await pair(t, async (_, body) => {
     formats.push(body.format);
@@ -152,7 +152,7 @@ test("the sender waits for a receiver that stores slowly", async (t) => {
   const body = new TestBody(64 * 1024 * 1024);
   one.transport.sendSnapshot(snapshotMessage(), body);
   let before = -1;
-  await until("the sender stands still", () => {
+  await until("the sender stalls", () => {
     const still = body.yielded > 0 && body.yielded === before;
     before = body.yielded;
     return still;
@@ -230,7 +230,7 @@ test("a body that cannot be read, or has the wrong size, fails at both ends", as
   await until("the receiver has noticed", () => failures.length === 2);
 });
 
-test("a second snapshot to the same member, and one to an unknown member, are refused at once", async (t) => {
+test("a second snapshot to the same member, and one to an unknown member, are rejected at once", async (t) => {
   let proceed = (): void => {};
   const gate = new Promise<void>((resolve) => {
     proceed = resolve;
@@ -314,7 +314,7 @@ async function post(peer: TestPeer, body: Buffer): Promise<readonly [number, str
   return [response.status, (await response.text()).trim()];
 }
 
-test("anything but a snapshot for this member is refused", async (t) => {
+test("anything but a snapshot for this member is rejected", async (t) => {
   const two = await TestPeer.start(t, 2n, { handler: { isRemoved: (id) => id === 9n } });
   const framed = (m: Message) => framedMessage(m);
   const [status, text] = await post(two, Buffer.alloc(8, 0xff));

@@ -24,7 +24,7 @@ class TestCopy implements StoreCopy {
   }
 }
 
-/** Asks member 2, which knows member 1, with this identity. */
+/** Queries member 2, which knows member 1, with this identity. */
 async function asking(
   t: TestContext,
   handler: Partial<PeerHandler>,
@@ -57,7 +57,10 @@ test("a store goes to members of the cluster only", async (t) => {
     isRemoved: (id: bigint) => id === 5n,
   };
   const rejection = (who: { memberId?: bigint; clusterId?: bigint }, status: number) =>
-    assert.rejects(asking(t, handler, who), new RegExp(`answered ${status} to member ${idText(who.memberId ?? 1n)}$`));
+    assert.rejects(
+      asking(t, handler, who),
+      new RegExp(`responded with ${status} to member ${idText(who.memberId ?? 1n)}$`),
+    );
   await rejection({ memberId: 3n }, 404);
   await rejection({ memberId: 5n }, 410);
   await rejection({ clusterId: 0xc2n }, 412);
@@ -66,7 +69,7 @@ test("a store goes to members of the cluster only", async (t) => {
 test("a store that cannot be read to its end is reported to its receiver", async (t) => {
   const unplanned = new TestCopy();
   unplanned.prepare = () => Promise.reject(new Error("damaged"));
-  await assert.rejects(asking(t, { copyStore: () => unplanned }), /answered 500/);
+  await assert.rejects(asking(t, { copyStore: () => unplanned }), /responded with 500/);
   const broken = new TestCopy();
   broken.chunks = async function* chunks() {
     yield Buffer.from("a st");
@@ -74,5 +77,5 @@ test("a store that cannot be read to its end is reported to its receiver", async
   };
   await assert.rejects(asking(t, { copyStore: () => broken }));
   assert.ok(unplanned.isClosed && broken.isClosed);
-  await assert.rejects(asking(t, { copyStore: () => undefined }), /answered 503/);
+  await assert.rejects(asking(t, { copyStore: () => undefined }), /responded with 503/);
 });

@@ -87,7 +87,7 @@ function senderOf({ handler, directory }: StoreEndpointOptions, request: Incomin
 
 function written(response: ServerResponse, chunk: Buffer): Promise<void> {
   return new Promise((resolve, reject) => {
-    const fail = (): void => reject(new Error("the member broke the connection"));
+    const fail = (): void => reject(new Error("the member closed the connection"));
     if (response.destroyed) {
       fail();
       return;
@@ -108,7 +108,7 @@ interface StoreSource {
 }
 
 /**
- * Asks for the store of another member at one of its peer URLs. The body is a bbolt file followed by its SHA-256.
+ * Requests the store of another member at one of its peer URLs. The body is a bbolt file followed by its SHA-256.
  * @throws {Error} if the member does not send it: upstream members cannot
  */
 export async function fetchPeerStore(url: string, source: StoreSource): Promise<RequestBody> {
@@ -117,7 +117,7 @@ export async function fetchPeerStore(url: string, source: StoreSource): Promise<
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     const request = dial(target, { method: "GET", headers: requestHeaders(own), pooled: false });
     const timer = clock.after(storePlanTimeoutMs, () => {
-      request.destroy(new Error(`no answer within ${storePlanTimeoutMs} ms`));
+      request.destroy(new Error(`no response within ${storePlanTimeoutMs} ms`));
     });
     request.setSocketKeepAlive(true, snapshotKeepAliveMs);
     request.on("close", () => timer.cancel());
@@ -134,5 +134,5 @@ export async function fetchPeerStore(url: string, source: StoreSource): Promise<
     response.statusCode === 403
       ? ": with authentication enabled, it sends its store only to peers with a client certificate"
       : "";
-  throw new Error(`${target.href} answered ${response.statusCode} to member ${idText(own.memberId)}${reason}`);
+  throw new Error(`${target.href} responded with ${response.statusCode} to member ${idText(own.memberId)}${reason}`);
 }

@@ -130,7 +130,7 @@ export class SnapshotUploader {
       if (status === 204) return undefined;
       const { own, onRemoved } = this.#options;
       if (isRemoval(status, reason) && speaksForCluster(headers, own)) onRemoved();
-      return `answered ${status}: ${reason}`;
+      return `responded with ${status}: ${reason}`;
     } catch (error) {
       return error instanceof Error ? error.message : String(error);
     }

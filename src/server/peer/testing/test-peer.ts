@@ -9,7 +9,7 @@ import { createTransport, type ServedTransport } from "../transport.ts";
 
 const giveUpMs = 10_000;
 
-/** Waits, while the event loop turns, until `condition` holds. */
+/** Waits, while the event loop runs, until `condition` holds. */
 export async function until(what: string, condition: () => boolean): Promise<void> {
   const deadline = performance.now() + giveUpMs;
   while (!condition()) {
