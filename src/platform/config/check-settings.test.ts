@@ -45,12 +45,12 @@ test("every contradiction between settings is found", async () => {
   assert.ok(resolution !== undefined);
 });
 
-test("unreadable input is a single mistake", async () => {
+test("unreadable input is a single error", async () => {
   assert.deepEqual(namesOf((await check(["--nmae=a"])).mistakes), ["nmae 2"]);
   assert.deepEqual(namesOf((await check(["--config-file=/none"])).mistakes), ["config-file 1"]);
 });
 
-test("the service reads its unit's files: the later one counts, and they may contain flags", async () => {
+test("the service reads its unit's files: the later one wins, and they may contain flags", async () => {
   const { environment, argv } = readServiceSettings([
     { path: "/etc/etcd/etcd.conf", text: "ETCD_NAME=one\nETCD_MAX_WALS=x\n" },
     { path: "/etc/default/etcd", text: `ETCD_NAME=two\nDAEMON_ARGS="--log-level debug --data-dir '/srv/two words'"\n` },
@@ -64,7 +64,7 @@ test("the service reads its unit's files: the later one counts, and they may con
   );
 });
 
-test("the unit's data directory counts unless a file names another", async () => {
+test("the unit's data directory applies unless a file names another", async () => {
   const dataDirOf = async (text: string) => {
     const { environment, argv } = readServiceSettings([{ path: "/etc/etcd/etcd.conf", text }]);
     const { resolution, warnings } = await checkSettings({ argv, env: {}, readFile: noFile }, environment);

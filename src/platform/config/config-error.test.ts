@@ -9,13 +9,13 @@ test("the message names the setting, its value, where that came from and what is
     given: "0",
     source: { kind: "environment", variable: "ETCD_HEARTBEAT_INTERVAL" },
     reason: "--heartbeat-interval must be >0 (set to 0ms)",
-    allowed: "a whole number of milliseconds from 1",
+    allowed: "a positive integer (milliseconds)",
     exitCode: 1,
   });
   assert.equal(
     error.message,
     "Cannot start: --heartbeat-interval must be >0 (set to 0ms): " +
-      'value "0" from environment ETCD_HEARTBEAT_INTERVAL, allowed: a whole number of milliseconds from 1',
+      'value "0" from environment ETCD_HEARTBEAT_INTERVAL, allowed: a positive integer (milliseconds)',
   );
 });
 
@@ -30,7 +30,7 @@ test("the message stays one line, whatever was given", () => {
   );
 });
 
-test("a very long value is cut in the message and kept in the error", () => {
+test("a very long value is truncated in the message and kept in the error", () => {
   const given = "x".repeat(100_000);
   const source = { kind: "argument" } as const;
   const error = new ConfigError({ setting: "name", given, source, reason: "no", allowed: "", exitCode: 2 });

@@ -5,7 +5,7 @@ import { describeSource, type Source } from "./source.ts";
 /** Maximum length of a given value in a message, in characters. */
 const quotedCharsMax = 200;
 
-/** Like etcd: 2 if the command line cannot be parsed, 1 for every other mistake in the settings. */
+/** Like etcd: 2 if the command line cannot be parsed, 1 for every other error in the settings. */
 export type ConfigExitCode = 1 | 2;
 
 export interface ConfigErrorFacts {
@@ -14,7 +14,7 @@ export interface ConfigErrorFacts {
   /** As given. Never a secret: the caller masks those. */
   readonly given: string;
   readonly source: Source;
-  /** What is wrong, without the value's source; in etcd's own words if it has any. */
+  /** What is wrong, without the value's source; etcd's message if it has one. */
   readonly reason: string;
   /** What would be accepted. */
   readonly allowed: string;
@@ -24,7 +24,7 @@ export interface ConfigErrorFacts {
 }
 
 /**
- * Stops the start. Its message is one line that names the setting, its value, where that came from and what is allowed.
+ * Aborts startup. Its message is one line that names the setting, its value, where that came from and what is allowed.
  */
 export class ConfigError extends Error {
   override readonly name = "ConfigError";
@@ -56,7 +56,7 @@ function messageOf(facts: ConfigErrorFacts): string {
   return oneLine(`Cannot start: ${facts.reason}: ${where}, allowed: ${facts.allowed}${hint}`);
 }
 
-/** The value in double quotes, cut when very long. */
+/** The value in double quotes, truncated if very long. */
 export function quote(value: string): string {
   const shown = value.length > quotedCharsMax ? `${value.slice(0, quotedCharsMax)}…` : value;
   return JSON.stringify(shown);

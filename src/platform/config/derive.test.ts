@@ -70,7 +70,7 @@ test("values outside etcd's range are corrected", async () => {
 test("debug is the old way to set the log level", async () => {
   const { settings, warnings } = await runIn({ argv: ["--debug", "--log-level=warn"] });
   assert.equal(settings.logLevel, "debug");
-  assert.equal(warnings[0]?.message, "debug wins over log-level");
+  assert.equal(warnings[0]?.message, "debug overrides log-level");
 });
 
 test("a request limit above 10 MiB causes a warning", async () => {

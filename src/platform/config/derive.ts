@@ -99,7 +99,7 @@ function warningsAbout(values: SettingValues, isSet: (name: SettingName) => bool
     warn("exceeded recommended request limit", { given: values.maxRequestBytes, recommended });
   }
   if (values.debug && isSet("logLevel") && values.logLevel !== "debug") {
-    warn("debug wins over log-level", { given: values.logLevel, used: "debug" });
+    warn("debug overrides log-level", { given: values.logLevel, used: "debug" });
   }
   if (values.autoCompactionMode === "" && values.autoCompactionRetention !== "0") {
     warn("auto-compaction-mode is empty: nothing is compacted automatically", {

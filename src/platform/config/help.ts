@@ -12,8 +12,8 @@ const opening = `Usage:
   etcd -h, --help           prints this text
 
 A setting may be given as a flag (with one dash or two), as the variable in brackets, or in the configuration
-file, where YAML keys are the names below without dashes. The flag wins over the file, the file over the
-variable, and the variable over the default in quotes. A switch is set by its name alone or with =true or =false.
+file, where YAML keys are the names below without dashes. Precedence, highest first: flag, file, variable,
+default (shown in quotes). A boolean flag is set by its name alone or with =true or =false.
 Durations are written as 300ms, 5s or 1h30m.
 `;
 

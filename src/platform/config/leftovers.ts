@@ -7,17 +7,17 @@ interface Leftover {
 }
 
 const leftovers: readonly Leftover[] = [
-  { pattern: /^["'].*["']$|^["']|["']$/s, text: "the quotes are part of the value here: take them away" },
-  { pattern: /[\u2018-\u201f\u00ab\u00bb]/, text: "the typographic quotes are part of the value here: take them away" },
-  { pattern: /\s#|#\s/, text: "the comment is part of the value here: give it a line of its own" },
+  { pattern: /^["'].*["']$|^["']|["']$/s, text: "the quotes are part of the value here: remove them" },
+  { pattern: /[\u2018-\u201f\u00ab\u00bb]/, text: "the typographic quotes are part of the value here: remove them" },
+  { pattern: /\s#|#\s/, text: "the comment is part of the value here: move it to its own line" },
   {
     pattern: /\$\{.*?\}|\$\(.*?\)|\$[A-Za-z_]\w*/,
-    text: "references to variables are not replaced here: write the value itself",
+    text: "variable references are not expanded here: use the literal value",
   },
-  { pattern: /\{\{.*?\}\}/, text: "the placeholder was not filled in: write the value itself" },
+  { pattern: /\{\{.*?\}\}/, text: "the placeholder was not filled in: use the literal value" },
   {
     pattern: /[\u00a0\u200b-\u200d\u2060\ufeff]|[\r\n]$/,
-    text: "a character that cannot be seen is part of the value here: type the value anew",
+    text: "an invisible character is part of the value here: retype the value",
   },
 ];
 

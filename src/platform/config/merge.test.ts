@@ -37,7 +37,7 @@ test("the same value given twice causes no warning, as unit files may pass a var
   assert.deepEqual(warnings, []);
 });
 
-test("of different values the stronger source wins, and a warning names both", async () => {
+test("if values differ, the higher-precedence source wins, and a warning names both", async () => {
   const { warnings } = await runIn({ argv: ["--name=m1"], env: { ETCD_NAME: "m2" } });
   assert.deepEqual(warnings, [
     {
@@ -72,7 +72,7 @@ test("an old and a new name with the same value cause no warning", async () => {
   assert.deepEqual(warnings, []);
 });
 
-test("an old and a new name with different values stop the start", async () => {
+test("an old and a new name with different values abort startup", async () => {
   const older = "--experimental-warning-apply-duration=2s";
   const newer = "--warning-apply-duration=1s";
   for (const argv of [
@@ -88,7 +88,7 @@ test("an old and a new name with different values stop the start", async () => {
   }
 });
 
-test("a feature gate sets the setting that it replaces, and a contradiction stops the start", async () => {
+test("a feature gate sets the setting that it replaces, and a contradiction aborts startup", async () => {
   const { settings } = await runIn({ argv: ["--feature-gates=TxnModeWriteWithSharedBuffer=false"] });
   assert.equal(settings.txnModeWriteWithSharedBuffer, false);
   const error = await rejectionIn({
@@ -98,13 +98,13 @@ test("a feature gate sets the setting that it replaces, and a contradiction stop
   assert.match(error.message, /please use --feature-gates only/);
 });
 
-test("an invalid value stops the start even if a stronger source would win", async () => {
+test("an invalid value aborts startup even if a higher-precedence source overrides it", async () => {
   const error = await rejectionIn({ argv: ["--max-txn-ops=5"], env: { ETCD_MAX_TXN_OPS: "many" } });
   assert.equal(error.exitCode, 1);
   assert.match(error.message, /value "many" from environment ETCD_MAX_TXN_OPS, allowed: a whole/);
 });
 
-test("an invalid flag ends with code 2 if etcd finds it while parsing, and with 1 otherwise", async () => {
+test("an invalid flag exits with code 2 if etcd finds it while parsing, and with 1 otherwise", async () => {
   assert.equal((await rejectionIn({ argv: ["--max-txn-ops=many"] })).exitCode, 2);
   assert.equal((await rejectionIn({ argv: ["--discovery-fallback=most"] })).exitCode, 2);
   assert.equal((await rejectionIn({ argv: ["--tls-min-version=SSL3"] })).exitCode, 1);
@@ -117,7 +117,7 @@ test("a secret is never shown", async () => {
   assert.ok(!JSON.stringify(effectiveSettingsFields(resolved)).includes("sesame"));
 });
 
-test("a value with a NUL character is refused", async () => {
+test("a value with a NUL character is rejected", async () => {
   assert.match((await rejectionIn({ argv: ["--data-dir=/x\0y"] })).message, /NUL character/);
 });
 

@@ -26,7 +26,7 @@ export function dataDirsOfFile({ givens }: ParsedSource, path: string): NamedDat
   const named = givens.filter(({ setting }) => setting === "dataDir").flatMap(asNamed);
   if (named.length > 0) return named;
   const name = givens.findLast(({ setting }) => setting === "name");
-  return [{ path: `${name?.text ?? "default"}.etcd`, from: `file ${path}, which names none` }];
+  return [{ path: `${name?.text ?? "default"}.etcd`, from: `file ${path}, which sets no data-dir` }];
 }
 
 /** Also tries the path without quotes that became part of it: the member may have been started without them. */

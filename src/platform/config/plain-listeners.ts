@@ -4,7 +4,7 @@ import type { EtcdUrl } from "./values/etcd-url.ts";
 
 /** Logged once when a member starts with such listeners. */
 export const plainListenersMessage =
-  "plain HTTP on an address of the network: anybody there can read and change everything";
+  "plain HTTP on a network address: anyone on that network can read and modify all data";
 
 export interface PlainListener {
   /** Without dashes. */

@@ -184,7 +184,7 @@ test("a negative duration, which upstream etcd accepts, causes a warning with it
   const { mistakes, warnings } = await checkSettings({ argv, env: {}, readFile: async () => Buffer.alloc(0) });
   assert.deepEqual(mistakes, []);
   assert.deepEqual(warnings.map(({ message }) => message).sort(), [
-    "a negative duration counts as 0",
-    "a negative duration counts as 100ms",
+    "a negative duration is treated as 0",
+    "a negative duration is treated as 100ms",
   ]);
 });

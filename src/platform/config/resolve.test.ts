@@ -81,7 +81,7 @@ test("the sample configuration of upstream etcd is understood", async () => {
   assert.equal(settings.cipherSuites.length, 2);
 });
 
-test("with any input, the start continues or stops with a ConfigError", async () => {
+test("with any input, startup continues or fails with a ConfigError", async () => {
   const flag = fc.constantFrom(...settingNames.flatMap(flagsOf)).map((name) => `--${name}`);
   const value = fc.oneof(
     fc.string(),

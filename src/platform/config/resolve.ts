@@ -48,7 +48,7 @@ const nothing: ParsedSource = { givens: [], warnings: [] };
 
 /**
  * Determines every setting: flag before file before environment before default.
- * @throws {ConfigError} For the first mistake, with etcd's exit code.
+ * @throws {ConfigError} For the first error, with etcd's exit code.
  */
 export async function resolveSettings(input: SettingsInput): Promise<Resolution> {
   const commandLine = readCommandLine(input.argv);
@@ -81,7 +81,7 @@ export interface SettingsCheck {
 }
 
 /**
- * Every mistake in the settings, instead of the first: either all invalid values, or all contradictions between valid
+ * Every error in the settings, instead of the first: either all invalid values, or all contradictions between valid
  * ones.
  * @param environment - Read instead of the process environment.
  */
@@ -130,7 +130,7 @@ function givensOf({ environment, file, commandLine }: Omit<Sources, "dataDirs">)
 
 /**
  * The variables beside a configuration file. Upstream etcd then reads none, so one that is invalid, or contradicts the
- * file, does not stop the start. But variables about security are never ignored.
+ * file, does not abort startup. But variables about security are never ignored.
  */
 function withoutObstacles(sources: Sources): ParsedSource {
   let { environment } = sources;
@@ -143,7 +143,7 @@ function withoutObstacles(sources: Sources): ParsedSource {
     const obstacle = givens.find((given) => !isProtective(given) && firstMistake(without(givens, given)) !== mistake);
     if (obstacle === undefined) return environment;
     const warning = {
-      message: "ignored a variable that does not go with the configuration file",
+      message: "ignored a variable that conflicts with the configuration file",
       fields: { from: describeSource(obstacle.source), mistake },
     };
     environment = { givens: without(givens, obstacle), warnings: [...environment.warnings, warning] };
@@ -219,7 +219,7 @@ function nestedFileWarnings(file: ParsedSource): ConfigWarning[] {
     .map(({ text }) => ({ message: "ignored config-file inside a configuration file", fields: { given: text } }));
 }
 
-/** Warns about values that may be intended but are probably mistakes, and says how they are understood. */
+/** Warns about values that may be intended but are probably errors, and says how they are understood. */
 function oddTexts({ provenance }: Resolved): ConfigWarning[] {
   return settingNames.flatMap((name) => {
     const { flag, given, source } = provenance[name];
@@ -233,5 +233,5 @@ function oddityOf(given: string, { kind, zeroMeans = "0" }: Setting<unknown>): s
   // In any other kind of value, leftover syntax is an error.
   if (kind.name === "text") return leftoverIn(given);
   const isNegative = kind.name === "duration" && given.startsWith("-");
-  return isNegative ? `a negative duration counts as ${zeroMeans}` : undefined;
+  return isNegative ? `a negative duration is treated as ${zeroMeans}` : undefined;
 }

@@ -6,7 +6,7 @@ import { passedOverAdvice, readEnvironmentFile } from "./readers/env-file.ts";
 import type { ConfigWarning, Given, ParsedSource } from "./readers/parsed-source.ts";
 import { scanAssignments } from "./readers/systemd-assignments.ts";
 
-/** In the order in which the unit reads them: if a variable is in both, the later one counts. */
+/** In the order in which the unit reads them: if a variable is in both, the later one wins. */
 export const serviceFiles: readonly string[] = ["/etc/etcd/etcd.conf", "/etc/default/etcd"];
 const serviceDataDir = "/var/lib/etcd/default";
 const argumentsVariable = "DAEMON_ARGS";
@@ -50,7 +50,7 @@ export function linesPassedOver(files: readonly ServiceFile[]): ConfigWarning[] 
 }
 
 /**
- * A mistake in a variable is reported at its last line in these files, if it has any: that is where the unit has read
+ * An error in a variable is reported at its last line in these files, if it has any: that is where the unit has read
  * it.
  */
 export function placedInFiles(error: ConfigError, files: readonly ServiceFile[]): ConfigError {

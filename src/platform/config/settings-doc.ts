@@ -5,13 +5,13 @@ import { flagsOf, ignoredFlags, rowOf, type SettingName, settingNames } from "./
 
 const opening = `# Settings
 
-Made from the table in \`src/platform/config/table/\`; do not edit. To make it again:
+Generated from the table in \`src/platform/config/table/\`; do not edit. To regenerate it:
 \`REWRITE_DOCS=1 npm test -- src/platform/config/settings-doc.test.ts\`.
 
 A setting may be given as a flag, as a variable, or in the file that \`--config-file\` names: YAML, or lines of
-\`ETCD_NAME=value\` by the rules of systemd's \`EnvironmentFile=\`. The flag wins over the file, the file over the
-variable, the variable over the default. The same value given twice is silent; of different values the higher one wins and a
-warning names both. An old and a new name of one setting with different values stop the start.
+\`ETCD_NAME=value\` by the rules of systemd's \`EnvironmentFile=\`. Precedence, highest first:
+flag, file, variable, default. Giving the same value twice causes no warning; if the values differ, the one with higher
+precedence applies and a warning names both. Startup fails if the old and new names of a setting have different values.
 `;
 
 /** The whole document; ends with a newline. */

@@ -17,7 +17,7 @@ test("both styles are read, whatever the name of the file", async () => {
   }
 });
 
-test("a file that cannot be read stops the start", async () => {
+test("a file that cannot be read aborts startup", async () => {
   const error = await rejectionIn({ env: { ETCD_CONFIG_FILE: "/none" } });
   assert.match(error.message, /ENOENT/);
   assert.match(error.message, /value "\/none" from environment ETCD_CONFIG_FILE/);
@@ -33,7 +33,7 @@ test("a file without settings causes a warning, as the program that wrote it may
   }
 });
 
-test("a file that is too large or not text stops the start", async () => {
+test("a file that is too large or not text aborts startup", async () => {
   const large = { path: "f", text: "#".repeat(configFileBytesMax + 1) };
   assert.match((await rejectionIn({ argv: ["--config-file=f"], file: large })).message, /at most/);
   const latin1 = { path: "f", text: Buffer.from("name: caf\xe9\n", "latin1") };

@@ -45,7 +45,7 @@ async function readStyle(text: string, path: string): Promise<ParsedSource> {
   return readYamlFile(text, path);
 }
 
-/** Invalid UTF-8 is tolerated in comments but refused in values, which would be misread. */
+/** Invalid UTF-8 is tolerated in comments but rejected in values, which would be misread. */
 function rejectLostCharacters(givens: readonly Given[]): void {
   const given = givens.find(({ text }) => text.includes(lostCharacter));
   if (given === undefined) return;

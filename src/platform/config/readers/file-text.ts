@@ -24,7 +24,7 @@ export function decodeFileText(bytes: Uint8Array): FileText {
   return { text: text.replace(/\r\n?/g, "\n"), isDamaged };
 }
 
-/** Shown by the mark, or by the zero byte that UTF-16 has for each ASCII character; text in UTF-8 has no zeros. */
+/** Detected by the BOM, or by the zero byte that UTF-16 has for each ASCII character; text in UTF-8 has no zeros. */
 function encodingOf([first, second]: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return "utf-16le";
   if ((first === 0xfe && second === 0xff) || (first === 0 && second !== undefined)) {

@@ -56,7 +56,7 @@ test("help is requested in four ways, and the arguments after it are ignored", (
   }
 });
 
-test("an unknown flag ends with code 2 and names the nearest one", () => {
+test("an unknown flag exits with code 2 and names the nearest one", () => {
   const error = rejectionOf(["--data-dri=/x"]);
   assert.equal(error.exitCode, 2);
   assert.equal(
@@ -66,13 +66,13 @@ test("an unknown flag ends with code 2 and names the nearest one", () => {
   );
 });
 
-test("a flag without its value ends with code 2", () => {
+test("a flag without its value exits with code 2", () => {
   const error = rejectionOf(["--name"]);
   assert.equal(error.exitCode, 2);
   assert.match(error.message, /flag needs an argument: -name/);
 });
 
-test("invalid flag syntax ends with code 2", () => {
+test("invalid flag syntax exits with code 2", () => {
   for (const word of ["---name=x", "--=x", "-=x", "---"]) {
     const error = rejectionOf([word]);
     assert.equal(error.exitCode, 2);
@@ -80,7 +80,7 @@ test("invalid flag syntax ends with code 2", () => {
   }
 });
 
-test("an extra word ends with code 1", () => {
+test("an extra word exits with code 1", () => {
   for (const argv of [["--pre-vote", "false"], ["x"], ["-"], ["--", "--name=x"]]) {
     const error = rejectionOf(argv);
     assert.equal(error.exitCode, 1);

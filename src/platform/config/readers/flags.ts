@@ -14,7 +14,7 @@ const flagsAllowed = "the flags that etcd --help lists";
 
 /**
  * Reads the arguments after the program's name.
- * @throws {ConfigError} With exit code 2 for what Go's flag package refuses, 1 for extra words.
+ * @throws {ConfigError} With exit code 2 for what Go's flag package rejects, 1 for extra words.
  */
 export function readCommandLine(argv: readonly string[]): CommandLine {
   const givens: Given[] = [];

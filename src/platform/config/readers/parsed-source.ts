@@ -11,13 +11,13 @@ export interface Given {
   readonly source: Source;
 }
 
-/** Something that the operator should know but that does not stop the start. It is logged once there is a log. */
+/** Something that the operator should know but that does not abort startup. It is logged once there is a log. */
 export interface ConfigWarning {
   readonly message: string;
   readonly fields: LogFields;
 }
 
-/** The settings of one source, in its own order: if one is given twice, the later value counts. */
+/** The settings of one source, in its own order: if one is given twice, the later value wins. */
 export interface ParsedSource {
   readonly givens: readonly Given[];
   readonly warnings: readonly ConfigWarning[];

@@ -3,7 +3,7 @@
 //
 //   NAME = value          spaces around name and value are ignored, and so are lines without "="
 //   # text, ; text        comment, only as the first thing in a line and only to its end
-//   value \               backslash at the end of a line: the next line continues it; elsewhere: the next character as it is
+//   value \               a backslash at the end of a line continues it; elsewhere it escapes the next character
 //   'value'               anything up to the next ', newlines included, no escapes
 //   "value"               likewise, but \" \\ \` \$ are that character, backslash-newline is nothing, other pairs stay
 //   "a" 'b' c             pieces are joined, spaces between them dropped; a quote inside an unquoted piece is a quote
@@ -40,7 +40,7 @@ class Scanner {
   #nameLine = 1;
   #name = "";
   #value = "";
-  /** Invariant: value.slice(solidLength) is unquoted white space that counts only if something follows. */
+  /** Invariant: value.slice(solidLength) is unquoted white space that is kept only if something follows. */
   #solidLength = 0;
 
   readonly #steps: Readonly<Record<State, (char: string) => State>> = {

@@ -17,7 +17,7 @@ test("every setting but version is read from its variable, old names too", () =>
   }
 });
 
-test("an empty variable counts as not given", () => {
+test("an empty variable is treated as unset", () => {
   assert.deepEqual(readEnvironment({ ETCD_NAME: "" }), { givens: [], warnings: [] });
 });
 

@@ -12,8 +12,8 @@ export interface Variable {
 }
 
 /**
- * Variables that upstream etcd reads elsewhere, and names of flags that cannot be set by variables; neither is a
- * mistake.
+ * Variables that upstream etcd reads elsewhere, and names of flags that cannot be set by variables; neither is an
+ * error.
  */
 const withoutEffect: ReadonlySet<string> = new Set([
   "ETCD_UNSUPPORTED_ARCH",
@@ -24,7 +24,7 @@ const withoutEffect: ReadonlySet<string> = new Set([
 /** Prefix of the variables of the backup service, which reads the same files. */
 const backupPrefix = "ETCD_BACKUP_";
 
-/** As in upstream etcd, an empty value counts as not given, and an unknown name only causes a warning. */
+/** As in upstream etcd, an empty value is treated as unset, and an unknown name only causes a warning. */
 export function readVariables(variables: Iterable<Variable>): ParsedSource {
   const givens: Given[] = [];
   const warnings: ConfigWarning[] = [];

@@ -66,7 +66,7 @@ test("switches accept the words of YAML 1.1", () => {
   });
 });
 
-test("null and empty values count as not given", () => {
+test("null and empty values are treated as unset", () => {
   assert.deepEqual(textsOf("discovery-proxy:\nname: null\nclient-transport-security:\n"), {});
 });
 
@@ -90,7 +90,7 @@ test("tabs and the non-breaking spaces of web pages are spaces", () => {
   assert.deepEqual(textsOf(text), { name: "a", "auto-tls": "false", "cert-file": "x" });
 });
 
-test("an empty list of URLs counts as not given", () => {
+test("an empty list of URLs is treated as unset", () => {
   assert.deepEqual(textsOf("listen-client-urls: ''\nadvertise-client-urls: \"\"\n"), {});
 });
 
@@ -110,11 +110,11 @@ test("an unknown key causes a warning with its line and the nearest key", () => 
   assert.equal(readYamlFile("frobnicate: {a: 1}", "f").warnings.length, 1);
 });
 
-test("anything but a map of settings is refused with its line", () => {
+test("anything but a map of settings is rejected with its line", () => {
   const cases: [string, RegExp][] = [
     ["name: a\nwal-dir: [x\nmetrics: basic\n", /f:3 \(YAML\)/],
-    ["just words", /the file is no map of settings/],
-    ["- a\n- b\n", /the file is no map of settings/],
+    ["just words", /the file is not a map of settings/],
+    ["- a\n- b\n", /the file is not a map of settings/],
     ["name: {a: b}", /name has a map or nested list as its value/],
     ["cors: [[a]]", /cors has a map or nested list as its value/],
     ["name: a\n---\nname: b\n", /cannot read the configuration file/],
@@ -135,7 +135,7 @@ test("an empty file has no settings", () => {
   }
 });
 
-test("any text is read or refused with a ConfigError", () => {
+test("any text is read or rejected with a ConfigError", () => {
   const known = fc.constantFrom(...settingByYamlPath.keys());
   const sign = fc.constantFrom(": ", "\n", "- ", "{", "}", "[", "]", "&a ", "*a", "? ", "|", "<<");
   const text = fc.array(fc.oneof(known, sign, fc.string())).map((words) => words.join(""));
@@ -151,7 +151,7 @@ test("any text is read or refused with a ConfigError", () => {
   );
 });
 
-test("any tree of values is read or refused with a ConfigError", () => {
+test("any tree of values is read or rejected with a ConfigError", () => {
   const tree = fc.dictionary(fc.constantFrom(...settingByYamlPath.keys()), fc.jsonValue());
   fc.assert(
     fc.property(tree, (value) => {
@@ -164,7 +164,7 @@ test("any tree of values is read or refused with a ConfigError", () => {
   );
 });
 
-test("a mistake beside a password does not show it", () => {
+test("a syntax error near a password does not reveal it", () => {
   const values = [
     '"Sesame',
     "'Sesame",

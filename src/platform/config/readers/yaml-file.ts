@@ -59,13 +59,13 @@ class YamlReader {
     const document = this.#parse();
     const top = this.#resolved(document.contents, document);
     if (top !== null) {
-      if (!isMap(top)) throw this.#refused("the file is no map of settings", { line: 1, given: "" });
+      if (!isMap(top)) throw this.#refused("the file is not a map of settings", { line: 1, given: "" });
       this.#readMap(top, { prefix: "", document });
     }
     return { givens: this.#givens, warnings: this.#warnings };
   }
 
-  /** A repeated key is kept: as for any setting given twice, the later one counts and a warning names both. */
+  /** A repeated key is kept: as for any setting given twice, the later one wins and a warning names both. */
   #parse(): Document {
     let document: Document;
     try {
@@ -180,7 +180,7 @@ class YamlReader {
 
 /** A key that is itself a list, map or alias names no setting; this text only has to say so. */
 function keyOf(pair: Pair): string {
-  return isScalar(pair.key) ? scalarText(pair.key) : "(a key that is no word)";
+  return isScalar(pair.key) ? scalarText(pair.key) : "(non-scalar key)";
 }
 
 function scalarText(scalar: { value: unknown; source?: string }): string {

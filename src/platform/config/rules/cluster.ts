@@ -50,7 +50,7 @@ const distinctPeerUrls: Rule = (resolved) => {
     .flatMap(({ name, peerUrls }) => peerUrls.map((url) => `${name}=${url.href}`))
     .join(",");
   const reason = `initial cluster ${list} has duplicate url`;
-  return [breach(resolved, ["initialCluster"], { reason, allowed: "every URL for one member" })];
+  return [breach(resolved, ["initialCluster"], { reason, allowed: "unique URLs" })];
 };
 
 const checkpointPersist: Rule = (resolved) => {

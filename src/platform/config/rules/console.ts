@@ -3,7 +3,7 @@ import { breach, type Rule } from "./rule.ts";
 const consoleWithGateway: Rule = (resolved) => {
   const { console, enableGrpcGateway } = resolved.settings;
   if (!console || enableGrpcGateway) return [];
-  const reason = "--console needs --enable-grpc-gateway: the page asks the API as JSON";
+  const reason = "--console requires --enable-grpc-gateway: the console uses the JSON API";
   const allowed = "true only with enable-grpc-gateway=true";
   return [breach(resolved, ["console"], { reason, allowed })];
 };

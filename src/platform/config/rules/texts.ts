@@ -1,4 +1,4 @@
-// Texts with a syntax of their own.
+// String settings with their own syntax.
 import { breach, type Rule } from "./rule.ts";
 
 const authTokenKind: Rule = (resolved) => {
@@ -57,7 +57,9 @@ const rotationConfig: Rule = (resolved) => {
     if (wanted === undefined) continue;
     const isNatural = wanted === "number" && Number.isSafeInteger(value) && Number(value) >= 0;
     if (isNatural || (wanted === "boolean" && typeof value === "boolean")) continue;
-    return refused(`invalid log rotation config: ${field} is no ${wanted === "number" ? "whole number" : "bool"}`);
+    return refused(
+      `invalid log rotation config: ${field} is not a ${wanted === "number" ? "non-negative integer" : "boolean"}`,
+    );
   }
   return [];
 };

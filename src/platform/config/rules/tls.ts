@@ -68,7 +68,7 @@ const peerCertificate: Rule = (resolved) => {
   );
 };
 
-/** Certificates are checked either by their common name or by their hosts. */
+/** Certificates are checked either by CN or by SAN. */
 const allowedNames: Rule = (resolved) => {
   const { peerCertAllowedCn: cns, peerCertAllowedHostname: hostnames } = resolved.settings;
   if (cns.length === 0 || hostnames.length === 0) return [];
@@ -101,7 +101,7 @@ const selfSignedValidity: Rule = (resolved) => {
   const { autoTls, peerAutoTls, selfSignedCertValidityYears } = resolved.settings;
   if (selfSignedCertValidityYears > 0 || !(autoTls || peerAutoTls)) return [];
   const reason = "selfSignedCertValidity is invalid,it should be greater than 0";
-  return [breach(resolved, ["selfSignedCertValidityYears"], { reason, allowed: "from 1" })];
+  return [breach(resolved, ["selfSignedCertValidityYears"], { reason, allowed: "at least 1" })];
 };
 
 export const tlsRules: readonly Rule[] = [

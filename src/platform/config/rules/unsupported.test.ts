@@ -3,12 +3,12 @@ import { test } from "node:test";
 import { runIn } from "../testing/resolve-in-test.ts";
 import { unsupported } from "./unsupported.ts";
 
-test("asking for the default of a later setting is fine", async () => {
+test("the default of an unsupported setting is accepted", async () => {
   const argv = ["--discovery-proxy="];
   assert.deepEqual((await runIn({ argv })).warnings, []);
 });
 
-test("unsupported discovery is refused only if a cluster must be found", async () => {
+test("unsupported discovery is rejected only if a cluster must be found", async () => {
   const asked: [string, RegExp][] = [["--discovery-proxy=http://proxy:3128", /discovery through a proxy/]];
   for (const [argument, feature] of asked) {
     const mistakes = unsupported(await runIn({ argv: [argument] }), "discovery");
@@ -17,9 +17,9 @@ test("unsupported discovery is refused only if a cluster must be found", async (
 });
 
 const idle: [string, RegExp][] = [
-  ["--experimental-enable-v2v3=/x", /v2 keys are kept apart/],
+  ["--experimental-enable-v2v3=/x", /v2 keys are stored separately/],
   ["--experimental-memory-mlock", /not locked in memory/],
-  ["--bootstrap-defrag-threshold-megabytes=100", /nothing is defragmented at the start/],
+  ["--bootstrap-defrag-threshold-megabytes=100", /the database is not defragmented at startup/],
   ["--experimental-stop-grpc-service-on-defrag", /served during a defragmentation/],
   ["--feature-gates=SetMemberLocalAddr=true", /SetMemberLocalAddr/],
   ["--feature-gates=AllAlpha=true", /SetMemberLocalAddr/],

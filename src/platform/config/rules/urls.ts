@@ -55,7 +55,7 @@ const clientUrlsApart: Rule = (resolved) => {
     .map((url) => {
       const names: [SettingName] = ["listenClientHttpUrls"];
       const reason = `cannot bind both --client-listen-urls and --client-listen-http-urls on the same url ${url.href}`;
-      return breach(resolved, names, { reason, allowed: "URLs that listen-client-urls lacks" });
+      return breach(resolved, names, { reason, allowed: "URLs that are not in listen-client-urls" });
     });
 };
 

@@ -160,7 +160,7 @@ const breaches: [string, string, string][] = [
   [
     '--enable-log-rotation --log-outputs=/x --log-rotation-config-json={"maxsize":"x"}',
     "log-rotation-config-json",
-    "invalid log rotation config: maxsize is no whole number",
+    "invalid log rotation config: maxsize is not a non-negative integer",
   ],
   ["--logger=log4j", "logger", 'unknown logger option "log4j"'],
   [
@@ -171,7 +171,7 @@ const breaches: [string, string, string][] = [
 ];
 
 for (const [argv, setting, sentence] of breaches) {
-  test(`${argv} stops the start`, async () => {
+  test(`${argv} aborts startup`, async () => {
     const error = await rejectionIn({ argv: argv.split(" ") });
     assert.equal(error.setting, setting);
     assert.ok(error.message.includes(sentence), error.message);

@@ -14,7 +14,7 @@ export const clusteringSettings = {
     default: "http://localhost:2380",
     emptyIsDefault: true,
     group: "clustering",
-    help: "URLs by which other members reach this one",
+    help: "Peer URLs to advertise to the other members",
   }),
   advertiseClientUrls: setting({
     flag: "advertise-client-urls",
@@ -22,7 +22,7 @@ export const clusteringSettings = {
     default: "http://localhost:2379",
     emptyIsDefault: true,
     group: "clustering",
-    help: "URLs by which clients reach this member; needed when listen-client-urls is set",
+    help: "Client URLs to advertise; required when listen-client-urls is set",
   }),
   initialCluster: setting({
     flag: "initial-cluster",
@@ -51,7 +51,7 @@ export const clusteringSettings = {
     kind: bool,
     default: "true",
     group: "clustering",
-    help: "Refuses membership changes that would lose the quorum",
+    help: "Rejects membership changes that would cause quorum loss",
   }),
   preVote: setting({
     flag: "pre-vote",
@@ -87,7 +87,7 @@ export const clusteringSettings = {
     default: "5s",
     group: "clustering",
     aliases: [{ flag: "experimental-downgrade-check-time" }],
-    help: "Time between two checks whether a downgrade is finished",
+    help: "Interval between downgrade status checks",
   }),
   enableV2: setting({
     flag: "enable-v2",
@@ -104,7 +104,7 @@ export const clusteringSettings = {
       group: "clustering",
       help: "Prefix under which the v2 API is emulated in v3 keys (etcd 3.5 and older)",
     }),
-    "v2 keys are kept apart from v3 keys: the v2 API does not show v3 keys, nor the v3 API v2 keys",
+    "v2 keys are stored separately from v3 keys: the v2 API does not show v3 keys, nor the v3 API v2 keys",
   ),
   v2Deprecation: setting({
     flag: "v2-deprecation",
@@ -113,7 +113,7 @@ export const clusteringSettings = {
     }),
     default: "not-yet",
     group: "clustering",
-    help: "Stage of the removal of the v2 store in etcd 3.5; without effect, as it stays here",
+    help: "Deprecation stage of the v2 store in etcd 3.5; no effect, as the v2 store is kept",
   }),
   featureGates: setting({
     flag: "feature-gates",

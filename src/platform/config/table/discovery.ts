@@ -81,7 +81,7 @@ export const discoverySettings = {
     default: "2s",
     group: "discovery",
     yaml: "discovery-config.client.keepalive-time",
-    help: "Time between pings to v3 discovery",
+    help: "Interval between keepalive pings to v3 discovery",
   }),
   discoveryKeepaliveTimeoutMs: setting({
     flag: "discovery-keepalive-timeout",
@@ -89,7 +89,7 @@ export const discoverySettings = {
     default: "6s",
     group: "discovery",
     yaml: "discovery-config.client.keepalive-timeout",
-    help: "Timeout for the response to such a ping",
+    help: "Timeout for a keepalive ping to v3 discovery",
   }),
   discoveryInsecureTransport: setting({
     flag: "discovery-insecure-transport",
@@ -146,7 +146,7 @@ export const discoverySettings = {
     default: "",
     group: "discovery",
     yaml: "discovery-config.client.auth.password",
-    help: "Password of that user",
+    help: "Password for discovery-user",
     secret: true,
   }),
 };

@@ -13,7 +13,7 @@ export const memberSettings = {
     default: "",
     group: "general",
     yaml: null,
-    help: "File with settings, in YAML or as lines of ETCD_NAME=value; flags win over it, and it wins over variables",
+    help: "File with settings, in YAML or as lines of ETCD_NAME=value; flags override it, and it overrides environment variables",
   }),
   printVersion: setting({
     flag: "version",
@@ -60,7 +60,7 @@ export const memberSettings = {
     default: "100000",
     zeroMeans: "100000",
     group: "member",
-    help: "Applied entries between two raft snapshots",
+    help: "Applied entries between raft snapshots",
   }),
   snapshotCatchupEntries: setting({
     flag: "snapshot-catchup-entries",
@@ -68,7 +68,7 @@ export const memberSettings = {
     default: "5000",
     group: "member",
     aliases: [{ flag: "experimental-snapshot-catchup-entries", yaml: "experimental-snapshot-catch-up-entries" }],
-    help: "Log entries kept after a raft snapshot for followers that are behind",
+    help: "Log entries kept after a raft snapshot for slow followers to catch up",
   }),
   heartbeatIntervalMs: setting({
     flag: "heartbeat-interval",
@@ -89,7 +89,7 @@ export const memberSettings = {
     kind: bool,
     default: "true",
     group: "member",
-    help: "Skips most of the first election timeout after the start",
+    help: "Skips most of the first election timeout at startup",
   }),
   listenPeerUrls: setting({
     flag: "listen-peer-urls",
@@ -97,7 +97,7 @@ export const memberSettings = {
     default: "http://localhost:2380",
     emptyIsDefault: true,
     group: "member",
-    help: "URLs to listen on for other members; hosts are addresses or localhost",
+    help: "URLs to listen on for other members; hosts must be IP addresses or localhost",
   }),
   listenClientUrls: setting({
     flag: "listen-client-urls",
@@ -105,14 +105,14 @@ export const memberSettings = {
     default: "http://localhost:2379",
     emptyIsDefault: true,
     group: "member",
-    help: "URLs to listen on for clients; hosts are addresses or localhost",
+    help: "URLs to listen on for clients; hosts must be IP addresses or localhost",
   }),
   listenClientHttpUrls: setting({
     flag: "listen-client-http-urls",
     kind: urlListOrEmpty,
     default: "",
     group: "member",
-    help: "More URLs to listen on for clients; gRPC and HTTP are served on these and on listen-client-urls alike",
+    help: "Additional URLs to listen on for clients; gRPC and HTTP are served on these and on listen-client-urls alike",
   }),
   maxSnapshots: setting({
     flag: "max-snapshots",
@@ -134,7 +134,7 @@ export const memberSettings = {
     default: "0",
     zeroMeans: "2147483648",
     group: "member",
-    help: "Size of the database in bytes at which writes are refused; a negative number for no limit",
+    help: "Database size in bytes at which writes are rejected; a negative number for no limit",
   }),
   backendBatchIntervalMs: setting({
     flag: "backend-batch-interval",
@@ -142,7 +142,7 @@ export const memberSettings = {
     default: "0s",
     zeroMeans: "100ms",
     group: "member",
-    help: "Maximum time between two commits to the database",
+    help: "Maximum time between backend commits",
   }),
   backendBatchLimit: setting({
     flag: "backend-batch-limit",
@@ -150,7 +150,7 @@ export const memberSettings = {
     default: "0",
     zeroMeans: "10000",
     group: "member",
-    help: "Maximum number of operations between two commits to the database",
+    help: "Maximum number of operations between backend commits",
   }),
   backendBboltFreelistType: setting({
     flag: "backend-bbolt-freelist-type",
@@ -178,9 +178,9 @@ export const memberSettings = {
       default: "0",
       group: "member",
       aliases: [{ flag: "experimental-bootstrap-defrag-threshold-megabytes" }],
-      help: "Defragments at the start when that frees this many megabytes; 0 for never",
+      help: "Defragments at startup if that frees at least this many megabytes; 0 disables it",
     }),
-    "nothing is defragmented at the start",
+    "the database is not defragmented at startup",
   ),
   txnModeWriteWithSharedBuffer: setting({
     flag: "experimental-txn-mode-write-with-shared-buffer",
@@ -199,6 +199,6 @@ export const memberSettings = {
       feature: "StopGRPCServiceOnDefrag",
       help: "Reports NOT_SERVING on the health service during a defragmentation",
     }),
-    "clients are served during a defragmentation, and the health service says so",
+    "clients are served during a defragmentation, and the health service reports SERVING",
   ),
 };

@@ -11,7 +11,7 @@ const loggingSettings = {
       kind: choice(["zap", "capnslog"], { unknown: (given) => `unknown logger option ${JSON.stringify(given)}` }),
       default: "zap",
       group: "logging",
-      help: "Format of the log, whose lines are always structured",
+      help: "Logger to use; log lines are always structured",
     }),
     "log lines are structured",
   ),
@@ -48,7 +48,7 @@ const loggingSettings = {
     kind: bool,
     default: "false",
     group: "logging",
-    help: "Starts a new log file when the one in log-outputs has grown",
+    help: "Rotates the log file in log-outputs when it reaches its maximum size",
   }),
   logRotationConfigJson: setting({
     flag: "log-rotation-config-json",
@@ -79,21 +79,21 @@ const monitoringSettings = {
     kind: urlListOrEmpty,
     default: "",
     group: "monitoring",
-    help: "More URLs to listen on, for metrics and health only",
+    help: "Additional URLs to listen on, for metrics and health only",
   }),
   metrics: setting({
     flag: "metrics",
     kind: choice(["basic", "extensive"], { otherwise: "basic" }),
     default: "basic",
     group: "monitoring",
-    help: "How much is measured; extensive adds histograms of request times",
+    help: "Level of detail of metrics; extensive adds request latency histograms",
   }),
   enablePprof: setting({
     flag: "enable-pprof",
     kind: bool,
     default: "false",
     group: "monitoring",
-    help: "Serves profiles below /debug/pprof on the client port",
+    help: "Serves profiles under /debug/pprof on the client port",
   }),
 };
 
@@ -136,7 +136,7 @@ const tracingSettings = {
     default: "0",
     group: "tracing",
     aliases: [{ flag: "experimental-distributed-tracing-sampling-rate" }],
-    help: "Number of requests traced out of a million; requests of clients that record a trace always are",
+    help: "Requests sampled per million; requests that the client has sampled are always traced",
   }),
 };
 
@@ -155,7 +155,7 @@ const corruptionSettings = {
     default: "0s",
     group: "corruption",
     aliases: [{ flag: "experimental-corrupt-check-time" }],
-    help: "Time between two comparisons of data with the other members; 0 for none",
+    help: "Interval between corruption checks against the other members; 0 disables them",
   }),
   compactHashCheckEnabled: setting({
     flag: "experimental-compact-hash-check-enabled",
@@ -171,7 +171,7 @@ const corruptionSettings = {
     default: "1m0s",
     group: "corruption",
     aliases: [{ flag: "experimental-compact-hash-check-time" }],
-    help: "Time between two such comparisons",
+    help: "Interval between compaction hash checks",
   }),
 };
 
@@ -181,21 +181,21 @@ const unsafeSettings = {
     kind: bool,
     default: "false",
     group: "unsafe",
-    help: "Starts a cluster of this one member from the data of a lost cluster",
+    help: "Starts a new single-member cluster from the data of a lost cluster",
   }),
   importOfficialData: setting({
     flag: "import-official-data",
     kind: bool,
     default: "false",
     group: "member",
-    help: "Takes over upstream etcd's data in data-dir, and keeps the original beside it",
+    help: "Imports upstream etcd's data in data-dir, and keeps the original next to it",
   }),
   unsafeNoFsync: setting({
     flag: "unsafe-no-fsync",
     kind: bool,
     default: "false",
     group: "unsafe",
-    help: "Does not wait for the disk; a crash of the machine loses acknowledged writes",
+    help: "Disables fsync; a machine crash loses acknowledged writes",
   }),
 };
 
@@ -206,53 +206,53 @@ const proxySettings = {
     default: "off",
     emptyIsDefault: true,
     group: "proxy",
-    help: "Runs as a reverse proxy to the cluster instead of a member; readonly refuses writes",
+    help: "Runs as a reverse proxy to the cluster instead of a member; readonly rejects writes",
   }),
   proxyEndpoints: setting({
     flag: "proxy-endpoints",
     kind: urlListOrEmpty,
     default: "",
     group: "proxy",
-    help: "Client URLs of one or more members, from which the proxy learns the others; instead of initial-cluster, which has their peer URLs",
+    help: "Client URLs of one or more members, from which the proxy discovers the others; an alternative to the peer URLs in initial-cluster",
   }),
   proxyFailureWaitMs: setting({
     flag: "proxy-failure-wait",
     kind: millisecondsOrOff,
     default: "5000",
     group: "proxy",
-    help: "Milliseconds for which a failed member is not tried again, as long as another one can serve",
+    help: "Milliseconds for which a failed member is not retried, as long as another member is available",
   }),
   proxyRefreshIntervalMs: setting({
     flag: "proxy-refresh-interval",
     kind: millisecondsOrOff,
     default: "30000",
     group: "proxy",
-    help: "Milliseconds between two updates of the list of members; it is updated at once when a member fails",
+    help: "Milliseconds between member list refreshes; the list is also refreshed when a member fails",
   }),
   proxyDialTimeoutMs: setting({
     flag: "proxy-dial-timeout",
     kind: millisecondsOrOff,
     default: "1000",
     group: "proxy",
-    help: "Milliseconds to wait for a connection to a member; 0 for ever",
+    help: "Timeout in milliseconds for connecting to a member; 0 for no timeout",
   }),
   proxyWriteTimeoutMs: setting({
     flag: "proxy-write-timeout",
     kind: millisecondsOrOff,
     default: "5000",
     group: "proxy",
-    help: "Milliseconds for which a member may accept no data; 0 for ever",
+    help: "Timeout in milliseconds for a stalled write to a member; 0 for no timeout",
   }),
   proxyReadTimeoutMs: setting({
     flag: "proxy-read-timeout",
     kind: millisecondsOrOff,
     default: "0",
     group: "proxy",
-    help: "Milliseconds for which a member may send nothing while a request runs; 0 for ever",
+    help: "Timeout in milliseconds for a stalled read from a member during a request; 0 for no timeout",
   }),
 };
 
-/** Watching and repairing a running member, and what only old clusters need. */
+/** Monitoring and repairing a running member, and what only old clusters need. */
 export const operationsSettings = {
   ...loggingSettings,
   ...monitoringSettings,

@@ -3,7 +3,7 @@ import { int, uint, uint32 } from "../values/numbers.ts";
 import { bool, choice, text } from "../values/texts.ts";
 import { setting } from "./setting.ts";
 
-/** What clients may ask for, and how long history and leases are kept. */
+/** Limits on client requests, and how long history and leases are kept. */
 export const requestSettings = {
   maxTxnOps: setting({
     flag: "max-txn-ops",
@@ -45,7 +45,7 @@ export const requestSettings = {
     kind: durationMs,
     default: "20s",
     group: "client",
-    help: "Time to wait for the response to a ping before the connection is closed; 0 for ever",
+    help: "Time to wait for the response to a ping before the connection is closed; 0 for no timeout",
   }),
   socketReusePort: setting({
     flag: "socket-reuse-port",
@@ -53,7 +53,7 @@ export const requestSettings = {
     default: "false",
     group: "client",
     yaml: "socket-options.reuse-port",
-    help: "Sets SO_REUSEPORT, so that two programs may listen on one port",
+    help: "Sets SO_REUSEPORT, so that several processes can listen on the same port",
   }),
   socketReuseAddress: setting({
     flag: "socket-reuse-address",
@@ -75,7 +75,7 @@ export const requestSettings = {
     kind: bool,
     default: "false",
     group: "client",
-    help: "Serves a web page that shows and changes the cluster, at /console/ of the client URLs",
+    help: "Serves the web console at /console/ on the client URLs",
   }),
   warningApplyDurationMs: setting({
     flag: "warning-apply-duration",
@@ -83,7 +83,7 @@ export const requestSettings = {
     default: "100ms",
     group: "client",
     aliases: [{ flag: "experimental-warning-apply-duration" }],
-    help: "Applying an entry longer than this is logged",
+    help: "Logs a warning if applying an entry takes longer than this",
   }),
   warningUnaryRequestDurationMs: setting({
     flag: "warning-unary-request-duration",
@@ -92,7 +92,7 @@ export const requestSettings = {
     zeroMeans: "300ms",
     group: "client",
     aliases: [{ flag: "experimental-warning-unary-request-duration" }],
-    help: "A request that takes longer than this is logged",
+    help: "Logs a warning if a unary request takes longer than this",
   }),
   watchProgressNotifyIntervalMs: setting({
     flag: "watch-progress-notify-interval",
@@ -101,7 +101,7 @@ export const requestSettings = {
     zeroMeans: "10m",
     group: "client",
     aliases: [{ flag: "experimental-watch-progress-notify-interval" }],
-    help: "Time without events after which a watcher that requested it gets the current revision",
+    help: "Interval between progress notifications to idle watchers that requested them",
   }),
   enableLeaseCheckpoint: setting({
     flag: "experimental-enable-lease-checkpoint",
@@ -109,7 +109,7 @@ export const requestSettings = {
     default: "false",
     group: "client",
     feature: "LeaseCheckpoint",
-    help: "Replicates the remaining time of leases, so that a new leader does not restart them",
+    help: "Replicates the remaining TTL of leases, so that a new leader does not reset it",
   }),
   enableLeaseCheckpointPersist: setting({
     flag: "experimental-enable-lease-checkpoint-persist",
@@ -117,7 +117,7 @@ export const requestSettings = {
     default: "false",
     group: "client",
     feature: "LeaseCheckpointPersist",
-    help: "Also keeps the remaining time of leases on disk",
+    help: "Also persists the remaining TTL of leases",
   }),
   autoCompactionMode: setting({
     flag: "auto-compaction-mode",
@@ -143,7 +143,7 @@ export const requestSettings = {
     zeroMeans: "1000",
     group: "compaction",
     aliases: [{ flag: "experimental-compaction-batch-limit" }],
-    help: "Revisions removed in one step of a compaction",
+    help: "Revisions removed per compaction batch",
   }),
   compactionSleepIntervalMs: setting({
     flag: "compaction-sleep-interval",
@@ -152,6 +152,6 @@ export const requestSettings = {
     zeroMeans: "10ms",
     group: "compaction",
     aliases: [{ flag: "experimental-compaction-sleep-interval" }],
-    help: "Pause between two steps of a compaction",
+    help: "Pause between compaction batches",
   }),
 };

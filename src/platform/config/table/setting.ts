@@ -34,7 +34,7 @@ interface Later<T> {
   /** Ends the error line: "allowed: …". */
   readonly accepted: string;
   refuses(value: T): boolean;
-  /** Refused only if a member without data needs it to find its cluster. */
+  /** Rejected only if a member without data needs it to find its cluster. */
   readonly onlyFor?: "discovery";
 }
 
@@ -91,7 +91,7 @@ function later<T>(row: Setting<T>, feature: string): Setting<T> {
   };
 }
 
-/** Like `later`, for settings that a member with data does not need. */
+/** Like `unsupportedSetting`, for settings that a member with data does not need. */
 export function laterInDiscovery<T>(row: Setting<T>, feature: string): Setting<T> {
   const refused = later(row, feature);
   return { ...refused, later: { ...refused.later!, onlyFor: "discovery" } };

@@ -102,7 +102,7 @@ test("a row is complete: its default is valid, its group exists, its sentence ha
   }
 });
 
-test("no default is refused as unsupported", () => {
+test("no default is rejected as unsupported", () => {
   for (const name of settingNames) {
     const { later, kind, default: text } = rowOf(name);
     assert.ok(later === undefined || !later.refuses(kind.parse(text)), name);

@@ -48,7 +48,7 @@ export const clientTlsSettings = {
     kind: text,
     default: "",
     group: "security",
-    help: "List of revoked client certificates",
+    help: "CRL file for client certificates",
   }),
   clientCertAllowedHostname: setting({
     flag: "client-cert-allowed-hostname",
@@ -56,7 +56,7 @@ export const clientTlsSettings = {
     default: "",
     group: "security",
     yaml: "client-transport-security.allowed-hostname",
-    help: "Host names, one of which must be in a client certificate",
+    help: "Allowed host names; a client certificate must match one of them",
   }),
   trustedCaFile: setting({
     flag: "trusted-ca-file",
@@ -124,7 +124,7 @@ export const peerTlsSettings = {
     default: "",
     group: "security",
     yaml: "peer-transport-security.trusted-ca-file",
-    help: "CA file to verify members' certificates",
+    help: "CA file to verify peer certificates",
   }),
   peerAutoTls: setting({
     flag: "peer-auto-tls",
@@ -139,7 +139,7 @@ export const peerTlsSettings = {
     kind: text,
     default: "",
     group: "security",
-    help: "List of revoked member certificates",
+    help: "CRL file for peer certificates",
   }),
   peerCertAllowedCn: setting({
     flag: "peer-cert-allowed-cn",
@@ -147,7 +147,7 @@ export const peerTlsSettings = {
     default: "",
     group: "security",
     yaml: "peer-transport-security.allowed-cn",
-    help: "Common names, one of which must be in a member's certificate",
+    help: "Allowed CNs; a peer certificate must have one of them",
   }),
   peerCertAllowedHostname: setting({
     flag: "peer-cert-allowed-hostname",
@@ -155,7 +155,7 @@ export const peerTlsSettings = {
     default: "",
     group: "security",
     yaml: "peer-transport-security.allowed-hostname",
-    help: "Host names, one of which must be in a member's certificate",
+    help: "Allowed host names; a peer certificate must match one of them",
   }),
   peerSkipClientSanVerification: setting({
     flag: "peer-skip-client-san-verification",
@@ -164,6 +164,6 @@ export const peerTlsSettings = {
     group: "security",
     yaml: "peer-transport-security.skip-client-san-verification",
     aliases: [{ flag: "experimental-peer-skip-client-san-verification" }],
-    help: "Does not compare a member's address with its certificate",
+    help: "Does not verify a peer's source IP against the SANs in its certificate",
   }),
 };

@@ -40,5 +40,5 @@ export async function rejectionIn(io: Io): Promise<ConfigError> {
     assert.ok(error.message.startsWith("Cannot start: "));
     return error;
   }
-  return assert.fail("the start went on");
+  return assert.fail("startup did not fail");
 }

@@ -18,7 +18,7 @@ test("zero disables compaction in either mode", () => {
   }
 });
 
-test("anything else is refused in etcd's words", () => {
+test("anything else is rejected with etcd's message", () => {
   for (const text of ["", "-1", "-1h", "1d", "soon"]) {
     assert.throws(() => parseRetention(text, "periodic"), /^ValueError: error parsing Compaction/);
   }

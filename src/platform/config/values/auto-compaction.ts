@@ -17,7 +17,7 @@ export const retentionAllowed: Readonly<Record<AutoCompactionMode, string>> = {
 
 const hourMs = 3_600_000;
 
-/** @throws {ValueError} In etcd's words, if the text is invalid in this mode. */
+/** @throws {ValueError} With etcd's message, if the text is invalid in this mode. */
 export function parseRetention(given: string, mode: AutoCompactionMode): AutoCompactionRetention {
   const count = /^\+?\d{1,15}$/.test(given) ? Number(given) : undefined;
   if (count === 0) return { kind: "off" };

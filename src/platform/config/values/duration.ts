@@ -1,7 +1,7 @@
 import { formatGoDuration, parseGoDuration } from "../../base/index.ts";
 import { type Kind, ValueError } from "./kind.ts";
 
-/** A duration in milliseconds. Upstream etcd starts with negative ones, which count as 0 here. */
+/** A duration in milliseconds. Upstream etcd starts with negative ones, which are treated as 0 here. */
 export const durationMs: Kind<number> = {
   name: "duration",
   allowed: "a duration that is not negative, such as 300ms, 5s or 1h30m",

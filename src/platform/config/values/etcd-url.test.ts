@@ -28,7 +28,7 @@ test("a URL is split into scheme, host and port", () => {
   assert.equal(parseEtcdUrl("http://:0").href, "http://:0");
 });
 
-test("each refusal is etcd's own sentence", () => {
+test("each rejection uses etcd's message", () => {
   const cases: [string, string][] = [
     ["ftp://a:1", "URL scheme must be http, https, unix, or unixs: ftp://a:1"],
     ["", "URL scheme must be http, https, unix, or unixs: "],

@@ -1,6 +1,6 @@
 // URLs as etcd accepts them: a scheme, an address, and nothing after it.
 //   http://host:port   https://host:port   unix://path   unixs://path   (IPv6 hosts in brackets)
-// The reasons are etcd's own sentences.
+// The error messages are etcd's.
 import { type Kind, ValueError } from "./kind.ts";
 
 export interface TcpUrl {

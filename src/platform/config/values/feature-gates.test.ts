@@ -19,7 +19,7 @@ test("gates are read as names with values", () => {
   assert.deepEqual(featureGates.parse(""), {});
 });
 
-test("an invalid gate is refused in the words of Kubernetes' feature gates, which etcd uses", () => {
+test("an invalid gate is rejected with the message of Kubernetes' feature gates, which etcd uses", () => {
   assert.throws(() => featureGates.parse("Nope=true"), /unrecognized feature gate: Nope/);
   assert.throws(() => featureGates.parse("AllAlpha"), /missing bool value for AllAlpha/);
   assert.throws(() => featureGates.parse("AllBeta=maybe"), /invalid value of AllBeta=maybe/);

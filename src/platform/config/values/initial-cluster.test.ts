@@ -19,7 +19,7 @@ test("empty text and extra commas name no member", () => {
   assert.deepEqual(initialCluster.parse(" ,,"), []);
 });
 
-test("a name without a URL is refused after parsing, as etcd does", () => {
+test("a name without a URL is rejected after parsing, as etcd does", () => {
   assert.throws(() => initialCluster.parse("a"), { found: "afterwards" });
   assert.throws(() => initialCluster.parse("a=h:1"), /URL scheme must be http/);
 });

@@ -20,7 +20,7 @@ export interface Kind<T> {
 /** A text is not a value of its kind. Converted to a ConfigError where setting and source are known. */
 export class ValueError extends Error {
   override readonly name = "ValueError";
-  /** Whether upstream etcd finds this mistake while it parses flags (exit code 2) or afterwards (exit code 1). */
+  /** Whether upstream etcd finds this error while it parses flags (exit code 2) or afterwards (exit code 1). */
   readonly found: "while-parsing" | "afterwards";
 
   constructor(reason: string, found: "while-parsing" | "afterwards" = "while-parsing") {

@@ -21,13 +21,13 @@ test("all of Go's notations for numbers are accepted", () => {
   assert.equal(int.parse("-0x10"), -16);
 });
 
-test("anything else is refused", () => {
+test("anything else is rejected", () => {
   const wrong = ["", " 1", "1 ", "1.5", "1e3", "08", "_1", "1_", "1__0", "0x", "-1", "+1", "ten"];
   for (const text of [...wrong, "9".repeat(200)]) assert.throws(() => uint.parse(text), text);
   assert.throws(() => int.parse("--1"));
 });
 
-test("a number outside the range of its type is refused", () => {
+test("a number outside the range of its type is rejected", () => {
   assert.equal(uint32.parse("4294967295"), 4_294_967_295);
   assert.throws(() => uint32.parse("4294967296"), /value out of range/);
   assert.throws(() => uint.parse("18446744073709551616"), /value out of range/);

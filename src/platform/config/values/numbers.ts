@@ -14,7 +14,7 @@ const literalCharsMax = 100;
 function parseWhole(text: string, range: Range): number {
   const match = text.length <= literalCharsMax ? literal.exec(text) : null;
   if (match === null || (range.min === 0n && match[1] !== "")) {
-    throw new ValueError(`not a whole number${range.min === 0n ? " from 0" : ""}`);
+    throw new ValueError(range.min === 0n ? "not a non-negative integer" : "not an integer");
   }
   const digits = match[2]!.replaceAll("_", "");
   const magnitude = BigInt(/^0[0-7]+$/.test(digits) ? `0o${digits.slice(1)}` : digits);
@@ -25,7 +25,7 @@ function parseWhole(text: string, range: Range): number {
 
 /**
  * 64-bit settings are limits and counts. A limit above 2^53 has no effect any more, so such values become the largest
- * exact number instead of being refused or rounded.
+ * exact number instead of being rejected or rounded.
  */
 function saturated(value: bigint): number {
   const max = BigInt(Number.MAX_SAFE_INTEGER);
@@ -40,20 +40,20 @@ function whole(name: string, allowed: string, range: Range): Kind<number> {
 const uint64Max = 2n ** 64n - 1n;
 const int64Max = 2n ** 63n - 1n;
 
-export const uint: Kind<number> = whole("whole number", "a whole number from 0", { min: 0n, max: uint64Max });
+export const uint: Kind<number> = whole("unsigned integer", "a non-negative integer", { min: 0n, max: uint64Max });
 
-export const uint32: Kind<number> = whole("whole number", "a whole number from 0 to 4294967295", {
+export const uint32: Kind<number> = whole("unsigned integer", "an integer from 0 to 4294967295", {
   min: 0n,
   max: 2n ** 32n - 1n,
 });
 
-export const int: Kind<number> = whole("signed number", "a whole number, also negative", {
+export const int: Kind<number> = whole("integer", "an integer", {
   min: -int64Max - 1n,
   max: int64Max,
 });
 
 /** A number of milliseconds without a unit, as in etcd's oldest settings. */
-export const milliseconds: Kind<number> = whole("milliseconds", "a whole number of milliseconds from 1", {
+export const milliseconds: Kind<number> = whole("milliseconds", "a positive integer (milliseconds)", {
   min: 0n,
   max: uint64Max,
 });

@@ -42,7 +42,7 @@ interface ChoiceOptions<T> {
   readonly anyCase?: true;
   /** The value for every other word, if upstream etcd accepts any. */
   readonly otherwise?: T;
-  /** Etcd's message for another word, if it finds the mistake only after parsing. Otherwise it is a parse error. */
+  /** Etcd's message for another word, if it finds the error only after parsing. Otherwise it is a parse error. */
   readonly unknown?: (given: string) => string;
 }
 
