@@ -3,8 +3,8 @@ import type { Need } from "../../store/auth/index.ts";
 import type { MethodDescriptor, services } from "../../wire/protobuf/index.ts";
 
 /**
- * "as asked": depends on the request, so the handler passes the caller to the member, which decides. A caller without a
- * user may do nothing.
+ * "as asked": the permission depends on the request, so the handler passes the caller to the member, which checks it. A
+ * caller without a user may do nothing.
  */
 type Access = "open" | "as asked" | Extract<Need["to"], "enter" | "administer">;
 
@@ -85,7 +85,7 @@ for (const [service, methods] of Object.entries(access)) {
   }
 }
 
-/** undefined if the handler finds out what the method needs */
+/** undefined if the method is open or its handler checks permissions. */
 export function needOf({ path }: Pick<MethodDescriptor, "path">): Need | undefined {
   return needs.get(path);
 }

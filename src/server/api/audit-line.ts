@@ -1,11 +1,11 @@
 // A line of the audit log: one JSON object. Empty fields are left out.
 //
 //   time         when the call ended
-//   user         the user whose permissions counted
-//   certificate  the common name in the client's certificate
+//   user         the user whose permissions applied
+//   certificate  the CN of the client's certificate
 //   remote       the client's address
 //   method       /etcdserverpb.KV/Put
-//   keys         the requested ranges: {"key":…}, {"prefix":…} or {"key":…,"end":…}; `key_base64` and so on if not UTF-8
+//   keys         the ranges: {"key":…}, {"prefix":…} or {"key":…,"end":…}; `key_base64` and so on if not UTF-8
 //   more         number of further ranges
 //   about        names of users and roles, and IDs of leases and members: {"name":…}, {"lease":…}
 //   outcome      OK, or the gRPC code of the error
@@ -22,7 +22,7 @@ import { rangesIn } from "./requested-keys.ts";
 
 /** Number of ranges in a line. */
 const listedMax = 16;
-/** Keys and names are cut after this many bytes; "…" marks the cut. */
+/** Keys and names are truncated to this many bytes; "…" marks the cut. */
 const shownBytesMax = 256;
 
 type ShownKeys = Readonly<Record<string, string>>;
@@ -49,7 +49,7 @@ export interface AuditLine extends Subject {
   readonly ms?: number | undefined;
 }
 
-/** A name chosen by a client, cut if it is long; undefined if it is empty. */
+/** A name chosen by a client, truncated if it is long; undefined if it is empty. */
 export function shownName(text: string | undefined): string | undefined {
   if (text === undefined || text === "") return undefined;
   return text.length > shownBytesMax ? `${text.slice(0, shownBytesMax)}…` : text;

@@ -20,7 +20,7 @@ const watchPath = services["etcdserverpb.Watch"].Watch.path;
 const revokePath = services["etcdserverpb.Lease"].LeaseRevoke.path;
 const { Campaign, Proclaim, Resign } = services["v3electionpb.Election"];
 /**
- * Their lines say `"wrote":false`, because `etcdctl history` has to guess about lines of these methods that do not say.
+ * Lines for these methods have an explicit `"wrote":false`; without the field, `etcdctl history` has to guess.
  */
 const recipePaths: ReadonlySet<string> = new Set(
   [Campaign, Proclaim, Resign, ...Object.values(services["v3lockpb.Lock"])].map(({ path }) => path),
@@ -37,7 +37,7 @@ interface AuditDeps {
   revision(): number;
 }
 
-/** Facts about a call that has no line yet. */
+/** State of a call whose line is not written yet. */
 interface Note {
   readonly user: string | undefined;
   readonly subject: Subject;
@@ -94,7 +94,7 @@ export class AuditLog {
     };
   }
 
-  /** Remembers the revisions that a call creates. Only within a handler that `noting` wraps. */
+  /** Remembers the revisions that a call creates. Only within a handler that `wrapUnary` wraps. */
   followWrites(call: ServerCall, caller: Pick<Caller, "onWrite">): void {
     const { created } = this.#notes.get(call)!;
     caller.onWrite((revision) => void created.push(revision));
@@ -102,7 +102,7 @@ export class AuditLog {
 
   /** The same for a streaming method. */
   exchange(path: string, call: BidiCall<unknown, unknown>): Exchange<unknown, unknown> {
-    /** The request for a watch. It is answered before its listener returns. */
+    /** The request for a watch. Its response is sent before its listener returns. */
     let asked: unknown;
     return {
       onMessage: (listener) =>

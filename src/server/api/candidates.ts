@@ -85,7 +85,7 @@ export async function waitForTurn(
   }
 }
 
-/** Resolves when the key of this pair is deleted or created anew. */
+/** Resolves when this key is deleted or recreated. */
 async function waitForDelete(
   member: Member,
   { pair, caller }: { readonly pair: mvccpb.KeyValue; readonly caller: Caller },

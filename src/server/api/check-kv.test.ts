@@ -25,7 +25,7 @@ function rejection(operations: etcdserverpb.RequestOp[], operationsMax = 128): s
 const duplicate = "etcdserver: duplicate key given in txn request";
 const tooMany = "etcdserver: too many operations in txn request";
 
-test("requests without a key are refused", () => {
+test("requests without a key are rejected", () => {
   const empty = /etcdserver: key is not provided/;
   assert.throws(() => checkRange(RangeRequest.create()), empty);
   assert.throws(() => checkPut(PutRequest.create()), empty);
@@ -33,7 +33,7 @@ test("requests without a key are refused", () => {
   assert.throws(() => checkTxn(TxnRequest.create({ compare: [Compare.create()] }), 128), empty);
 });
 
-test("a sort option out of range is refused", () => {
+test("a sort option out of range is rejected", () => {
   const key = Buffer.from("a");
   const invalid = /etcdserver: invalid sort option/;
   assert.throws(() => checkRange(RangeRequest.create({ key, sortOrder: 3 as 0 })), invalid);
@@ -48,7 +48,7 @@ test("a put that keeps the value or lease must not give one", () => {
   assert.throws(() => checkPut(PutRequest.create({ key, lease: 1n, ignoreLease: true })), /lease is provided/);
 });
 
-test("an empty operation is refused", () => {
+test("an empty operation is rejected", () => {
   assert.equal(rejection([RequestOp.create()]), "etcdserver: key not found");
 });
 
@@ -59,12 +59,12 @@ test("the limit of operations holds on each level, and nested transactions get w
   assert.equal(rejection([nested([put("a"), put("b")])], 2), tooMany);
 });
 
-test("a key put twice is refused, deleted twice is not", () => {
+test("a key put twice is rejected, deleted twice is not", () => {
   assert.equal(rejection([put("a"), put("a")]), duplicate);
   assert.equal(rejection([deletion("a"), deletion("a")]), "");
 });
 
-test("a put that a delete of the same branch covers is refused, in any order", () => {
+test("a put that a delete of the same branch covers is rejected, in any order", () => {
   assert.equal(rejection([put("b"), deletion("a", "c")]), duplicate);
   assert.equal(rejection([deletion("a", "c"), put("b")]), duplicate);
   assert.equal(rejection([deletion("a", "c"), put("c")]), "");

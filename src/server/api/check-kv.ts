@@ -15,7 +15,7 @@ export function checkRange(request: etcdserverpb.RangeRequest): void {
 }
 
 /**
- * @throws {StatusError} Unimplemented, if the whole range must be read before the first pair can be sent; or as
+ * @throws {StatusError} Unimplemented, if the whole range must be read before the first key-value can be sent; or as
  * `checkRange`
  */
 export function checkRangeStream(request: etcdserverpb.RangeRequest): void {

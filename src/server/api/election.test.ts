@@ -39,7 +39,7 @@ test("the oldest candidate leads, and the next one when it resigns", async (t) =
   assert.equal(await leads(), "two");
 });
 
-test("who waits for a candidate that a large delete removes waits until the delete has finished", async (t) => {
+test("a waiter whose predecessor is removed by a large delete waits until the delete has finished", async (t) => {
   const member = await startMember(t);
   const { leader: first } = await run(member, "one");
   // The first step deletes the candidate's key, the next ones delete these.
@@ -82,7 +82,7 @@ test("a former leader cannot proclaim", async (t) => {
   await assert.rejects(proclaim(member, request, openCall()), { message: "election: not leader" });
 });
 
-test("a leader without a key is refused before it reaches the log", async (t) => {
+test("a leader without a key is rejected before it reaches the log", async (t) => {
   const member = await startMember(t);
   const nobody = LeaderKey.create({ name });
   const missing = { message: "etcdserver: key is not provided" };
@@ -162,7 +162,7 @@ test("a session that locks again holds the lock at once", async (t) => {
   assert.equal(first.key.toString(), `election/${lease.toString(16)}`);
 });
 
-test("a waiter whose session ends before its turn does not get the lock", async (t) => {
+test("a waiter whose session expires while it waits does not get the lock", async (t) => {
   const member = await startMember(t);
   const first = await lock(member, LockRequest.create({ name }), openCall());
   const lease = await member.leases.forSession(0n);

@@ -78,7 +78,7 @@ async function proclaimAs(member: Member, { leader, caller }: Candidate, value: 
   return recorded(caller, result).revision;
 }
 
-/** v3electionpb.Election/Resign: gives up leadership; not an error if it is already lost. */
+/** v3electionpb.Election/Resign: releases leadership; not an error if it is already lost. */
 export async function resign(
   member: Member,
   request: v3electionpb.ResignRequest,

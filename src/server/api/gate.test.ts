@@ -43,7 +43,7 @@ test("a learner serves only serializable reads", () => {
   checkRangeOnLearner({ isLearner: false }, range(false));
 });
 
-test("a learner refuses a streaming client after its first message, so that it learns why", async () => {
+test("a learner rejects a streaming client after its first message, so that it learns why", async () => {
   const shape = services["etcdserverpb.Lease"].LeaseKeepAlive;
   const unreachable = streaming(shape, () => assert.fail("served"));
   const logger = { debug() {}, info() {}, warn() {}, error() {} };
@@ -74,7 +74,7 @@ test("a learner refuses a streaming client after its first message, so that it l
 const put = services["etcdserverpb.KV"].Put;
 const watch = services["etcdserverpb.Watch"].Watch;
 
-test("a client that requires a leader is refused while there is none, and others are served", () => {
+test("a client that requires a leader is rejected while there is none, and others are served", () => {
   const gate = gateOf({ ...voter, raft: { leader: 0n } } as Member);
   for (const shape of [put, watch]) {
     const rejection = (hasleader: string) => gate.refusal(shape, openCall({ hasleader }).metadata);

@@ -1,8 +1,8 @@
 // Checks every call before its handler runs. Clients send with each call:
 //
-//   hasleader: true            refuse the call while the member knows no leader, and end a stream when it is lost (WithRequireLeader)
+//   hasleader: true            reject the call without a leader; end a stream on leader loss (WithRequireLeader)
 //   client-api-version: 3.5    counted, so that operators see which clients there are
-//   token                      what Authenticate gave the client: see `shown-identity.ts`
+//   token                      the token from Authenticate: see `call-credentials.ts`
 
 import { type EtcdError, etcdError } from "../../platform/base/index.ts";
 import type { Counter, EtcdMetrics } from "../../platform/host/index.ts";
@@ -39,7 +39,7 @@ export class Gate {
     this.#deps = deps;
   }
 
-  /** @returns why the call is refused; undefined if it may proceed */
+  /** @returns why the call is rejected; undefined if it may proceed */
   refusal(method: Method["shape"], metadata: Caller["metadata"]): EtcdError | undefined {
     const { member } = this.#deps;
     if (member.isLearner && !servedByLearners.has(method.path)) {
@@ -51,8 +51,8 @@ export class Gate {
   }
 
   /**
-   * Ends a stream whose client requires a leader when the member has had none for some time, so that the client turns
-   * to another member.
+   * Ends a stream whose client requires a leader when the member has had none for some time, so that the client fails
+   * over to another member.
    */
   holdToLeader(caller: Pick<Caller, "metadata" | "abort" | "onOver">): void {
     if (!requiresLeader(caller.metadata)) return;
@@ -65,7 +65,7 @@ export class Gate {
     return users.isAuthEnabled ? users.whenKnown(tokenIn(metadata)) : undefined;
   }
 
-  /** The user whose permissions count for a call. @throws {EtcdError} InvalidAuthToken */
+  /** The user whose permissions apply for a call. @throws {EtcdError} InvalidAuthToken */
   identify(call: Pick<Caller, "metadata" | "peer">): Identity {
     const { users } = this.#deps.member;
     return users.isAuthEnabled ? users.identify(shownBy(call)) : nobody;

@@ -64,7 +64,7 @@ function grpcMethod(method: Method, gate: Gate, audit: AuditLog | undefined): Se
 }
 
 /**
- * Refuses a call after the client's first message. A streaming client that is refused earlier learns only that the
+ * Rejects a call after the client's first message. A streaming client that is rejected earlier learns only that the
  * stream has ended ("EOF" in grpc-go), not why.
  */
 function rejectAfterWord({ shape }: Method, error: EtcdError): ServerMethod {

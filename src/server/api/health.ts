@@ -7,7 +7,7 @@ const shapes = services["grpc.health.v1.Health"];
 /** Only the server as a whole has a health status, as in etcd. */
 const served: ReadonlySet<string> = new Set([""]);
 
-/** grpc.health.v1.Health: serving as long as it answers. */
+/** grpc.health.v1.Health: SERVING as long as the server responds. */
 export function healthService(): readonly Method[] {
   const serving = HealthCheckResponse.create({ status: ServingStatus.SERVING });
   return [

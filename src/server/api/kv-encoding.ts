@@ -1,4 +1,4 @@
-// Encodes the results of key-value requests. Pairs are copied in as the store keeps them. Like all codecs here, it
+// Encodes the results of key-value requests. Key-values are copied in as the store keeps them. Like all codecs here, it
 // writes from the end to the start.
 //
 //   RangeResponse        1 header, 2 kvs (repeated), 3 more, 4 count

@@ -55,7 +55,7 @@ async function timeToLive(
 type KeepAlives = Exchange<etcdserverpb.LeaseKeepAliveRequest, etcdserverpb.LeaseKeepAliveResponse>;
 
 /**
- * Answers the requests of a stream in order, one at a time; further ones wait in the stream's window. For an expired
+ * Serves the requests of a stream in order, one at a time; further ones wait in the stream's window. For an expired
  * lease the response has TTL 0, and the stream continues.
  */
 function keepAlive(member: Member, exchange: KeepAlives, caller: Caller): void {

@@ -15,7 +15,7 @@ import {
 
 /** The caller of a method, and the state of the call. */
 export interface Caller {
-  /** The user whose permissions currently count. @throws {EtcdError} InvalidAuthToken */
+  /** The user whose permissions currently apply. @throws {EtcdError} InvalidAuthToken */
   readonly who: Identity;
   /** The call's metadata, such as `hasleader` and `client-api-version`. */
   readonly metadata: { get(name: string): string | undefined };
@@ -29,7 +29,7 @@ export interface Caller {
   readonly isCancelled: boolean;
   /** `listener` runs once, when the call is cancelled; at once if it is already. */
   onCancel(listener: (reason: CancelReason) => void): void;
-  /** `listener` runs once, when the call is answered, failed or cancelled; at once if it is already. */
+  /** `listener` runs once, when the call completes, fails or is cancelled; immediately if it already has. */
   onOver(listener: () => void): void;
   /** `listener` runs once, when the call is over and its responses were sent or dropped. */
   onClosed(listener: () => void): void;
@@ -52,14 +52,14 @@ interface MethodShape<Request, Response> extends WireShape<Request, Response> {
   readonly responseStream: boolean;
 }
 
-/** Answers one request. A response that is not a promise is sent in the same turn of the event loop. */
+/** Handles one request. A response that is not a promise is sent in the same tick of the event loop. */
 interface UnaryMethod<Request = unknown, Response = unknown> {
   readonly kind: "unary";
   readonly shape: MethodShape<Request, Response>;
   handle(request: Request, caller: Caller): Response | LargeMessage | Promise<Response | LargeMessage>;
 }
 
-/** Answers one request with a stream of responses, which it ends. */
+/** Handles one request with a stream of responses, which it ends. */
 interface ServerStreamingMethod<Request = unknown, Response = unknown> {
   readonly kind: "server streaming";
   readonly shape: MethodShape<Request, Response>;
@@ -96,7 +96,7 @@ export function streaming<Request, Response>(
   return { kind: "streaming", shape, handle } as Method;
 }
 
-/** Runs `listener` with the reason if the caller gives up before `stop` is called. @returns `stop` */
+/** Runs `listener` with the reason if the caller cancels or times out before `stop` is called. @returns `stop` */
 export function onGivenUp(caller: Pick<Caller, "onCancel">, listener: (reason: Error) => void): () => void {
   let isListening = true;
   caller.onCancel((reason) => {

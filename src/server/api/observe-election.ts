@@ -14,8 +14,8 @@ interface Observation {
 }
 
 /**
- * v3electionpb.Election/Observe: the leader's pair now, then every value that it proclaims; after its key is deleted,
- * the next leader's.
+ * v3electionpb.Election/Observe: the leader's current key-value, then every value that it proclaims; after its key is
+ * deleted, the next leader's.
  * @returns a function to call when there is room again.
  */
 export async function observe(member: Member, observation: Observation): Promise<() => void> {
@@ -43,7 +43,7 @@ class ElectionObserver {
     this.#prefix = candidatePrefix(observation.request.name).toString("latin1");
   }
 
-  /** @returns a function that stops it */
+  /** @returns a function that stops the observer */
   start(): () => void {
     return onChangesFor({ member: this.#member, caller: this.#observation.caller }, (revision, written) => {
       if (written === undefined || written.span !== undefined) {

@@ -1,11 +1,11 @@
 /**
- * Pairs of large responses that clients have not yet read, over all connections. Each takes some 64 bytes, besides its
- * page: a quarter of a gigabyte. Without this limit, clients that request much and read nothing would use up the
+ * Key-values of large responses that clients have not yet read, over all connections. Each takes some 64 bytes, besides
+ * its page: a quarter of a gigabyte. Without this limit, clients that request much and read nothing would use up the
  * memory.
  */
 const pendingPairsMax = 4_000_000;
 
-/** Counts the pairs of large responses until their clients have read them. */
+/** Counts the key-values of large responses until their clients have read them. */
 export class PendingResponses {
   readonly #pairsMax: number;
   #pairs = 0;

@@ -76,7 +76,7 @@ test("reading ends when the client disconnects", async () => {
   assert.deepEqual(seen, { read: partsAheadMax, releases: 1 });
 });
 
-test("options that need all pairs before the first can be sent are refused by name", async () => {
+test("options that need all key-values before the first can be sent are rejected by name", async () => {
   for (const [fields, message] of [
     [{ sortOrder: SortOrder.DESCEND }, "custom%20sort%20orders"],
     [{ sortOrder: SortOrder.ASCEND, sortTarget: SortTarget.MOD }, "custom%20sort%20orders"],

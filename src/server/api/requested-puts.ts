@@ -1,4 +1,4 @@
-// The pairs that a request may write, for limits on prefixes.
+// The key-values that a request may write, for limits on prefixes.
 import { type etcdserverpb, PlainPuts, services } from "../../wire/protobuf/index.ts";
 import { candidateKey } from "./candidates.ts";
 import { row } from "./requested-keys.ts";
@@ -8,7 +8,7 @@ const KV = services["etcdserverpb.KV"];
 const Elections = services["v3electionpb.Election"];
 const noKey = Buffer.alloc(0);
 
-/** A pair that a request may write. */
+/** A key-value that a request may write. */
 interface AskedPut {
   readonly key: string;
   /** Size of key and value. */
@@ -57,7 +57,7 @@ const puts: ReadonlyMap<string, (request: unknown) => Iterable<AskedPut>> = new 
   row(Elections.Proclaim, ({ leader, value }) => [putOf(leader?.key ?? noKey, value)]),
 ]);
 
-/** The pairs that a request may write. */
+/** The key-values that a request may write. */
 export function putsIn(path: string, request: unknown): Iterable<AskedPut> {
   return puts.get(path)?.(request) ?? [];
 }

@@ -1,7 +1,7 @@
 // Responses that are too large to build at once: they are encoded in slices, as fast as the client reads.
 //
 // Fields may come in any order on the wire, and repeated ones in parts. So each slice is a response of the same type:
-// the first has everything but the pairs, the others have the pairs.
+// the first has everything but the key-values, the others have the key-values.
 
 import type { MessageEncoder } from "../../wire/grpc/index.ts";
 import type { PullSource } from "../../wire/http2/index.ts";
@@ -18,7 +18,7 @@ import {
 
 /** Larger responses are sent in slices. */
 export const largeResponseBytes = 256 * 1024;
-/** Bytes of pairs encoded at a time. */
+/** Bytes of key-values encoded at a time. */
 export const sliceBytes = 64 * 1024;
 
 type Slices = Generator<Buffer, void>;

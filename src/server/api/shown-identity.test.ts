@@ -11,7 +11,7 @@ import { openCall } from "./testing/caller.ts";
 
 const { AuthEnableRequest, AuthUserAddRequest, AuthUserGrantRoleRequest, PutRequest } = etcdserverpb;
 
-/** A call from a client whose certificate has this common name. */
+/** A call from a client whose certificate has this CN. */
 function callOf(commonName: string | undefined, headers: Readonly<Record<string, string>> = {}) {
   const call = openCall(headers);
   const certificate = () =>

@@ -11,7 +11,7 @@ export function tokenIn(metadata: Caller["metadata"]): string | undefined {
   return token?.startsWith("Bearer ") ? token.slice("Bearer ".length) : token;
 }
 
-/** As in Go, the last of several common names counts. */
+/** As in Go, the last of several CNs is used. */
 export function commonNameOf(peer: Caller["peer"]): string | undefined {
   return [peer.certificate()?.subject?.CN].flat().at(-1);
 }

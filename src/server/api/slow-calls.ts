@@ -12,7 +12,7 @@ interface SlowCallDeps {
   readonly warnMs: number;
 }
 
-/** A response too large to send at once: the client reads it in pieces after the call has been answered. */
+/** A response too large to send at once: the client reads it in pieces after the handler has returned. */
 interface LargeResponse {
   readonly path: string;
   readonly remoteAddress: string;
@@ -26,7 +26,7 @@ export interface SlowCallLog {
 }
 
 /**
- * Logs slow calls in the words of etcd 3.5 (logUnaryRequestStats), without the request's content, but with the stage
+ * Logs slow calls in the format of etcd 3.5 (logUnaryRequestStats), without the request's content, but with the stage
  * that took most of the time; for each method, once in a burst. Streams last as long as their clients like.
  */
 export function slowCallLog({ clock, logger, methods, stages, warnMs }: SlowCallDeps): SlowCallLog {

@@ -80,7 +80,7 @@ test("for a client that does not read, only its queue is filled, and the snapsho
   openWindows(client);
   assert.deepEqual(await statusOf(client), [
     "grpc-status: 14",
-    "grpc-message: etcdserver: the snapshot is given up: its client did not go on for 60 s",
+    "grpc-message: etcdserver: snapshot aborted: the client stalled for 60 s",
   ]);
   assert.equal(snapshot.taken, taken);
   client.hangUp();
@@ -96,7 +96,7 @@ test("a client that disconnects holds nothing", async () => {
   assert.ok(snapshot.taken < 1_000);
 });
 
-test("clients beyond the limit are refused with the reason", async () => {
+test("clients beyond the limit are rejected with the reason", async () => {
   const { client } = ask(undefined);
   assert.deepEqual(await statusOf(client), [
     "grpc-status: 8",

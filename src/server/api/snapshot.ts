@@ -80,7 +80,7 @@ class SnapshotSending {
       this.#call.responses.onceWritten(() => freeMemory(chunk.buffer));
       await this.#room.there();
       if (this.#call.caller.isCancelled) {
-        this.#logger.warn("database snapshot was not sent to its end", {
+        this.#logger.warn("database snapshot transfer was aborted", {
           ...facts,
           "left-bytes": leftBytes,
           took: this.#took,
@@ -162,6 +162,6 @@ function tooMany(): StatusError {
 function stalled(): StatusError {
   return new StatusError(
     StatusCode.unavailable,
-    `etcdserver: the snapshot is given up: its client did not go on for ${snapshotStallMs / 1_000} s`,
+    `etcdserver: snapshot aborted: the client stalled for ${snapshotStallMs / 1_000} s`,
   );
 }

@@ -48,7 +48,7 @@ test("a tree within the limit on each level has a limit in total", () => {
   assert.equal(decode(encoded({ success: [level(level(level(put)))] })), tooMany);
 });
 
-test("too many empty operations are refused before the rest is decoded", () => {
+test("too many empty operations are rejected before the rest is decoded", () => {
   const bytes = Buffer.alloc(2 * 1024 * 1024, 0xff);
   for (let at = 0; at < 2 * 129; at += 2) bytes.set([0x12, 0], at);
   assert.equal(decode(bytes), tooMany);
@@ -83,7 +83,7 @@ function lengthOf(bytes: Buffer): Buffer {
   return length < 0x80 ? Buffer.from([length]) : Buffer.from([(length & 0x7f) | 0x80, length >> 7]);
 }
 
-test("any input is decoded or refused as without the count, or has too many operations", () => {
+test("any input is decoded or rejected as without the count, or has too many operations", () => {
   fc.assert(
     fc.property(
       fc.array(fc.constantFrom(0x0a, 0x12, 0x1a, 0x22, 0, 1, 2, 3, 5, 8, 0x80, 0xff), { maxLength: 60 }),

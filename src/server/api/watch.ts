@@ -45,7 +45,7 @@ function rejectionOf(
   request: etcdserverpb.WatchCreateRequest,
   { member, caller }: { readonly member: Member; readonly caller: Caller },
 ): string | undefined {
-  // Refused later, whatever the permissions.
+  // Rejected later, whatever the permissions.
   if (request.startRevision < 0n) return undefined;
   try {
     member.users.check(caller.who, { to: "read", ...watchedRange(request) });

@@ -65,7 +65,7 @@ test("/debug/vars has the variables of Go programs", async () => {
   assert.equal(response.body, '{\n"cmdline": ["etcd"],\n"file_descriptor_limit": 7\n}\n');
 });
 
-test("/health answers as etcd does", async () => {
+test("/health responds as etcd does", async () => {
   const ask = async (health: Partial<HealthSource>, url = "/health") => {
     const { status, body } = await clientEndpoints(source(health), openRules).answer(get(url));
     return [status, body];
@@ -102,7 +102,7 @@ test("/readyz lists its checks, and each has its own path", async () => {
   assert.equal(await ask("/livez/unheard_of"), "404 page not found\n");
 });
 
-test("other methods and paths are refused", async () => {
+test("other methods and paths are rejected", async () => {
   const handler = clientEndpoints(source(), openRules).answer;
   const posted = await handler(get("/health", { method: "POST" }));
   assert.deepEqual([posted.status, posted.headers.Allow], [405, "GET"]);
@@ -110,7 +110,7 @@ test("other methods and paths are refused", async () => {
   assert.equal((await handler(get("/anything", { method: "OPTIONS" }))).status, 200);
 });
 
-test("a host that is not listed is refused on plain HTTP only", async () => {
+test("a host that is not listed is rejected on plain HTTP only", async () => {
   const handler = clientEndpoints(source(), { corsOrigins: ["*"], hosts: ["etcd.example"] }).answer;
   assert.equal((await handler(get("/version"))).status, 421);
   assert.equal((await handler(get("/version", { isTls: true }))).status, 200);

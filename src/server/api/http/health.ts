@@ -14,7 +14,7 @@ export interface HealthSource {
   activeAlarms(): readonly etcdserverpb.AlarmMember[];
   hasLeader(): boolean;
   isLearner(): boolean;
-  /** Why nothing can be made durable at the moment; undefined if it can. */
+  /** Why writes cannot be persisted at the moment; undefined if they can. */
   diskTrouble(): string | undefined;
   /** Why the member is too slow to be the leader; undefined if it is not. */
   slowness(): string | undefined;
@@ -83,7 +83,7 @@ class Degraded extends Error {
 
 /**
  * A disk that refuses writes makes a member not ready, but it stays alive, as a restart would not help. Nor would it
- * help with a slow disk: the check then reports, with status 200, that the member leaves leading to others.
+ * help with a slow disk: the check then reports, with status 200, that the member avoids leadership.
  */
 const checks = {
   livez: {

@@ -14,7 +14,7 @@ interface LimitedStream {
 }
 
 /**
- * Counts a stream's unread responses as bytes in flight while they exceed `largeAnswerBytes`. The handler is told to
+ * Counts a stream's unread responses as bytes in flight while they exceed `largeResponseBytes`. The handler is told to
  * wait when the next response might not fit. A response that does not fit aborts the call.
  */
 export function limitResponses(

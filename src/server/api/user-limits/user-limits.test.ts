@@ -84,7 +84,7 @@ test("requests per second are limited for each user, except for root and for cha
   assert.deepEqual([await ask("ann"), await ask("ann")], ["answer", refused]);
 });
 
-test("bytes are in flight until the request is answered and a large response is read", async () => {
+test("bytes are in flight until the request completes and a large response is read", async () => {
   const { ask, callerNamed } = setUp({ bytesInFlight: 1_000_000 });
   const refused = 'etcdserver: limit of user "ann" exceeded: bytes-in-flight, at most 1000000';
   assert.equal(await ask("ann", { bytes: 1_000_001 }), refused);
@@ -135,7 +135,7 @@ test("a full prefix accepts no further keys or bytes, but replacements of the sa
   assert.equal(await overfull.ask("ann", put("a/1", 20)), "answer");
 });
 
-test("without authentication, a gateway's mark does not shed the limits of a certificate's name", async () => {
+test("without authentication, the gateway header does not bypass the limits of a certificate's CN", async () => {
   const member = { users: { isAuthEnabled: false }, sizeBelow: () => assert.fail() };
   const users = new Map([["ann", { ...none, requestsPerSecond: 1 }]]);
   const limits = new UserLimits({ member, clock: new ManualClock() }, { default: none, users });

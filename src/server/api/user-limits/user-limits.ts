@@ -48,7 +48,7 @@ interface LimitDeps {
 }
 
 /**
- * `--limits-file`: refuses requests that exceed a limit of their user, and names the limit. Other users are not
+ * `--limits-file`: rejects requests that exceed a limit of their user, and names the limit. Other users are not
  * affected.
  */
 export class UserLimits {
@@ -79,7 +79,7 @@ export class UserLimits {
     for (const quota of before.values()) quota.stop();
   }
 
-  /** Adds limits to a method. For watches see `refusalOfWatch`. */
+  /** Adds limits to a method. For watches see `rejectionOfWatch`. */
   over(method: Method): Method {
     const { shape } = method;
     if (method.kind === "streaming" || exemptMethods.has(shape.path)) return method;
@@ -121,7 +121,7 @@ export class UserLimits {
     });
   }
 
-  /** Checks a request for a new watch on this stream. @returns why it is refused; undefined if it is allowed */
+  /** Checks a request for a new watch on this stream. @returns why it is rejected; undefined if it is allowed */
   rejectionOfWatch(caller: Caller, stream: { readonly size: number }): StatusError | undefined {
     const user = this.#userNamed(this.#nameOf(caller));
     const { streams } = user.load;
@@ -162,10 +162,10 @@ export class UserLimits {
     return { name, limits, load };
   }
 
-  /** Empty without a user. While authentication is disabled, the name in the certificate counts. */
+  /** Empty without a user. While authentication is disabled, the certificate's CN is used. */
   #nameOf(caller: Caller): string {
     if (!this.#deps.member.users.isAuthEnabled) {
-      // A gateway or proxy hides the name, and so can any client. That must not shed the limits that the file gives
+      // A gateway or proxy hides the name, and so can any client. That must not bypass the limits that the file gives
       // this name.
       const name = commonNameOf(caller.peer) ?? "";
       return this.#table.users.has(name) ? name : (shownBy(caller).commonName() ?? "");

@@ -21,7 +21,7 @@ import {
 
 const { Request } = etcdserverpb;
 
-/** A refusal with its HTTP status. */
+/** An error with its HTTP status. */
 export class AccountError extends Error {
   override readonly name = "AccountError";
   readonly httpStatus: number;

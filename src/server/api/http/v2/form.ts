@@ -58,7 +58,7 @@ const space = " ".charCodeAt(0);
 function parse(text: Buffer, form: Map<string, string>, failures: string[]): void {
   for (let start = 0, fields = 0; start < text.length; fields++) {
     if (fields === formFieldsMax) {
-      failures.unshift(`too many fields: want at most ${formFieldsMax}`);
+      failures.unshift(`too many fields; expected at most ${formFieldsMax}`);
       return;
     }
     const found = text.indexOf(ampersand, start);

@@ -42,10 +42,10 @@ interface KeyDeps {
   readonly metrics: KeyMetrics;
 }
 
-/** What a client asks for. */
+/** A parsed client request. */
 interface Asked {
   readonly request: etcdserverpb.Request;
-  /** The answer to a write says only what was done. */
+  /** The response to a write contains only the action. */
   readonly isBrief: boolean;
 }
 
@@ -138,7 +138,7 @@ function askedFor(
   const path = cleanPath(`${keysRoot}/${key}`);
   const mayCreate = method === "PUT" || method === "POST";
   if (mayCreate && partsOf(path.slice(keysRoot.length)).length > keyLevelsMax) {
-    throw new V2Error("invalidField", `the key has too many levels: want at most ${keyLevelsMax}`);
+    throw new V2Error("invalidField", `the key has too many levels; expected at most ${keyLevelsMax}`);
   }
   const expiration = ttl === undefined ? 0n : member.v2.expirationAfter(ttl);
   const conditions = { prevValue, prevIndex, prevExist };

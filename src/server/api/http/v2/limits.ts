@@ -1,14 +1,14 @@
 /** Maximum size of a form, relative to the largest request: every byte of a value may be escaped, as `%00`. */
 export const formBytesPerRequestByte = 3;
-/** Fields of a form or a query, which are parsed in one turn of the event loop. The API knows about fifteen. */
+/** Fields of a form or a query, which are parsed in one tick of the event loop. The API knows about fifteen. */
 export const formFieldsMax = 1_000;
 /** Levels of a key that is written. Each directory above it is stored with its whole path, so the cost is quadratic. */
 export const keyLevelsMax = 200;
 /** Maximum number of concurrent waits. Further ones get the error "too many requests". */
 export const waitsMax = 100_000;
-/** Events that a client may be behind; then its stream ends, as in upstream etcd. */
+/** Maximum events queued for a client; beyond that its stream ends, as in upstream etcd. */
 export const waitingEventsMax = 2_000;
-/** Their size; a single event may be larger. */
+/** Maximum size of the queued events; a single event may be larger. */
 export const waitingBytesMax = 8 * 1024 * 1024;
 /** Large responses that clients are still reading. Each keeps a snapshot of its nodes in memory. */
 export const longReadingsMax = 100;

@@ -75,7 +75,7 @@ function remove(member: MembersDeps["member"], id: bigint, headers: Headers): Pr
   });
 }
 
-/** Runs a membership change. Refused while v3 authentication is enabled, as v2 clients cannot log in as v3 users. */
+/** Runs a membership change. Rejected while v3 authentication is enabled, as v2 clients cannot log in as v3 users. */
 async function changed(
   { members, users }: MembersDeps["member"],
   { headers, id }: { readonly headers: Headers; readonly id?: bigint },

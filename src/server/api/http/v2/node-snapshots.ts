@@ -5,7 +5,7 @@ import { textInTurns } from "../../../../wire/http/index.ts";
 import { longReadingsMax } from "./limits.ts";
 import { type Headers, jsonLine } from "./responses.ts";
 
-/** Answers with the nodes that were read: whole, or in pieces if there are many. */
+/** Responds with a node snapshot: in one body, or in chunks if there are many. */
 export class Readings {
   readonly #clock: Clock;
   #long = 0;

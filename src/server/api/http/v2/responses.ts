@@ -3,7 +3,7 @@ import { errorJson, keysRoot, V2Error } from "../../../../store/v2store/index.ts
 import { type HttpResponse, textResponse } from "../../../../wire/http/index.ts";
 import type { Member } from "../../../core/index.ts";
 
-/** Headers of every answer of the v2 API that is about the cluster. */
+/** Headers of every response of the v2 API that is about the cluster. */
 export type Headers = Readonly<Record<string, string>>;
 
 /** Headers with the positions of the store and the raft log. */

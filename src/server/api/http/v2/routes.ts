@@ -53,7 +53,7 @@ export function v2Endpoints(deps: V2Deps): HttpHandler {
   };
 }
 
-/** For a request whose password could not be checked, as too many wait. */
+/** For a request whose password could not be checked, as too many checks are queued. */
 function unavailable(error: unknown): HttpResponse {
   if (error instanceof EtcdError) return messageResponse(503, error.message);
   throw error;

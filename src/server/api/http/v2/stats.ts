@@ -61,7 +61,7 @@ function ownJson({ member, name, clock }: StatsDeps): string {
   });
 }
 
-/** Go's initial minimum, which stays until a follower has answered. */
+/** Go's initial minimum, which stays until a follower has responded. */
 const noMinimum = "9223372036854775808";
 
 function followerJson({ appendStats }: StatsDeps["member"], id: bigint): string {

@@ -6,7 +6,7 @@ import type { Member } from "../../../core/index.ts";
 import { waitingBytesMax, waitingEventsMax, waitsMax } from "./limits.ts";
 import { type Headers, raftHeaders } from "./responses.ts";
 
-/** Answers clients that wait for changes of keys: with the next one, or with all as a stream of lines. */
+/** Serves clients that wait for changes of keys: with the next one, or with all as a stream of lines. */
 export class KeyWaits {
   readonly #member: Pick<Member, "raft" | "v2">;
   #open = 0;
