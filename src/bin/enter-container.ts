@@ -47,7 +47,7 @@ async function main(): Promise<void> {
   process.execve!(join(programs, "etcd"), ["etcd", ...argv], Object.fromEntries(defined));
 }
 
-/** undefined if no server starts. The server itself reports mistakes. */
+/** undefined if no server starts. The server itself reports configuration errors. */
 async function settingsOf(argv: readonly string[], env: Environment): Promise<RunResolution | undefined> {
   try {
     const resolution = await resolveSettings({ argv, env, readFile });
@@ -64,7 +64,7 @@ async function prepare(resolution: RunResolution, given: Environment): Promise<E
   requireRootPassword(given);
   const isNew = isForBitnami(given) && (await isEmpty(settings));
   const filled = isNew ? await fill(settings, given) : {};
-  // Last, as root may read a snapshot that others may not.
+  // Drop privileges last: the snapshot may be readable only by root.
   if (process.getuid!() === 0) {
     const reason = await becomeOwnUser(neededPaths(resolution));
     if (reason !== undefined) {
@@ -144,7 +144,7 @@ async function fill(settings: Settings, given: Environment): Promise<Environment
   }
 }
 
-/** Retries for `joinWithinMs`: a cluster refuses membership changes for some seconds after it loses a member. */
+/** Retries for `joinWithinMs`: a cluster rejects membership changes for some seconds after it loses a member. */
 async function repeated<Result>(attempt: () => Promise<Result>): Promise<Result> {
   const endMs = clock.monotonicMs() + joinWithinMs;
   for (;;) {

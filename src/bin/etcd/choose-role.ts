@@ -5,7 +5,7 @@ import { storeDir } from "../../server/service/index.ts";
 /** As in etcd, the existing contents of the data directory take precedence over --proxy. */
 export async function isProxy({ dataDir, proxy }: Settings): Promise<boolean> {
   const options = { lockName: dataDirLockName, ourStore: storeDir };
-  // A directory that cannot be read stops the start later, with the reason.
+  // A directory that cannot be read aborts startup later, with the reason.
   const report = await lookAtDataDir(dataDir, options).catch(() => undefined);
   if (report === undefined || report.holds === "empty") return proxy !== "off";
   return report.holds === "proxy";

@@ -9,7 +9,7 @@ const mistake = new ConfigError({
   given: "abc",
   source: { kind: "environment", variable: "ETCD_ELECTION_TIMEOUT" },
   reason: "invalid value for --election-timeout",
-  allowed: "a whole number of milliseconds from 1",
+  allowed: "a positive integer (milliseconds)",
   exitCode: 1,
 });
 
@@ -29,12 +29,12 @@ function told(env: Record<string, string>): Promise<string> {
   });
 }
 
-test("a mistake in a file of the unit is reported with file and line", async () => {
+test("an error in a file of the unit is reported with file and line", async () => {
   assert.equal(
     await told({ SETTINGS_FILES: "/etc/etcd/etcd.conf:/etc/default/etcd" }),
     'Cannot start: invalid value for --election-timeout: value "abc" from file /etc/etcd/etcd.conf:4 (ETCD_ELECTION_TIMEOUT), ' +
-      "allowed: a whole number of milliseconds from 1\n" +
-      "Run etcd --check-config: it looks at all settings of the service.\n",
+      "allowed: a positive integer (milliseconds)\n" +
+      "Run etcd --check-config to check all settings of the service.\n",
   );
 });
 

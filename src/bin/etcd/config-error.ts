@@ -8,7 +8,7 @@ import {
 } from "../../server/service/index.ts";
 
 const hints = {
-  service: "Run etcd --check-config: it looks at all settings of the service.",
+  service: "Run etcd --check-config to check all settings of the service.",
   program: "Run etcd --help for all settings.",
 } as const;
 
@@ -27,7 +27,7 @@ export async function reportMistake(error: ConfigError, surroundings: Environmen
 }
 
 /**
- * The report for settings that prevent a start. Under the appliance's units, it names the file with the mistake, and
+ * The report for settings that prevent a start. Under the appliance's units, it names the file with the error, and
  * its lines in the journal have a priority.
  */
 export async function settingsMistake(error: ConfigError, surroundings: Environment): Promise<string> {

@@ -1,4 +1,4 @@
-// How a proxy reaches the members: directly, or through the web proxy that its environment names, as upstream etcd
+// How a proxy reaches the members: directly, or through the HTTP proxy that its environment names, as upstream etcd
 // does.
 import { Agent, request } from "node:http";
 import { connect, isIP, Socket } from "node:net";
@@ -30,7 +30,7 @@ export function memberConnections(tls: ProxyTls, env: Environment): MemberConnec
   const plain = new Agent(pooling);
   const secure = tls.makeMemberAgent(pooling, tunnelTo);
   const peers = peerDialer((options) => tls.makePeerAgent(options, tunnelTo));
-  /** Agents by web proxy URL. Requests to a web proxy carry absolute URLs (RFC 9112 section 3.2.2). */
+  /** Agents by HTTP proxy URL. Requests to a HTTP proxy carry absolute URLs (RFC 9112 section 3.2.2). */
   const throughProxy = new Map<string, Agent>();
   const plainAgentFor = (url: URL): Agent => {
     const proxy = webProxyFor(url, env)?.href;
@@ -45,7 +45,7 @@ export function memberConnections(tls: ProxyTls, env: Environment): MemberConnec
     wayTo(url) {
       if (/^(https|unixs):$/.test(url.protocol)) return { agent: secure, host: undefined };
       const agent = plainAgentFor(url);
-      // A web proxy needs the host to route the request to the member.
+      // A HTTP proxy needs the host to route the request to the member.
       return { agent, host: agent === plain ? undefined : url.host };
     },
     dialPeer(url, options) {
@@ -60,7 +60,7 @@ const keepAliveMs = 15_000;
 
 /**
  * Connects to a client URL of a member.
- * @param tunnelTo for a machine whose connections go through a web proxy @throws the system's error, or that of TLS
+ * @param tunnelTo for a machine whose connections go through a HTTP proxy @throws the system's error, or that of TLS
  */
 async function dialMember(
   url: string,

@@ -65,7 +65,7 @@ async function serve(
   const tls = await openProxyTls(resolution, { clock, metrics: metrics.etcd, logger: log.logger("tls") });
   onReloadSignal(() => {
     tls.reload().catch((error: unknown) => {
-      logger.error("cannot read the TLS files again", { error: String(error) });
+      logger.error("cannot reload the TLS files", { error: String(error) });
     });
   });
   await prepareDataDir(settings.dataDir, { lockName: dataDirLockName, ourStore: storeDir });
@@ -198,7 +198,7 @@ function depsOf(settings: Settings, { clock, logger, metrics, tls, file }: Envir
         handled.inc();
         return;
       }
-      // HTTP/2 allows any text as a method, and each label value is kept for ever.
+      // HTTP/2 allows any text as a method, and each label value is kept forever.
       const method = METHODS.includes(sentMethod) ? sentMethod : "OTHER";
       etcd.etcd_proxy_requests_total.labels(method).inc();
       if (trouble === undefined) etcd.etcd_proxy_handled_total.labels(method, String(status)).inc();

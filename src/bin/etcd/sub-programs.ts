@@ -6,7 +6,7 @@ import { gateway } from "../../proxy/tcp/index.ts";
 
 const commands: readonly Command[] = [gateway, grpcProxy];
 
-const root: Command = { name: "etcd", short: "A server of etcd", commands };
+const root: Command = { name: "etcd", short: "etcd server", commands };
 
 export function runSubProgram(argv: readonly string[]): Promise<number> {
   const program = { root, version: etcdVersion, apiVersion, help: "plain" } as const;

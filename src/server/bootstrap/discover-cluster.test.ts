@@ -86,20 +86,20 @@ test("a complete cluster accepts no more members", async () => {
   assert.equal(service.registered, 1);
 });
 
-test("members of the same name are refused", async () => {
+test("members of the same name are rejected", async () => {
   const service = new Registry("2");
   await service.register("a", "m1=http://other:2380");
   await assert.rejects(discover(service, 1n).text, /have the same --name: m1=http:\/\/other:2380,m1=/);
 });
 
-test("an invalid size is refused", async () => {
+test("an invalid size is rejected", async () => {
   await assert.rejects(discover(new Registry(undefined), 1n).text, /size key not found at the registry/);
   for (const size of ["0", "-1", "three", ""]) {
     await assert.rejects(discover(new Registry(size), 1n).text, /size key is bad at the registry/);
   }
 });
 
-test("an unavailable service is asked again, after increasing pauses", async () => {
+test("an unavailable service is retried with backoff", async () => {
   const service = new Registry("1");
   service.failures = 3;
   const { deps, text } = discover(service, 1n);

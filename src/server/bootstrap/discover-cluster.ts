@@ -24,13 +24,13 @@ export interface DiscoveryService {
   readonly name: string;
   /** The token from which the cluster's IDs are made. */
   readonly token: string;
-  /** The cluster's size as written there; undefined if there is none. @throws {PassingError} */
+  /** The cluster's size as written there; undefined if there is none. @throws {TransientDiscoveryError} */
   size(): Promise<string | undefined>;
-  /** @throws {PassingError} */
+  /** @throws {TransientDiscoveryError} */
   registrations(): Promise<Registrations>;
-  /** @throws {PassingError} */
+  /** @throws {TransientDiscoveryError} */
   register(id: string, value: string): Promise<void>;
-  /** Resolves when there may be a registration after `position`. @throws {PassingError} */
+  /** Resolves when there may be a registration after `position`. @throws {TransientDiscoveryError} */
   changed(position: number): Promise<void>;
   close(): void;
 }
@@ -102,7 +102,7 @@ function sizeOf(text: string | undefined, { name }: DiscoveryService): number {
   const size = /^\+?\d{1,9}$/.test(text.trim()) ? Number(text) : 0;
   if (size > 0) return size;
   throw new BootstrapError(
-    `Cannot discover the cluster: discovery: size key is bad at ${name}: ${JSON.stringify(text)}, wanted the number of members`,
+    `Cannot discover the cluster: discovery: size key is bad at ${name}: ${JSON.stringify(text)}; expected the number of members`,
   );
 }
 
@@ -110,7 +110,7 @@ function inOrder({ members }: Registrations): Registration[] {
   return [...members].sort((a, b) => a.order - b.order);
 }
 
-/** Refuses a member that is not among the first in a full cluster, registered or not. */
+/** Rejects a member that is not among the first in a full cluster, registered or not. */
 function rejectFull(
   registrations: Registrations,
   { own, size, service }: { own: string; size: number; service: DiscoveryService },
@@ -130,7 +130,7 @@ async function pollUntil<T>({ service, clock, logger }: DiscoveryDeps, ask: () =
     } catch (error) {
       if (!(error instanceof PassingError)) throw error;
       const fields = { service: service.name, error: reasonOf(error), "retry-ms": waitMs };
-      logger.warn("the discovery service is unavailable, trying again", fields);
+      logger.warn("the discovery service is unavailable; retrying", fields);
     }
     await new Promise<void>((resolve) => clock.after(waitMs, resolve));
   }

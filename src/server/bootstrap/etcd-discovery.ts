@@ -96,7 +96,7 @@ class EtcdDiscovery implements DiscoveryService {
   }
 }
 
-/** Converts the client's errors to discovery's: temporary ones, and those that end it. */
+/** Converts client errors to transient or fatal discovery errors. */
 async function passing<T>(call: Promise<T>): Promise<T> {
   try {
     return await call;
@@ -104,7 +104,7 @@ async function passing<T>(call: Promise<T>): Promise<T> {
     if (!(error instanceof ClientError)) throw error;
     if (error.isPassing) throw new PassingError(error.message, { cause: error });
     throw new BootstrapError(
-      `Cannot discover the cluster: ${error.endpoint ?? "the service"} answers: ${error.message}`,
+      `Cannot discover the cluster: ${error.endpoint ?? "the service"} returned: ${error.message}`,
     );
   }
 }

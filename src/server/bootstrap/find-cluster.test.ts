@@ -26,7 +26,7 @@ test("a new cluster consists of the listed members", async () => {
   });
 });
 
-test("a new member is refused if the others know it as started", async () => {
+test("a new member is rejected if the others know it as started", async () => {
   const { sha1 } = fakeDeps({});
   const [a, b] = initialMembers(two, { token: "etcd-cluster", sha1 });
   const known = [a!, b!].map(({ id, peerUrls, name }) => memberOf(id, peerUrls, name));
@@ -41,7 +41,7 @@ test("an existing cluster is joined", async () => {
   assert.deepEqual(found.join, { ...cluster, memberId: 2n });
 });
 
-test("contradictory settings are refused as such", async () => {
+test("contradictory settings are rejected as such", async () => {
   const flags = "--name=a --initial-cluster=b=http://b:1";
   await assert.rejects(find(flags), (error) => error instanceof ConfigError);
 });
@@ -69,7 +69,7 @@ test("a member found in the DNS may join, too", async () => {
   assert.equal(join?.memberId, 2n);
 });
 
-test("records with a duplicate URL are refused", async () => {
+test("records with a duplicate URL are rejected", async () => {
   const twice = { "_etcd-server._tcp.example.com": [...records["_etcd-server._tcp.example.com"]] };
   twice["_etcd-server._tcp.example.com"].push({ name: "b", port: 1 });
   await assert.rejects(find(`${own} --discovery-srv=example.com`, { records: twice }), /duplicate/);

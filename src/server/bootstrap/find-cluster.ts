@@ -60,7 +60,7 @@ export async function findCluster(resolved: Resolved, deps: BootstrapDeps): Prom
   }
 }
 
-/** The members known before a discovery service is asked: with one, only this member. */
+/** The members known before a discovery service is queried: with one, only this member. */
 async function listedCluster(
   settings: Settings,
   deps: BootstrapDeps,

@@ -86,7 +86,7 @@ test("every member of the cluster must be listed, and no other one", async () =>
 });
 
 test("a duplicate name is reported as the problem", async () => {
-  const wanted = /under a name of its own|give it a name of its own/;
+  const wanted = /under a unique name|give it a unique name/;
   await rejection(list("c=http://a:1,c=http://c:1"), { clusters }, wanted);
   await rejection(list("a=http://a:1,c=http://b:1,c=http://c:1,c=http://c:2"), { clusters }, wanted);
   const started = { clusterId: 1n, members: [memberOf(0xan, "http://a:1", "c"), members[1]!] };
@@ -116,7 +116,7 @@ test("a cluster with an incompatible version cannot be joined", async () => {
     await rejection(
       allListed,
       { clusters, clusterVersion },
-      /incompatible with current running cluster: it is at (2\.3\.0|99\.0\.0|not_decided); wanted 3\.0 to 3\.\d+$/,
+      /incompatible with current running cluster: it is at (2\.3\.0|99\.0\.0|not_decided); expected 3\.0 to 3\.\d+$/,
     );
   }
 });

@@ -51,7 +51,7 @@ export function otherUrls(listed: readonly ListedMember[], own: string): string[
 async function fetchCluster(peerUrls: readonly string[], { logger, peers }: JoinDeps): Promise<RunningCluster> {
   if (peerUrls.length === 0) {
     throw new BootstrapError(
-      "Cannot join the cluster: --initial-cluster lists no other member; it must list all members, each under a name of its own, as `etcdctl member add` prints them",
+      "Cannot join the cluster: --initial-cluster lists no other member; it must list all members, each under a unique name, as `etcdctl member add` prints them",
     );
   }
   const responses = await askAll({
@@ -74,7 +74,7 @@ async function fetchCluster(peerUrls: readonly string[], { logger, peers }: Join
 function rejectStarted({ id, name, clientUrls }: ClusterMember): void {
   if (clientUrls.length === 0) return;
   throw new BootstrapError(
-    `Cannot join the cluster: member ${idText(id)} (${name}) has already been bootstrapped, with data that is not in this data directory; bring the data back, or remove the member and add it again; if this is another member, give it a name of its own (--name)`,
+    `Cannot join the cluster: member ${idText(id)} (${name}) has already been bootstrapped, with data that is not in this data directory; restore the data, or remove the member and add it again; if this is another member, give it a unique name (--name)`,
   );
 }
 
@@ -94,6 +94,6 @@ async function checkVersion(
   if (misfit === undefined && versions.length > 0) return;
   const found = responses.length === 0 ? "no member reports its version" : `it is at ${responses[0]}`;
   throw new BootstrapError(
-    `Cannot join the cluster: incompatible with current running cluster: ${found}; wanted ${oldest.major}.${oldest.minor} to ${newest.major}.${newest.minor}`,
+    `Cannot join the cluster: incompatible with current running cluster: ${found}; expected ${oldest.major}.${oldest.minor} to ${newest.major}.${newest.minor}`,
   );
 }

@@ -16,7 +16,7 @@ interface ListDeps {
   readonly lookupSrv: LookupSrv;
 }
 
-/** @throws {Error} as long as a name server or discovery service does not answer, or lists nobody */
+/** @throws {Error} as long as a DNS server or discovery service does not respond, or lists no members */
 export async function listUrls(settings: Settings, deps: ListDeps): Promise<ListedUrls> {
   const { discovery, discoveryEndpoints, discoverySrv, initialCluster } = settings;
   if (discoverySrv !== "") return srvUrls(settings, deps);

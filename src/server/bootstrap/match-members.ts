@@ -21,7 +21,7 @@ export async function matchMembers(
 ): Promise<ReadonlyMap<string, ClusterMember>> {
   if (listed.length !== existing.length) {
     throw mismatch(
-      `member count is unequal: --initial-cluster has ${listed.length}, the cluster has ${existing.length} (${existing.map(shown).join("; ")}); it must list every one, each under a name of its own`,
+      `member count is unequal: --initial-cluster has ${listed.length}, the cluster has ${existing.length} (${existing.map(shown).join("; ")}); it must list every one, each under a unique name`,
     );
   }
   const matched = new Map<string, ClusterMember>();

@@ -23,7 +23,7 @@ test("a URL means v2 discovery, with the token at its end", async () => {
   service.close();
 });
 
-test("an invalid URL is refused", async () => {
+test("an invalid URL is rejected", async () => {
   await assert.rejects(open("--discovery=ftp://discovery.test/tok"), BootstrapError);
 });
 
@@ -38,7 +38,7 @@ test("endpoints and a token mean v3 discovery at the cluster there", async (t) =
   assert.equal(await service.size(), "5");
 });
 
-test("a service that does not answer fails after the configured time", async (t) => {
+test("a service that does not respond fails after the configured time", async (t) => {
   const etcd = new FakeEtcd();
   const endpoint = await etcd.listen(t);
   etcd.silence();

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { askAll } from "./peer-queries.ts";
 import { fakeDeps } from "./testing/fake-deps.ts";
 
-test("all members are asked at once, and failures are logged", async () => {
+test("all members are queried concurrently, and failures are logged", async () => {
   const { logger, complaints } = fakeDeps({});
   const asked: string[] = [];
   const responses = await askAll({
@@ -19,5 +19,5 @@ test("all members are asked at once, and failures are logged", async () => {
     },
   });
   assert.deepEqual(responses, ["a", "c"]);
-  assert.deepEqual(complaints, ["cannot ask a member for its name"]);
+  assert.deepEqual(complaints, ["cannot query a member for its name"]);
 });

@@ -24,13 +24,13 @@ interface Poll<T> {
   ask(peerUrl: string): Promise<T>;
 }
 
-/** All responses, in the order of the URLs. All members are asked at once, and failures are logged. */
+/** All responses, in the order of the URLs. All members are queried concurrently, and failures are logged. */
 export async function askAll<T>({ peerUrls, subject, logger, ask }: Poll<T>): Promise<T[]> {
   const responses = await Promise.allSettled(peerUrls.map(async (url) => ask(url)));
   return responses.flatMap((response, n) => {
     if (response.status === "fulfilled") return [response.value];
     const error = reasonOf(response.reason);
-    logger.warn(`cannot ask a member for ${subject}`, { address: peerUrls[n], error });
+    logger.warn(`cannot query a member for ${subject}`, { address: peerUrls[n], error });
     return [];
   });
 }

@@ -11,7 +11,7 @@ function ask(memberId: bigint, members = [memberOf(1n, "http://a:1", "a"), membe
   return rejectBootstrapped({ memberId, ownPeerUrls, peerUrls }, fakeDeps({ clusters }));
 }
 
-test("a member that the running cluster knows as started is refused", async () => {
+test("a member that the running cluster knows as started is rejected", async () => {
   await assert.rejects(ask(1n), /member 1 has already been bootstrapped/);
 });
 

@@ -31,7 +31,7 @@ export async function rejectBootstrapped(
     .find((member) => {
       return member.id === memberId || member.peerUrls.some((url) => ownPeerUrls.includes(url));
     });
-  logger.debug("asked the other members whether they know this one", {
+  logger.debug("queried the other members for this member", {
     asked: responses.length,
     answered: responses.filter(({ status }) => status === "fulfilled").length,
   });
@@ -39,10 +39,10 @@ export async function rejectBootstrapped(
   if (known.clientUrls.length === 0) {
     if (known.id === memberId) return;
     throw new BootstrapError(
-      `Cannot start a new cluster: the cluster runs and waits for this member, ${idText(known.id)}; start it with --initial-cluster-state existing`,
+      `Cannot start a new cluster: the cluster is already running and waits for this member, ${idText(known.id)}; start it with --initial-cluster-state existing`,
     );
   }
   throw new BootstrapError(
-    `Cannot start a new cluster: member ${idText(known.id)} has already been bootstrapped; bring its data back, or remove the member, add it again and start it with --initial-cluster-state existing`,
+    `Cannot start a new cluster: member ${idText(known.id)} has already been bootstrapped; restore its data, or remove the member, add it again and start it with --initial-cluster-state existing`,
   );
 }

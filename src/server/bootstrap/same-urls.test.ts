@@ -31,7 +31,7 @@ test("unix sockets and unknown URLs are compared as written", async () => {
   assert.ok(!(await book.areSame(["unix:///a"], ["unix:///b"])));
 });
 
-test("a name that does not resolve is retried until the time is over", async () => {
+test("a name that does not resolve is retried until the deadline", async () => {
   const { deps, book } = bookOf({ hosts });
   const same = book.areSame(["http://gone:1"], ["http://a:1"]);
   const failed = assert.rejects(same, /ENOTFOUND gone/);

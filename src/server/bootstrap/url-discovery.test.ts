@@ -73,7 +73,7 @@ test("an unknown token has no size and no members", async (t) => {
   assert.deepEqual(await service.registrations(), { members: [], position: 7 });
 });
 
-test("a duplicate ID is refused", async (t) => {
+test("a duplicate ID is rejected", async (t) => {
   const { service } = await serve(t, [412, { errorCode: 105, message: "Key already exists" }]);
   await assert.rejects(service.register("c", "x"), /discovery: found duplicate id: .*\/tok\/c$/);
 });
@@ -81,7 +81,7 @@ test("a duplicate ID is refused", async (t) => {
 test("a service that is unavailable now may recover", async (t) => {
   const { service } = await serve(t, [503, {}], [200, {}]);
   await assert.rejects(service.size(), PassingError);
-  await assert.rejects(service.size(), /the answer has no node/);
+  await assert.rejects(service.size(), /the response has no node/);
   await assert.rejects(openUrlDiscovery("http://127.0.0.1:1/t").size(), PassingError);
 });
 
@@ -89,12 +89,12 @@ test("an endless response is not read to its end", async (t) => {
   const { service } = await serve(t, [200, { node: { value: "3".repeat(2 ** 21) } }]);
   await assert.rejects(service.size(), {
     name: "PassingError",
-    message: /_config\/size: it answers with more than 1048576 bytes$/,
+    message: /_config\/size: the response exceeds 1048576 bytes$/,
   });
 });
 
 test("an invalid URL is named", () => {
   for (const url of ["tok", "ftp://a/tok"]) {
-    assert.throws(() => openUrlDiscovery(url), new RegExp(`${url} is no discovery URL`));
+    assert.throws(() => openUrlDiscovery(url), new RegExp(`${url} is not a discovery URL`));
   }
 });

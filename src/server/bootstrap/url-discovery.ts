@@ -28,7 +28,7 @@ export function openUrlDiscovery(url: string): DiscoveryService {
   const parsed = URL.parse(url);
   if (parsed === null || (parsed.protocol !== "http:" && parsed.protocol !== "https:")) {
     throw new BootstrapError(
-      `Cannot discover the cluster: ${withoutCredentials(url)} is no discovery URL; wanted http://host/token`,
+      `Cannot discover the cluster: ${withoutCredentials(url)} is not a discovery URL; expected http://host/token`,
     );
   }
   return new UrlDiscovery(url, parsed);
@@ -49,7 +49,7 @@ class UrlDiscovery implements DiscoveryService {
     const hasUser = username !== "" || password !== "";
     const credentials = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
     this.#headers = hasUser ? { Authorization: `Basic ${Buffer.from(credentials).toString("base64")}` } : {};
-    // `fetch` refuses URLs with credentials.
+    // `fetch` rejects URLs with credentials.
     this.#base = (hasUser ? urlWithoutUser(parsed) : url).replace(/\/+$/, "");
   }
 
@@ -89,9 +89,9 @@ class UrlDiscovery implements DiscoveryService {
     const url = `${this.#base}${path}`;
     try {
       const response = await fetch(url, { ...request, signal, headers: this.#headers });
-      if (response.status >= 500) throw new Error(`it answers with status ${response.status}`);
+      if (response.status >= 500) throw new Error(`the response has status ${response.status}`);
       const body = await jsonOf(response);
-      if (typeof body !== "object" || body === null) throw new Error("it answers with no object");
+      if (typeof body !== "object" || body === null) throw new Error("the response is not a JSON object");
       return { body: { ...body }, position: Number(response.headers.get("X-Etcd-Index") ?? 0) };
     } catch (error) {
       const cause = error instanceof Error && error.cause !== undefined ? error.cause : error;
@@ -114,7 +114,7 @@ async function jsonOf({ body }: Response): Promise<unknown> {
   for await (const chunk of body ?? []) {
     bytes += chunk.length;
     if (bytes > responseBytesMax) {
-      throw new Error(`it answers with more than ${responseBytesMax} bytes`);
+      throw new Error(`the response exceeds ${responseBytesMax} bytes`);
     }
     chunks.push(chunk);
   }
@@ -124,7 +124,7 @@ async function jsonOf({ body }: Response): Promise<unknown> {
 function nodeOf(body: Json): Json {
   const { node } = body;
   if (typeof node === "object" && node !== null) return { ...node };
-  throw new PassingError(`the answer has no node: ${JSON.stringify(body)}`);
+  throw new PassingError(`the response has no node: ${JSON.stringify(body)}`);
 }
 
 function registrationOf(node: unknown): Registration {

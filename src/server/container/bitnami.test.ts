@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isYes, requireRootPassword, translateBitnami, withFileContents } from "./bitnami.ts";
 
-test("Bitnami's variables bring its defaults, and given values count more", () => {
+test("Bitnami's variables bring its defaults, and given values override them", () => {
   const { env, notes } = translateBitnami({ ALLOW_NONE_AUTHENTICATION: "yes" }, undefined);
   assert.equal(env.ETCD_DATA_DIR, "/bitnami/etcd/data");
   assert.equal(env.ETCD_LISTEN_CLIENT_URLS, "http://0.0.0.0:2379");
@@ -31,14 +31,14 @@ test("ETCD_CFG_ variables name settings as a configuration file of that image do
   });
 });
 
-test("what cannot be done is told, and scripts' variables are not passed on", () => {
+test("unsupported variables are reported, and script-only variables are not passed on", () => {
   const given = { ETCD_DISASTER_RECOVERY: "yes", ETCD_SNAPSHOTS_DIR: "/s" };
   const { env, notes } = translateBitnami(given, "/opt/etcd.yaml");
   assert.match(notes.join(), /^ETCD_DISASTER_RECOVERY has no effect/);
   assert.deepEqual(env, { ETCD_CONFIG_FILE: "/opt/etcd.yaml" });
 });
 
-test("values come from the files that _FILE variables name, but for settings with such names", () => {
+test("values come from the files that _FILE variables name, except for settings with such names", () => {
   const given = { ETCD_ROOT_PASSWORD_FILE: "/run/secrets/p", ETCD_CERT_FILE: "/c" };
   const read = withFileContents(given, (path) => `content of ${path}\n`);
   const expected = { ETCD_ROOT_PASSWORD: "content of /run/secrets/p", ETCD_CERT_FILE: "/c" };

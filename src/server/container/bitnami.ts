@@ -97,11 +97,11 @@ export function translateBitnami(given: Environment, configFile: string | undefi
   const notes: string[] = [];
   if (isYes(given.ETCD_DISASTER_RECOVERY)) {
     notes.push(
-      "ETCD_DISASTER_RECOVERY has no effect: a lost majority is not replaced by an old snapshot without being asked",
+      "ETCD_DISASTER_RECOVERY has no effect: an old snapshot is never restored automatically after quorum loss",
     );
   }
   if ((given.ETCD_EXTRA_AUTH_FLAGS ?? "") !== "") {
-    notes.push("ETCD_EXTRA_AUTH_FLAGS has no effect: want the variables of etcdctl, ETCDCTL_*");
+    notes.push("ETCD_EXTRA_AUTH_FLAGS has no effect: use etcdctl's ETCDCTL_* variables instead");
   }
   return { env, notes };
 }

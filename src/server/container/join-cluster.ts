@@ -17,7 +17,7 @@ type OwnPlace = Pick<Settings, "name" | "initialAdvertisePeerUrls">;
 /**
  * Adds this member to a running cluster. Returns the value for --initial-cluster, or undefined if this member is one of
  * the initial members, as in a new cluster.
- * @throws {ClientError} if the cluster refuses, as when too few members run
+ * @throws {ClientError} if the cluster rejects, as when too few members run
  */
 export async function joinCluster(
   caller: Pick<UnaryCaller, "unary">,

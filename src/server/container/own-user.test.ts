@@ -26,7 +26,7 @@ function plantLink(path: string, target: string): void {
 }
 
 describe("the container's user gains nothing from what it leaves in a volume", { skip: needsRoot }, () => {
-  test("a link to a directory of root ends the start", async (t) => {
+  test("a link to a directory of root aborts startup", async (t) => {
     const tree = await SharedTree.make(t);
     const [roots, data] = [tree.directory("roots", "root"), tree.directory("data", "root")];
     plantLink(join(tree.path, "linked"), roots);

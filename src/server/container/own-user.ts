@@ -18,7 +18,7 @@ import {
 export const ownUser = { uid: 1001, gid: 1001 } as const;
 
 interface NeededPaths {
-  /** Data folders, created if missing. The user becomes their owner unless they contain unrelated files. */
+  /** Data directories, created if missing. The user becomes their owner unless they contain unrelated files. */
   readonly directories: readonly string[];
   /** Files that are only read. */
   readonly files: readonly string[];
@@ -27,7 +27,7 @@ interface NeededPaths {
 }
 
 /**
- * Takes the directories over and becomes the user.
+ * Takes ownership of the directories and switches to the user.
  * @returns why this process stays root, if it does
  * @throws {UntrustedLinkError} if the user has left a link there that root must not follow
  */

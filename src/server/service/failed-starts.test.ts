@@ -23,7 +23,7 @@ async function pauseOf(env: Readonly<Record<string, string>>): Promise<number> {
   return waitedMs;
 }
 
-test("the pause grows with each failure up to a minute, and ends with a success", async (t) => {
+test("the backoff grows with each failure up to a minute, and a success resets it", async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "failed-starts-"));
   t.after(() => rmSync(directory, { recursive: true }));
   const env = { RUNTIME_DIRECTORY: directory };
@@ -39,7 +39,7 @@ test("the pause grows with each failure up to a minute, and ends with a success"
   assert.deepEqual(readdirSync(directory), []);
 });
 
-test("without a folder from the service manager, nothing is remembered", async () => {
+test("without a runtime directory from the service manager, nothing is remembered", async () => {
   const starts = new FailedStarts({ clock: new ManualClock(), env: {} });
   for (let n = 0; n < 5; n++) starts.add("disk full");
   assert.equal(await pauseOf({}), 0);

@@ -89,7 +89,7 @@ export class FailedStarts {
     stop();
   }
 
-  /** Call it before the process ends. */
+  /** Call it before the process exits. */
   add(reason: string): void {
     const line = reason.replaceAll("\n", " ").replace(/^Cannot start: /, "");
     this.#notify.status(`cannot start: ${line}`);

@@ -47,7 +47,7 @@ export interface Side {
   readonly isSelfSigned: boolean;
   readonly asksForCertificate: boolean;
   readonly allowed: AllowedNames;
-  /** Where the trusted authorities are, for messages. */
+  /** Where the trusted CAs are, for messages. */
   readonly caBundle: string;
   readonly timers: readonly Timer[];
 }

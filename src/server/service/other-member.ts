@@ -24,7 +24,7 @@ export async function otherMember(
     if (resolve(path) === used || !(await holdsMember(path))) continue;
     return {
       text: `${settings.dataDir} holds no member, and ${path} (from ${from}) holds one`,
-      remedy: "name the same directory in both places, or move the one away that is no longer wanted",
+      remedy: "set the same directory in both places, or move the obsolete one away",
     };
   }
   return undefined;

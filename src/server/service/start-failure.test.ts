@@ -18,7 +18,7 @@ test("a bug is reported with its stack", () => {
   assert.match(startFailure(new InvariantError("entries are applied in order"), "/data"), /\n {4}at /);
 });
 
-test("without a log, the command that makes a cluster from the store is shown", () => {
+test("without a WAL, the command that creates a cluster from the store is shown", () => {
   assert.match(
     startFailure(new WalMissingError("Cannot find a log in /data/member/wal"), "/data"),
     /^Cannot find a log in .*: etcdutl snapshot restore \/data\/member\/store --data-dir /,

@@ -3,14 +3,14 @@ import { memberPaths } from "../../platform/host/index.ts";
 import { WalCorruptionError, WalMissingError } from "../../store/wal/index.ts";
 
 /**
- * Why a member did not start, in one line: the problem, the system's error, and how to continue without a log. Bugs are
+ * Why a member did not start, in one line: the problem, the system's error, and how to recover without a WAL. Bugs are
  * reported with their stack.
  */
 export function startFailure(error: unknown, dataDir: string): string {
   const line = withoutCredentials(reasonOf(error));
   if (!(error instanceof WalCorruptionError || error instanceof WalMissingError)) return line;
   const { store } = memberPaths(dataDir);
-  return `${line}; put the log back; or, if other members run, remove this one and add it again; or make a new cluster of its store: etcdutl snapshot restore ${store} --data-dir <new directory>`;
+  return `${line}; restore the WAL; or, if other members run, remove this one and add it again; or create a new cluster from its store: etcdutl snapshot restore ${store} --data-dir <new directory>`;
 }
 
 function reasonOf(error: unknown): string {

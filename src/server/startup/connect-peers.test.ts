@@ -29,7 +29,7 @@ async function connect(t: TestContext, moved?: MovedMembers) {
   const resolution = await runIn({
     argv: ["--initial-advertise-peer-urls=http://a.test:2380,http://b.test:2380", `--data-dir=${dataDir}`],
   });
-  let accept: (socket: Socket) => void = () => assert.fail("the door is not open");
+  let accept: (socket: Socket) => void = () => assert.fail("the listener is not open");
   const doors = {
     servePeers(take: typeof accept) {
       accept = take;
@@ -64,7 +64,7 @@ async function connect(t: TestContext, moved?: MovedMembers) {
   return { transport, metrics, url, dataDir };
 }
 
-test("requests at the peer port are answered with the member's data and its cluster's ID", async (t) => {
+test("requests at the peer port return the member's data and its cluster's ID", async (t) => {
   const { url } = await connect(t);
   const members = await fetch(`${url}/members`);
   assert.equal(members.headers.get("x-etcd-cluster-id"), "c1");
@@ -80,7 +80,7 @@ test("an unexpected exception at the peer port fails its request and is counted"
   assert.equal((await fetch(`${url}/version`)).status, 200);
 });
 
-test("a member tells what it has, and what that was restored from", async (t) => {
+test("a member reports its data and the snapshot it was restored from", async (t) => {
   const { url, dataDir } = await connect(t);
   const state = async () => (await fetch(`${url}/appliance/state`)).json();
   const told = { member: "a1", leader: "0", lastTerm: 2, lastIndex: 7, revision: 5 };
@@ -92,7 +92,7 @@ test("a member tells what it has, and what that was restored from", async (t) =>
   assert.deepEqual(await state(), { ...has, restored: { revision: 3 } });
 });
 
-test("a member that has moved is dialled where it is", async (t) => {
+test("a member that has moved is dialled at its new URL", async (t) => {
   const asked = Promise.withResolvers<void>();
   const other = await urlOf(
     t,

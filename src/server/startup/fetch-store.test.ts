@@ -22,11 +22,11 @@ test("a store is read without its checksum, in pieces of any size", async () => 
   }
 });
 
-test("a truncated or changed store is refused", async () => {
+test("a truncated or changed store is rejected", async () => {
   const whole = Buffer.concat([store, sum]);
   const changed = Buffer.from(whole);
   changed[3]! ^= 1;
   for (const wrong of [Buffer.alloc(0), store, whole.subarray(0, -1), changed]) {
-    await assert.rejects(read(wrong, 10), /cut off or damaged/);
+    await assert.rejects(read(wrong, 10), /truncated or corrupted/);
   }
 });

@@ -50,7 +50,7 @@ async function fromPeerUrls(
     try {
       return await fetchPeerStore(url, source);
     } catch (error) {
-      source.logger.info("a peer URL gave no store", { url, error: String(error) });
+      source.logger.info("cannot fetch the store from a peer URL", { url, error: String(error) });
     }
   }
   return undefined;
@@ -79,5 +79,5 @@ export async function* withoutSum(pieces: AsyncIterable<Buffer>): AsyncGenerator
     hash.update(store);
     yield store;
   }
-  if (!hash.digest().equals(tail)) throw new Error("the store was cut off or damaged on its way");
+  if (!hash.digest().equals(tail)) throw new Error("the store was truncated or corrupted in transit");
 }

@@ -5,7 +5,7 @@ import { hostDisk, lockDataDir, memberPaths } from "../../platform/host/index.ts
 /**
  * Converts the upstream member in the data directory, if the settings allow it. A directory that upstream's `snapshot
  * restore` has just created is always converted: no member has run in it, so none depends on it.
- * @throws {Error} that says what was found, and how to take it over
+ * @throws {Error} that says what was found, and how to import it
  */
 export async function importUpstreamData(
   { dataDir, walDir, importOfficialData }: Settings,
@@ -25,7 +25,7 @@ export async function importUpstreamData(
       { dataDir, logDir: walDir, onlyJustRestored: !importOfficialData },
       { disk: hostDisk(), clock, logger },
     );
-    logger.info("took over the data of upstream etcd", {
+    logger.info("imported the data of upstream etcd", {
       "local-member-id": idText(moved.memberId),
       "cluster-id": idText(moved.clusterId),
       revision: moved.revision,

@@ -7,7 +7,7 @@ import { resolveSettings } from "../../platform/config/index.ts";
 import { Listeners } from "./listeners.ts";
 
 test("URLs for HTTP only are listened on too", async () => {
-  const directory = await mkdtemp(join(tmpdir(), "doors-"));
+  const directory = await mkdtemp(join(tmpdir(), "listeners-"));
   const urls = ["peer", "client", "http"].map((name) => `unix://${join(directory, name)}`);
   const resolution = await resolveSettings({
     argv: [

@@ -33,7 +33,7 @@ interface ListenersDeps {
 
 type Accept = (socket: Socket) => void;
 
-/** Takes the connections of one kind of listener. Until the member serves them, they wait unread. */
+/** Accepts the connections of one kind of listener. Until the member serves them, they wait unread. */
 class PendingListener {
   readonly setting: string;
   #waiting: (readonly [Socket, isTls: boolean])[] = [];
@@ -71,7 +71,7 @@ class PendingListener {
 const waitingSocketsMax = 10_000;
 
 /**
- * All listeners of a member. They are bound first, so that an address in use stops the start before anything is
+ * All listeners of a member. They are bound first, so that an address in use aborts startup before anything is
  * changed; connections wait until the member serves.
  */
 export class Listeners {

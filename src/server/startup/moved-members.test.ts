@@ -30,7 +30,7 @@ test("a member is dialled at its new URLs until the cluster has recorded others"
   assert.deepEqual(members.urlsOf(0xcn, ["http://c:1"]), ["http://c:1"]);
 });
 
-test("a store is fetched from where a member is, whatever a snapshot says", async (t) => {
+test("a store is fetched from a member's current URLs, not those in a snapshot", async (t) => {
   const members = (await MovedMembers.read(await dataDirWith(t, JSON.stringify(moved))))!;
   const former = { peerUrls: ["http://older-b:1"], clientUrls: ["http://older-b:2"] };
   assert.deepEqual(members.placeOf({ id: 0xbn, ...former }), {
@@ -48,7 +48,7 @@ test("the cluster records a member's own URLs at once, and those of others if th
   assert.equal(await isThere(movedPeersPath(dataDir)), false);
 });
 
-test("two members exchange their URLs by way of a third one", async (t) => {
+test("two members exchange their URLs through a temporary third URL", async (t) => {
   const [a, b, room] = ["http://old-a:1", "http://old-b:1", "http://old-b:2"];
   const exchange = { a: { from: [a], to: [b], via: [room] }, b: { from: [b], to: [a] } };
   const dataDir = await dataDirWith(t, JSON.stringify(exchange));
@@ -62,12 +62,12 @@ test("two members exchange their URLs by way of a third one", async (t) => {
 });
 
 interface Course {
-  /** Of updates, at first. */
+  /** Number of initial updates that fail. */
   readonly refusals?: number;
   readonly advertised?: string;
 }
 
-/** What member a tells the cluster, until that has recorded all. */
+/** The updates that member a proposes until the cluster has recorded all URLs. */
 async function recordedBy(
   dataDir: string,
   { advertised = "http://new-a:1", refusals: rejections = 0 }: Course,
@@ -102,7 +102,7 @@ async function recordedBy(
   return updates;
 }
 
-test("a damaged file ends the start, and names the remedy", async (t) => {
+test("a damaged file aborts startup, and names the remedy", async (t) => {
   const dataDir = await dataDirWith(t, "{");
   await assert.rejects(MovedMembers.read(dataDir), /MOVED is damaged: run "etcdctl cluster move/);
 });

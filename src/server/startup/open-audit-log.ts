@@ -30,7 +30,7 @@ export function openAuditLog(
       const { lostLines } = sink;
       if (lostLines === toldLines || complaints.admit(setting) === undefined) return;
       toldLines = lostLines;
-      logger.warn("dropped audit log lines of a slow or failing output", { output: auditLog, count: lostLines });
+      logger.warn("dropped audit log lines: the output is slow or failing", { output: auditLog, count: lostLines });
     },
   };
 }

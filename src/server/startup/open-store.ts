@@ -21,7 +21,7 @@ interface StorePlace {
 }
 
 /**
- * Opens a member's store. A damaged one is put aside, and the member builds a new one; the next start after that
+ * Opens a member's store. A damaged one is moved aside, and the member builds a new one; the next start after that
  * removes the damaged one.
  */
 export async function openStore(place: StorePlace): Promise<Pick<MemberDeps, "backend" | "renewal">> {
@@ -51,7 +51,7 @@ async function open(place: StorePlace): Promise<Backend> {
 
 async function openInstead(place: StorePlace): Promise<Backend> {
   const aside = await putAside(place.disk, place.path);
-  place.logger.warn("put the damaged store aside", { path: aside });
+  place.logger.warn("moved the damaged store aside", { path: aside });
   return openLevelBackend(place);
 }
 
@@ -59,9 +59,9 @@ async function mindAside({ disk, path, logger }: StorePlace, backend: Backend): 
   const aside = await findAside(disk, path);
   if (aside === undefined) return;
   if (backend.consistentIndex.index === 0) {
-    logger.warn("the store is empty, and a damaged one lies beside it", { path: aside });
+    logger.warn("the store is empty, and a damaged store exists next to it", { path: aside });
     return;
   }
   await removeTree(disk, aside);
-  logger.info("removed a damaged store that was made anew", { path: aside });
+  logger.info("removed a damaged store after it was rebuilt", { path: aside });
 }

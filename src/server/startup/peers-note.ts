@@ -12,7 +12,7 @@ function pathOf(dataDir: string): string {
   return `${dataDir.replace(/\/+$/, "")}.peers`;
 }
 
-/** Keeps the note current while the member runs. */
+/** Keeps the peers file current while the member runs. */
 export function keepPeersNote(
   dataDir: string,
   {
@@ -34,14 +34,14 @@ export function keepPeersNote(
   };
   const again = (): void => {
     keep().catch((error: unknown) => {
-      logger.debug("cannot note the other members", { path, error: String(error) });
+      logger.debug("cannot save the peer URLs of the other members", { path, error: String(error) });
     });
     clock.after(intervalMs, again);
   };
   again();
 }
 
-/** The peer URLs that this member knew before it lost its data; empty without a note. */
+/** The peer URLs that this member knew before it lost its data; empty without a peers file. */
 export async function readPeersNote(dataDir: string): Promise<string[]> {
   const text = await readFile(pathOf(dataDir), "utf8").catch(() => "");
   return text.split("\n").filter((line) => URL.canParse(line));

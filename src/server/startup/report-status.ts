@@ -9,7 +9,7 @@ const { AlarmType } = etcdserverpb;
 const intervalMs = 1_000;
 
 /**
- * Keeps the status line of the service manager current: trouble first, then role, leader, revision, size, and the
+ * Keeps the status line of the service manager current: problems first, then role, leader, revision, size, and the
  * running release, which after an upgrade is not the installed one.
  */
 export function reportStatus(

@@ -56,8 +56,8 @@ import { watchEventLoop } from "./watch-event-loop.ts";
 const stopGraceMs = 300;
 
 /**
- * Runs a member until it is told to stop. Resolves when it serves, or if --discovery finds the cluster full and a proxy
- * is wanted then.
+ * Runs a member until it is told to stop. Resolves when it serves, or if --discovery finds the cluster full and the
+ * fallback is proxy.
  */
 export function runMember(
   resolution: RunResolution,
@@ -107,7 +107,7 @@ async function serve(
   watchEventLoop(clock, metrics.stages);
   const fatal = (error: unknown): never => {
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    log.logger("server/member-runtime.ts").fatal("the member cannot go on", { error: text });
+    log.logger("server/member-runtime.ts").fatal("the member stopped on a fatal error", { error: text });
     log.flushNow();
     process.exit(1);
   };
@@ -119,9 +119,9 @@ async function serve(
   const traces = await openTraces(settings, { clock, logger: log.logger("tracing") });
   const tls = await openMemberTls(resolution, { clock, metrics: metrics.etcd, logger: log.logger("tls") });
   onReloadSignal(() => {
-    logger.info("received signal; reading the TLS files again", { signal: "SIGHUP" });
+    logger.info("received signal; reloading the TLS files", { signal: "SIGHUP" });
     tls.reload().catch((error: unknown) => {
-      logger.error("cannot read the TLS files again", { error: String(error) });
+      logger.error("cannot reload the TLS files", { error: String(error) });
     });
   });
   const makeSecureAgent = tls.makePeerAgent;
@@ -161,7 +161,7 @@ async function serve(
   const { member } = running;
   // Loaded while waiting for the others. Once the member serves, an upgrade may replace files that are not loaded yet.
   const prepared = metrics.prepare().catch(({ message }: Error) => {
-    logger.warn("cannot load what /metrics needs", { error: message });
+    logger.warn("cannot load the modules for /metrics", { error: message });
   });
   try {
     await Promise.all([running.ready, prepared]);
@@ -196,7 +196,7 @@ async function serve(
     warnReaddressed({ memberId: member.id, members, advertised }, logger);
   } else {
     moved.record({ member, advertised, clock, logger }).catch((error: unknown) => {
-      logger.warn("cannot finish the move of members", { error: String(error) });
+      logger.warn("cannot finish updating the URLs of moved members", { error: String(error) });
     });
   }
   notify.ready(statusLine(member));
@@ -227,7 +227,7 @@ async function checkDataDir(
     const lock = await lockDataDir(dataDir, { clock, log: logger });
     try {
       if (await finishImport(dataDir, walDir)) {
-        logger.info("finished taking over the data of upstream etcd", { "data-dir": dataDir });
+        logger.info("finished importing the data of upstream etcd", { "data-dir": dataDir });
       }
     } finally {
       lock.release();
@@ -235,7 +235,7 @@ async function checkDataDir(
   }
   const report = await prepareDataDir(dataDir, { lockName: dataDirLockName, ourStore: storeDir });
   if (report.looseMode !== undefined) {
-    logger.warn("data directory is open to other users, want mode 700", { path: dataDir, mode: report.looseMode });
+    logger.warn("data directory is open to other users; expected mode 700", { path: dataDir, mode: report.looseMode });
   }
   if (report.foreignNames.length > 0) {
     logger.warn("found invalid file under data directory", { "data-dir": dataDir, filenames: report.foreignNames });

@@ -48,7 +48,7 @@ export class FakeEtcd {
     for (const call of this.#watches) call.end();
   }
 
-  /** From now on, accepts requests for pairs but never answers. */
+  /** From now on, accepts range requests but never responds. */
   silence(): void {
     this.#isSilent = true;
   }
