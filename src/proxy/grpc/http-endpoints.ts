@@ -1,4 +1,4 @@
-// The plain HTTP side of the proxy's port.
+// The plain HTTP endpoints on the proxy's port.
 import { httpGet, parseEndpoint, type TlsMaterial } from "../../client/light/index.ts";
 import { etcdErrors } from "../../platform/base/index.ts";
 import type { Metrics } from "../../platform/host/index.ts";
@@ -62,7 +62,7 @@ async function healthOf(checks: readonly (() => Promise<string>)[]): Promise<Htt
   return { ...response, headers: { "Content-Type": "text/plain; charset=utf-8" } };
 }
 
-/** A cluster that refuses the read for lack of permission is healthy. */
+/** A cluster that rejects the read for lack of permission is healthy. */
 const rejections: ReadonlySet<string> = new Set([etcdErrors.PermissionDenied.message, etcdErrors.UserEmpty.message]);
 
 async function checkRead(cluster: Cluster): Promise<string> {
@@ -84,7 +84,7 @@ async function checkWatch(cluster: Cluster): Promise<string> {
     const { done } = await responses.next();
     return done === true ? "WATCH TIMEOUT" : "";
   } catch {
-    // The cluster has answered.
+    // The cluster has responded.
     return "";
   } finally {
     await responses.return(undefined);

@@ -4,7 +4,7 @@ const mib = 1024 * 1024;
 export const proxyLimits = {
   /** Largest request of a client, unless --max-send-bytes is larger (grpc-go's default). */
   receiveBytesMin: 4 * mib,
-  /** A member that has not answered a call after this time gets no further ones if others can be reached. */
+  /** A member that has not responded to a call after this time gets no further ones if others can be reached. */
   slowMemberMs: 1_500,
   /** Ping interval for a member with pending requests, and the ping timeout. */
   pingMs: 10_000,
@@ -23,7 +23,7 @@ export const proxyLimits = {
    * merged into it.
    */
   historyPauseMs: 1_000,
-  /** Interval at which watches of one range are joined. */
+  /** Interval at which watches on the same range are merged. */
   joinMs: 1_000,
   /** Watch responses are split from this size on if the client allows it (etcd: --max-request-bytes). */
   fragmentBytes: 1.5 * mib,
@@ -35,11 +35,11 @@ export const proxyLimits = {
   cachedRangesMax: 2_048,
   cachedBytesMax: 64 * mib,
   cachedAgeMaxMs: 5_000,
-  /** Answers above this size are not cached. */
+  /** Responses above this size are not cached. */
   cachedResponseBytesMax: mib,
   /** Cached ranges that span more than one key. Every write scans all of them. */
   cachedIntervalsMax: 256,
-  /** Interval at which a key's owner is checked, after it was asked to give up the key. */
+  /** Interval at which a key's owner is checked, after it was asked to release the key. */
   ownerLookMs: 10,
   /** Time after which the keys of a proxy that was killed can be written again. */
   ownerTtlSeconds: 10,

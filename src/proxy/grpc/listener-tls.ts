@@ -79,7 +79,7 @@ async function filesOf(
   }
   if (!isAuto) {
     if (Object.keys(others).length === 0) return undefined;
-    throw new Error("TLS for clients needs a certificate: want --cert-file and --key-file");
+    throw new Error("TLS for clients requires a certificate: set --cert-file and --key-file");
   }
   const options = {
     directory: join(settings.dataDir, "fixtures", "proxy"),

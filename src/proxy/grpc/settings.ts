@@ -1,4 +1,4 @@
-// The command line of the proxy, checked.
+// Parses and validates the proxy's flags.
 import { hostname } from "node:os";
 import { type TlsOptions, tlsOfFlags } from "../../client/light/index.ts";
 import type { Discovery } from "../../client/srv/index.ts";
@@ -7,7 +7,7 @@ import { tlsCipherSuites } from "../../platform/config/index.ts";
 import { proxyLimits } from "./limits.ts";
 import type { ProxyGroup } from "./services/members.ts";
 
-/** What clients of the proxy need for TLS. */
+/** TLS settings of the client listener. */
 export interface ListenerTlsSettings {
   readonly certFile: string;
   readonly keyFile: string;
@@ -21,19 +21,21 @@ export interface ListenerTlsSettings {
   readonly maxVersion: "" | "TLS1.2" | "TLS1.3";
 }
 
-/** @throws {Error} that names the flag and what it may be */
+/** @throws {Error} that names the flag and its valid values */
 export function proxyGroup(flags: FlagValues): ProxyGroup {
   const prefix = flags.text("resolver-prefix");
   const ttlSeconds = Number(flags.integer("resolver-ttl"));
   const advertised = flags.text("advertise-client-url");
   if (prefix !== "" && ttlSeconds < 1) {
-    throw new Error(`invalid resolver-ttl ${ttlSeconds}: want seconds, as --resolver-prefix is set`);
+    throw new Error(
+      `invalid resolver-ttl ${ttlSeconds}; expected a positive number of seconds when --resolver-prefix is set`,
+    );
   }
   if (prefix === "" && ttlSeconds > 0) {
-    throw new Error('invalid resolver-prefix "": want a key, as --resolver-ttl is set');
+    throw new Error('invalid resolver-prefix ""; expected a key prefix when --resolver-ttl is set');
   }
   if (prefix !== "" && advertised === "") {
-    throw new Error('invalid advertise-client-url "": want the address of this proxy, as --resolver-prefix is set');
+    throw new Error('invalid advertise-client-url ""; expected the proxy address when --resolver-prefix is set');
   }
   return { advertised, prefix, ttlSeconds, host: hostname() };
 }
@@ -52,7 +54,7 @@ export function listenerTls(flags: FlagValues): ListenerTlsSettings {
     throw new Error("cipher suites cannot be configured when only TLS1.3 is enabled");
   }
   if (isAuto && validityYears === 0) {
-    throw new Error("invalid self-signed-cert-validity 0: want at least 1 year");
+    throw new Error("invalid self-signed-cert-validity 0; expected at least 1 year");
   }
   const certFile = flags.text("cert-file");
   const keyFile = flags.text("key-file");
@@ -117,7 +119,7 @@ export function messageLimits(flags: FlagValues): {
   const receiveBytesMax = flags.number("max-recv-bytes");
   if (sendBytesMax < 1 || receiveBytesMax < 1) {
     const name = sendBytesMax < 1 ? "max-send-bytes" : "max-recv-bytes";
-    throw new Error(`invalid ${name} ${flags.integer(name)}: want a number of bytes above 0`);
+    throw new Error(`invalid ${name} ${flags.integer(name)}; expected a positive number of bytes`);
   }
   return { sendBytesMax, receiveBytesMax, requestBytesMax: Math.max(proxyLimits.receiveBytesMin, sendBytesMax) };
 }

@@ -158,7 +158,7 @@ async function openCluster(
   const isPongGiven = pingMs > 0 || flags.isGiven("dial-keepalive-timeout");
   await rejectNamedCertificate(flags.text("cert"));
   if (flags.bool("insecure-skip-tls-verify")) {
-    logger.warn("certificates of members are not checked (--insecure-skip-tls-verify)");
+    logger.warn("member certificates are not verified (--insecure-skip-tls-verify)");
   }
   const cluster = new Cluster(
     {
@@ -183,7 +183,7 @@ async function endpointsOf(flags: FlagValues, logger: Logger): Promise<readonly 
   if (records.length > 0) return records.map(urlOf);
   const given = flags.list("endpoints").filter((text) => text.trim() !== "");
   if (given.length > 0) return given;
-  throw new Error("no endpoints found (--endpoints): want host:port,...");
+  throw new Error("no endpoints found (--endpoints); expected host:port,...");
 }
 
 /** @throws {Error} that names the flag */
@@ -195,7 +195,7 @@ async function listenForMetrics(url: string, page: Server, tls: ListenerTls | un
   }
   const isSecure = url.startsWith("https:");
   if (isSecure && tls === undefined) {
-    throw new Error(`Cannot listen on ${url} (--metrics-addr): want --cert-file and --key-file`);
+    throw new Error(`Cannot listen on ${url} (--metrics-addr): https requires --cert-file and --key-file`);
   }
   return openListener(url, {
     setting: "--metrics-addr",

@@ -5,7 +5,7 @@ const mib = 1024 * kib;
 
 /** Limits for connections to members. */
 export const upstreamLimits = {
-  /** How often a member is asked for its state. This also keeps firewalls from forgetting the connection. */
+  /** Interval between Status probes. This also keeps firewalls from dropping the idle connection. */
   probeMs: 1_000,
   /** A member that sends nothing for this long after a probe is disconnected. */
   silenceMs: 5_000,
@@ -32,7 +32,7 @@ export const upstreamLimits = {
 export const callLimits = {
   /** How long a request waits for a member that can serve it. */
   memberWaitMs: 5_000,
-  /** Requests that wait at the same time; further ones are refused. */
+  /** Requests that wait at the same time; further ones are rejected. */
   waitingMax: 20_000,
   /** Attempts to send one request. */
   attemptsMax: 5,
@@ -66,7 +66,7 @@ export const callLimits = {
 export const httpLimits = {
   /** Idle connections kept to each member (etcd's v2 proxy: 128). */
   idleConnectionsMax: 128,
-  /** Request bodies up to this size are kept, so that reads can be repeated. */
+  /** Request bodies up to this size are kept, so that reads can be retried. */
   keptBytesMax: 64 * kib,
 } as const;
 

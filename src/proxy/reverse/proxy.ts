@@ -27,7 +27,7 @@ export interface ProxyOptions {
   readonly logger: Logger;
   /** Unique among all proxies. Used to detect forwarding loops. */
   readonly id: string;
-  /** Writes are refused. */
+  /** Writes are rejected. */
   readonly isReadonly: boolean;
   /** Access rules for plain HTTP requests. */
   readonly access: ProxyAccess;
@@ -43,7 +43,7 @@ export interface ProxyOptions {
   readonly known: KnownCluster | undefined;
 }
 
-/** The proxy's machine and network. */
+/** The proxy's network and storage dependencies. */
 export interface ProxyDeps {
   /** Connects to a client URL for HTTP/2. */
   dial(url: string): Promise<Duplex>;
@@ -57,7 +57,7 @@ export interface ProxyDeps {
   readonly onInternalError: OnInternalError;
   /** Prometheus text. */
   metrics(): Promise<string>;
-  /** For metrics: a request was answered with this status of HTTP, or dropped because of `trouble`. */
+  /** For metrics: a request completed with this HTTP status, or was dropped with the gRPC status `failure`. */
   answered(method: string, status: number, trouble?: StatusCode): void;
 }
 

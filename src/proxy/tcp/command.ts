@@ -1,4 +1,4 @@
-// `etcd gateway`: the command line as data. The code is loaded when it runs.
+// `etcd gateway`: the command and its flags. The implementation is loaded lazily.
 import type { Command } from "../../platform/cli/index.ts";
 
 export const gateway: Command = {
@@ -13,22 +13,22 @@ export const gateway: Command = {
           name: "listen-addr",
           kind: "string",
           initial: "127.0.0.1:23790",
-          help: "where to accept clients, as host:port",
+          help: "address to listen on for clients, as host:port",
         },
         {
           name: "endpoints",
           kind: "strings",
           initial: "127.0.0.1:2379",
-          help: "servers of the cluster, separated by commas",
+          help: "comma-separated endpoints of the cluster",
         },
-        { name: "retry-delay", kind: "duration", initial: "1m", help: "time until a failed server is tried again" },
-        { name: "discovery-srv", kind: "string", help: "domain whose SRV records name the servers" },
-        { name: "discovery-srv-name", kind: "string", help: "suffix of the service in these records" },
-        { name: "insecure-discovery", kind: "bool", help: "accept servers without TLS from these records" },
+        { name: "retry-delay", kind: "duration", initial: "1m", help: "delay before a failed endpoint is retried" },
+        { name: "discovery-srv", kind: "string", help: "domain to query for SRV records of the cluster's endpoints" },
+        { name: "discovery-srv-name", kind: "string", help: "service name suffix for SRV discovery" },
+        { name: "insecure-discovery", kind: "bool", help: "accept SRV records of endpoints without TLS" },
         {
           name: "trusted-ca-file",
           kind: "string",
-          help: "certificates of authorities that must have signed those of discovered servers",
+          help: "CA bundle for verifying the certificates of discovered endpoints",
         },
       ],
       load: async () => (await import("./start.ts")).start,

@@ -26,7 +26,7 @@ function setUp(all: readonly Endpoint[], tickets: readonly number[] = []) {
   return { clock, endpoints, ports, probed };
 }
 
-test("endpoints take turns; one that failed is left out until it accepts a connection", async () => {
+test("endpoints are used round-robin; a failed one is skipped until it accepts a connection", async () => {
   const all = [at(1), at(2), at(9)];
   const { clock, endpoints, ports, probed } = setUp(all);
   assert.deepEqual(ports(4), [1, 2, 9, 1]);

@@ -4,9 +4,9 @@ import type { Clock, Logger, Timer } from "../../platform/base/index.ts";
 export interface Endpoint {
   readonly host: string;
   readonly port: number;
-  /** From the DNS: endpoints with the lowest value are preferred. @default 0 */
+  /** From the SRV record: endpoints with the lowest value are preferred. @default 0 */
   readonly priority?: number;
-  /** From the DNS: share of the connections. @default 0: all get the same */
+  /** From the SRV record: share of the connections. @default 0: all get the same */
   readonly weight?: number;
 }
 
@@ -26,8 +26,8 @@ interface EndpointsOptions {
 }
 
 /**
- * Chooses an endpoint for each connection: in turn, or by priority and weight if the DNS has them. Failed ones are left
- * out for a while.
+ * Chooses an endpoint for each connection: round-robin, or by SRV priority and weight. Failed ones are skipped for a
+ * while.
  */
 export class Endpoints {
   readonly #options: EndpointsOptions;

@@ -35,7 +35,7 @@ export class Forwarder {
     void this.#serve(client);
   }
 
-  /** Resolves when all connections have ended; they are cut after `graceMs`. */
+  /** Resolves when all connections have ended; they are closed forcibly after `graceMs`. */
   async stop(graceMs: number): Promise<void> {
     const open = [...this.#clients];
     const cut = this.#deps.clock.after(graceMs, () => {

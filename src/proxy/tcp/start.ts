@@ -80,7 +80,7 @@ async function endpointsOf(flags: FlagValues, logger: Logger): Promise<readonly 
   const discovered = domain === "" ? [] : await discoverServers(discoveryOf(flags), logger);
   if (discovered.length > 0) return discovered;
   const given = flags.list("endpoints").filter((text) => text.trim() !== "");
-  if (given.length === 0) throw new Error("no endpoints found (--endpoints): want host:port,...");
+  if (given.length === 0) throw new Error("no endpoints found (--endpoints); expected host:port,...");
   return given.map(readEndpoint);
 }
 
@@ -94,7 +94,7 @@ function discoveryOf(flags: FlagValues): Discovery {
   };
 }
 
-/** A scheme is allowed, and has no meaning: TLS is between client and server. */
+/** A scheme is allowed, and is ignored: TLS is end-to-end between client and server. */
 function readEndpoint(text: string): Endpoint {
   const bare = text
     .trim()
@@ -102,7 +102,7 @@ function readEndpoint(text: string): Endpoint {
     .replace(/\/.*$/, "");
   const parsed = parseHostPort(bare);
   if (parsed !== undefined && parsed.host !== "" && parsed.port > 0) return parsed;
-  throw new Error(`error parsing endpoint "${text}" (--endpoints): want host:port`);
+  throw new Error(`error parsing endpoint "${text}" (--endpoints); expected host:port`);
 }
 
 /** A gateway that forwards to itself would use up its connections. A name that does not resolve yet is allowed. */
@@ -112,13 +112,13 @@ async function rejectLoops(endpoints: readonly Endpoint[], url: string, logger: 
   for (const endpoint of endpoints) {
     const addresses = await lookup(endpoint.host, { all: true }).catch(({ message }: Error) => {
       const address = addressOf(endpoint);
-      logger.warn("cannot resolve an endpoint; it is tried again", { address, error: message });
+      logger.warn("cannot resolve an endpoint; will retry", { address, error: message });
       return [];
     });
     if (endpoint.port !== target.port) continue;
     if (!addresses.some(({ address }) => address === target.host)) continue;
     throw new Error(
-      `${addressOf(endpoint)} (--endpoints) is the address of this gateway (${listenSetting}): want another server`,
+      `${addressOf(endpoint)} (--endpoints) is the address of this gateway (${listenSetting}); expected a cluster endpoint`,
     );
   }
 }

@@ -45,7 +45,7 @@ const slowMethods: ReadonlySet<string> = new Set(
 interface Connections {
   readonly endpoints: readonly string[];
   readonly tls: TlsMaterial | undefined;
-  /** For calls with one request and one answer. */
+  /** For unary calls. */
   readonly light: LightClient;
   readonly streams: Client;
   /** Calls in flight. */
@@ -91,7 +91,7 @@ export class Cluster {
   }
 
   /**
-   * Sends an encoded request and returns the encoded answer. It is repeated at other members if that is safe.
+   * Sends an encoded request and returns the encoded response. It is retried on other members if that is safe.
    * @throws {StatusError}
    */
   async forward(path: string, message: Buffer, options: CallOptions = {}): Promise<Buffer> {
@@ -165,9 +165,9 @@ export class Cluster {
     return this.#options.credentials !== undefined;
   }
 
-  /** To be called when members refuse a stream for that user's token. */
+  /** To be called when members reject a stream for that user's token. */
   async renewToken({ client }: Hold): Promise<void> {
-    // The client library replaces the token of a refused call. What the user may read does not matter.
+    // The client library replaces the token of a rejected call. What the user may read does not matter.
     const request = etcdserverpb.RangeRequest.create({ key: Buffer.from([0]), countOnly: true });
     await client.unary(Range, request).catch(() => {});
   }

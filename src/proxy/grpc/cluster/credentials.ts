@@ -1,7 +1,7 @@
 import type { CallOptions, Metadata as Pairs } from "../../../client/light/index.ts";
 import type { Metadata, ServerCall } from "../../../wire/grpc/index.ts";
 
-/** Metadata by which members know a user. */
+/** The metadata keys that identify a user to members. */
 const credentialNames = ["token", "authorization"];
 
 /** A caller's identity. Calls from different callers never share state. */
@@ -9,7 +9,7 @@ export interface Caller {
   /** Equal for calls with the same credentials; empty without any. */
   readonly key: string;
   readonly metadata: Pairs;
-  /** A member without a leader must refuse the call. */
+  /** A member without a leader must reject the call. */
   readonly requiresLeader: boolean;
 }
 

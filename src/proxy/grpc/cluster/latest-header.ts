@@ -3,11 +3,11 @@ import { etcdserverpb, ProtobufError, Reader } from "../../../wire/protobuf/inde
 const { ResponseHeader } = etcdserverpb;
 const where = "etcdserverpb.ResponseHeader";
 
-/** Field 1 of every answer, and field 3 of the header, with their wire types. */
+/** Field 1 of every response, and field 3 of the header, with their wire types. */
 const headerTag = (1 << 3) | 2;
 const revisionTag = 3 << 3;
 
-/** The revision in the header of an encoded answer, without reading the rest; 0 if there is none. */
+/** The revision in the header of an encoded response, without reading the rest; 0 if there is none. */
 export function revisionIn(response: Buffer): number {
   if (response[0] !== headerTag) return 0;
   try {

@@ -10,7 +10,7 @@ const { Authenticate } = services["etcdserverpb.Auth"];
 type Credentials = NonNullable<ClientOptions["credentials"]>;
 
 /**
- * The proxy's calls on its own behalf, as the user given with --user. Calls of clients never have this user's rights.
+ * The proxy's calls on its own behalf, as the user given with --user. Clients never inherit this user's permissions.
  */
 export class OwnCalls {
   readonly #cluster: Cluster;
@@ -63,7 +63,7 @@ export class OwnCalls {
 export async function credentialsIn(user: string, file: string): Promise<Credentials | undefined> {
   if ((user === "") !== (file === "")) {
     const [missing, given] = user === "" ? ["user", "password-file"] : ["password-file", "user"];
-    throw new Error(`invalid ${missing} "": want one, as --${given} is set`);
+    throw new Error(`invalid ${missing} "": required when --${given} is set`);
   }
   if (user === "") return undefined;
   const text = await readFile(file, "utf8").catch((cause: Error) => {

@@ -1,4 +1,4 @@
-// How requests and answers change on their way through a proxy with a namespace.
+// How requests and responses change on their way through a proxy with a namespace.
 import {
   type etcdserverpb,
   type MethodDescriptor,

@@ -21,7 +21,7 @@ export class Namespace {
     return this.#prefix.length === 0;
   }
 
-  /** An empty key stays empty, so that the cluster refuses it with its own error. */
+  /** An empty key stays empty, so that the cluster rejects it with its own error. */
   key(key: Buffer): Buffer {
     return this.isWhole || key.length === 0 ? key : Buffer.concat([this.#prefix, key]);
   }

@@ -40,7 +40,7 @@ interface ServiceDeps {
   readonly isOrdered: boolean;
   /** With --experimental-leasing-prefix. */
   readonly leasing: { readonly prefix: string; readonly owned: OwnedKeys } | undefined;
-  /** Requests and answers are logged. */
+  /** Requests and responses are logged. */
   readonly messages: MessageLog | undefined;
   /** Cluster.MemberList */
   readonly memberList: (forward: KeyValue["forward"]) => ServerMethod;

@@ -1,4 +1,4 @@
-// Calls that are passed on as bytes.
+// Calls that are forwarded without decoding.
 import type { Clock } from "../../../platform/base/index.ts";
 import {
   type MessageCodec,
@@ -15,7 +15,7 @@ import { optionsOf } from "../cluster/credentials.ts";
 import type { Conversion } from "../namespace/conversions.ts";
 import type { MethodLog } from "./message-log.ts";
 
-/** Answers an encoded request with an encoded answer. @throws {StatusError} */
+/** Handles an encoded request and returns an encoded response. @throws {StatusError} */
 export type Forward = (path: string, message: Buffer, call: ServerCall) => Promise<Buffer>;
 
 /** Leaves messages as they are. */
@@ -49,7 +49,7 @@ export function forwarded({ path }: MethodDescriptor, forward: Forward, log?: Me
   });
 }
 
-/** A method with a stream of answers. */
+/** A server-streaming method. */
 export function relayed(
   method: MethodDescriptor,
   {
@@ -96,7 +96,7 @@ export function relayed(
 /** For a method of the client library whose messages stay encoded. */
 const opaqueCodec = { encode: (message: Buffer) => message, decode: (bytes: Buffer) => bytes };
 
-/** @throws {StatusError} in grpc-go's words, if the client's message cannot be read */
+/** @throws {StatusError} with grpc-go's message, if the client's message cannot be decoded */
 function converted(message: Buffer, conversion: Conversion): Buffer {
   try {
     return conversion.request(message);

@@ -144,7 +144,7 @@ function changesIn({ success, failure }: TxnRequest): Exclude<Change, "all"> {
   ]);
 }
 
-/** undefined for a message that the cluster will refuse */
+/** undefined for a message that the cluster will reject */
 export function decoded<Message>(bytes: Buffer, decode: (bytes: Buffer) => Message): Message | undefined {
   try {
     return decode(bytes);

@@ -26,8 +26,8 @@ interface Lease {
 }
 
 /**
- * Renews leases for all clients with the same credentials together. Each answer is to a renewal that began after the
- * request, so a lease that has been revoked is never reported as alive.
+ * Renews leases for all clients with the same credentials together. Each response belongs to a renewal that began after
+ * the request, so a lease that has been revoked is never reported as alive.
  */
 export class LeaseRenewals {
   readonly #deps: RenewalDeps;
@@ -37,7 +37,7 @@ export class LeaseRenewals {
     this.#deps = deps;
   }
 
-  /** The encoded answer. @throws {StatusError} */
+  /** Returns the encoded response. @throws {StatusError} */
   renew(leaseId: bigint, caller: Caller): Promise<Buffer> {
     const id = `${leaseId} ${caller.requiresLeader} ${caller.key}`;
     const lease = this.#leases.get(id) ?? { sentMs: Number.NEGATIVE_INFINITY, running: undefined, next: undefined };
@@ -74,7 +74,7 @@ export class LeaseRenewals {
     const message = LeaseKeepAliveRequest.encode(LeaseKeepAliveRequest.create({ id: leaseId }));
     const { metadata, requiresLeader } = caller;
     const options: CallOptions = { metadata, requiresLeader };
-    // The stream with one request and one answer looks like an ordinary call to the member.
+    // The stream with one request and one response looks like a unary call to the member.
     const running = cluster.forward(LeaseKeepAlive.path, message, options);
     lease.running = running;
     const end = (): void => {

@@ -57,7 +57,7 @@ export function respectingOwners(prefix: string, deps: LeasedKeysDeps): Forward 
   };
 }
 
-/** undefined: it writes nothing, or the cluster will refuse it */
+/** undefined: it writes nothing, or the cluster will reject it */
 function operationOf(path: string, message: Buffer): RequestOp | undefined {
   const fields = {
     ...(path === Put.path && { requestPut: decoded(message, Put.request.decode) }),
@@ -83,7 +83,7 @@ function nobodyOwns(keys: Keys): etcdserverpb.Compare {
   return Compare.create({ ...keys, ...facts });
 }
 
-/** The answer to the client's own request, with the header of the transaction around it. */
+/** The response to the client's own request, with the header of the transaction around it. */
 function responseOf({ header, responses }: etcdserverpb.TxnResponse): Buffer {
   const { responsePut, responseDeleteRange, responseTxn } = responses[0]!;
   if (responsePut !== undefined) return Put.response.encode({ ...responsePut, header });

@@ -30,7 +30,7 @@ interface MemberDeps {
   readonly logger: Logger;
 }
 
-/** Answers with the registered proxies, or else with this one. */
+/** Responds with the registered proxies, or else with this one. */
 export function memberListMethod(
   group: ProxyGroup,
   { forward, ...deps }: MemberDeps & { readonly forward: Forward },
@@ -75,12 +75,12 @@ function registeredIn(value: string): etcdserverpb.Member[] {
     const { name } = JSON.parse(String(metadata)) as Record<string, unknown>;
     return typeof address === "string" ? [memberOf(String(name), address)] : [];
   } catch {
-    // Somebody else's key.
+    // Not a proxy registration.
     return [];
   }
 }
 
-/** Keeps this proxy registered with a lease, so that its entry vanishes with it. */
+/** Keeps this proxy registered with a lease, so that its entry expires when the proxy dies. */
 export class Registration {
   readonly #group: ProxyGroup;
   readonly #deps: MemberDeps;

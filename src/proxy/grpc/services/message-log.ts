@@ -2,12 +2,12 @@ import type { Logger } from "../../../platform/base/index.ts";
 import { writeMessage } from "../../../wire/json/index.ts";
 import { type AnyCodec, type MethodDescriptor, ProtobufError } from "../../../wire/protobuf/index.ts";
 
-/** Longer messages are cut. */
+/** Longer messages are truncated. */
 const textCharsMax = 4_096;
 /** Messages with passwords and tokens. */
 const secretServices: ReadonlySet<string> = new Set(["etcdserverpb.Auth"]);
 
-/** --experimental-enable-grpc-logging: requests and answers of clients as JSON. */
+/** --experimental-enable-grpc-logging: requests and responses of clients as JSON. */
 export class MessageLog {
   readonly #logger: Logger;
 
@@ -21,7 +21,7 @@ export class MessageLog {
       const content = secretServices.has(method.service) ? "not shown" : textOf(codec, bytes);
       this.#logger.info(message, { method: method.path, bytes: bytes.length, content });
     };
-    return { request: log("client request", method.request), answer: log("answer to client", method.response) };
+    return { request: log("client request", method.request), answer: log("response to client", method.response) };
   }
 }
 

@@ -18,7 +18,7 @@ type RangeRequest = etcdserverpb.RangeRequest;
 type KeyValue = mvccpb.KeyValue;
 type Call = Parameters<Forward>[2];
 
-/** Asks the owner of a key to give it up. */
+/** Asks the owner of a key to release it. */
 export const revocation: Buffer = Buffer.from("REVOKE");
 
 const none = Buffer.alloc(0);
@@ -54,7 +54,7 @@ interface OwnedKeysDeps {
   readonly onHit: () => void;
 }
 
-/** Keys that this proxy owns: those that its clients read. A write gives the key up. */
+/** Keys that this proxy owns: those that its clients read. A write releases the key. */
 export class OwnedKeys {
   readonly #deps: OwnedKeysDeps;
   readonly #owners: Namespace;
@@ -64,7 +64,7 @@ export class OwnedKeys {
   readonly #keys = new Map<string, OwnedKey>();
   /** Keys being acquired, and whether their release has already been requested. */
   readonly #taking = new Map<string, boolean>();
-  /** When keys were given up; the oldest first. */
+  /** When keys were released; the oldest first. */
   readonly #freedAtMs = new Map<string, MonotonicMs>();
   #session: Session | undefined;
   #isStopped = false;
@@ -94,12 +94,12 @@ export class OwnedKeys {
       if (this.#isStopped) await this.#end(session);
       else clock.after(renewalMs, () => void this.#renew(session));
     } catch (error) {
-      logger.debug("owns no keys", { error: String(error) });
+      logger.debug("cannot start key leasing; retrying", { error: String(error) });
       if (!this.#isStopped) clock.after(renewalMs, () => void this.start());
     }
   }
 
-  /** Gives up all keys, if the cluster can be reached in time. */
+  /** Releases all keys, if the cluster can be reached in time. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     if (this.#session !== undefined) await this.#end(this.#session);
@@ -148,11 +148,11 @@ export class OwnedKeys {
       const kvs = read.map((kv) => ({ ...kv, key }));
       if (succeeded) this.#own(id, { revision: header!.revision, kvs }, session);
       else this.#noteFreed(id);
-      // The answer to an earlier attempt was lost.
+      // The response to an earlier attempt was lost.
       if (owner[0]?.lease === session.leaseId) void this.#free(id, owner[0].createRevision);
       return answerWith(header, kvs);
     } catch {
-      // A plain read can be repeated at another member.
+      // A plain read can be retried on another member.
       return undefined;
     } finally {
       this.#taking.delete(id);
@@ -217,7 +217,7 @@ export class OwnedKeys {
     }
   }
 
-  /** Frees keys that others want to write. */
+  /** Releases keys that others want to write. */
   async #listen(session: Session, startRevision: number): Promise<void> {
     const { logger, namespace } = this.#deps;
     const everything = this.#owners.watched({ key: none, rangeEnd: openEnd });
@@ -232,7 +232,7 @@ export class OwnedKeys {
         }
       }
     } catch (error) {
-      if (!signal.aborted) logger.warn("gives up its keys", { error: String(error) });
+      if (!signal.aborted) logger.warn("ownership watch failed; releasing all owned keys", { error: String(error) });
     }
     await this.#end(session);
   }

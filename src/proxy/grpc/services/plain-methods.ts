@@ -20,7 +20,8 @@ interface PlainDeps {
 }
 
 /**
- * The services of a cluster without a cache, a namespace or metrics: for programs that show them in another protocol.
+ * The services of a cluster without a cache, a namespace or metrics: for programs that expose them over another
+ * protocol.
  */
 export function plainMethods(deps: PlainDeps): ServerMethod[] {
   const { cluster, clock } = deps;

@@ -21,7 +21,7 @@ interface Keys {
 const openEnd = "\0";
 
 /**
- * Answers to serializable reads. An entry is dropped when the proxy sees a change of one of its keys, and after some
+ * Responses to serializable reads. An entry is dropped when the proxy sees a change of one of its keys, and after some
  * seconds, as it does not see all of them.
  */
 export class RangeCache {
@@ -42,7 +42,7 @@ export class RangeCache {
     return this.#entries.size;
   }
 
-  /** To be passed to `add` with the answer of a read that begins now. */
+  /** To be passed to `add` with the response to a read that begins now. */
   get changes(): number {
     return this.#changes;
   }
@@ -64,7 +64,7 @@ export class RangeCache {
       id,
       key: key.toString("latin1"),
       end: rangeEnd.length === 0 ? undefined : rangeEnd.toString("latin1"),
-      // The answer may be a small part of a large buffer.
+      // The response may be a small part of a large buffer.
       answer: Buffer.from(response),
       atMs: this.#clock.monotonicMs(),
     };

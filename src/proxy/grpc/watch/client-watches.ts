@@ -68,7 +68,7 @@ export class ClientWatches {
     call.onOver(() => this.#close());
   }
 
-  /** Answers the client's request for progress, unless it is behind. */
+  /** Responds to the client's progress request, unless it is behind. */
   onStreamProgress(response: Response): void {
     const revision = response.header?.revision ?? 0;
     const hub = this.#askedHub;
@@ -151,7 +151,7 @@ export class ClientWatches {
     first.hub?.requestProgress(this);
   }
 
-  /** Gives the watcher its ID. IDs of refused ones are not used up, as at a member. */
+  /** Gives the watcher its ID. Rejected watchers do not consume an ID, as at a member. */
   #admit(watcher: ClientWatcher, response: Response): Response {
     if (watcher.id !== 0n && this.#isTaken(watcher.id)) {
       watcher.hub?.remove(watcher);

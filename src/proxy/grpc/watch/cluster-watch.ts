@@ -4,7 +4,7 @@ import type { Delivery } from "./delivery.ts";
 
 type WatchResponse = etcdserverpb.WatchResponse;
 
-/** What a watch is about. Watches with the same ID get the same events. */
+/** The range and options of a watch. Watches with the same ID get the same events. */
 export interface WatchedRange {
   readonly id: string;
   readonly key: Buffer;
@@ -23,13 +23,13 @@ export interface Watcher {
   nextRevision: number;
   /** The watch at the cluster that it shares. */
   source: ClusterWatch | undefined;
-  /** The cluster accepts the watch or, if `answer.canceled`, refuses it. Also called when it resumes. */
+  /** The cluster accepts the watch or, if `response.canceled`, rejects it. Also called when it resumes. */
   onCreated(response: WatchResponse): void;
   /** False: the client is slow. The watcher then leaves the hub, and may be added again. */
   onEvents(delivery: Delivery): boolean;
   onProgress(response: WatchResponse): void;
   onCanceled(response: WatchResponse): void;
-  /** The watch cannot go on. */
+  /** The watch has failed permanently. */
   onLost(error: unknown): void;
 }
 

@@ -71,10 +71,10 @@ export class WatchHub {
   #open: OpenStream | undefined;
   #pauseMs: number = pauseMs.first;
   /**
-   * The token was renewed since the last accepted watch. Prevents endless retries if a member refuses every new token.
+   * The token was renewed since the last accepted watch. Prevents endless retries if a member rejects every new token.
    */
   #isTokenNew = false;
-  /** Members without a leader that were asked in a row. */
+  /** Consecutive attempts that reached a member without a leader. */
   #leaderless = 0;
   #joining: Timer | undefined;
 
@@ -119,7 +119,7 @@ export class WatchHub {
     else this.#end(source);
   }
 
-  /** Asks for the revision up to which all watches of the stream have their events. */
+  /** Requests the revision up to which all watches of the stream have their events. */
   requestProgress(asker: Progress): void {
     this.#askers.add(asker);
     this.#sendProgressRequest();
@@ -192,7 +192,7 @@ export class WatchHub {
     else if (response.watchId === noWatchId) this.#onStreamProgress(response);
     else {
       const watch = open.active.get(response.watchId);
-      // Late answers for a watch that has ended.
+      // Late responses for a watch that has ended.
       if (watch === undefined) return;
       if (response.canceled) this.#onCanceled(open, watch, response);
       else if (response.events.length > 0) this.#onEvents(watch, response);
@@ -237,7 +237,7 @@ export class WatchHub {
   }
 
   /**
-   * If a resumed watch is refused, the client must recreate it: its token may have been valid for the first stream
+   * If a resumed watch is rejected, the client must recreate it: its token may have been valid for the first stream
    * only.
    */
   #onRejected(watch: ClusterWatch, response: WatchResponse): void {

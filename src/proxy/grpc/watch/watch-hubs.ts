@@ -20,7 +20,7 @@ export class WatchHubs {
     this.#deps = { ...deps, shown };
   }
 
-  /** A hub that nobody else gets. */
+  /** Creates a hub that is not shared. */
   isolated(caller: Caller): WatchHub {
     return new WatchHub(caller, this.#deps, () => undefined);
   }

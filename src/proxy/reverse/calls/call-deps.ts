@@ -6,7 +6,7 @@ import type { ClientSession, MemberPool } from "../members/member-pool.ts";
 import type { ProxiedMethod } from "../methods.ts";
 import type { HeldBytes } from "./held-bytes.ts";
 
-/** What all calls share. */
+/** Dependencies shared by all calls. */
 export interface CallDeps {
   readonly clock: Clock;
   readonly pool: MemberPool;
@@ -43,7 +43,7 @@ export class MemberWait {
   readonly #stopWaiting: () => void;
   readonly #timer: Timer;
 
-  /** Calls `tryAgain` once there may be a member, or `giveUp` after some time. */
+  /** Calls `tryAgain` once there may be a member, or `onTimeout` after `leftMs`. */
   constructor(
     { clock, pool }: CallDeps,
     { tryAgain, giveUp, leftMs }: { tryAgain(): void; giveUp(): void; leftMs: number },
@@ -64,7 +64,7 @@ export class MemberWait {
   }
 }
 
-/** Why no member can serve, for clients. */
+/** The error message for clients when no member is available. */
 export function nobodyText({ pool }: CallDeps): string {
   const members = pool.upstreams.map(({ url, failure, fitness }) => {
     return `${url}: ${failure === "" ? fitness : failure}`;
@@ -76,9 +76,9 @@ export function isCrowded({ pool }: CallDeps): boolean {
   return pool.waitingCount >= callLimits.waitingMax;
 }
 
-export const crowdedText = "etcdproxy: too many requests wait for a member";
+export const crowdedText = "etcdproxy: too many requests are waiting for a member";
 export const lostText = "etcdproxy: the connection to the member was lost";
 export const unfinishedText = "etcdproxy: too many unfinished messages on this connection";
-export const heldText = "etcdproxy: too many clients do not read their responses";
+export const heldText = "etcdproxy: too many clients are not reading their responses";
 /** etcd's v2 proxy returns HTTP 501 here, which corresponds to gRPC's UNIMPLEMENTED. */
 export const readonlyText = "etcdproxy: this proxy is read-only (--proxy=readonly)";

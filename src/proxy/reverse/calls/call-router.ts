@@ -20,7 +20,7 @@ import { WatchRelay } from "./watch-relay.ts";
 
 interface RouterOptions extends CallDeps {
   readonly headers: HeaderForwarder;
-  /** Writes are refused. */
+  /** Writes are rejected. */
   readonly isReadonly: boolean;
   /** Requests that are not gRPC. */
   readonly onPlainRequest: RequestHandler["onRequest"];
@@ -88,7 +88,7 @@ export class CallRouter implements RequestHandler {
       return { kind: "refused", code: StatusCode.failedPrecondition, message: loopText };
     }
     if (head.method !== "POST") {
-      // In grpc-go's words. Members reset such streams, and close a connection with too many resets, which other
+      // The message is grpc-go's. Members reset such streams, and close a connection with too many resets, which other
       // clients share.
       const message = `http2Server.operateHeaders parsed a :method field: ${head.method} which should be POST`;
       return { kind: "refused", code: StatusCode.internal, message };

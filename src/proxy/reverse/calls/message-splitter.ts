@@ -6,7 +6,7 @@ export const prefixBytes = 5;
 export interface MessageSink {
   /** One message with its prefix: `bytes[start..end)`, which never changes. */
   onMessage(bytes: Buffer, start: number, end: number): void;
-  /** A piece of a message that is too long to be followed. The first one begins with its prefix. */
+  /** A piece of a message that is too long to be tracked. The first one begins with its prefix. */
   onPiece(bytes: Buffer, start: number, end: number): void;
 }
 

@@ -104,7 +104,7 @@ export abstract class Relay<Stay extends MemberStay<ClientSide>> implements Stre
   /** Sends the request to a member, or waits for one. */
   protected abstract send(): void;
 
-  /** After this time the client gets UNAVAILABLE, and tries again by itself. */
+  /** After this time the client gets UNAVAILABLE, and retries on its own. */
   protected waitForMember(leftMs: number): void {
     if (isCrowded(this.deps)) {
       this.fail(StatusCode.resourceExhausted, crowdedText);
@@ -125,7 +125,7 @@ interface ClientSide {
   fail(code: StatusCode, message: string): void;
 }
 
-/** The request at one member. */
+/** One attempt of a request: its stream to one member. */
 export abstract class MemberStay<Owner extends ClientSide> implements ResponseReceiver {
   member!: Http2Stream;
   readonly upstream: Upstream;

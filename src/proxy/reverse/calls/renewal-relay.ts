@@ -4,7 +4,7 @@ import { prefixBytes } from "./message-splitter.ts";
 import { type StreamFollower, StreamRelay } from "./stream-relay.ts";
 
 /**
- * Members answer lease renewals in order, and a renewal may be repeated: those without an answer are sent to the next
+ * Members respond to lease renewals in order, and renewals are idempotent: pending ones are resent to the next
  * member.
  */
 class Renewals implements StreamFollower {

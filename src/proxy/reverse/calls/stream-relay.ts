@@ -17,7 +17,7 @@ export interface StreamFollower {
    * member.
    */
   answered(bytes: Buffer, start: number, end: number): "pass" | "drop" | "broken";
-  /** Part of a message that is too long to be followed. */
+  /** Part of a message that is too long to be tracked. */
   missed(): void;
   /** Messages, with prefixes, that bring another member to the same point; undefined if that is impossible. */
   restore(): readonly Buffer[] | undefined;

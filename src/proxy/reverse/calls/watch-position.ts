@@ -15,7 +15,7 @@ export interface WatchResponse {
   readonly watchId: number;
   readonly isCreated: boolean;
   readonly isCanceled: boolean;
-  /** The response goes on in the next message. */
+  /** The response continues in the next message. */
   readonly isFragment: boolean;
   /** Revision of the last event; 0 without events. */
   readonly lastRevision: number;
@@ -58,7 +58,7 @@ export function readWatchQuestion(bytes: Buffer, start: number, end: number): Wa
   return question;
 }
 
-/** The value of a varint field; the last one counts. */
+/** The value of a varint field; the last occurrence wins. */
 function numberIn(message: Buffer, number: number): number {
   const reader = new Reader(message);
   let value = 0;
@@ -125,7 +125,7 @@ function field(number: number, value: number): Buffer {
   return bytes;
 }
 
-/** The same watch from `startRevision` on, with its ID. In protobuf the last value of a field counts. */
+/** The same watch from `startRevision` on, with its ID. In protobuf the last value of a field wins. */
 export function createAgain(body: Buffer, startRevision: number, watchId: number): Buffer {
   return question(1, Buffer.concat([body, field(3, startRevision), field(7, watchId)]));
 }

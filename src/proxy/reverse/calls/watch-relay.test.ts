@@ -27,7 +27,7 @@ class Stream {
     return this.watchers.answered(bytes, 0, bytes.length);
   }
 
-  /** What another member is asked; undefined: the stream cannot go on. */
+  /** The requests sent to the next member; undefined: the stream cannot resume. */
   restored(): etcdserverpb.WatchRequest[] | undefined {
     return this.watchers.restore()?.map((framed) => WatchRequest.decode(framed.subarray(prefixBytes)));
   }
@@ -36,7 +36,7 @@ class Stream {
 const eventAt = (modRevision: number) =>
   Event.create({ kv: KeyValue.create({ key: Buffer.from("key"), modRevision }) });
 
-test("a watcher goes on after its last event, with its options and its ID", () => {
+test("a watcher resumes after its last event, with its options and its ID", () => {
   const stream = new Stream();
   stream.create({ prevKv: true });
   stream.create({ key: Buffer.from("other"), startRevision: 4n });
@@ -48,7 +48,7 @@ test("a watcher goes on after its last event, with its options and its ID", () =
   assert.deepEqual([second!.watchId, second!.startRevision, second!.key.toString()], [1n, 9n, "other"]);
 });
 
-test("the client does not hear that its watchers were created again", () => {
+test("recreating watchers is invisible to the client", () => {
   const stream = new Stream();
   stream.create();
   stream.answer({ created: true });
@@ -59,7 +59,7 @@ test("the client does not hear that its watchers were created again", () => {
   assert.equal(stream.restored()!.length, 2);
 });
 
-test("a member that gives a watcher another ID, or refuses it, ends the stream", () => {
+test("a member that gives a watcher another ID, or rejects it, ends the stream", () => {
   for (const fields of [{ watchId: 5n }, { canceled: true }]) {
     const stream = new Stream();
     stream.create();
@@ -69,7 +69,7 @@ test("a member that gives a watcher another ID, or refuses it, ends the stream",
   }
 });
 
-test("a stream does not go on in the middle of a fragmented response", () => {
+test("a stream does not resume in the middle of a fragmented response", () => {
   const stream = new Stream();
   stream.create({ fragment: true });
   stream.answer({ created: true });
@@ -79,7 +79,7 @@ test("a stream does not go on in the middle of a fragmented response", () => {
   assert.equal(stream.restored()?.[0]?.createRequest?.startRevision, 12n);
 });
 
-test("canceled watchers do not come back, and a cancellation without an answer is sent again", () => {
+test("canceled watchers are not recreated, and an unconfirmed cancellation is resent", () => {
   const stream = new Stream();
   for (const watchId of [0n, 1n]) {
     stream.create();
@@ -96,7 +96,7 @@ test("canceled watchers do not come back, and a cancellation without an answer i
   assert.equal(restored[1]!.cancelRequest?.watchId, 1n);
 });
 
-test("an idle watcher keeps up, and the client does not hear of it", () => {
+test("an idle watcher's position advances without notifying the client", () => {
   const stream = new Stream();
   assert.equal(stream.watchers.askProgress(), undefined);
   stream.create();
@@ -106,16 +106,16 @@ test("an idle watcher keeps up, and the client does not hear of it", () => {
     return stream.answer({ watchId: -1n }, revision);
   };
   assert.equal(progress(100), "drop");
-  // The second one proves the first.
+  // The second notification confirms the first.
   assert.equal(progress(200), "drop");
   assert.equal(stream.restored()?.[0]?.createRequest?.startRevision, 101n);
   stream.answer({ created: true });
-  // Another member begins anew.
+  // Confirmation starts over on another member.
   assert.equal(progress(150), "drop");
   assert.equal(stream.restored()?.[0]?.createRequest?.startRevision, 101n);
 });
 
-test("a client that asks for progress gets one answer, even if the proxy has asked too", () => {
+test("a client's progress request gets one response, even if the proxy sent its own", () => {
   const stream = new Stream();
   stream.create();
   stream.answer({ created: true });

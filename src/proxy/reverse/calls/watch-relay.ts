@@ -85,7 +85,7 @@ export class Watchers implements StreamFollower {
     if (!this.#isFollowed) return undefined;
     const watchers = [...this.#watchers].sort(([one], [other]) => one - other);
     if (watchers.some(([, { isMidResponse }]) => isMidResponse)) return undefined;
-    // One answer will do for all.
+    // One response satisfies all pending progress requests.
     this.#progressAsked = Math.min(this.#progressAsked, 1);
     this.#progressRevision = 0;
     this.#isOwnAsked = false;

@@ -1,10 +1,10 @@
 import type { OutgoingHttpHeaders } from "node:http";
 import { viaField } from "../calls/headers.ts";
 
-/** Fields about one connection (RFC 9110 section 7.6.1), which a proxy does not pass on. */
+/** Hop-by-hop headers (RFC 9110 section 7.6.1), which a proxy does not pass on. */
 const hopFields = new Set([
   "connection",
-  // Already answered by this proxy.
+  // Already handled by this proxy.
   "expect",
   "keep-alive",
   "proxy-authenticate",

@@ -1,4 +1,4 @@
-// What members get is one request, whatever the client wrote; and what may be repeated is.
+// Members receive exactly one request, however the client framed it. Only reads are retried.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { Agent, createServer, type IncomingMessage, type RequestListener } from "node:http";
@@ -23,7 +23,7 @@ async function listen(t: TestContext, server: ReturnType<typeof createServer>): 
   return (server.address() as AddressInfo).port;
 }
 
-/** A proxy in front of these members, each a function that answers. @returns the proxy's port */
+/** A proxy in front of these members, each given as a request handler. @returns the proxy's port */
 async function serve(t: TestContext, ...members: RequestListener[]): Promise<number> {
   const upstreams = await Promise.all(
     members.map(async (member) => {
@@ -87,7 +87,7 @@ test("a body is never read as another request", async (t) => {
   assert.deepEqual(seen, expected);
 });
 
-test("reads go to another member if the first one breaks off, writes do not", async (t) => {
+test("reads are retried on another member if the connection breaks; writes are not", async (t) => {
   let writes = 0;
   const broken: RequestListener = (incoming) => {
     if (incoming.method !== "GET") writes++;
@@ -101,7 +101,7 @@ test("reads go to another member if the first one breaks off, writes do not", as
   assert.equal(writes, 1);
 });
 
-test("a request shows where it came from", async (t) => {
+test("a forwarded request carries X-Forwarded-For and Via", async (t) => {
   const port = await serve(t, ({ headers }, outgoing) => void outgoing.end(JSON.stringify(headers)));
   const request = "GET / HTTP/1.1\r\nHost: me\r\nConnection: close, X-Hop\r\nX-Hop: 1\r\n\r\n";
   const [, body = ""] = (await exchange(port, request)).split("\r\n\r\n");

@@ -12,7 +12,7 @@ import { callLimits, httpLimits } from "../limits.ts";
 import type { ClientSession, MemberPool } from "../members/member-pool.ts";
 import type { Upstream } from "../upstream/upstream.ts";
 
-/** A request on its way to a member, whichever HTTP version it came by. */
+/** A request on its way to a member, received over any HTTP version. */
 interface ForwardedRequest {
   readonly method: string;
   /** Path and query as the client wrote them. */
@@ -31,7 +31,7 @@ interface ForwardedRequest {
 /** How a member is reached over HTTP/1.1. */
 export interface WayToMember {
   readonly agent: Agent;
-  /** What has to be in the Host header. undefined: what the client wrote. */
+  /** Overrides the Host header. undefined: keep the client's. */
   readonly host: string | undefined;
 }
 
@@ -43,7 +43,7 @@ interface HttpForwarderOptions {
   readonly readTimeoutMs: number;
 }
 
-/** No member can take the request. */
+/** No member is available for the request. */
 export class NoMemberError extends Error {
   override readonly name = "NoMemberError";
 }
@@ -106,7 +106,7 @@ export class HttpForwarder {
     outgoing.once("close", () => upstream.onFailure.delete(lose));
     if (readTimeoutMs > 0) {
       outgoing.setTimeout(readTimeoutMs, () => {
-        outgoing.destroy(new Error(`no answer within ${readTimeoutMs} ms`));
+        outgoing.destroy(new Error(`no response within ${readTimeoutMs} ms`));
       });
     }
     return outgoing;

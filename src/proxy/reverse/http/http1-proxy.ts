@@ -26,7 +26,7 @@ export class Http1Proxy extends Server {
       connectionsCheckingInterval: checkMs,
       // Streaming clients may send for as long as they like.
       requestTimeout: 0,
-      // After any other upgrade the proxy could not know what passes. Such a request is served as an ordinary one.
+      // After any other upgrade the proxy could not inspect the traffic. Such a request is served as an ordinary one.
       shouldUpgradeCallback: (incoming) => incoming.method === "GET" && isWebsocket(incoming),
     });
     this.#proxy = proxy;
@@ -70,7 +70,7 @@ export class Http1Proxy extends Server {
       [...fields].flatMap(([name, values]) => values.flatMap((value) => [name, value])),
     );
     outgoing.flushHeaders();
-    // A response that breaks off must not look complete.
+    // A truncated response must not look complete.
     response.on("error", () => outgoing.destroy());
     response.on("aborted", () => outgoing.destroy());
     response.pipe(outgoing);

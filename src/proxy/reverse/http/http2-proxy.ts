@@ -68,7 +68,7 @@ async function serve({ proxy, stream, head, isLast, body, outlet }: Exchange): P
     outlet.finish();
   } catch (error) {
     if (error !== response.errored && !outlet.isLost) throw error;
-    // The member's response broke off, and must not look complete.
+    // The member's response was truncated, and must not look complete.
     stream.reset(ErrorCode.internalError);
   }
 }

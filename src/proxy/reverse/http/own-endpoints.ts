@@ -1,4 +1,5 @@
-// What the proxy answers itself: its health and metrics, and the members it uses. Everything else goes to a member.
+// Endpoints that the proxy serves itself: its health and metrics, and the members it uses. Everything else goes to a
+// member.
 import {
   type HttpEndpoints,
   type HttpRequest,
@@ -21,7 +22,7 @@ export function isOwnPath(path: string): boolean {
   return Object.hasOwn(endpoints, path);
 }
 
-/** The answer at one of the proxy's own paths. */
+/** The response for one of the proxy's own paths. */
 export async function ownResponse(request: Asked, source: OwnSource): Promise<HttpResponse> {
   if (request.method !== "GET" && request.method !== "HEAD") return methodNotAllowed("GET");
   return endpoints[request.path as keyof typeof endpoints](source, request);

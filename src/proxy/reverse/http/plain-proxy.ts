@@ -18,7 +18,7 @@ import { type HttpForwarder, NoMemberError } from "./http-forwarder.ts";
 import { isOwnPath, type OwnSource, ownResponse } from "./own-endpoints.ts";
 import { isReadRequest } from "./read-requests.ts";
 
-/** A plain HTTP request, whichever version it came by. */
+/** A plain HTTP request, received over any HTTP version. */
 interface PlainRequest {
   readonly method: string;
   readonly target: RequestTarget;
@@ -35,7 +35,7 @@ interface PlainRequest {
 }
 
 export interface ProxyAccess extends Pick<AccessRules, "hosts"> {
-  /** undefined: what the members allow. */
+  /** undefined: the members' CORS settings apply. */
   readonly corsOrigins: readonly string[] | undefined;
 }
 
@@ -56,7 +56,7 @@ type PlainResponse =
       readonly fields: ReadonlyMap<string, readonly string[]>;
     };
 
-/** Decides about plain HTTP requests: answered here, refused, or sent to a member. */
+/** Routes plain HTTP requests: serves them locally, rejects them, or forwards them to a member. */
 export class PlainProxy {
   readonly #options: PlainProxyOptions;
 
@@ -137,7 +137,7 @@ export class PlainProxy {
     if (access.corsOrigins !== undefined && method === "OPTIONS") return allowedResponse;
     const via = fields.find(([name]) => name.toLowerCase() === viaField)?.[1];
     if (headers.isLoop(via)) return textResponse(508, `${loopText}\n`);
-    // The answer of etcd's v2 proxy, which has no body.
+    // The response of etcd's v2 proxy, which has no body.
     if (isReadonly && !isReadRequest({ method, path: target.path, isWebsocket })) {
       return { status: 501, headers: {}, body: "" };
     }

@@ -17,9 +17,9 @@ interface FollowerDeps {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly via: string;
-  /** @throws {Error} while the name server or discovery service is unavailable */
+  /** @throws {Error} while DNS or the discovery service is unavailable */
   findSeeds(): Promise<Seeds>;
-  /** Asks at a peer URL. */
+  /** Requests the member list from a peer URL. */
   askPeer(url: string): Promise<ListedCluster>;
   save(known: KnownCluster): Promise<void>;
   readonly refreshIntervalMs: number;
@@ -30,7 +30,7 @@ const searchMs = 1_000;
 
 /**
  * Keeps the pool in sync with the cluster's membership. The first response binds the proxy to that cluster permanently:
- * members of other clusters are never used, whatever settings, name servers or members report later.
+ * members of other clusters are never used, whatever settings, DNS or members report later.
  */
 export class ClusterFollower {
   readonly #deps: FollowerDeps;
@@ -154,7 +154,7 @@ export class ClusterFollower {
     const known = knownFrom(cluster);
     if (isSame(known, this.#known)) return;
     this.#known = known;
-    this.#deps.logger.info("the cluster's members", {
+    this.#deps.logger.info("updated the member list", {
       "cluster-id": idText(cluster.clusterId),
       "client-urls": known.clientUrls,
       "peer-urls": known.peerUrls,
@@ -182,7 +182,7 @@ export class ClusterFollower {
     const text = error instanceof Error ? error.message : String(error);
     if (text === this.#failure) return;
     this.#failure = text;
-    this.#deps.logger.warn("cannot learn the cluster's members", { from: where, error: text });
+    this.#deps.logger.warn("cannot fetch the member list", { from: where, error: text });
   }
 }
 

@@ -22,7 +22,7 @@ test("the file of upstream etcd's v2 proxy is read", () => {
   });
 });
 
-test("anything else is refused", () => {
+test("anything else is rejected", () => {
   for (const text of ["", "7", '{"PeerURLs":[1]}', '{"PeerURLs":["x"]}', '{"ClusterID":"xyz"}']) {
     assert.throws(() => decodeKnownCluster(text), text);
   }

@@ -17,7 +17,7 @@ export interface ListedCluster {
   readonly members: readonly ListedMember[];
 }
 
-/** What a proxy remembers over a restart. */
+/** The state that a proxy persists across restarts. */
 export interface KnownCluster {
   /** undefined: written by upstream etcd. */
   readonly clusterId: bigint | undefined;
@@ -41,17 +41,17 @@ export function encodeKnownCluster({ clusterId, peerUrls, clientUrls }: KnownClu
 /** @throws {Error} if it is not such a file */
 export function decodeKnownCluster(text: string): KnownCluster {
   const parsed: unknown = JSON.parse(text);
-  if (typeof parsed !== "object" || parsed === null) throw new Error("it holds no JSON object");
+  if (typeof parsed !== "object" || parsed === null) throw new Error("expected a JSON object");
   const id: unknown = Reflect.get(parsed, "ClusterID");
   const clusterId = typeof id === "string" ? idFromText(id) : undefined;
-  if (id !== undefined && clusterId === undefined) throw new Error("ClusterID is no hex number");
+  if (id !== undefined && clusterId === undefined) throw new Error("ClusterID is not a hexadecimal number");
   return { clusterId, peerUrls: urls(parsed, "PeerURLs"), clientUrls: urls(parsed, "ClientURLs") };
 }
 
 function urls(object: object, name: string): readonly string[] {
   const value: unknown = Reflect.get(object, name) ?? [];
   if (!Array.isArray(value) || !value.every((url) => typeof url === "string" && URL.canParse(url))) {
-    throw new Error(`${name} is no list of URLs`);
+    throw new Error(`${name} is not a list of URLs`);
   }
   return value;
 }

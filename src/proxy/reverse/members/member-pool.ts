@@ -16,7 +16,7 @@ interface PoolOptions extends UpstreamDeps {
   changed(): void;
 }
 
-/** The members, connected and watched. */
+/** The members, with their connections and health probes. */
 export class MemberPool {
   readonly #options: PoolOptions;
   #upstreams: readonly Upstream[] = [];
@@ -67,7 +67,7 @@ export class MemberPool {
     return session.upstream;
   }
 
-  /** Whether a stream would be better off at another member than this one. */
+  /** Whether a healthy member other than this one is available. */
   hasBetterThan(upstream: Upstream): boolean {
     return this.#upstreams.some((other) => other !== upstream && other.fitness === "fit");
   }

@@ -4,7 +4,7 @@ import { choose, type Health, judge } from "./classify-health.ts";
 
 const report = { leader: 1n, memberId: 2n, isLearner: false, committed: 100, applied: 100 };
 
-test("a member is judged by its leader and its progress", () => {
+test("a member's health depends on its leader and its progress", () => {
   assert.equal(judge(report, 100), "fit");
   assert.equal(judge({ ...report, leader: 0n }, 100), "leaderless");
   assert.equal(judge({ ...report, isLearner: true }, 100), "unfit");
@@ -15,7 +15,7 @@ test("a member is judged by its leader and its progress", () => {
 
 const member = (fitness: Health, openStreams = 0) => ({ fitness, openStreams });
 
-test("the fittest member with the fewest streams is chosen", () => {
+test("the healthiest member with the fewest streams is chosen", () => {
   const members = [member("leaderless"), member("fit", 3), member("fit", 2), member("behind")];
   assert.equal(choose(members, 0), members[2]);
   assert.equal(choose([member("unfit")], 0), undefined);
@@ -23,7 +23,7 @@ test("the fittest member with the fewest streams is chosen", () => {
   assert.deepEqual(choose([member("unfit"), member("leaderless", 9)], 1), member("leaderless", 9));
 });
 
-test("equal members take turns", () => {
+test("equal members are chosen round-robin", () => {
   const members = [member("fit"), member("fit"), member("fit")];
   const chosen = [0, 1, 2, 3].map((turn) => members.indexOf(choose(members, turn)!));
   assert.deepEqual(chosen, [0, 1, 2, 0]);

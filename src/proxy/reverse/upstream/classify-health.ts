@@ -1,7 +1,7 @@
 // Which members can serve, from what they report about themselves.
 import { upstreamLimits } from "../limits.ts";
 
-/** A member's answer to a Status request. */
+/** A member's response to a Status request. */
 interface MemberReport {
   /** 0 if the member knows no leader. */
   readonly leader: bigint;
@@ -18,7 +18,7 @@ interface MemberReport {
  */
 export type Health = "fit" | "behind" | "leaderless" | "unfit";
 
-/** @param expected - Log index that the cluster had reached before the member was asked. */
+/** @param expected - Log index that the cluster had reached before the member was probed. */
 export function judge(report: MemberReport, expected: number): Health {
   if (report.isLearner) return "unfit";
   if (report.leader === 0n) return "leaderless";
@@ -33,7 +33,7 @@ interface Candidate {
   readonly openStreams: number;
 }
 
-/** Picks the fittest candidate, then the one with the fewest streams. Ties are broken round-robin. */
+/** Picks the healthiest candidate, then the one with the fewest streams. Ties are broken round-robin. */
 export function choose<C extends Candidate>(candidates: readonly C[], turn: number): C | undefined {
   let best: C | undefined;
   for (let n = 0; n < candidates.length; n++) {

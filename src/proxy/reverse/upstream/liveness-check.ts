@@ -5,7 +5,7 @@ import { upstreamLimits } from "../limits.ts";
 interface Patience {
   /** How long a member may accept no data; 0: no timeout. */
   readonly writeTimeoutMs: number;
-  /** How long a member may send nothing, although it is asked every second; 0: the default. */
+  /** How long a member may send nothing, although it is probed every second; 0: the default. */
   readonly readTimeoutMs: number;
 }
 

@@ -1,4 +1,4 @@
-// When a member is tried again, on virtual time.
+// Redial timing, on a virtual clock.
 import assert from "node:assert/strict";
 import { type Duplex, duplexPair } from "node:stream";
 import { test } from "node:test";
@@ -35,7 +35,7 @@ function setUp(dialled?: Duplex) {
   return { clock, dials, upstream };
 }
 
-test("a member that failed is left alone for a while", async () => {
+test("a failed member is not redialled until the failure wait has passed", async () => {
   const { clock, dials, upstream } = setUp();
   await settled();
   assert.equal(upstream.failure, "http://a:1 is not there");
@@ -48,7 +48,7 @@ test("a member that failed is left alone for a while", async () => {
   assert.equal(upstream.failure, "http://b:1 is not there");
 });
 
-test("it is tried sooner if nobody else is left, however often that is asked for", async () => {
+test("it is redialled sooner if no other member is left, however often that is requested", async () => {
   const { clock, dials, upstream } = setUp();
   await settled();
   for (let ms = 0; ms < upstreamLimits.redialMs; ms += 10) {
@@ -59,7 +59,7 @@ test("it is tried sooner if nobody else is left, however often that is asked for
   assert.equal(dials.length, 2);
 });
 
-test("a process that accepts connections and says nothing counts as failed", async () => {
+test("a process that accepts connections but never responds counts as failed", async () => {
   const [near, far] = duplexPair();
   far.resume();
   const { clock, upstream } = setUp(near);

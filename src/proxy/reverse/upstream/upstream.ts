@@ -10,7 +10,7 @@ import { ask, RejectionError } from "./own-call.ts";
 const { Status } = services["etcdserverpb.Maintenance"];
 const { StatusRequest } = etcdserverpb;
 
-/** The answer to a request that has passed this proxy before. */
+/** The error for a forwarding loop. The Status probe matches this text. */
 export const loopText = "etcdproxy: the request has come back to this proxy";
 
 /** A stream that can continue at another member. */
@@ -25,7 +25,7 @@ export interface UpstreamDeps {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly onInternalError?: OnInternalError;
-  /** Connects to a client URL, with TLS if its scheme asks for it. */
+  /** Connects to a client URL, with TLS if its scheme requires it. */
   dial(url: string): Promise<Duplex>;
   /** The value of `via` for this proxy's own requests. */
   readonly via: string;
@@ -60,7 +60,7 @@ export class Upstream {
   readonly urls: readonly string[];
   /** Streams open on this member. */
   readonly movables = new Set<Movable>();
-  /** Called with the reason when the member is given up, although its connections may be open. */
+  /** Called with the reason when the member is marked as failed, although its connections may be open. */
   readonly onFailure = new Set<(reason: string) => void>();
   readonly #deps: UpstreamDeps;
   readonly #events: UpstreamEvents;
@@ -158,7 +158,7 @@ export class Upstream {
     this.#isStopped = true;
     this.#dialTimer?.cancel();
     this.#probeTimer?.cancel();
-    for (const connection of [...this.#connections]) connection.destroy("the proxy stops");
+    for (const connection of [...this.#connections]) connection.destroy("the proxy is shutting down");
   }
 
   #dial(): void {
@@ -180,7 +180,7 @@ export class Upstream {
     );
   }
 
-  /** The kernel accepts connections even for a process that hangs, so the server's SETTINGS count. */
+  /** The kernel accepts connections even for a process that hangs, so wait for the server's SETTINGS frame. */
   #greet(socket: Duplex, attempt: DialAttempt): void {
     const connection: Http2ClientConnection = new Http2ClientConnection(socket, {
       clock: this.#deps.clock,
@@ -266,7 +266,7 @@ export class Upstream {
       const facts = { committed: response.raftIndex, applied: response.raftAppliedIndex };
       this.#judged(judge({ ...report, ...facts }, expected));
     } catch (error) {
-      // A refusal shows that the member is alive, although it withholds its status.
+      // An error response shows that the member is alive, although it withholds its status.
       if (!(error instanceof RejectionError)) return;
       if (error.message === loopText) this.failed("it leads back to this proxy");
       else this.#judged(error.code === StatusCode.unavailable ? "leaderless" : "fit");
