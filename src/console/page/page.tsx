@@ -1,4 +1,4 @@
-// The frame of all views: navigation, language, colours, login, connection and short messages.
+// The app shell: navigation, language, theme, login, connection status and notifications.
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { ConsoleHost } from "../contract.ts";
 import { AccessView } from "./access/access-view.tsx";
@@ -20,7 +20,7 @@ const languages = { en: english, zh: chinese } as const;
 type Language = keyof typeof languages;
 const themes = ["auto", "light", "dark"] as const;
 
-/** A login ends with the browser's tab. */
+/** A login lasts until the browser tab is closed. */
 const tokenId = "etcd-console-token";
 const userId = "etcd-console-user";
 
@@ -150,7 +150,7 @@ const unknownHost: ConsoleHost = {
   unanswered: {},
 };
 
-/** Commands are for the user who has logged in here. */
+/** Displayed commands run as the logged-in user. */
 function asUser(host: ConsoleHost, user: string | undefined): ConsoleHost {
   return user === undefined ? host : { ...host, command: `${host.command} --user=${quoted(user)}` };
 }

@@ -1,4 +1,4 @@
-// Goal: with users in the cluster, everybody logs in, sees what he may see, and learns why he may not do the rest.
+// Goal: with authentication enabled, users log in, see what they have access to, and learn why the rest is denied.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runCommand } from "../../support/command.ts";
@@ -36,37 +36,37 @@ async function logIn(name: string, password = "secret"): Promise<void> {
   await page.getByRole("dialog").getByRole("button", { name: "Log in" }).click();
 }
 
-test("a reader logs in, sees his keys alone, and may not write", async () => {
+test("a reader logs in, sees only permitted keys, and cannot write", async () => {
   const { page } = shared;
   await shared.open("/keys");
   await logIn("reader", "wrong");
-  await page.getByText("The server refuses: authentication failed").waitFor();
+  await page.getByText("Request failed: authentication failed").waitFor();
   await logIn("reader");
-  await page.getByText("Your account may read these keys:").waitFor();
+  await page.getByText("You have read access to these keys:").waitFor();
   await shared.item("/team/").click();
   await shared.item("a").click();
   assert.equal(await page.getByRole("treeitem", { name: "/secret" }).count(), 0);
   await shared.button("Edit").click();
   await page.locator(".cm-content").fill("changed");
-  await shared.button("Review the change").click();
+  await shared.button("Review change").click();
   await shared.button("Save").click();
-  await page.getByText("Your account may not do this.").waitFor();
-  await shared.button("Back to the editor").click();
+  await page.getByText("Permission denied.").waitFor();
+  await shared.button("Back to editor").click();
   await page.locator(".cm-content", { hasText: "changed" }).waitFor();
   await shared.button("Discard").click();
 });
 
-test("a reader sees his own account", async () => {
+test("a reader sees only their own account", async () => {
   const { page } = shared;
   await shared.open("/access");
-  await page.getByText("Your account sees only itself and its roles.").waitFor();
-  await page.getByText("Users with the role root may change them.").waitFor();
+  await page.getByText("You can view only your own account and roles.").waitFor();
+  await page.getByText("Changing them requires the root role.").waitFor();
   assert.equal(await shared.button("New user …").count(), 0);
   await page.getByLabel("Key", { exact: true }).fill("/secret");
-  await page.getByText("No: none of the user's roles allows it.").waitFor();
+  await page.getByText("Denied: none of the user's roles grants this permission.").waitFor();
 });
 
-test("root asks what somebody may do, and reads the reason", async () => {
+test("root checks a user's permissions and sees the reason", async () => {
   const { page } = shared;
   await shared.open("/access");
   await shared.button("Log out").click();
@@ -74,12 +74,12 @@ test("root asks what somebody may do, and reads the reason", async () => {
   await page.getByRole("row", { name: "reader team" }).waitFor();
   await page.getByRole("combobox", { name: "User" }).fill("reader");
   await page.getByLabel("Key", { exact: true }).fill("/team/a");
-  await page.getByText("the role team may read /team/…").waitFor();
-  await page.getByRole("radio", { name: "all keys beginning with" }).check();
-  await page.getByLabel("Beginning", { exact: true }).fill("/t");
-  await page.getByText("No: from /t on, no role allows it.").waitFor();
+  await page.getByText("role team grants read /team/…").waitFor();
+  await page.getByRole("radio", { name: "keys with prefix" }).check();
+  await page.getByLabel("Prefix", { exact: true }).fill("/t");
+  await page.getByText("Denied: no role grants access starting at /t.").waitFor();
   await page.getByRole("radio", { name: "write" }).check();
-  await page.getByText("No: none of the user's roles allows it.").waitFor();
+  await page.getByText("Denied: none of the user's roles grants this permission.").waitFor();
 });
 
 /** The row of a user or role. */
@@ -89,7 +89,7 @@ function rowOf(name: string) {
   return page.getByRole("row").filter({ has: head });
 }
 
-/** Opens the change of a row, and makes it after a look at the command. */
+/** Opens a row's action, checks the displayed command, and confirms. */
 async function change(name: string, label: string | RegExp, [confirm, command]: [string, RegExp]) {
   await rowOf(name).getByRole("button", { name: label }).click();
   await confirmChange(confirm, command);
@@ -97,7 +97,7 @@ async function change(name: string, label: string | RegExp, [confirm, command]: 
 
 async function confirmChange(confirm: string, command: RegExp): Promise<void> {
   const { page } = shared;
-  // Another one may follow at once: a login.
+  // The login dialog may open immediately after this one.
   const dialog = page.getByRole("dialog").filter({ has: page.locator(".command") });
   assert.match((await dialog.locator(".command code").textContent())!, command);
   await dialog.getByRole("button", { name: confirm, exact: true }).click();
@@ -107,9 +107,9 @@ async function confirmChange(confirm: string, command: RegExp): Promise<void> {
 async function typePassword(password: string): Promise<void> {
   const { page } = shared;
   await page.getByLabel("New password").fill(password);
-  await page.getByLabel("The same again").fill(`${password}x`);
-  await page.getByText("The passwords are different").waitFor();
-  await page.getByLabel("The same again").fill(password);
+  await page.getByLabel("Confirm password").fill(`${password}x`);
+  await page.getByText("The passwords do not match").waitFor();
+  await page.getByLabel("Confirm password").fill(password);
 }
 
 test("by keyboard alone, root creates a role and grants it a permission", async () => {
@@ -120,7 +120,7 @@ test("by keyboard alone, root creates a role and grants it a permission", async 
   await keyboard.type("ops");
   await keyboard.press("Enter");
   await rowOf("ops").waitFor();
-  await rowOf("ops").getByRole("button", { name: "Grant a permission …" }).press("Enter");
+  await rowOf("ops").getByRole("button", { name: "Grant permission …" }).press("Enter");
   await page.locator("dialog select:focus").waitFor();
   await keyboard.type("read and write");
   await keyboard.press("Tab");
@@ -138,12 +138,12 @@ test("root creates a user, who may then do what the role allows", async () => {
   await page.getByRole("dialog").getByLabel("Name").fill("ann");
   await typePassword("first");
   await confirmChange("Create", / --user=root user add ann$/);
-  await change("ann", "Grant a role …", ["Grant", / user grant-role ann ops$/]);
+  await change("ann", "Grant role …", ["Grant", / user grant-role ann ops$/]);
   const { token } = await logInAs("first");
   await ask(member.endpoint, "kv/put", { key: toBase64("/ops/a") }, token);
   await rowOf("ann").getByRole("button", { name: "Set password …" }).click();
   await typePassword("second");
-  await confirmChange("Set the password", / user passwd ann$/);
+  await confirmChange("Set password", / user passwd ann$/);
   await logInAs("second");
   await change("ops", /^Revoke/, ["Revoke", / role revoke-permission --prefix ops \/ops\/$/]);
   await rowOf("ops").getByText("/ops/").waitFor({ state: "detached" });
@@ -154,14 +154,14 @@ test("root creates a user, who may then do what the role allows", async () => {
   await rowOf("ops").waitFor({ state: "detached" });
 });
 
-test("root stays while authentication needs it, and loses its rights only elsewhere", async () => {
+test("root cannot be deleted while authentication is enabled, and a revoked role takes effect", async () => {
   const { page, member } = shared;
   const dialog = page.getByRole("dialog");
   await rowOf("root").getByRole("button", { name: "Delete …" }).first().click();
-  await dialog.getByText("Disable it before you change that.").waitFor();
+  await dialog.getByText("Disable authentication first.").waitFor();
   assert.ok(await dialog.getByRole("button", { name: "Delete", exact: true }).isDisabled());
   await page.keyboard.press("Escape");
-  // Somebody takes the rights of a user whose page is open.
+  // Revoke the role of a user whose page is open.
   const login = { name: "root", password: "secret" };
   const { token } = await ask<{ token: string }>(member.endpoint, "auth/authenticate", login);
   const asRoot = (path: string, request: object) => ask(member.endpoint, path, request, token);
@@ -173,7 +173,7 @@ test("root stays while authentication needs it, and loses its rights only elsewh
   await shared.button("New role …").click();
   await dialog.getByLabel("Name").fill("mine");
   await dialog.getByRole("button", { name: "Create" }).click();
-  await dialog.getByText("Your account may not do this.").waitFor();
+  await dialog.getByText("Permission denied.").waitFor();
   await page.keyboard.press("Escape");
   await shared.button("Log out").click();
   await logIn("root");
@@ -183,27 +183,27 @@ test("authentication is disabled, and enabled again with a new user root", async
   const { page } = shared;
   await shared.button("Disable …").click();
   await confirmChange("Disable", / auth disable$/);
-  await page.getByText("Authentication is off").waitFor();
+  await page.getByText("Authentication is disabled").waitFor();
   await rowOf("root").getByRole("button", { name: "Delete …" }).first().click();
   await confirmChange("Delete", / user delete root$/);
   await shared.button("Enable …").click();
   await typePassword("new");
   await confirmChange("Enable", / user add root\n.* user grant-role root root\n.* auth enable$/);
   await logIn("root", "new");
-  await page.getByText("Authentication is on").waitFor();
+  await page.getByText("Authentication is enabled").waitFor();
   assert.deepEqual(shared.faults, []);
 });
 
-test("the commands do what the page says", async () => {
+test("the displayed commands have the described effect", async () => {
   const { page } = shared;
   const [program, ...first] = ownCommand("etcdctl");
-  await rowOf("team").getByRole("button", { name: "Grant a permission …" }).click();
+  await rowOf("team").getByRole("button", { name: "Grant permission …" }).click();
   const dialog = page.getByRole("dialog");
   const granted: readonly (readonly [keys: string, fields: readonly string[], shown: string])[] = [
-    ["one key", ["it's"], "write it's"],
-    ["all keys beginning with", ["-x"], "write -x…"],
-    ["all keys from one up to another", ["b", "d e"], "write b up to d e"],
-    ["all keys from one up to another", ["q", ""], "write q and all after it"],
+    ["single key", ["it's"], "write it's"],
+    ["keys with prefix", ["-x"], "write -x…"],
+    ["key range", ["b", "d e"], "write b up to d e"],
+    ["key range", ["q", ""], "write q and all later keys"],
     ["all keys", [], "write all keys"],
   ];
   await dialog.getByLabel("Access").selectOption("write");

@@ -1,4 +1,4 @@
-// Goal: every view can be used with a screen reader, in both languages and colours, and by a page of at most 300 kB.
+// Goal: every view can be used with a screen reader, in both languages and themes, and the page is at most 300 kB.
 import assert from "node:assert/strict";
 import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { createRequire } from "node:module";
@@ -30,7 +30,7 @@ const axe = createRequire(import.meta.url).resolve("axe-core/axe.min.js");
 
 async function findBarriers(): Promise<readonly string[]> {
   const { page } = shared;
-  // As a tool of the browser: the page's policy lets no other script in.
+  // Injected through DevTools: the page's CSP blocks other scripts.
   await page.evaluate(await readFile(axe, "utf8"));
   const { violations } = await page.evaluate<{ violations: readonly Violation[] }>(
     "axe.run({ runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'best-practice'] })",
@@ -51,7 +51,7 @@ const addresses = [
 ];
 
 for (const theme of ["light", "dark"] as const) {
-  test(`no view has a barrier for screen readers or weak eyes, in ${theme} colours`, async () => {
+  test(`no view has accessibility violations in the ${theme} theme`, async () => {
     const { page } = shared;
     const found: string[] = [];
     await page.emulateMedia({ colorScheme: theme });
@@ -65,7 +65,7 @@ for (const theme of ["light", "dark"] as const) {
   });
 }
 
-test("the page speaks Chinese, and remembers it", async () => {
+test("the page switches to Chinese and remembers the choice", async () => {
   const { page } = shared;
   await shared.open("/keys/key/%2Fapp%2Fmode");
   await page.getByLabel("Language").selectOption("zh");
@@ -76,7 +76,7 @@ test("the page speaks Chinese, and remembers it", async () => {
   await page.getByLabel("Language").selectOption("en");
 });
 
-test("on a narrow screen the key takes the place of the tree, and gives it back", async () => {
+test("on a narrow screen the key pane replaces the tree, and a link leads back", async () => {
   const { page } = shared;
   await page.setViewportSize({ width: 390, height: 800 });
   await shared.open("/keys/key/%2Fapp%2Fmode");
@@ -89,7 +89,7 @@ test("on a narrow screen the key takes the place of the tree, and gives it back"
   assert.deepEqual(shared.faults, []);
 });
 
-test("a member serves the same page, with changes as they come", async () => {
+test("a member serves the same page, with live updates", async () => {
   const { page, member } = shared;
   await page.setViewportSize({ width: 1280, height: 800 });
   await page.goto(`http://${member.endpoint}/console/#/keys/key/%2Fapp%2Fmode`);
@@ -101,7 +101,7 @@ test("a member serves the same page, with changes as they come", async () => {
   assert.deepEqual(shared.faults, []);
 });
 
-test("the whole page has at most 300 kB when it is packed", async () => {
+test("the whole page is at most 300 kB when gzipped", async () => {
   const folder = await mkdtemp(join(tmpdir(), "console-size-"));
   try {
     await bundleConsolePage(folder);

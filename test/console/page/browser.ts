@@ -1,4 +1,4 @@
-// Debian's Chromium, which shows nothing but the pages of the tests.
+// Debian's Chromium, which loads only the test pages.
 // @weight core
 import { existsSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";

@@ -1,4 +1,4 @@
-// Goal: operators see leases, locks and members, and change them only after a look at the command that does the same.
+// Goal: operators see leases, locks and members, and change them only after seeing the equivalent command.
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -22,7 +22,7 @@ async function leased(key: string, value: string): Promise<string> {
   return hex;
 }
 
-test("leases show what hangs on them; locks and elections, who holds and who waits", async () => {
+test("leases show their attached keys; locks and elections show the holder and waiters", async () => {
   const { page } = shared;
   const holder = await leased("/locks/job/LEASE", "host-1");
   const waiting = await leased("/locks/job/LEASE", "host-2");
@@ -31,8 +31,8 @@ test("leases show what hangs on them; locks and elections, who holds and who wai
   const lock = page.getByRole("region", { name: "/locks/job/" });
   await lock.getByText(holder).waitFor();
   const text = (await lock.textContent()) ?? "";
-  assert.ok(text.indexOf(holder) < text.indexOf("Waits"), text);
-  assert.ok(text.indexOf(waiting) > text.indexOf("Waits"), text);
+  assert.ok(text.indexOf(holder) < text.indexOf("Waiting"), text);
+  assert.ok(text.indexOf(waiting) > text.indexOf("Waiting"), text);
   const row = page.getByRole("row", { name: alive });
   assert.match((await row.textContent()) ?? "", /(49|50) min.*\/alive\/host-3/);
   await row.getByRole("button", { name: "Revoke …" }).click();
@@ -46,10 +46,10 @@ test("a member is added as a learner, and removed, each after its command was sh
   const { page } = shared;
   await shared.open("/cluster");
   await page.getByRole("row", { name: /leader/ }).waitFor();
-  await shared.button("Add a member …").click();
+  await shared.button("Add member …").click();
   await page.getByLabel("Name").fill("new one");
   await page.getByLabel("Peer URLs").fill("nonsense");
-  await page.getByText("Want URLs such as").waitFor();
+  await page.getByText("Expected URLs such as").waitFor();
   const peerUrl = `http://${await freeAddress()}`;
   await page.getByLabel("Peer URLs").fill(peerUrl);
   await page.getByText(`member add 'new one' --peer-urls=${peerUrl} --learner`).waitFor();
@@ -57,7 +57,7 @@ test("a member is added as a learner, and removed, each after its command was sh
   await page.getByText("Start the new member with --initial-cluster-state=existing").waitFor();
   await page.keyboard.press("Escape");
   const row = page.getByRole("row", { name: new RegExp(peerUrl) });
-  await row.getByText("no answer").waitFor();
+  await row.locator(".badge", { hasText: "no response" }).waitFor();
   await row.getByRole("button", { name: "Remove …" }).click();
   await page.getByText(/member remove [0-9a-f]+$/).waitFor();
   await shared.button("Remove").click();
@@ -74,14 +74,14 @@ test("a member is defragmented, and alarms are shown and disarmed", async () => 
   const { members } = await ask<{ members: { ID: string }[] }>(member.endpoint, "cluster/member/list", {});
   const alarm = { action: "ACTIVATE", memberID: members[0]!.ID, alarm: "NOSPACE" };
   await ask(member.endpoint, "maintenance/alarm", alarm);
-  await page.getByText("Alarm NOSPACE at default").first().waitFor();
+  await page.getByText("Alarm NOSPACE on default").first().waitFor();
   await shared.button("Disarm …").click();
   await page.getByText("alarm disarm").waitFor();
   await shared.button("Disarm").click();
   await page.getByText("No alarms.").waitFor();
 });
 
-test("findings, certificates and backups are there, or the reason why not", async () => {
+test("findings, certificates and backups are shown, or the reason they are unavailable", async () => {
   const { page } = shared;
   await shared.open("/cluster");
   for (const name of ["Findings", "Certificates", "Backups"]) {

@@ -1,5 +1,4 @@
-// Goal: whoever works with keys by mouse and by keyboard finds them among 100,000, changes them safely, and gets them
-// back.
+// Goal: with mouse or keyboard, users find keys among 100,000, change them safely, and restore them.
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
@@ -81,12 +80,12 @@ test("the tree opens at once among 100,000 keys, and reads only what is on the s
   assert.ok(answered < 100_000, `${answered} bytes for a screen`);
 });
 
-test("a list without a separator goes on as it is scrolled", async () => {
+test("a list without a separator loads more rows on scrolling", async () => {
   await shared.open("/keys");
   await shared.page.getByLabel("Separator").fill("");
   await shared.item("/many/00/000").waitFor();
   await scrollTo(() => shared.item("/many/00/400").isVisible());
-  assert.ok((await shared.page.getByRole("treeitem").count()) < 100, "rows off the screen are not there");
+  assert.ok((await shared.page.getByRole("treeitem").count()) < 100, "off-screen rows are not rendered");
   await shared.page.getByLabel("Separator").fill(".");
   await shared.item("+dotted.").waitFor();
   await shared.page.getByLabel("Separator").fill("/");
@@ -123,33 +122,33 @@ test("the keyboard is enough to find a key, edit and save it", async () => {
   assert.equal(await storedValue("/app/mode"), "live");
 });
 
-test("JSON that was stored packed is spread for reading, and packed again without a digit lost", async () => {
+test("compact JSON is pretty-printed for editing, and compacted again without losing digits", async () => {
   await shared.open(keyAddress("/app/limits.json"));
   await shared.button("Edit").click();
   await shared.page.locator(".cm-line", { hasText: '"cpu": 2,' }).click();
   await shared.page.keyboard.press("End");
   await shared.page.keyboard.press("ArrowLeft");
   await shared.page.keyboard.type("4");
-  await shared.button("Review the change").click();
+  await shared.button("Review change").click();
   await shared.button("Save").click();
   await shared.notice("Saved.").waitFor();
   assert.equal(await storedValue("/app/limits.json"), '{"cpu":24,"big":12345678901234567890}');
 });
 
-test("YAML tells its mistakes, and hexadecimal digits change bytes", async () => {
+test("YAML syntax errors are reported, and bytes can be edited as hex", async () => {
   await shared.open(keyAddress("/app/rules.yaml"));
   await shared.button("Edit").click();
   await editor().fill("rules: [");
-  await shared.page.getByText("Can be saved, but:").waitFor();
+  await shared.page.getByText("Syntax error (you can still save):").waitFor();
   await shared.button("Discard").click();
   await shared.open(keyAddress("\\xff\\x00\\x01"));
   await shared.page.getByText("01 02 fe").waitFor();
   await shared.button("Edit").click();
   await editor().fill("01 0");
-  await shared.page.getByText("Want pairs of the digits").waitFor();
-  assert.ok(await shared.button("Review the change").isDisabled());
+  await shared.page.getByText("Invalid hex; expected pairs of digits").waitFor();
+  assert.ok(await shared.button("Review change").isDisabled());
   await editor().fill("ff");
-  await shared.button("Review the change").click();
+  await shared.button("Review change").click();
   await shared.button("Save").click();
   await shared.notice("Saved.").waitFor();
   const key = Buffer.from([0xff, 0x00, 0x01]).toString("base64");
@@ -157,30 +156,30 @@ test("YAML tells its mistakes, and hexadecimal digits change bytes", async () =>
   assert.equal(response.kvs[0]!.value, "/w==");
 });
 
-test("nobody overwrites what somebody else has written meanwhile", async () => {
+test("a concurrent change is not silently overwritten", async () => {
   await putAll(shared.member.endpoint, [["/app/shared", "one\ntwo"]]);
   await shared.open(keyAddress("/app/shared"));
   await shared.button("Edit").click();
   await editor().fill("one\nmine");
   await putAll(shared.member.endpoint, [["/app/shared", "theirs\ntwo"]]);
-  await shared.page.getByText("Somebody changed this key while you were editing").waitFor();
+  await shared.page.getByText("This key was modified while you were editing").waitFor();
   assert.equal(await storedValue("/app/shared"), "theirs\ntwo");
-  await shared.button("Go on with my text").click();
+  await shared.button("Keep my edits").click();
   await editor().fill("theirs\nmine");
-  await shared.button("Review the change").click();
+  await shared.button("Review change").click();
   await shared.button("Save").click();
   await shared.notice("Saved.").waitFor();
   assert.equal(await storedValue("/app/shared"), "theirs\nmine");
 });
 
-test("the history shows what each version changed, lives before a deletion too, and restores one", async () => {
+test("the history shows each version's diff, includes versions before a deletion, and restores one", async () => {
   const key = toBase64("/app/past");
   for (const value of ["first", "second"]) await putAll(shared.member.endpoint, [["/app/past", value]]);
   await ask(shared.member.endpoint, "kv/deleterange", { key });
   await putAll(shared.member.endpoint, [["/app/past", "third"]]);
   await shared.open(keyAddress("/app/past"));
   await shared.page.getByRole("radio", { name: "History" }).check();
-  await shared.button("Look for versions before a deletion").click();
+  await shared.button("Find versions before deletion").click();
   const versions = shared.page.getByRole("list", { name: "Versions" }).getByRole("listitem");
   await versions.nth(3).waitFor();
   assert.equal(await versions.count(), 4);
@@ -189,38 +188,38 @@ test("the history shows what each version changed, lives before a deletion too, 
   await shared.page.locator(".line.removed", { hasText: "first" }).waitFor();
   await shared.page.locator(".line.added", { hasText: "second" }).waitFor();
   await shared.button("Restore this value").click();
-  await shared.notice("The old value is back.").waitFor();
+  await shared.notice("Value restored.").waitFor();
   assert.equal(await storedValue("/app/past"), "second");
 });
 
-test("a search finds beginnings at once, and any text in steps that can be stopped", async () => {
+test("a search finds prefixes immediately, and substrings in a scan that can be stopped", async () => {
   await shared.open("/keys");
   const field = shared.page.getByLabel("Find keys");
   await field.fill("/many/77/12");
   await shared.item("/many/77/129").waitFor();
   await field.fill("99/99");
-  await shared.button("Search everywhere").click();
+  await shared.button("Search all keys").click();
   await shared.page.getByText("10 keys found.").waitFor();
   await shared.item("/many/99/999").waitFor();
   await field.fill("value 31415");
-  await shared.page.getByLabel("in values too").check();
-  await shared.button("Search everywhere").click();
+  await shared.page.getByLabel("Include values").check();
+  await shared.button("Search all keys").click();
   await shared.item("/many/31/415").waitFor();
   await field.fill("nowhere");
-  // The search waits for an answer that comes only after it was stopped.
+  // The search waits for a response that arrives only after it was stopped.
   const { promise: isStopped, resolve: stopped } = Promise.withResolvers<void>();
   await shared.page.route("**/kv/range", async (route) => {
     await isStopped;
     await route.continue().catch(() => {});
   });
-  await shared.button("Search everywhere").click();
+  await shared.button("Search all keys").click();
   await shared.button("Stop").click();
   await shared.page.getByText("Nothing found before the search stopped").waitFor();
   stopped();
   await shared.page.unrouteAll({ behavior: "wait" });
 });
 
-test("1,200 keys are copied in parts, renamed, deleted at once, and brought back", async () => {
+test("1,200 keys are copied in batches, renamed, deleted atomically, and restored", async () => {
   await putAll(
     shared.member.endpoint,
     Array.from({ length: 1200 }, (_, n) => [`/set/${n}`, String(n)]),
@@ -228,7 +227,7 @@ test("1,200 keys are copied in parts, renamed, deleted at once, and brought back
   await shared.open("/keys/prefix/%2Fset%2F");
   await shared.page.getByText("1,200 keys").first().waitFor();
   await shared.button("Copy …").click();
-  await shared.page.getByLabel("New beginning").fill("/copy/");
+  await shared.page.getByLabel("New prefix").fill("/copy/");
   await shared.button("Preview").click();
   await shared.page.getByText("1,200 keys will be created").waitFor();
   assert.equal(await count("/copy/"), 0);
@@ -237,7 +236,7 @@ test("1,200 keys are copied in parts, renamed, deleted at once, and brought back
   assert.equal(await count("/copy/"), 1200);
 
   await shared.button("Rename …").click();
-  await shared.page.getByLabel("New beginning").fill("/moved/");
+  await shared.page.getByLabel("New prefix").fill("/moved/");
   await shared.button("Preview").click();
   await shared.button("Rename").click();
   await shared.page.getByRole("heading", { name: "/moved/" }).waitFor();
@@ -262,7 +261,7 @@ test("a key that is renamed keeps its lease, and nothing is overwritten", async 
   await shared.button("Rename …").click();
   await shared.page.getByLabel("New name").fill("/one/taken");
   await shared.button("Preview").click();
-  await shared.page.getByText("1 key there has another value").waitFor();
+  await shared.page.getByText("1 key exists with a different value").waitFor();
   assert.ok(await shared.button("Rename").isDisabled());
   await shared.page.getByLabel("Overwrite 1 key").waitFor();
   await shared.page.getByLabel("New name").fill("/one/new");
@@ -276,7 +275,7 @@ test("a key that is renamed keeps its lease, and nothing is overwritten", async 
   assert.equal(await storedValue("/one/taken"), "other");
 });
 
-test("a deleted prefix comes back from the past, and what is newer stays", async () => {
+test("a deleted prefix is restored from an earlier revision, and newer keys are kept", async () => {
   await putAll(shared.member.endpoint, [
     ["/lost/a", "1"],
     ["/lost/b", "2"],
@@ -284,17 +283,17 @@ test("a deleted prefix comes back from the past, and what is newer stays", async
   await ask(shared.member.endpoint, "kv/deleterange", { key: toBase64("/lost/"), range_end: toBase64("/lost0") });
   await putAll(shared.member.endpoint, [["/lost/b", "newer"]]);
   await shared.open("/keys/prefix/%2Flost%2F");
-  await shared.button("Go back in time …").click();
+  await shared.button("Restore …").click();
   await shared.page.getByRole("button", { name: /2 keys: \/lost\/a/ }).click();
   await shared.button("Preview").click();
   await shared.page.getByText("1 key will be created").waitFor();
-  await shared.page.getByText("1 key there has another value").waitFor();
+  await shared.page.getByText("1 key exists with a different value").waitFor();
   await shared.button("Restore").click();
   await shared.page.getByText("1 key written.").waitFor();
   assert.deepEqual([await storedValue("/lost/a"), await storedValue("/lost/b")], ["1", "newer"]);
 });
 
-test("an export can be imported elsewhere, after a look at what it overwrites", async () => {
+test("an export can be imported elsewhere, after a preview of what it overwrites", async () => {
   await putAll(shared.member.endpoint, [
     ["/out/a", "1"],
     [Buffer.from("/out/\xff", "latin1"), Buffer.from([0xfe])],
@@ -310,9 +309,9 @@ test("an export can be imported elsewhere, after a look at what it overwrites", 
   await shared.button("Import …").click();
   const file = shared.page.getByLabel("File");
   await file.setInputFiles({ name: "a.json", mimeType: "application/json", buffer: Buffer.from("{") });
-  await shared.page.getByText("The file is no JSON").waitFor();
+  await shared.page.getByText("The file is not valid JSON").waitFor();
   await file.setInputFiles({ name: "b.json", mimeType: "application/json", buffer: Buffer.from(text) });
-  await shared.page.getByLabel("Import below").fill("/in/");
+  await shared.page.getByLabel("Destination prefix").fill("/in/");
   await shared.button("Preview").click();
   await shared.page.getByText("1 key will be created").waitFor();
   await shared.page.getByLabel("Overwrite 1 key").check();
@@ -324,37 +323,37 @@ test("an export can be imported elsewhere, after a look at what it overwrites", 
 test("a new key may have any bytes, and one that exists is not overwritten", async () => {
   await shared.open("/keys");
   await shared.button("New key").click();
-  await shared.page.getByLabel("Name of the key").fill("/new/\\q");
-  await shared.page.getByText("Want an escape such as").waitFor();
-  await shared.page.getByLabel("Name of the key").fill("/new/\\x00");
-  await shared.button("Write its value").click();
-  await shared.button("Create it").click();
+  await shared.page.getByLabel("Key name").fill("/new/\\q");
+  await shared.page.getByText("Invalid escape sequence").waitFor();
+  await shared.page.getByLabel("Key name").fill("/new/\\x00");
+  await shared.button("Continue").click();
+  await shared.button("Create key").click();
   await editor().fill("fresh");
-  await shared.button("Review the change").click();
+  await shared.button("Review change").click();
   await shared.button("Save").click();
   await shared.notice("Saved.").waitFor();
   assert.equal(await storedValue("/new/\0"), "fresh");
   await shared.item("/new/").waitFor();
 });
 
-test("an object of Kubernetes reads as YAML, and cannot be broken here", async () => {
+test("a Kubernetes object is shown as read-only YAML", async () => {
   await shared.open(keyAddress("/registry/deployments/shop/web"));
   await shared.page.locator(".cm-line", { hasText: "image: registry.example/web:1.4.2" }).waitFor();
   assert.equal(await shared.button("Edit").count(), 0);
 });
 
-test("what users stored never becomes markup", async () => {
+test("stored data is never rendered as markup", async () => {
   await shared.open(keyAddress("/evil/<img src=x onerror=alert(1)>"));
   await shared.page.getByRole("heading", { name: "<img src=x onerror=alert(1)>" }).waitFor();
   await editor().getByText("<script>alert(1)</script>").waitFor();
   assert.equal(await shared.page.locator("a[href^=javascript], main img, main script").count(), 0);
 });
 
-test("changes appear as they come", async () => {
+test("changes appear live", async () => {
   await shared.open("/changes/prefix/%2Flive%2F");
   await shared.page.getByText("Watching: /live/").waitFor();
-  await shared.page.getByText("Nothing has changed yet").waitFor();
-  // A watch that has just begun tells what comes after its beginning: write until it does.
+  await shared.page.getByText("No changes yet").waitFor();
+  // A watch reports only events after it is established, so write until one appears.
   const row = shared.page.getByRole("row", { name: /\/live\/a/ });
   for (let n = 0; !(await row.first().isVisible()); n++) {
     await putAll(shared.member.endpoint, [["/live/a", `value ${n}`]]);
@@ -367,22 +366,22 @@ test("changes appear as they come", async () => {
   await shared.page.locator(".line.added", { hasText: "<b>bold</b>" }).waitFor();
 });
 
-test("a lost connection is told, keeps what was typed, and comes back by itself", async () => {
+test("a lost connection is reported, keeps unsaved edits, and recovers automatically", async () => {
   await shared.open(keyAddress("/app/mode"));
   await shared.button("Edit").click();
   await editor().fill("typed before the loss");
   const { port } = new URL(shared.served.url);
   await shared.served.stop();
-  await shared.page.getByText("The connection is lost.").waitFor();
-  await shared.button("Review the change").click();
+  await shared.page.getByText("Connection lost.").waitFor();
+  await shared.button("Review change").click();
   await shared.button("Save").click();
-  await shared.page.getByText("No answer came.").first().waitFor();
+  await shared.page.getByText("No response from the server.").first().waitFor();
   await putAll(shared.member.endpoint, [["/app/mode", "written meanwhile"]]);
   shared.served = await ServedPage.start(shared.member.endpoint, [`--port=${port}`]);
-  await shared.page.getByText("The connection is lost.").waitFor({ state: "detached" });
-  await shared.page.getByText("Somebody changed this key while you were editing").waitFor();
-  await shared.button("Go on with my text").click();
-  await shared.button("Review the change").click();
+  await shared.page.getByText("Connection lost.").waitFor({ state: "detached" });
+  await shared.page.getByText("This key was modified while you were editing").waitFor();
+  await shared.button("Keep my edits").click();
+  await shared.button("Review change").click();
   await shared.button("Save").click();
   await shared.notice("Saved.").waitFor();
   assert.equal(await storedValue("/app/mode"), "typed before the loss");

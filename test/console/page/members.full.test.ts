@@ -1,5 +1,5 @@
-// Goal: operators of a cluster see which member leads, which is away, and move the leader and promote learners from the
-// page.
+// Goal: operators of a cluster see which member leads, which is unreachable, and move the leader and promote learners
+// from the page.
 import { test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { usePage } from "./page-test.ts";
@@ -32,7 +32,7 @@ test("the leader moves to another member", async () => {
   await row.getByText("leader", { exact: true }).waitFor();
 });
 
-test("a learner gets its vote, and a member that is away is shown as such", async () => {
+test("a learner is promoted, and an unreachable member is shown as such", async () => {
   const learner = await cluster.add({ kind: "ours", name: "three" }, { learner: true });
   await cluster.hasCaughtUp(learner);
   await shared.open("/cluster");
@@ -42,5 +42,5 @@ test("a learner gets its vote, and a member that is away is shown as such", asyn
   await shared.button("Promote").click();
   await row.getByText("follower", { exact: true }).waitFor();
   await learner.kill();
-  await row.getByText("no answer").waitFor();
+  await row.locator(".badge", { hasText: "no response" }).waitFor();
 });

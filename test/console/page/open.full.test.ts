@@ -1,4 +1,4 @@
-// What `etcdctl console --open` passes to a browser leads to the page, without the password form.
+// The URL that `etcdctl console --open` passes to a browser leads to the page, without the password form.
 import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// What the tests of the page share: one member, one console and one browser for each file.
+// The fixture of the browser tests: one member, one console and one browser for each file.
 import { after, before, beforeEach, type TestContext } from "node:test";
 import type { Locator, Page } from "playwright-core";
 import { skipOutsideCi } from "../../support/skip.ts";
@@ -10,7 +10,7 @@ const actionMs = 30_000;
 
 /** A member or a cluster. */
 interface Backing {
-  /** Of `--endpoints`. */
+  /** The value for `--endpoints`. */
   readonly endpoint: string;
   stop(): Promise<void>;
 }
@@ -23,7 +23,7 @@ export class PageTest {
   /** Exceptions in the page, and dialogs that stored text has opened. */
   readonly faults: string[] = [];
 
-  /** @param address behind the `#` */
+  /** @param address the URL fragment, after the `#` */
   async open(address: string): Promise<void> {
     await this.page.unrouteAll();
     await this.page.goto("about:blank");
@@ -47,7 +47,7 @@ export class PageTest {
     this.page.setDefaultTimeout(actionMs);
     this.page.on("pageerror", (error) => this.faults.push(String(error.stack)));
     this.page.on("dialog", (dialog) => {
-      // A test that leaves the page with an open draft is asked for it.
+      // Leaving the page with an unsaved draft opens a confirmation dialog.
       if (dialog.type() !== "beforeunload") this.faults.push(`dialog: ${dialog.message()}`);
       dialog.accept();
     });
@@ -58,7 +58,7 @@ interface PageTestOptions {
   /** @default one member */
   readonly start?: () => Promise<Backing>;
   readonly consoleArgs?: readonly string[];
-  /** Data to begin with. */
+  /** Writes the initial data. */
   readonly prepare?: (member: Backing) => Promise<void>;
 }
 

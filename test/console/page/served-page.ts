@@ -1,4 +1,4 @@
-// A member of its own, and the console that `etcdctl console` serves for it.
+// A dedicated member, and the console that `etcdctl console` serves for it.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
@@ -28,7 +28,7 @@ export class ServedPage {
       const [url] = /https?:\S+/.exec(line) ?? [];
       if (url !== undefined) return new ServedPage(url, process);
     }
-    throw new Error("etcdctl console ended before it served the page");
+    throw new Error("etcdctl console exited before it served the page");
   }
 
   async stop(): Promise<void> {
@@ -38,7 +38,7 @@ export class ServedPage {
   }
 }
 
-/** Asks the API as JSON. */
+/** Calls the JSON gateway. */
 export async function ask<T = unknown>(endpoint: string, path: string, request: object, token?: string): Promise<T> {
   const response = await fetch(`http://${endpoint}/v3/${path}`, {
     method: "POST",

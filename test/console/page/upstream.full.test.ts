@@ -1,4 +1,4 @@
-// Goal: the page does its work at upstream etcd too, whose transactions are small and whose watches tell less.
+// Goal: the page also works with upstream etcd, whose transactions are small and whose watches report less.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { usePage } from "./page-test.ts";
@@ -17,25 +17,25 @@ const shared = usePage({
   },
 });
 
-test("a prefix is renamed in parts, deleted at once, and found again by its deletion", async () => {
+test("a prefix is renamed in batches, deleted atomically, and restored from its deletion", async () => {
   const { page } = shared;
   await shared.open("/keys/prefix/%2Fset%2F");
   await shared.button("Rename …").click();
-  await page.getByLabel("New beginning").fill("/moved/");
+  await page.getByLabel("New prefix").fill("/moved/");
   await shared.button("Preview").click();
   await shared.button("Rename").click();
   await page.getByRole("heading", { name: "/moved/" }).waitFor();
   await shared.button("Delete …").click();
   await shared.button("Delete 150 keys").click();
   await shared.notice("150 keys deleted.").waitFor();
-  await shared.button("Go back in time …").click();
+  await shared.button("Restore …").click();
   await page.getByRole("button", { name: /150 keys: \/moved\// }).click();
   await shared.button("Preview").click();
   await shared.button("Restore").click();
   await page.getByText("150 keys written.").waitFor();
 });
 
-test("a key that is gone shows its history", async () => {
+test("a deleted key shows its history", async () => {
   await shared.open("/keys/key/%2Fpast");
   await shared.page.getByRole("radio", { name: "History" }).check();
   const versions = shared.page.getByRole("list", { name: "Versions" }).getByRole("listitem");
@@ -48,12 +48,12 @@ test("authentication is enabled with a new user root, who then logs in", async (
   await shared.open("/access");
   await shared.button("Enable …").click();
   await page.getByLabel("New password").fill("secret");
-  await page.getByLabel("The same again").fill("secret");
+  await page.getByLabel("Confirm password").fill("secret");
   await shared.button("Enable").click();
   await page.getByLabel("Name").fill("root");
   await page.getByLabel("Password").fill("secret");
   await page.getByRole("dialog").getByRole("button", { name: "Log in" }).click();
-  await page.getByText("Authentication is on").waitFor();
+  await page.getByText("Authentication is enabled").waitFor();
   await page.getByRole("rowheader", { name: "root" }).first().waitFor();
   assert.deepEqual(shared.faults, []);
 });

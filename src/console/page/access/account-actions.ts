@@ -16,7 +16,7 @@ export interface AccountContext {
   readonly accounts: Accounts;
 }
 
-/** One call of the API, and what follows "etcdctl" in the command for it. */
+/** One API call, and the arguments of the equivalent etcdctl command. */
 interface Step {
   readonly path: string;
   readonly request: object;
@@ -48,7 +48,7 @@ function actionOf(steps: readonly Step[], described: Described, context: Account
   };
 }
 
-/** etcd refuses changes that would leave authentication enabled without the root user. */
+/** etcd rejects changes that would leave authentication enabled without the root user. */
 function keepingRoot(isAboutRoot: boolean, { t, accounts }: AccountContext): string | undefined {
   return isAboutRoot && accounts.isAuthEnabled ? t.rootMustStay : undefined;
 }
@@ -61,7 +61,7 @@ interface NewUser {
 
 function addUserStep({ name, password }: NewUser): Step {
   const options = { no_password: password === undefined };
-  // etcdctl takes what follows a colon as the password.
+  // etcdctl parses the text after a colon as the password.
   const isSplit = password !== undefined && name.includes(":");
   return {
     path: "user/add",
@@ -240,7 +240,7 @@ export function revokePermission({ role, permission }: RolePermission, context: 
   return actionOf([step], described, context);
 }
 
-/** What authentication lacks before it can be enabled. */
+/** The missing prerequisite for enabling authentication, if any. */
 export function missingForAuth({ users }: Accounts): "rootUser" | "rootRole" | undefined {
   const root = users.find(({ name }) => name === "root");
   if (root === undefined) return "rootUser";

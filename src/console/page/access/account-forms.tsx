@@ -124,7 +124,7 @@ function SetPasswordForm({ context, user: { name }, ...dialog }: AccountFormProp
   );
 }
 
-/** The role root can be granted before it exists. */
+/** The root role can be granted before it exists. */
 export function grantableRoles({ roles }: User, accounts: Accounts): readonly string[] {
   const names = new Set([...accounts.roles.map(({ name }) => name), "root"]);
   return [...names].filter((name) => !roles.includes(name));

@@ -1,4 +1,4 @@
-// "May this user do that?"
+// Checks whether a user has a permission, and shows why.
 import { useState } from "preact/hooks";
 import { type ByteText, prefixEnd } from "../model/bytes.ts";
 import { parseBytes, showBytes } from "../model/escapes.ts";

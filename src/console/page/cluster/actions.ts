@@ -26,7 +26,7 @@ export function memberName({ name, id }: Pick<ConsoleMember, "name" | "id">): st
   return name === "" ? memberHex(id) : name;
 }
 
-/** The command for this member alone. */
+/** The command with only this member as its endpoint. */
 function commandAt(command: string, { clientUrls }: ConsoleMember): string {
   const endpoints = `--endpoints=${quoted(clientUrls.join(","))}`;
   const bare = command.replace(/ --(endpoints|discovery-srv|discovery-srv-name)=('[^']*'|\S)+/g, "");

@@ -1,4 +1,4 @@
-// The state of the cluster, and the changes that operators make.
+// Cluster status and maintenance operations.
 import { useEffect, useState } from "preact/hooks";
 import type { ConsoleMember, ConsoleMembers } from "../../contract.ts";
 import { type Action, ActionDialog } from "../ui/action-dialog.tsx";
@@ -36,7 +36,7 @@ export function ClusterView() {
   const alarms = useLoad(() => readAlarms(gateway), []);
   const [action, setAction] = useState<Action>();
   const [isAdding, setAdding] = useState(false);
-  // Do not poll after an error: that would repeat refused requests and dismissed login prompts.
+  // Do not poll after an error: that would repeat rejected requests and dismissed login prompts.
   const reload = () => {
     for (const loaded of [members, alarms]) if (loaded.error === undefined) loaded.reload();
   };

@@ -1,4 +1,4 @@
-// CodeMirror for values. It runs in a shadow root, where it uses constructed style sheets: the page's policy forbids
+// CodeMirror for values. It runs in a shadow root, where it uses constructed style sheets: the page's CSP forbids
 // style elements.
 import { defaultKeymap, history, historyKeymap } from "@codemirror/commands";
 import { json } from "@codemirror/lang-json";

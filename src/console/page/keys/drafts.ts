@@ -1,4 +1,4 @@
-// What was typed and not yet saved. It outlives the view of the key, a lost connection and a login.
+// Unsaved edits. They survive navigation, a lost connection and a login.
 import type { ByteText } from "../model/bytes.ts";
 import type { Format } from "../model/formats.ts";
 import type { Entry } from "../model/kv.ts";

@@ -66,7 +66,7 @@ function useHistory(name: ByteText, before: bigint) {
   return { ...loaded, more: () => setSteps(steps + 1) };
 }
 
-/** Who made the changes, or why they are not named, or the command that names them. */
+/** The authors of the changes, or the error from looking them up, or the command that lists them. */
 function useWriters(versions: readonly Version[]) {
   const app = useApp();
   const { gateway, host } = app;

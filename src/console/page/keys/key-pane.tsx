@@ -1,4 +1,4 @@
-// One key: what it is, its value, its history, and what can be done with it.
+// A single key: its metadata, value, history and actions.
 import { useState } from "preact/hooks";
 import type { ByteText } from "../model/bytes.ts";
 import { showBytes } from "../model/escapes.ts";

@@ -5,7 +5,7 @@ import { type KeyTree, type Row, rowId } from "../model/tree.ts";
 import type { Target } from "../ui/route.ts";
 import { rowPixels, TreeRow } from "./tree-row.tsx";
 
-/** Rows above and below those that can be seen. */
+/** Rows rendered above and below the viewport. */
 const spareRows = 10;
 
 interface KeyTreeViewProps {
@@ -93,7 +93,7 @@ export function KeyTreeView({ tree, label, selected, onSelect }: KeyTreeViewProp
     // Rows are unmounted on scrolling, so the tree holds the focus.
     list.current?.focus();
     const row = rows[Number(element.dataset.row)];
-    if (row?.kind === "child" && row.child.kind === "folder") {
+    if (row?.kind === "child" && row.child.kind === "prefix") {
       tree.setOpen(row.child, !row.isOpen || !isSelected(row, selected));
     }
     choose(row);
@@ -120,12 +120,12 @@ export function KeyTreeView({ tree, label, selected, onSelect }: KeyTreeViewProp
     move();
   };
   const openOrEnter = (row: Row | undefined) => {
-    if (row?.kind !== "child" || row.child.kind !== "folder") return;
+    if (row?.kind !== "child" || row.child.kind !== "prefix") return;
     if (row.isOpen) moveTo(active + 1);
     else tree.setOpen(row.child, true);
   };
   const closeOrLeave = (row: Row | undefined) => {
-    if (row?.kind === "child" && row.isOpen && row.child.kind === "folder") {
+    if (row?.kind === "child" && row.isOpen && row.child.kind === "prefix") {
       return tree.setOpen(row.child, false);
     }
     for (let at = active - 1; at >= 0; at--) {

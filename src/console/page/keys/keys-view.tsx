@@ -1,4 +1,4 @@
-// The view of the keys: on the left the tree or what a search found, on the right the key or prefix that is open.
+// The keys view: the tree or search results on the left, the selected key or prefix on the right.
 import { useEffect, useMemo, useReducer, useState } from "preact/hooks";
 import { type ByteText, fromText, noBytes, prefixEnd } from "../model/bytes.ts";
 import { folderOf } from "../model/children.ts";
@@ -16,7 +16,7 @@ import { NewKeyDialog } from "./new-key-dialog.tsx";
 import { PrefixPane } from "./prefix-pane.tsx";
 import { SearchPane } from "./search-pane.tsx";
 
-/** Everything, or what the roles of this user allow. */
+/** The whole keyspace, or the ranges that this user's roles can read. */
 async function findRoots({ gateway, user }: App, signal: AbortSignal): Promise<TreeRoots> {
   try {
     await readRange(gateway, { ...folderOf(noBytes).range, limit: 1, keysOnly: true, signal });
@@ -30,7 +30,7 @@ async function findRoots({ gateway, user }: App, signal: AbortSignal): Promise<T
       places: ranges.map(({ key, end }) =>
         end === `${key}\0`
           ? { kind: "key", key, lease: "0" }
-          : { kind: "folder", prefix: prefixEnd(key) === end ? key : noBytes, range: { key, end } },
+          : { kind: "prefix", prefix: prefixEnd(key) === end ? key : noBytes, range: { key, end } },
       ),
     };
   }
@@ -39,7 +39,7 @@ async function findRoots({ gateway, user }: App, signal: AbortSignal): Promise<T
 function useKeyTree(roots: TreeRoots | undefined, separator: ByteText): KeyTree | undefined {
   const { gateway } = useApp();
   const [, render] = useReducer((turn: number) => turn + 1, 0);
-  // Roots are compared by value, so that folders stay open after a reconnect.
+  // Roots are compared by value, so that prefixes stay expanded after a reconnect.
   const tree = useMemo(
     () => roots && new KeyTree(gateway, { roots, separator, onChange: () => render(undefined) }),
     [gateway, JSON.stringify(roots), separator],

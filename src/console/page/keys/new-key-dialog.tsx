@@ -12,7 +12,7 @@ interface KeyFieldProps {
   readonly hasFocus?: boolean;
 }
 
-/** Undefined if an escape is wrong. */
+/** Undefined if an escape sequence is invalid. */
 export function readKeyText(text: string): ByteText | undefined {
   const parsed = parseBytes(text);
   return parsed.kind === "bytes" ? parsed.bytes : undefined;
@@ -34,7 +34,7 @@ export function KeyField({ label, text, onInput, hasFocus = false }: KeyFieldPro
   );
 }
 
-/** The key is made when its value is saved. */
+/** The key is created when its value is saved. */
 export function NewKeyDialog({ prefix, onClose }: { prefix: ByteText; onClose: () => void }) {
   const { t } = useApp();
   const [text, setText] = useState(showBytes(prefix));

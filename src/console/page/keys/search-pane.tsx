@@ -30,7 +30,7 @@ interface SearchState {
 /** The search stops at this many results; more would not be useful. */
 const foundMax = 10_000;
 
-/** One range for each place that this user may read. */
+/** The ranges that this user may read. */
 function rangesOf(roots: TreeRoots | undefined): readonly KeyRange[] {
   if (roots?.top !== undefined) return [roots.top.range];
   return (roots?.places ?? []).map((place) =>
@@ -48,7 +48,7 @@ export function SearchPane({ text, roots, selected, onSelect }: SearchPaneProps)
   const prefix = parsed.kind === "bytes" ? parsed.bytes : fromText(text);
 
   const prefixTree = useMemo(() => {
-    const folder: Folder = { kind: "folder", prefix: noBytes, range: { key: prefix, end: prefixEnd(prefix) } };
+    const folder: Folder = { kind: "prefix", prefix: noBytes, range: { key: prefix, end: prefixEnd(prefix) } };
     const options = { roots: { top: folder, places: [] }, separator: noBytes };
     return new KeyTree(gateway, { ...options, onChange: () => render(undefined) });
   }, [gateway, prefix]);

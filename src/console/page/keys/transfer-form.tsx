@@ -13,9 +13,9 @@ interface TransferFormProps {
   /** Changing this invalidates the preview. */
   readonly input: string;
   readonly actionLabel: string;
-  /** Runs after the writing, and returns what to add to the report. @param isWhole no key was left out */
+  /** Runs after the writes, and returns a note for the report. @param isWhole no key was skipped */
   readonly finish?: ((isWhole: boolean) => Promise<string | undefined>) | undefined;
-  /** Replaces the batched writes if everything can be done at once. */
+  /** Replaces the batched writes if everything fits in one transaction. */
   readonly atOnce?: () => Promise<boolean>;
   readonly onClose: () => void;
   readonly onChange: (isWhole: boolean) => void;

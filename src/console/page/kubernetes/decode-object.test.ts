@@ -11,10 +11,10 @@ function readJson<T>(path: string): T {
 
 const table = readJson<FieldTable>("./generated/fields.json");
 
-/** Encoded by Kubernetes' own serializer, version 0.37.4, with what its YAML library writes for the same object. */
+/** Encoded by Kubernetes' own serializer, version 0.37.4, with its YAML library's output for the same object. */
 const samples = readJson<{ name: string; stored: string; yaml: string }[]>("./testdata/stored-objects.json");
 
-/** Kubernetes' YAML has some values that nobody set, and leaves out others that are stored. */
+/** Kubernetes' YAML includes some unset values, and omits others that are stored. */
 function withoutUnset(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutUnset);
   if (typeof value !== "object" || value === null) return value;
@@ -25,14 +25,14 @@ function withoutUnset(value: unknown): unknown {
 }
 
 for (const { name, stored, yaml } of samples) {
-  test(`a ${name} reads as Kubernetes writes it`, () => {
+  test(`a ${name} decodes to the same YAML as in Kubernetes`, () => {
     const { content, isKnown } = decodeObject(Buffer.from(stored, "base64"), table);
     assert.ok(isKnown);
     assert.deepEqual(withoutUnset(parse(stringify(content))), withoutUnset(parse(yaml)));
   });
 }
 
-test("an object of an unknown kind shows the numbers of its fields", () => {
+test("an object of an unknown kind shows field numbers", () => {
   const [sample] = samples;
   const stored = Buffer.from(sample!.stored, "base64");
   const { content, isKnown } = decodeObject(stored, { ...table, kinds: {} });
@@ -41,7 +41,7 @@ test("an object of an unknown kind shows the numbers of its fields", () => {
   assert.match(stringify(content), /"1": web/);
 });
 
-test("a broken object is an error, and never an endless loop", () => {
+test("a truncated object throws and never loops forever", () => {
   const stored = Buffer.from(samples[0]!.stored, "base64");
   for (let length = 5; length < stored.length; length += 7) {
     try {

@@ -11,7 +11,7 @@ type PlainMap = ReadonlyMap<string, Plain>;
 interface StoredObject {
   readonly apiVersion: string;
   readonly kind: string;
-  /** Whether the names of its fields are known; if not, their numbers stand for them. */
+  /** Whether its field names are known; if not, field numbers are used instead. */
   readonly isKnown: boolean;
   readonly content: PlainMap;
 }
@@ -59,7 +59,7 @@ class Decoder {
   }
 
   message(bytes: Uint8Array, type: number, depth: number): Plain {
-    if (depth > depthMax) throw new RangeError("messages lie too deep in each other");
+    if (depth > depthMax) throw new RangeError("messages are nested too deeply");
     const special = this.#table.special[type];
     if (special === "Time" || special === "MicroTime") return timeOf(readFields(bytes));
     if (special === "FieldsV1" || special === "RawExtension" || special === "JSON") {
@@ -162,9 +162,9 @@ function unwrap(special: string, content: ReadonlyMap<string, Plain>): Plain {
   }
 }
 
-/** A message whose fields have no names. */
+/** Decodes a message without a schema. */
 function guessMessage(bytes: Uint8Array, depth: number): PlainMap {
-  if (depth > depthMax) throw new RangeError("messages lie too deep in each other");
+  if (depth > depthMax) throw new RangeError("messages are nested too deeply");
   const content = new Map<string, Plain>();
   for (const { number, value } of readFields(bytes)) {
     const name = String(number);
@@ -183,7 +183,7 @@ function guessValue(value: WireValue, depth: number): Plain {
     const text = strictUtf8.decode(value.bytes);
     if (!/[^\P{Cc}\n\t]/u.test(text)) return text;
   } catch {
-    // Not a text.
+    // Not valid UTF-8.
   }
   try {
     return guessMessage(value.bytes, depth + 1);

@@ -5,12 +5,12 @@ export interface FieldTable {
   readonly source: string;
   /** Index of the message of an object, by its `apiVersion kind`. */
   readonly kinds: Readonly<Record<string, number>>;
-  /** Messages that YAML shows as something else than their fields, by index. */
+  /** Messages that YAML shows as something other than their fields, by index. */
   readonly special: Readonly<Record<string, SpecialType>>;
   /**
    * The fields of each message as `1name:s,2spec:*17`: number, name, and the type, which is a letter (s string, b
-   * bytes, i integer, t truth value, d double) or the index of a message. A `*` before it stands for a list, a `%` for
-   * a map from strings, a `!` for a message whose fields stand in its place.
+   * bytes, i integer, t boolean, d double) or the index of a message. A `*` before it stands for a list, a `%` for
+   * a map from strings, a `!` for a message whose fields are inlined.
    */
   readonly types: readonly string[];
 }

@@ -18,15 +18,15 @@ export function readFields(message: Uint8Array): readonly WireField[] {
     let value = 0n;
     for (let shift = 0n; shift < 70n; shift += 7n) {
       const byte = message[at++];
-      if (byte === undefined) throw new RangeError("the message ends within a number");
+      if (byte === undefined) throw new RangeError("truncated varint");
       value |= BigInt(byte & 0x7f) << shift;
       if (byte < 0x80) return BigInt.asIntN(64, value);
     }
-    throw new RangeError("a number has too many bytes");
+    throw new RangeError("varint is too long");
   };
   const take = (length: number): Uint8Array => {
     if (length < 0 || at + length > message.length) {
-      throw new RangeError("the message ends within a field");
+      throw new RangeError("truncated field");
     }
     at += length;
     return message.subarray(at - length, at);
@@ -34,7 +34,7 @@ export function readFields(message: Uint8Array): readonly WireField[] {
   while (at < message.length) {
     const tag = Number(varint());
     const number = tag >> 3;
-    if (number < 1) throw new RangeError("a field has no number");
+    if (number < 1) throw new RangeError("invalid field number");
     fields.push({ number, value: readValue(tag & 7, { varint, take }) });
   }
   return fields;
@@ -54,6 +54,6 @@ function readValue(
     case 5:
       return { kind: "fixed", bytes: take(4) };
     default:
-      throw new RangeError(`a field has the unknown type ${wireType}`);
+      throw new RangeError(`unknown wire type ${wireType}`);
   }
 }

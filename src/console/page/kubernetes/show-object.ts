@@ -9,7 +9,7 @@ interface ShownObject {
   readonly isKnown: boolean;
 }
 
-/** @throws {RangeError} if the bytes are broken */
+/** @throws {RangeError} if the bytes are malformed */
 export function showObject(stored: Uint8Array): ShownObject {
   const { content, isKnown } = decodeObject(stored, table as FieldTable);
   return { yaml: stringify(content, { lineWidth: 0 }), isKnown };

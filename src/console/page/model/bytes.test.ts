@@ -6,7 +6,7 @@ import { parseBytes, showBytes } from "./escapes.ts";
 
 const anyBytes = fc.uint8Array({ maxLength: 40 }).map(fromArray);
 
-test("bytes survive the way to an array and to hexadecimal digits", () => {
+test("bytes round-trip through an array and through hex", () => {
   fc.assert(
     fc.property(anyBytes, (bytes) => {
       assert.equal(fromArray(toArray(bytes)), bytes);
@@ -17,14 +17,14 @@ test("bytes survive the way to an array and to hexadecimal digits", () => {
   assert.equal(fromHex("0g"), undefined);
 });
 
-test("the end of a prefix is behind all keys that begin with it, and before all others", () => {
+test("the range end of a prefix sorts directly after all keys with that prefix", () => {
   assert.equal(prefixEnd("/a" as ByteText), "/b");
   assert.equal(prefixEnd("a\xff\xff" as ByteText), "b");
   assert.equal(prefixEnd("\xff" as ByteText), "\0");
   assert.equal(prefixEnd("" as ByteText), "\0");
 });
 
-test("what is shown of a key gives the same key when it is typed", () => {
+test("a displayed key parses back to the same bytes", () => {
   const texts = fc.string({ unit: "binary", maxLength: 20 }).map(fromText);
   fc.assert(
     fc.property(fc.oneof(anyBytes, texts), (bytes) => {
@@ -34,14 +34,14 @@ test("what is shown of a key gives the same key when it is typed", () => {
   );
 });
 
-test("a key shows characters that cannot be seen or that turn the text around", () => {
+test("invisible and bidirectional control characters are escaped", () => {
   assert.equal(showBytes(fromText("/服务/web-1")), "/服务/web-1");
   assert.equal(showBytes("a\0\x7f\n\\" as ByteText), "a\\x00\\x7f\\n\\\\");
   assert.equal(showBytes(fromText("a\u202eb\u00a0")), "a\\u{202e}b\\u{a0}");
   assert.equal(showBytes("\xffé" as ByteText), "\\xff\\xe9");
 });
 
-test("a backslash that begins no escape is a mistake at its place", () => {
+test("an invalid escape sequence is reported with its position", () => {
   assert.deepEqual(parseBytes("ab\\q"), { kind: "mistake", at: 2 });
   assert.deepEqual(parseBytes("a\\u{110000}"), { kind: "mistake", at: 1 });
   assert.equal(toText(fromText("é")), "é");

@@ -21,7 +21,7 @@ async function list(store: MemoryStore, prefix: string, separator = "/"): Promis
   return names;
 }
 
-test("a folder of a million keys in ten subfolders costs some ten small answers", async () => {
+test("a million keys under ten child prefixes take about ten small responses", async () => {
   const keys = Array.from({ length: 1_000_000 }, (_, n) => `/all/${n % 10}/${n}`);
   const store = new MemoryStore(keys);
   const { children } = await readChildren(store.gateway, folderOf("/all/" as ByteText), {
@@ -34,7 +34,7 @@ test("a folder of a million keys in ten subfolders costs some ten small answers"
   assert.ok(store.answeredKeys <= 60, `${store.answeredKeys} keys`);
 });
 
-test("a long list of keys comes in few answers", async () => {
+test("a long list of keys takes few requests", async () => {
   const store = new MemoryStore(Array.from({ length: 10_000 }, (_, n) => `/flat/${n}`));
   const options = { separator: "/" as ByteText, from: "/flat/" as ByteText, wanted: 1000 };
   const { children, next } = await readChildren(store.gateway, folderOf("/flat/" as ByteText), options);
@@ -42,7 +42,7 @@ test("a long list of keys comes in few answers", async () => {
   assert.ok(store.requests <= 6, `${store.requests} requests`);
 });
 
-test("whatever the keys, each folder lists each child once, in order", async () => {
+test("for any keys, each prefix lists each child once, in order", async () => {
   const part = fc.constantFrom("a", "b", "/", "//", "\0", "\xff", "ab");
   const key = fc.array(part, { minLength: 1, maxLength: 5 }).map((parts) => parts.join(""));
   await fc.assert(

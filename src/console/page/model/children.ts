@@ -1,11 +1,11 @@
-// Lists a folder's children with a skip scan: after a key inside a subfolder, the next request starts past that
-// subfolder. A million keys in ten subfolders take about ten small responses.
+// Lists the children of a prefix with a skip scan: after a key under a child prefix, the next request starts past that
+// prefix. A million keys under ten child prefixes take about ten small responses.
 import { type ByteText, keyAfter, prefixEnd } from "./bytes.ts";
 import type { CallOptions, Gateway } from "./gateway.ts";
 import { type KeyRange, readRange } from "./kv.ts";
 
 export interface Folder {
-  readonly kind: "folder";
+  readonly kind: "prefix";
   /** The common prefix, omitted from the children's names. */
   readonly prefix: ByteText;
   readonly range: Required<KeyRange>;
@@ -20,7 +20,7 @@ interface Leaf {
 export type Child = Folder | Leaf;
 
 export function folderOf(prefix: ByteText): Folder {
-  return { kind: "folder", prefix, range: { key: prefix, end: prefixEnd(prefix) } };
+  return { kind: "prefix", prefix, range: { key: prefix, end: prefixEnd(prefix) } };
 }
 
 /**
@@ -39,7 +39,7 @@ export function childPrefix(
 interface ChildrenQuery extends CallOptions {
   /** Empty for a flat list. */
   readonly separator: ByteText;
-  /** Where to continue; initially the start of the folder. */
+  /** Where to continue; initially the start of the prefix's range. */
   readonly from: ByteText;
   /** Stop after this many children. */
   readonly wanted: number;
@@ -54,7 +54,7 @@ interface Children {
 const pageKeysMin = 2;
 const pageKeysMax = 1000;
 
-/** A page of keys becomes larger while most of them are children, and smaller while most lie in one subfolder. */
+/** The page size grows while most keys are direct children, and shrinks while most share one child prefix. */
 export async function readChildren(
   gateway: Gateway,
   { prefix, range }: Folder,

@@ -1,5 +1,5 @@
-// Keys as people read and type them: UTF-8, in which a backslash begins an escape for a byte or character that would
-// not be seen. What is shown can be typed again and gives the same bytes.
+// Keys as displayed and typed: UTF-8, with backslash escapes for invalid bytes and invisible characters. The displayed
+// form parses back to the same bytes.
 import { type ByteText, fromText, toText } from "./bytes.ts";
 
 /** Invisible characters, and those that affect how others render. Private-use characters count as invisible. */

@@ -5,7 +5,7 @@
 //   {"keyBase64":"/w==","valueBase64":"AAE="}
 //   ]}
 //
-// Invalid UTF-8 is written as base64. What `etcdctl get --write-out=json` prints can be imported too.
+// Invalid UTF-8 is written as base64. The output of `etcdctl get --write-out=json` can be imported too.
 import { type ByteText, fromBase64, fromText, noBytes, toBase64, toText } from "./bytes.ts";
 import type { Wanted } from "./transfer.ts";
 

@@ -5,7 +5,7 @@ import { type ByteText, fromText } from "./bytes.ts";
 import { editedForm, formatsOf } from "./formats.ts";
 import { packJson, spreadJson } from "./json-layout.ts";
 
-test("JSON keeps every token when it is spread and packed", () => {
+test("JSON keeps every token when it is pretty-printed and compacted", () => {
   fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       const packed = JSON.stringify(value);
@@ -17,7 +17,7 @@ test("JSON keeps every token when it is spread and packed", () => {
   assert.equal(packJson(spreadJson(odd)), odd);
 });
 
-test("a value that nobody edits is saved as it was, in every format", () => {
+test("an unedited value is saved unchanged, in every format", () => {
   const values = ['{"a":[1,2]}', '{ "a": 1 }', "a: 1\r\nb: 2\r\n", "mixed\r\nends\n", "\ufeffmark", "", "plain"];
   for (const stored of values.map(fromText)) {
     for (const format of formatsOf(stored, "key")) {
@@ -27,7 +27,7 @@ test("a value that nobody edits is saved as it was, in every format", () => {
   }
 });
 
-test("the first format is the one that tells most", () => {
+test("the first format is the most informative one", () => {
   const first = (value: string, key = "key") => formatsOf(value as ByteText, key)[0];
   assert.equal(first('{"a":1}'), "json");
   assert.equal(first("{broken"), "text");

@@ -18,7 +18,7 @@ function gatewayWith(answer: Answer, askForLogin: () => Promise<string | undefin
 
 const rejection = (status: number, code: number, message: string) => Response.json({ code, message }, { status });
 
-test("a call without a valid token waits for the login, and goes on; two calls ask once", async () => {
+test("a call without a valid token is retried after login; concurrent calls prompt once", async () => {
   let logins = 0;
   const gateway = gatewayWith(
     (headers) =>
@@ -35,7 +35,7 @@ test("a call without a valid token waits for the login, and goes on; two calls a
   assert.equal(logins, 1);
 });
 
-test("who does not want to log in gets the server's reason", async () => {
+test("a cancelled login returns the server's error", async () => {
   const gateway = gatewayWith(
     () => rejection(400, 3, "etcdserver: user name is empty"),
     async () => undefined,
@@ -47,7 +47,7 @@ test("who does not want to log in gets the server's reason", async () => {
   });
 });
 
-test("a lost connection is told once, and its return without another question", async (t) => {
+test("a lost connection is reported once, and recovery is detected without another call", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   let isAway = true;
   const gateway = gatewayWith(

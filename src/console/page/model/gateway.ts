@@ -2,7 +2,7 @@
 // If a call needs a login, prompts for one and retries.
 import { type ConsoleError, consoleHeader } from "../../contract.ts";
 
-/** gRPC's codes that the page tells apart. */
+/** The gRPC status codes that the page distinguishes. */
 export const code = {
   cancelled: 1,
   notFound: 5,
@@ -13,10 +13,10 @@ export const code = {
   unauthenticated: 16,
 } as const;
 
-/** A refusal by the server. */
+/** An error response from the server. */
 export class RejectedError extends Error {
   readonly code: number;
-  /** etcdctl wants its own password again. */
+  /** `etcdctl console` requires its own password again. */
   readonly isVisitorUnknown: boolean;
 
   constructor({ code, message, login }: ConsoleError) {
@@ -30,10 +30,10 @@ export class RejectedError extends Error {
 export class UnreachableError extends Error {}
 
 interface GatewayOptions {
-  /** Where the page is: paths are relative to it. */
+  /** The page's URL; paths are relative to it. */
   readonly page: string;
   readonly fetch: typeof fetch;
-  /** Resolves to a token, or to undefined if the user does not want to log in. */
+  /** Resolves to a token, or to undefined if the user cancels the login. */
   readonly askForLogin: () => Promise<string | undefined>;
   readonly token?: string | undefined;
 }
@@ -57,7 +57,7 @@ async function rejectionOf(response: Response): Promise<RejectedError> {
       return new RejectedError({ code: 2, ...error, message: error.message });
     }
   } catch {
-    // Not an error of the API, such as a page of a proxy on the way.
+    // Not an API error; for example, the error page of an HTTP proxy.
   }
   const message = `${response.status} ${response.statusText || text.slice(0, 200)}`;
   return new RejectedError({ code: response.status >= 502 ? code.unavailable : 2, message });
@@ -95,12 +95,12 @@ export class Gateway {
     this.#tell();
   }
 
-  /** A call of the API. @param path below /v3/, such as "kv/range" */
+  /** Calls the etcd API. @param path below /v3/, such as "kv/range" */
   call<Answer>(path: string, request: object, options: CallOptions = {}): Promise<Answer> {
     return this.#ask(`../v3/${path}`, request, options);
   }
 
-  /** The token of a user. @throws {RejectedError} if the name or the password is wrong */
+  /** Returns the user's auth token. @throws {RejectedError} if the name or the password is wrong */
   async authenticate(name: string, password: string): Promise<string> {
     // A stale token would make the login fail.
     this.#token = undefined;

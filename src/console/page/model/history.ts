@@ -50,14 +50,14 @@ export async function readVersions(
   return { versions, before: "more" };
 }
 
-/** More are of no use to people, and would fill the page's memory. */
+/** More would not be useful, and would use too much memory. */
 const foundVersionsMax = 1000;
 
 function toVersion({ kind, entry }: KeyEvent): Version {
   return { kind, revision: entry.modRevision, entry: kind === "put" ? entry : undefined };
 }
 
-/** All versions and deletions that are kept, the newest first. */
+/** All retained versions and deletions, newest first. */
 export function findEarlierVersions(
   gateway: Gateway,
   { key, before, signal }: HistoryQuery & { readonly signal: AbortSignal },
@@ -112,7 +112,7 @@ interface Replay extends KeyRange {
  */
 const quietResponsesWanted = 3;
 
-/** Goes through all changes since the last compaction. */
+/** Replays all changes since the last compaction. */
 function replay(gateway: Gateway, { add, signal, ...options }: Replay): Promise<void> {
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   let quietResponses = 0;

@@ -1,4 +1,4 @@
-// The calls for keys, with bytes and 64-bit numbers as the page has them.
+// KV calls, converted to the page's types for bytes and 64-bit integers.
 import { type ByteText, fromBase64, keyAfter, toBase64 } from "./bytes.ts";
 import type { CallOptions, Gateway } from "./gateway.ts";
 
@@ -13,7 +13,7 @@ export interface Entry {
   readonly lease: string;
 }
 
-/** All keys from `key` on and before `end`; only `key` without an end. */
+/** The keys in [`key`, `end`); only `key` if there is no end. */
 export interface KeyRange {
   readonly key: ByteText;
   readonly end?: ByteText | undefined;

@@ -26,13 +26,13 @@ function ask(question: AccessQuestion, isAuthEnabled = true) {
   return judge(question, { isAuthEnabled, users, roles });
 }
 
-test("the ranges of several roles count together", () => {
+test("the ranges of several roles are combined", () => {
   const response = ask({ user: "both", access: "read", range: range("/a/", "/a0") });
   assert.equal(response.kind, "allowed");
   assert.deepEqual(response.kind === "allowed" && response.grants.map(({ role }) => role), ["lower", "upper"]);
 });
 
-test("a refusal names the first key that no role covers, and what covers a part", () => {
+test("a denial names the first key that no role covers, and the partial grants", () => {
   const response = ask({ user: "one", access: "write", range: range("/a/", "/a0") });
   assert.equal(response.kind === "denied" && response.firstDenied, "/a/m");
   assert.equal(response.kind === "denied" && response.grants.length, 1);
@@ -50,7 +50,7 @@ test("single keys, open ends, root, unknown users and disabled authentication", 
   assert.equal(ask({ user: "who", access: "read", range: range("a") }, false).kind, "everybody");
 });
 
-test("a reader's places are the ranges of his roles, without those inside others", () => {
+test("the readable ranges are those of the user's roles, without nested ones", () => {
   assert.deepEqual(readableRanges([roles[0]!, roles[1]!]), [
     { key: "/a/", end: "/a/m" },
     { key: "/a/m", end: "/a0" },

@@ -1,5 +1,5 @@
-// "May this user do that to these keys?", answered with the reason. The same rules as in the server: the ranges of all
-// roles of a user count together, and the role root may do everything.
+// Checks a user's permission on a key range, and returns the reason. The rules are the server's: the ranges of all of a
+// user's roles are combined, and the root role has full access.
 import { type ByteText, keyAfter, noBytes, prefixEnd } from "./bytes.ts";
 import type { KeyRange } from "./kv.ts";
 

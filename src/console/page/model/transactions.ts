@@ -1,4 +1,4 @@
-// Transactions that change keys only if they are as they were when the user saw them.
+// Transactions that change keys only if they are unmodified since the user loaded them.
 import { type ByteText, toBase64 } from "./bytes.ts";
 import type { Gateway } from "./gateway.ts";
 import { type Entry, type JsonEntry, type JsonHeader, type KeyRange, toEntry, toJsonRange } from "./kv.ts";

@@ -39,7 +39,7 @@ export interface Progress {
   readonly conflicts: readonly ByteText[];
 }
 
-/** Upstream servers take transactions of 128 operations, and requests of 1.5 MiB. */
+/** Upstream servers accept transactions of 128 operations, and requests of 1.5 MiB. */
 const keysPerPart = 100;
 const bytesPerPart = 512 * 1024;
 export const examplesMax = 8;
@@ -79,7 +79,7 @@ async function readCurrent(gateway: Gateway, keys: readonly ByteText[], signal?:
   };
 }
 
-/** Yields the preview so far after each part. */
+/** Yields the preview so far after each batch. */
 export async function* previewTransfer(
   gateway: Gateway,
   pages: WantedPages,
@@ -117,7 +117,7 @@ interface ApplyOptions extends TransferOptions {
   readonly overwrites: boolean;
 }
 
-/** Yields the progress after each part. */
+/** Yields the progress after each batch. */
 export async function* applyTransfer(
   gateway: Gateway,
   pages: WantedPages,

@@ -1,4 +1,4 @@
-// The rows of the key tree: the open folders and their children loaded so far.
+// The rows of the key tree: the expanded prefixes and their children loaded so far.
 import type { ByteText } from "./bytes.ts";
 import { type Child, childPrefix, type Folder, folderOf, readChildren } from "./children.ts";
 import type { Gateway } from "./gateway.ts";
@@ -11,7 +11,7 @@ export type Row =
       readonly depth: number;
       readonly isOpen: boolean;
     }
-  /** There is more to read in this folder: the row asks for it when it comes into view. */
+  /** The prefix has more children, which load when this row scrolls into view. */
   | { readonly kind: "more"; readonly folder: Folder; readonly depth: number }
   | { readonly kind: "failure"; readonly folder: Folder; readonly depth: number; readonly error: unknown }
   | { readonly kind: "empty"; readonly folder: Folder; readonly depth: number };
@@ -37,7 +37,7 @@ const refreshedMax = 1000;
 export function rowId(row: Row): string {
   if (row.kind !== "child") return `${row.kind}:${folderId(row.folder)}`;
   const { child } = row;
-  return child.kind === "key" ? `key:${child.key}` : `folder:${folderId(child)}`;
+  return child.kind === "key" ? `key:${child.key}` : `prefix:${folderId(child)}`;
 }
 
 function folderId({ range }: Folder): string {
@@ -82,7 +82,7 @@ export class KeyTree {
   }
 
   #addChild(rows: Row[], child: Child, parent: Folder, depth: number): void {
-    const isOpen = child.kind === "folder" && this.#open.has(folderId(child));
+    const isOpen = child.kind === "prefix" && this.#open.has(folderId(child));
     rows.push({ kind: "child", child, parent, depth, isOpen });
     if (isOpen) this.#addLevel(rows, child, depth + 1);
   }
@@ -98,7 +98,7 @@ export class KeyTree {
     this.#changed();
   }
 
-  /** Opens the folders that lead to a key. */
+  /** Expands the prefixes that lead to a key. */
   reveal(key: ByteText): void {
     for (let prefix = this.roots.top?.prefix; prefix !== undefined; ) {
       prefix = childPrefix(key, { prefix, separator: this.#separator });
@@ -107,7 +107,7 @@ export class KeyTree {
     this.#changed();
   }
 
-  /** Reads the next children of a folder, unless that is under way. */
+  /** Reads the next children of a prefix, unless a read is in progress. */
   async extend(folder: Folder): Promise<void> {
     const id = folderId(folder);
     const known = this.#levels.get(id);
@@ -117,7 +117,7 @@ export class KeyTree {
     await this.#read(level, { from: level.next!, known: level.children, wanted: childrenPerStep });
   }
 
-  /** Reloads the loaded children, up to `refreshedMax` per folder. The old rows stay until the response arrives. */
+  /** Reloads the loaded children, up to `refreshedMax` per prefix. The old rows stay until the response arrives. */
   async refresh(): Promise<void> {
     for (const [id, level] of [...this.#levels]) {
       level.reading?.abort();

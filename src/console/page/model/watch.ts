@@ -21,7 +21,7 @@ interface WatchOptions extends KeyRange {
   readonly onProgress?: () => void;
   /** History before this revision is compacted. The watch resumes there. */
   readonly onCompacted?: (revision: bigint) => void;
-  /** The server refuses the watch, and it has ended. */
+  /** The server rejected the watch, which is now closed. */
   readonly onRefused?: (error: RejectedError) => void;
 }
 
@@ -114,7 +114,7 @@ class RunningWatch {
   #take({ result, error }: JsonWatchResponse): void {
     if (this.#isClosed) return;
     if (result === undefined) {
-      // The socket closes after an error, and `#comeBack` finds the reason.
+      // The socket closes after an error, and `#reconnect` finds the reason.
       if (error?.code === 7) this.#refuse(new RejectedError({ code: 7, message: error.message ?? "" }));
       return;
     }

@@ -4,7 +4,7 @@ import { chinese } from "./chinese.ts";
 import { english } from "./english.ts";
 import { formatterFor } from "./formatter.ts";
 
-/** Each text with its path; those with arguments as they are with some. */
+/** Each string by its path; templates are called with sample arguments. */
 function textsOf(table: object, path = ""): Map<string, string> {
   const texts = new Map<string, string>();
   for (const [name, value] of Object.entries(table)) {
@@ -18,7 +18,7 @@ function textsOf(table: object, path = ""): Map<string, string> {
   return texts;
 }
 
-test("both languages have all texts, each in its own words", () => {
+test("both languages define every string, and each is translated", () => {
   const translated = textsOf(chinese);
   for (const [name, text] of textsOf(english)) {
     assert.ok(text.trim() !== "", `${name} is empty`);

@@ -12,7 +12,7 @@ export interface Action {
   /** Undefined if etcdctl cannot do it. */
   readonly command: string | undefined;
   readonly isDangerous: boolean;
-  /** Why the server would refuse it at present. */
+  /** Why the server would currently reject it. */
   readonly barredBecause?: string | undefined;
   readonly run: (gateway: Gateway) => Promise<unknown>;
 }
@@ -22,7 +22,7 @@ interface ActionDialogProps {
   /** Also called after a failure, as the change may be partly applied. */
   readonly onDone: () => void;
   readonly onClose: () => void;
-  /** False while a field is empty or wrong. */
+  /** False while a field is empty or invalid. */
   readonly isReady?: boolean;
   /** Fields on which the action depends. */
   readonly children?: ComponentChildren;

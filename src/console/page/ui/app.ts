@@ -1,4 +1,4 @@
-// What every part of the page knows: the server, the user, the language.
+// Context shared by all components: the server, the user and the language.
 import { createContext } from "preact";
 import { useContext, useEffect, useRef, useState } from "preact/hooks";
 import type { ConsoleHost } from "../../contract.ts";
@@ -26,12 +26,12 @@ export const AppContext = createContext<App | undefined>(undefined);
 
 export function useApp(): App {
   const app = useContext(AppContext);
-  if (app === undefined) throw new Error("this component stands outside of the page");
+  if (app === undefined) throw new Error("useApp must be called inside AppContext.Provider");
   return app;
 }
 
 export interface Loaded<T> {
-  /** The last answer, also while a newer one is awaited. */
+  /** The last result, kept while a reload is in progress. */
   readonly value: T | undefined;
   readonly error: unknown;
   readonly isLoading: boolean;
@@ -64,7 +64,7 @@ export function useLoad<T>(load: (signal: AbortSignal) => Promise<T>, inputs: re
   return { ...state, reload: () => setTurn((turn) => turn + 1) };
 }
 
-/** A text that the browser keeps for the next visit. */
+/** A string persisted in localStorage. */
 export function useStored(name: string, initial: string): [string, (value: string) => void] {
   const id = `etcd-console-${name}`;
   const [value, setValue] = useState(() => localStorage.getItem(id) ?? initial);
@@ -75,7 +75,7 @@ export function useStored(name: string, initial: string): [string, (value: strin
   return [value, store];
 }
 
-/** The value of the last rendering, for callbacks that live longer. */
+/** The value from the latest render, for callbacks that outlive a render. */
 export function useLatest<T>(value: T): { readonly current: T } {
   const latest = useRef(value);
   latest.current = value;

@@ -3,7 +3,7 @@ import { useApp } from "./app.ts";
 import { Button, Dialog, Failure, Field } from "./widgets.tsx";
 
 interface LoginDialogProps {
-  /** @throws if the server refuses them */
+  /** @throws if the server rejects the credentials */
   readonly logIn: (name: string, password: string) => Promise<void>;
   readonly onClose: () => void;
 }

@@ -1,4 +1,4 @@
-// The small parts that all views share.
+// Small components shared by all views.
 import type { ComponentChildren } from "preact";
 import { useEffect, useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { code, RejectedError, UnreachableError } from "../model/gateway.ts";
@@ -132,7 +132,7 @@ export function Field({ label, value, onInput, hint, mistake, ...rest }: FieldPr
       <input
         ref={input}
         id={id}
-        // Preact's types want one literal here.
+        // Preact's types require a single literal here.
         type={type as "text"}
         class={isCode ? "code" : ""}
         value={value}

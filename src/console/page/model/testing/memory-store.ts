@@ -1,4 +1,4 @@
-// A server that knows only ranges of keys, for tests of what is asked.
+// A fake server that supports only Range, for tests that count requests.
 import { Gateway } from "../gateway.ts";
 
 interface JsonRange {
