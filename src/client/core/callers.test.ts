@@ -26,7 +26,7 @@ const answersPuts = answering(Put, ({ key }) =>
 );
 const answersGets = answering(Range, () => RangeResponse.create({ count: 7 }));
 
-/** Refuses the first `times` calls. */
+/** Rejects the first `times` calls. */
 function refusing<Q, A>(
   method: Parameters<typeof answering<Q, A>>[0],
   rejections: readonly Rejection[],
@@ -50,7 +50,7 @@ function isError(code: number, message: string | RegExp): (error: unknown) => bo
   };
 }
 
-testEachCaller("a call is answered", async (t, make) => {
+testEachCaller("a call gets a response", async (t, make) => {
   const server = await FakeServer.start(t, [answersPuts]);
   for (const endpoint of [server.endpoint, `http://${server.endpoint}`, `http://${server.endpoint}/`]) {
     const { header } = await make({ endpoints: [endpoint] }).unary(Put, put, soon);
@@ -156,7 +156,7 @@ testEachCaller("the deadline ends a call, with upstream etcd's message", async (
   assert.equal(server.calls.length, 1);
 });
 
-/** A server that never answers, and a promise that resolves with the first request. */
+/** A server that never responds, and a promise that resolves with the first request. */
 async function silentServer(t: TestContext) {
   const { promise: asked, resolve: hear } = Promise.withResolvers<void>();
   const answer = (): Promise<never> => {
@@ -285,7 +285,7 @@ testEachCaller("a write that may have been executed is not retried", async (t, m
   assert.equal(server.calls.length + other.calls.length, 1);
 });
 
-testEachCaller("calls refused by a learner are retried at other servers, including writes", async (t, make) => {
+testEachCaller("calls rejected by a learner are retried at other servers, including writes", async (t, make) => {
   const message = "etcdserver: rpc not supported for learner";
   const rejection = new Rejection(Status.unavailable, message);
   const learner = await FakeServer.start(t, [refusing(Put, Array(9).fill(rejection), () => PutResponse.create())]);
@@ -340,7 +340,7 @@ testEachCaller("a token is fetched once for all calls, and again when it has exp
   assert.equal(server.callsOf(Authenticate.path).length, 2);
 });
 
-testEachCaller("a new token that is refused is not renewed again", async (t, make) => {
+testEachCaller("a new token that is rejected is not renewed again", async (t, make) => {
   const server = await FakeServer.start(t, [
     answering(Authenticate, () => AuthenticateResponse.create({ token: "t" })),
     answering(Put, () => {

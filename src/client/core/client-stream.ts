@@ -14,15 +14,14 @@ export class ResponseStream<Response> {
     this.#call = call;
     this.#endpoint = endpoint;
     this.#onEnd = onEnd;
-    // Without a listener, an error that arrives while nobody reads would end the process; the reader gets it all the
-    // same.
+    // Without a listener, an error that arrives while nobody reads would crash the process. The reader still gets it.
     call.on("error", (error) => onEnd(this.#translated(error)));
     call.on("close", () => onEnd());
   }
 
   /**
-   * The server's responses, until it ends the stream or the call is cancelled. Can be read once; unread responses hold
-   * the server back.
+   * The server's responses, until it ends the stream or the call is cancelled. Can be read once; unread responses apply
+   * backpressure to the server.
    * @throws {ClientError} if the call fails, or was cancelled with a reason
    */
   async *responses(): AsyncGenerator<Response> {

@@ -25,7 +25,7 @@ const { LeaseKeepAliveRequest, SnapshotRequest } = etcdserverpb;
 
 interface KeepAliveOptions {
   readonly signal?: AbortSignal | undefined;
-  /** When the lease ends unless it is renewed, on the client's clock. @default unknown */
+  /** When the lease expires unless it is renewed, on the client's clock. @default unknown */
   readonly endsMs?: MonotonicMs | undefined;
 }
 
@@ -38,7 +38,7 @@ export class Client implements UnaryCaller {
   readonly #watcher: Watcher;
   /** Watches that end if there is no leader. They need a separate stream. */
   readonly #leaderWatcher: Watcher;
-  /** Watches that look for a server with a leader, likewise. */
+  /** Watches that fail over to a server with a leader. They also need a separate stream. */
   readonly #movingWatcher: Watcher;
 
   /** Does not connect yet. @throws {TypeError} for an invalid endpoint @throws {TlsFileError} */
@@ -66,7 +66,7 @@ export class Client implements UnaryCaller {
     });
   }
 
-  /** The client's clock, which never goes back. */
+  /** The client's monotonic clock. */
   monotonicMs(): MonotonicMs {
     return this.#deps.monotonicMs();
   }
@@ -105,7 +105,7 @@ export class Client implements UnaryCaller {
     return this.#streams.answers(method, request, options);
   }
 
-  /** The store of one member as a file: blobs in order, the last 32 bytes are SHA-256 of the rest. */
+  /** A snapshot of one member's database: blobs in order, the last 32 bytes are SHA-256 of the rest. */
   snapshot({
     withV2Store = false,
     ...options
@@ -114,8 +114,8 @@ export class Client implements UnaryCaller {
   }
 
   /**
-   * Changes of keys, from now or any revision on. Starts at once, shares a stream with the client's other watches, and
-   * resumes after a broken connection. Ends when the signal aborts or the reader stops.
+   * Watches keys, from the current or a given revision. Starts at once, shares a stream with the client's other
+   * watches, and resumes after a broken connection. Ends when the signal aborts or the reader stops.
    * @throws {ClientError} when the server ends it
    */
   watch(options: WatchOptions): AsyncGenerator<etcdserverpb.WatchResponse> {
@@ -140,7 +140,7 @@ export class Client implements UnaryCaller {
   }
 
   /**
-   * Renews a lease whenever a third of its time has passed. Ends when the lease is gone, the signal aborts or the
+   * Renews a lease whenever a third of its TTL has passed. Ends when the lease is gone, the signal aborts or the
    * reader stops.
    * @throws {ClientError} if no server would renew it
    */
@@ -180,7 +180,7 @@ export class Client implements UnaryCaller {
   }
 }
 
-/** Yields items until the source ends. `leave` is called when the signal aborts, and when the reader stops. */
+/** Yields items until the source ends. `unsubscribe` is called when the signal aborts, and when the reader stops. */
 function responsesOf<Response>(
   source: { next(): Promise<Response | undefined> },
   leave: () => void,

@@ -52,7 +52,7 @@ export class GrpcConnection implements Connection {
     return this.channel.getChannel().getConnectivityState(false) === connectivityState.READY;
   }
 
-  /** Later calls use a new connection. Those on the present one go on. */
+  /** Later calls use a new connection. Calls on the current one continue. */
   replace(): void {
     const before = this.#channel;
     this.#channel = this.#makeChannel();
@@ -133,7 +133,7 @@ export class GrpcConnection implements Connection {
       if (state === connectivityState.SHUTDOWN) throw this.#undialled(this.#dialling("closed"));
       if (state === connectivityState.TRANSIENT_FAILURE) throw await this.#failure(limit);
       const changed = new Promise<void>((resolve) => {
-        // Callers that give up stop waiting in other ways, but the library needs a deadline. If it is less than a
+        // Callers that cancel stop waiting in other ways, but the library needs a deadline. If it is less than a
         // millisecond away, the library calls back at once, and this loop would block everything else.
         const latest = Date.now() + Math.max(1, this.#settings.dialTimeoutMs);
         connection.watchConnectivityState(state, latest, () => resolve());

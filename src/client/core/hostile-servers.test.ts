@@ -66,7 +66,7 @@ const badResponses: Readonly<Record<string, (request: RawRequest) => void>> = {
 };
 
 for (const [name, answer] of Object.entries(badResponses)) {
-  testEachCaller(`a write is answered by ${name}`, async (t, make) => {
+  testEachCaller(`a write gets ${name}`, async (t, make) => {
     const server = await RawServer.start(t, { onRequest: answer });
     await failureOf(make({ endpoints: [server.endpoint] }).unary(Put, put, soon));
     assert.equal(server.requests, 1);
@@ -74,7 +74,7 @@ for (const [name, answer] of Object.entries(badResponses)) {
 }
 
 for (const [name, answer] of Object.entries(badResponses)) {
-  testEachCaller(`a request for a token is answered by ${name}`, async (t, make) => {
+  testEachCaller(`a request for a token gets ${name}`, async (t, make) => {
     const server = await RawServer.start(t, { onRequest: answer });
     const credentials = { user: "u", password: "p" };
     const caller = make({ endpoints: [server.endpoint], credentials, dialTimeoutMs: 500 });

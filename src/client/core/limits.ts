@@ -16,12 +16,12 @@ export const streamLimits = {
   reopenPauseMsMax: 100,
   /** Unread responses about a lease; the oldest is dropped (etcd: LeaseResponseChSize). */
   keepAliveResponses: 16,
-  /** Time limit for removing the key after waiting for a lock or an election was cancelled. */
+  /** Timeout for removing the key after waiting for a lock or an election was cancelled. */
   leaveQueueMs: 5_000,
   /** Pause before the stream of lease renewals is opened again (etcd: retryConnWait). */
   keepAliveReopenMs: 500,
-  /** Shortest time for the answer to a lease renewal, before another connection is tried. */
+  /** Shortest time for the response to a lease renewal, before another connection is tried. */
   keepAliveResponseMsMin: 500,
-  /** Assumed time to live of a lease until the first response (etcd: client/v3/lease.go). */
+  /** Assumed TTL of a lease until the first response (etcd: client/v3/lease.go). */
   firstKeepAliveMs: 5_000,
 } as const;

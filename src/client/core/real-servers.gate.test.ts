@@ -175,7 +175,7 @@ interface TlsServer {
   readonly directory: string;
 }
 
-/** Upstream etcd that only accepts clients with a certificate of the authority. */
+/** Upstream etcd that only accepts clients with a certificate from the CA. */
 async function startTlsServer(t: TestContext): Promise<TlsServer | undefined> {
   const program = requireUpstream(t, "etcd");
   if (program === undefined) return undefined;
@@ -263,7 +263,7 @@ testEachCaller("TLS with all settings", async (t, make) => {
   await assert.rejects(plain.unary(Put, put("k", "v"), soon), ClientError);
 });
 
-test("a key that does not match its certificate is refused before any server is dialled", async (t) => {
+test("a key that does not match its certificate is rejected before any server is dialled", async (t) => {
   const directory = await mkdtemp(join(tmpdir(), "etcd-client-tls-"));
   t.after(() => rm(directory, { recursive: true, force: true }));
   const ca = new TestCa(directory);

@@ -57,7 +57,7 @@ test("a stream is reopened after the pause for its kind of end, until the loop i
   assert.deepEqual(log, ["stream 1", "pause 1", "stream 2", "pause 2", "stream 3"]);
 });
 
-test("if another stream would not help, the user gets the error", async () => {
+test("a non-retryable error is reported to the user", async () => {
   const { loop, log, over } = loopOver([broken, refused]);
   loop.begin();
   await over;

@@ -1,7 +1,7 @@
 import { etcdErrors } from "../../platform/base/index.ts";
 import { CallLimit, type ClientDeps, ClientError, Status } from "../light/index.ts";
 
-/** What to do with a series of streams. */
+/** Callbacks for a series of streams. */
 interface StreamUse<Stream extends { cancel(): void }> {
   readonly deps: ClientDeps;
   /** Waits until a server is reached. @throws {ClientError} if `signal` aborts, or none may be used */
@@ -10,10 +10,10 @@ interface StreamUse<Stream extends { cancel(): void }> {
   serve(stream: Stream): Promise<void>;
   /**
    * Pause before the next stream, after the last one broke or could not be opened for this reason, or (undefined) was
-   * ended normally by the server. @throws {ClientError} if another one would not help
+   * ended normally by the server. @throws {ClientError} if the error is not retryable
    */
   pauseMsAfter(error: ClientError | undefined): Promise<number>;
-  /** Another stream would not help. Not called after `stop`. */
+  /** Reports a non-retryable error. Not called after `stop`. */
   onFailure(error: Error): void;
 }
 
@@ -75,7 +75,7 @@ export function isLeaderless(error: ClientError): boolean {
   return error.message === etcdErrors.NoLeader.message;
 }
 
-/** No new stream would help: the server has not gone away, and nothing is broken. */
+/** Whether the error is not retryable: the server is reachable, and a new stream would fail the same way. */
 export function isHalting(error: ClientError): boolean {
   if (isLeaderless(error)) return true;
   return error.code !== Status.unavailable && error.code !== Status.internal;

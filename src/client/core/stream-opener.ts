@@ -101,7 +101,7 @@ export class StreamOpener {
     for (const stream of [...this.#streams.keys()]) stream.cancel(reason);
   }
 
-  /** Cancels the stream because its server does not answer: the next calls use another connection. */
+  /** Cancels the stream because its server does not respond: the next calls use another connection. */
   abandon(stream: Cancellable, reason: ClientError): void {
     const connection = this.#streams.get(stream);
     stream.cancel(reason);

@@ -1,8 +1,8 @@
 import type { Bytes, CallOptions, KeyRange, LeaseId } from "./types.ts";
 
-/** For calls that concern one member alone. */
+/** Options for calls that target a single member. */
 export interface MemberCallOptions extends CallOptions {
-  /** The member to ask. @default the one that the client is connected to */
+  /** The endpoint of the member to call. @default the member that the client is connected to */
   readonly endpoint?: string | undefined;
 }
 
@@ -11,7 +11,7 @@ export type MemberId = string;
 
 export interface Member {
   readonly id: MemberId;
-  /** Empty until it has started. */
+  /** Empty until the member has started. */
   readonly name: string;
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
@@ -35,17 +35,19 @@ export interface Members {
 
 export interface MemberStatus {
   readonly memberId: MemberId;
-  /** undefined while there is none. */
+  /** The ID of the leader, or undefined if the member has no leader. */
   readonly leaderId: MemberId | undefined;
   readonly isLearner: boolean;
   readonly version: string;
   readonly revision: number;
-  /** Size of its store, and the part that a defragmentation would leave. */
+  /** Size of the member's database, in bytes. */
   readonly storeBytes: number;
+  /** Bytes in use: the size of the database after a defragmentation. */
   readonly usedBytes: number;
   readonly raftTerm: number;
-  /** The committed and applied log indexes. */
+  /** The raft commit index. */
   readonly raftIndex: number;
+  /** The raft applied index. */
   readonly appliedIndex: number;
   /** Errors that the member reports, such as an alarm. */
   readonly errors: readonly string[];
@@ -53,7 +55,7 @@ export interface MemberStatus {
 
 export interface Alarm {
   readonly memberId: MemberId;
-  /** `no space`: the store has reached its quota. `corrupt`: its data differ from those of the others. */
+  /** `no space`: the database has reached its quota. `corrupt`: the member's data differs from its peers'. */
   readonly kind: "no space" | "corrupt";
 }
 
@@ -61,40 +63,40 @@ export interface Maintenance {
   status(options?: MemberCallOptions): Promise<MemberStatus>;
   /** Deletes the history before a revision. Resolves when the space is free for new data. */
   compact(revision: number, options?: CallOptions): Promise<void>;
-  /** Gives free space of the store back to the machine. The member is blocked meanwhile. @default timeoutMs: none */
+  /** Returns the database's free space to the file system. Blocks the member while it runs. @default timeoutMs: none */
   defragment(options?: MemberCallOptions): Promise<void>;
-  /** The whole store as a file that `etcdutl snapshot restore` takes, in pieces. @default timeoutMs: none */
+  /** Streams a snapshot of the database in chunks, for `etcdutl snapshot restore`. @default timeoutMs: none */
   snapshot(options?: MemberCallOptions): AsyncIterableIterator<Uint8Array>;
   alarms(options?: CallOptions): Promise<readonly Alarm[]>;
   /** Clears all alarms. Fix the cause first. */
   disarm(options?: CallOptions): Promise<void>;
-  /** Hands the leadership to another member. One of the client's endpoints must be the leader's. */
+  /** Transfers leadership to another member. The client's endpoints must include the leader. */
   moveLeader(to: MemberId, options?: CallOptions): Promise<void>;
 }
 
 export interface LeaseStatus {
   readonly id: LeaseId;
-  /** Seconds left. */
+  /** Remaining TTL, in seconds. */
   readonly leftSeconds: number;
   readonly ttlSeconds: number;
   /** Keys attached to the lease. */
   readonly keys: readonly Uint8Array[];
 }
 
-/** All leases of the cluster, whoever holds them. */
+/** All leases in the cluster, including those of other clients. */
 export interface ClusterLeases {
   list(options?: CallOptions): Promise<readonly LeaseId[]>;
-  /** undefined if it has ended. */
+  /** Returns the status of a lease, or undefined if it has expired or was revoked. */
   get(id: LeaseId, options?: CallOptions): Promise<LeaseStatus | undefined>;
-  /** Ends a lease, which deletes its keys. */
+  /** Revokes a lease, which deletes its keys. */
   revoke(id: LeaseId, options?: CallOptions): Promise<void>;
 }
 
 export interface Users {
   list(options?: CallOptions): Promise<readonly string[]>;
-  /** The names of its roles. */
+  /** Returns the names of the user's roles. */
   rolesOf(name: string, options?: CallOptions): Promise<readonly string[]>;
-  /** Without a password the user can only authenticate by a certificate with its name. */
+  /** Adds a user. A user without a password can only authenticate with a client certificate whose CN is its name. */
   add(name: string, options?: CallOptions & { readonly password?: string | undefined }): Promise<void>;
   setPassword(name: string, password: string, options?: CallOptions): Promise<void>;
   grantRole(name: string, role: string, options?: CallOptions): Promise<void>;
@@ -104,7 +106,7 @@ export interface Users {
 
 export interface Permission {
   readonly access: "read" | "write" | "readwrite";
-  /** A key, or a range. Bytes where it is not UTF-8. */
+  /** A key or a key range. Keys that are not valid UTF-8 are returned as bytes. */
   readonly target: Bytes | KeyRange;
 }
 
@@ -113,7 +115,7 @@ export interface Roles {
   permissionsOf(name: string, options?: CallOptions): Promise<readonly Permission[]>;
   add(name: string, options?: CallOptions): Promise<void>;
   grant(name: string, permission: Permission, options?: CallOptions): Promise<void>;
-  /** The target must be that of a permission of the role. */
+  /** Revokes a permission. `target` must match the target of one of the role's permissions. */
   revoke(name: string, target: Bytes | KeyRange, options?: CallOptions): Promise<void>;
   delete(name: string, options?: CallOptions): Promise<void>;
 }
@@ -121,7 +123,7 @@ export interface Roles {
 /** Controls whether authentication is enabled. */
 export interface Auth {
   isEnabled(options?: CallOptions): Promise<boolean>;
-  /** Needs a user `root` with the role `root`. */
+  /** Enables authentication. Requires a user `root` with the role `root`. */
   enable(options?: CallOptions): Promise<void>;
   disable(options?: CallOptions): Promise<void>;
 }

@@ -5,18 +5,18 @@ import type { Bytes, KeyRange, LeaseId } from "./types.ts";
 const toLastKey = Buffer.of(0);
 const nothing = Buffer.alloc(0);
 
-/** @throws {TypeError} if it is neither text nor bytes: `what` names it */
+/** @throws {TypeError} if it is neither a string nor bytes; `what` names the argument in the message */
 export function bytesOf(value: Bytes, what: string): Buffer {
   if (typeof value === "string") return Buffer.from(value);
   if (value instanceof Uint8Array) {
     return Buffer.from(value.buffer, value.byteOffset, value.byteLength);
   }
-  throw new TypeError(`Cannot use ${typeof value} as ${what}: want a string or a Uint8Array`);
+  throw new TypeError(`Cannot use ${typeof value} as ${what}; expected a string or a Uint8Array`);
 }
 
-/** @throws {TypeError} if it is not UTF-8: `what` names it, `instead` the field that has the bytes */
+/** @throws {TypeError} if it is not valid UTF-8; `what` names the value, `instead` the field with the raw bytes */
 export function textOf(bytes: Uint8Array, what: string, instead: string): string {
-  if (!isUtf8(bytes)) throw new TypeError(`The ${what} is not UTF-8 text: read ${instead}`);
+  if (!isUtf8(bytes)) throw new TypeError(`The ${what} is not valid UTF-8; use ${instead}`);
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString();
 }
 
@@ -30,12 +30,12 @@ export function rangeOf(target: Bytes | KeyRange): InnerRange {
     if ("from" in target) {
       const from = bytesOf(target.from, "from");
       const rangeEnd = target.to === undefined ? toLastKey : bytesOf(target.to, "to");
-      // An empty end would mean the first key alone.
+      // An empty range end would select only the first key.
       if (rangeEnd.length === 0) throw new TypeError("The end of a key range must not be empty");
       return { key: from.length === 0 ? toLastKey : from, rangeEnd };
     }
   }
-  throw new TypeError("Cannot tell which keys are meant: want a key, { prefix } or { from, to }");
+  throw new TypeError("Invalid key range; expected a key, { prefix } or { from, to }");
 }
 
 /** 0 stands for no lease. */
@@ -48,7 +48,7 @@ export function leaseNumberOf(lease: { readonly id: LeaseId } | LeaseId | undefi
   if (lease === undefined) return 0n;
   const id = typeof lease === "string" ? lease : lease?.id;
   if (typeof id !== "string" || !/^[0-9a-f]{1,16}$/i.test(id)) {
-    throw new TypeError(`Cannot use ${JSON.stringify(id)} as a lease: want its ID in hexadecimal`);
+    throw new TypeError(`Cannot use ${JSON.stringify(id)} as a lease; expected a hexadecimal lease ID`);
   }
   return BigInt.asIntN(64, BigInt(`0x${id}`));
 }

@@ -4,13 +4,13 @@ import { isRepeatable } from "../light/index.ts";
 import { publicError } from "./translate-error.ts";
 import type { CallOptions } from "./types.ts";
 
-/** The limit of one call, with the client's default. */
+/** The abort signal and timeout of one call, with the client's default applied. */
 interface Limit {
   readonly signal: AbortSignal | undefined;
   readonly timeoutMs: number;
 }
 
-/** Calls to the cluster with the library's time limit and errors. All parts of the library share it. */
+/** Makes calls with the library's timeout and error types. Shared by all parts of the library. */
 export class Calls {
   readonly cluster: ClusterClient;
   readonly #timeoutMs: number;
@@ -30,7 +30,7 @@ export class Calls {
     return this.run(call, { ...options, isRepeatable: isRepeatable(method.path) });
   }
 
-  /** Runs a call of the cluster's client. @throws {EtcdError} */
+  /** Runs a call on the underlying client. @throws {EtcdError} */
   async run<T>(
     call: (limit: Limit) => Promise<T>,
     options: CallOptions & { readonly isRepeatable: boolean },

@@ -1,11 +1,12 @@
-/** Files in PEM form. They are read again for new connections when they have changed. */
+/** TLS settings. Files are in PEM format; changed files are reloaded for new connections. */
 export interface TlsOptions {
-  /** Authorities that servers' certificates must be from. @default those of the machine */
+  /** The CA certificates used to verify servers. @default the system's CAs */
   readonly caFile?: string | undefined;
-  /** The client's certificate, where servers ask for one. */
+  /** The client certificate, for servers that require one. */
   readonly certFile?: string | undefined;
+  /** The private key of the client certificate. */
   readonly keyFile?: string | undefined;
-  /** The name that servers' certificates must be for. @default that of the endpoint */
+  /** The host name to verify server certificates against. @default the host of the endpoint */
   readonly serverName?: string | undefined;
   /** Skips verification of the server's certificate, which allows impersonation. For testing only. @default false */
   readonly insecureSkipVerify?: boolean | undefined;
@@ -14,13 +15,13 @@ export interface TlsOptions {
 export interface ClientOptions {
   /**
    * One or more members of the cluster: `http://host:2379`, `https://host:2379`, `host:2379` or
-   * `unix:///run/etcd.sock`. The first that answers is used, until it no longer does.
+   * `unix:///run/etcd.sock`. The client uses the first endpoint that responds, and fails over when it stops responding.
    */
   readonly endpoints: string | readonly string[];
   /** For servers with TLS. Endpoints without a scheme use TLS if this is given. */
   readonly tls?: TlsOptions | undefined;
   /** For clusters with authentication. */
   readonly credentials?: { readonly user: string; readonly password: string } | undefined;
-  /** Time limit of each call in milliseconds, unless it has its own; Infinity: none. @default 10000 */
+  /** Default timeout of each call in milliseconds, or Infinity for none. @default 10000 */
   readonly timeoutMs?: number | undefined;
 }

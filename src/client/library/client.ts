@@ -43,7 +43,7 @@ export class Client implements AsyncDisposable {
   /** Members of the cluster. */
   readonly members: Members;
   readonly maintenance: Maintenance;
-  /** All leases, whoever holds them. `lease` grants a new one. */
+  /** All leases in the cluster. Use `lease()` to grant a new one. */
   readonly leases: ClusterLeases;
   readonly auth: Auth;
   readonly users: Users;
@@ -51,7 +51,7 @@ export class Client implements AsyncDisposable {
   readonly #calls: Calls;
   readonly #leases: Leases;
 
-  /** @throws {TypeError} for an invalid option @throws {Error} if a file for TLS cannot be used */
+  /** @throws {TypeError} for an invalid option @throws {Error} if a TLS file cannot be used */
   constructor(options: ClientOptions) {
     const { timeoutMs = libraryLimits.callMs } = options;
     const clusterOptions = clusterOptionsOf(options);
@@ -69,22 +69,22 @@ export class Client implements AsyncDisposable {
     this.roles = rolesOf(calls);
   }
 
-  /** The pair of a key; undefined if there is none. @throws {EtcdError} */
+  /** Reads a key. Resolves to undefined if the key does not exist. @throws {EtcdError} */
   async get(key: Bytes, options: ReadOptions = {}): Promise<KeyValue | undefined> {
     const { revision = 0, serializable = false } = options;
     const wanted = { key: bytesOf(key, "key"), revision: BigInt(revision), serializable };
     return pairOf((await this.#calls.unary(Range, RangeRequest.create(wanted), options)).kvs[0]);
   }
 
-  /** The pairs of a range, for a loop or as an array. @throws {EtcdError} while they are read */
+  /** Reads a key range. Iterate over the result, or call `toArray()`. @throws {EtcdError} during iteration */
   getAll(range: KeyRange, options: ReadAllOptions = {}): KeyValues {
     if (typeof range !== "object" || range instanceof Uint8Array) {
-      throw new TypeError("Cannot tell which keys are meant: want { prefix } or { from, to }");
+      throw new TypeError("Invalid key range; expected { prefix } or { from, to }");
     }
     return new Pairs(this.#calls, rangeOf(range), options);
   }
 
-  /** The number of keys in a range. @throws {EtcdError} */
+  /** Counts the keys in a range. @throws {EtcdError} */
   async count(range: KeyRange, options: ReadOptions = {}): Promise<number> {
     const { revision = 0, serializable = false } = options;
     const wanted = { revision: BigInt(revision), serializable, countOnly: true };
@@ -92,7 +92,7 @@ export class Client implements AsyncDisposable {
     return (await this.#calls.unary(Range, request, options)).count;
   }
 
-  /** Writes a pair. @throws {EtcdError} */
+  /** Sets the value of a key. @throws {EtcdError} */
   async put(key: Bytes, value: Bytes, options: PutOptions = {}): Promise<PutResult> {
     const response = await this.#calls.unary(Put, putRequest(key, value, options), options);
     return putResult(response, response.header?.revision ?? 0);
@@ -104,7 +104,10 @@ export class Client implements AsyncDisposable {
     return deleteResult(response, response.header?.revision ?? 0);
   }
 
-  /** Runs several reads and writes atomically, if the conditions are true. @throws {EtcdError} */
+  /**
+   * Atomically runs the `do` operations if all conditions hold, and the `else` operations otherwise.
+   * @throws {EtcdError}
+   */
   transaction<
     const Do extends readonly Operation<unknown>[] = [],
     const Else extends readonly Operation<unknown>[] = [],
@@ -112,22 +115,22 @@ export class Client implements AsyncDisposable {
     return transact(this.#calls, transaction, options);
   }
 
-  /** Changes of a key or a range, as they happen. It begins at once, and ends when the loop over it does. */
+  /** Watches a key or a range. The watch starts immediately, and is cancelled when the loop over it exits. */
   watch(target: Bytes | KeyRange, options: WatchOptions = {}): Watch {
     return new KeyWatch(this.#calls, target, options);
   }
 
-  /** A lease that is kept alive until it is closed. @throws {EtcdError} */
+  /** Grants a lease and keeps it alive until it is closed. @throws {EtcdError} */
   lease(options: LeaseOptions = {}): Promise<Lease> {
     return this.#leases.open(options);
   }
 
   /**
    * Waits for the lock, runs the function and releases the lock. The function's signal aborts when the lock is lost.
-   * @throws {EtcdError} OWNERSHIP_LOST if that was before the function ended
+   * @throws {EtcdError} OWNERSHIP_LOST if the lock was lost before the function finished
    */
   lock<T>(name: string, run: (signal: AbortSignal, lock: Lock) => T | Promise<T>, options?: LockOptions): Promise<T>;
-  /** Waits for the lock, which the caller releases. @throws {EtcdError} */
+  /** Waits for the lock. The caller must release it. @throws {EtcdError} */
   lock(name: string, options?: LockOptions): Promise<Lock>;
   async lock<T>(
     name: string,
@@ -139,17 +142,17 @@ export class Client implements AsyncDisposable {
     return runAsOwner(await acquire(parts, name, options), runOrOptions, options.signal);
   }
 
-  /** The lock if it is free, else undefined. @throws {EtcdError} */
+  /** Acquires the lock without waiting. Resolves to undefined if it is already held. @throws {EtcdError} */
   tryLock(name: string, options: LockOptions = {}): Promise<Lock | undefined> {
     return tryAcquire({ calls: this.#calls, leases: this.#leases }, name, options);
   }
 
-  /** An election, for candidates and observers. */
+  /** Returns the election with this name, to campaign in or to observe. */
   election(name: string): Election {
     return new NamedElection({ calls: this.#calls, leases: this.#leases }, name);
   }
 
-  /** Closes what was opened with this client: leases and locks are released, other calls and watches end. */
+  /** Closes the client: revokes its leases, releases its locks, and cancels its calls and watches. */
   async close(): Promise<void> {
     await this.#leases.close();
     this.#calls.cluster.close();

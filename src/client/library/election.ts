@@ -24,7 +24,7 @@ export class NamedElection implements Election {
   /** @throws {TypeError} */
   constructor(parts: { readonly calls: Calls; readonly leases: Leases }, name: string) {
     if (typeof name !== "string" || name === "") {
-      throw new TypeError(`Cannot hold an election ${JSON.stringify(name)}: want a name`);
+      throw new TypeError(`Invalid election name ${JSON.stringify(name)}; expected a non-empty string`);
     }
     this.name = name;
     this.#parts = parts;

@@ -1,10 +1,10 @@
 /** Why a call failed. Later releases may add codes. */
 export type EtcdErrorCode =
-  /** No server was reached, or the connection was lost before the answer. */
+  /** No server was reached, or the connection was lost before the response. */
   | "UNAVAILABLE"
-  /** The time limit of the call has passed. */
+  /** The call timed out. */
   | "TIMEOUT"
-  /** The cluster has no leader, because a majority of its members is missing. */
+  /** The cluster has no leader, because a majority of its members is unavailable. */
   | "NO_LEADER"
   /** The server is overloaded. */
   | "TOO_MANY_REQUESTS"
@@ -14,19 +14,19 @@ export type EtcdErrorCode =
   | "COMPACTED"
   /** The requested revision does not exist yet. */
   | "FUTURE_REVISION"
-  /** The lease has ended. */
+  /** The lease has expired or was revoked. */
   | "LEASE_NOT_FOUND"
   /** A lease could not be kept alive. */
   | "LEASE_LOST"
-  /** A lock or the leadership ended before it was released. */
+  /** A lock or leadership was lost before it was released. */
   | "OWNERSHIP_LOST"
   /** The request is larger than the cluster accepts. */
   | "TOO_LARGE"
-  /** The cluster's store is full: it accepts only reads and deletes. */
+  /** The database has reached its quota: the cluster accepts only reads and deletes. */
   | "NO_SPACE"
-  /** User and password are wrong or missing. */
+  /** The credentials are invalid or missing. */
   | "UNAUTHENTICATED"
-  /** The user may not do this. */
+  /** The user does not have the required permission. */
   | "PERMISSION_DENIED"
   | "NOT_FOUND"
   | "ALREADY_EXISTS"
@@ -38,10 +38,10 @@ export type EtcdErrorCode =
   | "CORRUPT"
   | "INTERNAL";
 
-/**
- * - `safe`: the same call may succeed later, and this one has changed nothing.
- * - `unsafe`: the same call may succeed later, but this one may have made its change, which would then be made twice.
- * - `useless`: it was refused, and would be again.
+/** Whether a failed call can be retried:
+ * - `safe`: a retry may succeed, and the failed call had no effect.
+ * - `unsafe`: a retry may succeed, but the failed call may have been applied, so a retry could apply it twice.
+ * - `useless`: the call was rejected, and a retry would be rejected too.
  */
 export type Retry = "safe" | "unsafe" | "useless";
 
@@ -52,13 +52,13 @@ export interface EtcdErrorFacts {
   readonly cause?: unknown;
 }
 
-/** A call that failed. The message is the server's own, or says what went wrong on the way to it. */
+/** The error of a failed call. The message comes from the server, or describes the connection failure. */
 export class EtcdError extends Error {
   override readonly name: string = "EtcdError";
   readonly code: EtcdErrorCode;
   /** Whether the call can be retried. The library has already retried where that is safe. */
   readonly retry: Retry;
-  /** The server that was asked; undefined if none was reached. */
+  /** The endpoint that was called, or undefined if none was reached. */
   readonly endpoint: string | undefined;
 
   constructor(message: string, { code, retry, endpoint, cause }: EtcdErrorFacts) {

@@ -67,7 +67,7 @@ export class Leases {
   async open(options: LeaseOptions): Promise<HeldLease> {
     const { ttlSeconds = libraryLimits.ttlSeconds, ...callOptions } = options;
     if (!Number.isInteger(ttlSeconds) || ttlSeconds < 1) {
-      throw new TypeError(`Cannot grant a lease of ${ttlSeconds} s: want whole seconds, 1 or more`);
+      throw new TypeError(`Invalid lease TTL ${ttlSeconds}; expected a whole number of seconds, at least 1`);
     }
     const session = await this.#calls.run((limit) => openSession(this.#calls.cluster, { ttlSeconds, ...limit }), {
       ...callOptions,

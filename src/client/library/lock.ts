@@ -36,5 +36,5 @@ export function tryAcquire(
 /** @throws {TypeError} */
 function whatOf(name: string): string {
   if (typeof name === "string" && name !== "") return `lock ${JSON.stringify(name)}`;
-  throw new TypeError(`Cannot lock ${JSON.stringify(name)}: want a name`);
+  throw new TypeError(`Invalid lock name ${JSON.stringify(name)}; expected a non-empty string`);
 }

@@ -19,7 +19,7 @@ const unlimited = { timeoutMs: Number.POSITIVE_INFINITY } as const;
 interface MemberAccess {
   readonly calls: Calls;
   readonly endpoints: readonly string[];
-  /** Calls to this member alone, with a connection that the caller closes. @throws {TypeError} */
+  /** Connects to this member only. The caller must close the connection. @throws {TypeError} */
   connect(endpoint: string): Calls;
 }
 
@@ -76,7 +76,7 @@ export class ClusterMaintenance implements Maintenance {
     }
   }
 
-  /** Only the leader itself can hand the leadership over. */
+  /** Only the leader can transfer leadership. */
   async moveLeader(to: string, options: CallOptions = {}): Promise<void> {
     const request = MoveLeaderRequest.create({ targetId: memberNumberOf(to) });
     const endpoint = await this.#leaderEndpoint(options);
@@ -102,7 +102,7 @@ export class ClusterMaintenance implements Maintenance {
     } catch (error) {
       const failure = (error as AggregateError).errors.find((one) => one !== notLeader);
       if (failure !== undefined) throw failure;
-      const message = `none of these endpoints is the leader's: ${endpoints.join(", ")}`;
+      const message = `none of these endpoints is the leader: ${endpoints.join(", ")}`;
       throw new EtcdError(message, { code: "FAILED_PRECONDITION", retry: "useless" });
     } finally {
       found.abort();

@@ -11,7 +11,7 @@ const { MemberAddRequest, MemberListRequest, MemberPromoteRequest, MemberRemoveR
 export function memberNumberOf(id: MemberId): bigint {
   const number = idFromText(id);
   if (number !== undefined) return number;
-  throw new TypeError(`Cannot use ${JSON.stringify(id)} as a member: want its ID in hexadecimal`);
+  throw new TypeError(`Cannot use ${JSON.stringify(id)} as a member; expected a hexadecimal member ID`);
 }
 
 function memberOf({ id, name, peerUrls, clientUrls, isLearner }: etcdserverpb.Member): Member {

@@ -29,7 +29,7 @@ export class Pair implements KeyValue {
     return textOf(this.valueBytes, "value", "valueBytes");
   }
 
-  /** For `JSON.stringify`: texts where possible. */
+  /** For `JSON.stringify`: strings where the bytes are valid UTF-8. */
   toJSON(): object {
     const { keyBytes, valueBytes, ...facts } = this;
     return { key: readable(keyBytes), value: readable(valueBytes), ...facts };

@@ -6,7 +6,7 @@ import type { KeyValue, KeyValues, ReadAllOptions } from "./types.ts";
 
 type Part = IteratorResult<etcdserverpb.RangeResponse, void>;
 
-/** The pairs of a range. The next page is fetched when the previous one is consumed. */
+/** The key-values of a range. The next page is fetched when the previous one is consumed. */
 export class Pairs implements KeyValues {
   readonly #parts: AsyncGenerator<etcdserverpb.RangeResponse, void, Buffer | undefined>;
   readonly #wantedRevision: number;
@@ -18,7 +18,7 @@ export class Pairs implements KeyValues {
     const { keysOnly = false, limit, revision = 0, serializable = false } = options;
     const read = { range, revision, isKeysOnly: keysOnly, serializable };
     const keysMax = limit ?? Number.POSITIVE_INFINITY;
-    if (!(keysMax >= 1)) throw new TypeError(`Cannot read ${limit} keys: want a limit of 1 or more`);
+    if (!(keysMax >= 1)) throw new TypeError(`Invalid limit ${limit}; expected at least 1`);
     this.#parts = readInParts(calls, { ...read, keysMax }, options);
     this.#wantedRevision = revision;
   }
@@ -39,7 +39,7 @@ export class Pairs implements KeyValues {
   }
 
   async *messages(): AsyncGenerator<mvccpb.KeyValue, void, void> {
-    if (this.#isTaken) throw new TypeError("These pairs were taken before: read the range again");
+    if (this.#isTaken) throw new TypeError("This result was already iterated; call getAll() again");
     this.#isTaken = true;
     for (let part = await this.#begin(); part.done !== true; part = await this.#parts.next()) {
       yield* part.value.kvs;

@@ -9,7 +9,7 @@ import { libraryLimits } from "./limits.ts";
 import { Owner } from "./owner.ts";
 import { publicError } from "./translate-error.ts";
 
-/** A key that is the oldest in its queue. */
+/** The oldest key in a queue, which holds the lock or leadership. */
 interface Turn {
   readonly key: string;
   readonly revision: number;
@@ -21,7 +21,8 @@ interface Queue {
   /** For messages: `lock "name"`. */
   readonly what: string;
   /**
-   * Joins the queue and waits for its turn; undefined if a non-blocking attempt loses. Leaves the queue on failure.
+   * Joins the queue and waits to reach its head; undefined if a non-blocking attempt fails. Leaves the queue on
+   * failure.
    * @throws {ClientError}
    * @throws {SessionExpired}
    */
@@ -29,7 +30,7 @@ interface Queue {
 }
 
 /**
- * Waits for this client's turn; undefined if a non-blocking attempt loses. Each call has its own lease, so it also
+ * Waits for ownership; undefined if a non-blocking attempt fails. Each call has its own lease, so it also
  * excludes other callers in the same process. A waiter that loses its lease or connection rejoins the queue.
  * @throws {EtcdError}
  */
@@ -66,7 +67,7 @@ async function tryOnce(
     const turn = await untilAborted(join(lease, joining.signal), joining.signal);
     if (turn !== undefined) return new Owner(calls, { ...turn, lease, what });
   } catch (error) {
-    // Not awaited: the caller has given up, or the servers may be unreachable.
+    // Not awaited: the caller has cancelled, or the servers may be unreachable.
     lease.close();
     signal.throwIfAborted();
     const told = publicError(error, { isRepeatable: true, signal });
@@ -81,6 +82,6 @@ async function tryOnce(
 }
 
 function lateError(what: string, timeoutMs: number): EtcdError {
-  const message = `${what} was not free within ${timeoutMs} ms`;
+  const message = `${what} was not acquired within ${timeoutMs} ms`;
   return new EtcdError(message, { code: "TIMEOUT", retry: "safe" });
 }

@@ -2,9 +2,9 @@ import { abortWith } from "./abort-with.ts";
 import type { Owner } from "./owner.ts";
 
 /**
- * Runs the function, and releases the ownership afterwards. Its signal aborts when the ownership ends or `signal`
+ * Runs the function, and releases the ownership afterwards. Its signal aborts when the ownership is lost or `signal`
  * aborts.
- * @throws {EtcdError} OWNERSHIP_LOST if the ownership ended before the function did
+ * @throws {EtcdError} OWNERSHIP_LOST if the ownership was lost before the function finished
  */
 export async function runAsOwner<T>(
   owner: Owner,

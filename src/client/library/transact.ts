@@ -18,7 +18,7 @@ export function transactionRequest<Do extends AnyOperations, Else extends AnyOpe
   return TxnRequest.create({
     compare: conditions.map((condition) => {
       if (condition instanceof EncodedCondition) return condition.message;
-      throw new TypeError("Cannot use this as a condition: make it with compare(key)");
+      throw new TypeError("Invalid condition; create one with compare(key)");
     }),
     success: wanted.map((operation) => encoded(operation).message),
     failure: other.map((operation) => encoded(operation).message),
@@ -27,7 +27,7 @@ export function transactionRequest<Do extends AnyOperations, Else extends AnyOpe
 
 function encoded(operation: Operation<unknown>): EncodedOperation<unknown> {
   if (operation instanceof EncodedOperation) return operation;
-  throw new TypeError("Cannot use this as an operation: make it with op");
+  throw new TypeError("Invalid operation; create one with op");
 }
 
 export function transactionResult<Do extends AnyOperations, Else extends AnyOperations>(

@@ -13,12 +13,12 @@ import type {
 
 export type Relation = "=" | "!=" | "<" | ">";
 
-/** What must be true of a key, or of every key in a range. Made by `compare`. */
+/** A condition on a key, or on every key in a range. Created by `compare`. */
 export interface Condition {
   readonly kind: "condition";
 }
 
-/** What is compared. A key that does not exist has version and revisions 0, and no value. */
+/** Builds conditions on a key or a range. A key that does not exist has version and revisions 0, and no value. */
 export interface Comparable {
   exists(): Condition;
   isAbsent(): Condition;
@@ -29,14 +29,14 @@ export interface Comparable {
   lease(relation: Relation, lease: { readonly id: LeaseId } | LeaseId): Condition;
 }
 
-/** A part of a transaction, with the type of its result. Made by `op`. */
+/** An operation in a transaction, typed by its result. Created by `op`. */
 export interface Operation<out Result> {
   readonly kind: "operation";
-  /** Only a type: never set. */
+  /** Carries the result type. Never set at run time. */
   readonly "~result"?: Result;
 }
 
-/** The pairs of a range, with the number of keys in it even if a limit was given. */
+/** The key-values of a range. `count` is the total number of keys in the range, regardless of `limit`. */
 export interface RangeResult {
   readonly pairs: readonly KeyValue[];
   readonly count: number;
@@ -47,7 +47,7 @@ export type ResultsOf<Operations extends readonly Operation<unknown>[]> = {
   readonly [Index in keyof Operations]: Operations[Index] extends Operation<infer Result> ? Result : never;
 };
 
-/** All of `do`, if every condition is true; otherwise all of `else`. Others see everything at once, or nothing. */
+/** Runs `do` if every condition holds, and `else` otherwise. The whole transaction is atomic. */
 export interface Transaction<Do extends readonly Operation<unknown>[], Else extends readonly Operation<unknown>[]> {
   /** @default always true */
   readonly if?: readonly Condition[] | undefined;
@@ -59,13 +59,13 @@ export type TransactionResult<Do extends readonly Operation<unknown>[], Else ext
   | { readonly succeeded: true; readonly revision: number; readonly results: ResultsOf<Do> }
   | { readonly succeeded: false; readonly revision: number; readonly results: ResultsOf<Else> };
 
-/** Makes the parts of transactions. */
+/** Creates the operations of a transaction. */
 export interface Operations {
   get(key: Bytes): Operation<KeyValue | undefined>;
   getAll(range: KeyRange, options?: Omit<ReadAllOptions, keyof CallOptions | "serializable">): Operation<RangeResult>;
   put(key: Bytes, value: Bytes, options?: Omit<PutOptions, keyof CallOptions>): Operation<PutResult>;
   delete(target: Bytes | KeyRange, options?: Omit<DeleteOptions, keyof CallOptions>): Operation<DeleteResult>;
-  /** A transaction inside the other one. */
+  /** A nested transaction. */
   transaction<
     const Do extends readonly Operation<unknown>[] = [],
     const Else extends readonly Operation<unknown>[] = [],

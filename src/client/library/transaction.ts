@@ -17,7 +17,7 @@ const results: Readonly<Record<Relation, etcdserverpb.CompareResult>> = {
 };
 
 /**
- * The conditions of a transaction: `compare("stock").value("=", "5")`. For a range, every key in it must fulfil them.
+ * Creates transaction conditions: `compare("stock").value("=", "5")`. For a range, a condition must hold for every key.
  * @throws {TypeError}
  */
 export function compare(target: Bytes | KeyRange): Comparable {
@@ -25,7 +25,7 @@ export function compare(target: Bytes | KeyRange): Comparable {
   const condition = (relation: Relation, fields: Partial<etcdserverpb.Compare>): Condition => {
     const result = results[relation];
     if (result === undefined) {
-      throw new TypeError(`Cannot compare by ${JSON.stringify(relation)}: want =, !=, < or >`);
+      throw new TypeError(`Cannot compare by ${JSON.stringify(relation)}; expected =, !=, < or >`);
     }
     return new EncodedCondition(Compare.create({ ...range, ...fields, result }));
   };
@@ -43,7 +43,7 @@ export function compare(target: Bytes | KeyRange): Comparable {
   };
 }
 
-/** The operations of a transaction: `op.put("stock", "4")`. */
+/** Creates transaction operations: `op.put("stock", "4")`. */
 export const op: Operations = {
   get: (key) =>
     new EncodedOperation<KeyValue | undefined>(

@@ -47,7 +47,7 @@ const codesByMessage: ReadonlyMap<string, EtcdErrorCode | undefined> = new Map(
   ]),
 );
 
-/** Refused before anything was done. */
+/** Transient errors for which the request was rejected without any effect. */
 const passingRejections: ReadonlySet<EtcdErrorCode> = new Set(["NO_LEADER", "TOO_MANY_REQUESTS"]);
 
 function retryOf(error: ClientError, code: EtcdErrorCode, isRepeatable: boolean): Retry {
@@ -58,7 +58,7 @@ function retryOf(error: ClientError, code: EtcdErrorCode, isRepeatable: boolean)
   return "useless";
 }
 
-/** Upstream etcd ends watches with the error of the call that it made itself, in the words of grpc-go. */
+/** Upstream etcd cancels watches with a grpc-go error string as the reason. This extracts its description. */
 function sentenceOf({ message }: ClientError): string {
   return /^rpc error: code = \w+ desc = (.+)$/s.exec(message)?.[1] ?? message;
 }
@@ -70,8 +70,8 @@ interface FailedCall {
 }
 
 /**
- * What the caller gets for an error of the client: the signal's own reason if that ended the call. Other errors stay as
- * they are.
+ * Converts a `ClientError` to an `EtcdError`, or to the signal's reason if the signal cancelled the call. Other errors
+ * are returned unchanged.
  */
 export function publicError(error: unknown, { isRepeatable, signal }: FailedCall): unknown {
   if (!(error instanceof ClientError)) return error;

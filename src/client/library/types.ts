@@ -1,14 +1,14 @@
-// The types of the library that more than one of its calls uses.
+// Types shared by several calls of the library.
 
-/** Keys and values are bytes. Text is sent as UTF-8. */
+/** Keys and values are bytes. Strings are encoded as UTF-8. */
 export type Bytes = string | Uint8Array;
 
-/** All keys with a prefix (`""`: all keys), or those from `from` on and before `to`. */
+/** All keys with a prefix (`""` matches every key), or the half-open range [`from`, `to`). */
 export type KeyRange =
   | { readonly prefix: Bytes }
   | {
       readonly from: Bytes;
-      /** Not included. @default to the last key */
+      /** The exclusive end of the range. @default no upper bound */
       readonly to?: Bytes | undefined;
     };
 
@@ -17,27 +17,27 @@ export type LeaseId = string;
 
 /** Options common to all calls. */
 export interface CallOptions {
-  /** Ends the call, which rejects with the signal's reason. Whether a write was made is unknown then. */
+  /** Cancels the call, which rejects with the signal's reason. A cancelled write may or may not have been applied. */
   readonly signal?: AbortSignal | undefined;
-  /** Time limit in milliseconds; Infinity: none. @default that of the client */
+  /** Timeout in milliseconds, or Infinity for none. @default the client's `timeoutMs` */
   readonly timeoutMs?: number | undefined;
 }
 
 /** A key with its value. */
 export interface KeyValue {
-  /** As text. @throws {TypeError} if it is not UTF-8: `keyBytes` has it */
+  /** The key as a string. @throws {TypeError} if it is not valid UTF-8; use `keyBytes` instead */
   readonly key: string;
-  /** As text. @throws {TypeError} if it is not UTF-8: `valueBytes` has it */
+  /** The value as a string. @throws {TypeError} if it is not valid UTF-8; use `valueBytes` instead */
   readonly value: string;
   readonly keyBytes: Uint8Array;
   readonly valueBytes: Uint8Array;
   /** The revision at which the key was created. */
   readonly createRevision: number;
-  /** The revision of its last change. */
+  /** The revision at which the key was last modified. */
   readonly modRevision: number;
-  /** How often it was written since it was created: 1 or more. */
+  /** The number of writes to the key since it was created, starting at 1. */
   readonly version: number;
-  /** The attached lease. The key is deleted when the lease ends. */
+  /** The attached lease. The key is deleted when the lease expires or is revoked. */
   readonly lease: LeaseId | undefined;
 }
 
@@ -49,43 +49,43 @@ export interface ReadOptions extends CallOptions {
 }
 
 export interface ReadAllOptions extends ReadOptions {
-  /** Leaves the values out. @default false */
+  /** Returns only keys, without values. @default false */
   readonly keysOnly?: boolean | undefined;
   /** The maximum number of keys. @default all */
   readonly limit?: number | undefined;
 }
 
-/** Pairs in key order at one revision, fetched in pages during iteration. Can be iterated once. */
+/** Key-values in key order at one revision, fetched in pages during iteration. Can be iterated once. */
 export interface KeyValues extends AsyncIterable<KeyValue> {
-  /** The revision that is read, once the first part has come. Watch from the next one on to miss nothing. */
+  /** Resolves to the revision of the read once the first page arrives. Watch from `revision + 1` to miss no event. */
   revision(): Promise<number>;
-  /** All of them at once, for ranges that fit into memory. */
+  /** Reads all key-values into an array. Use it only for ranges that fit in memory. */
   toArray(): Promise<KeyValue[]>;
 }
 
 export interface PutOptions extends CallOptions {
-  /** The key is deleted when this lease ends. @default no lease */
+  /** Attaches the key to a lease. The key is deleted when the lease expires or is revoked. @default no lease */
   readonly lease?: { readonly id: LeaseId } | LeaseId | undefined;
-  /** The result has the pair that was replaced. @default false */
+  /** Returns the previous key-value in `previous`. @default false */
   readonly withPrevious?: boolean | undefined;
 }
 
 export interface PutResult {
   /** The revision of the write. */
   readonly revision: number;
-  /** With `withPrevious`: the pair that was replaced, if there was one. */
+  /** With `withPrevious`: the previous key-value, if the key existed. */
   readonly previous: KeyValue | undefined;
 }
 
 export interface DeleteOptions extends CallOptions {
-  /** The result has the deleted pairs. @default false */
+  /** Returns the deleted key-values in `previous`. @default false */
   readonly withPrevious?: boolean | undefined;
 }
 
 export interface DeleteResult {
   readonly revision: number;
-  /** Number of keys. */
+  /** The number of deleted keys. */
   readonly deleted: number;
-  /** With `withPrevious`: the deleted pairs. */
+  /** With `withPrevious`: the deleted key-values. */
   readonly previous: readonly KeyValue[];
 }

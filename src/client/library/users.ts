@@ -64,7 +64,7 @@ export function rolesOf(calls: Calls): Roles {
       const permType = accessTypes[access];
       if (permType === undefined) {
         const given = JSON.stringify(access);
-        throw new TypeError(`Cannot grant access ${given}: want read, write or readwrite`);
+        throw new TypeError(`Cannot grant access ${given}; expected read, write or readwrite`);
       }
       const perm = authpb.Permission.create({ ...rangeOf(target), permType });
       const grant = request.AuthRoleGrantPermissionRequest.create({ name, perm });

@@ -60,10 +60,10 @@ function* eventsOf({ events }: etcdserverpb.WatchResponse): Generator<PutEvent |
   }
 }
 
-/** Existing pairs are not changes. The `synced` event marks their end. */
+/** Existing key-values are not changes. The `synced` event marks their end. */
 const present: EventFacts = { previous: undefined, endsRevision: false };
 
-/** Events without a gap: until the end of the watch, or until a compaction makes one. */
+/** A contiguous run of events. It lasts until the watch ends or a compaction causes a gap. */
 interface Stretch {
   /** Resolves once delivery of all later changes is guaranteed. */
   readonly begun: Promise<unknown>;
@@ -76,7 +76,7 @@ function stretch(begun: Promise<unknown>, events: Stretch["events"]): Stretch {
   return { begun, events };
 }
 
-/** One watch as its reader sees it, over as many of the client's watches as compactions make necessary. */
+/** The public watch. It opens a new underlying watch after each compaction. */
 export class KeyWatch implements Watch {
   readonly #calls: Calls;
   readonly #target: Bytes | KeyRange;
@@ -85,11 +85,11 @@ export class KeyWatch implements Watch {
   readonly #first: Stretch;
   readonly #events: AsyncGenerator<WatchEvent, undefined, void>;
 
-  /** Begins at once. @throws {TypeError} */
+  /** Starts immediately. @throws {TypeError} */
   constructor(calls: Calls, target: Bytes | KeyRange, options: WatchOptions) {
     const { fromRevision = 0, signal, withCurrent = false } = options;
     if (withCurrent && fromRevision !== 0) {
-      throw new TypeError("Cannot watch withCurrent and fromRevision together: want one of them");
+      throw new TypeError("The watch options withCurrent and fromRevision are mutually exclusive");
     }
     this.#calls = calls;
     this.#target = target;
@@ -138,7 +138,7 @@ export class KeyWatch implements Watch {
     }
   }
 
-  /** @returns the revision of the compaction that ended the stretch; undefined if the watch was ended */
+  /** @returns the revision of the compaction that ended the segment; undefined if the watch was cancelled */
   async *#until(part: Stretch): AsyncGenerator<WatchEvent, number | undefined, void> {
     try {
       yield* part.events();
@@ -156,7 +156,7 @@ export class KeyWatch implements Watch {
     return publicError(error, { isRepeatable: true, signal: this.#stop.signal });
   }
 
-  /** All pairs that exist, then the changes since. */
+  /** All existing key-values, then all later changes. */
   #present(): Stretch {
     const { only } = this.#options;
     const options = { signal: this.#stop.signal, timeoutMs: Number.POSITIVE_INFINITY };

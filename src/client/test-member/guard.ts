@@ -1,5 +1,5 @@
-// Loaded by a test's member before anything else. It ends the member when the pipe to the test is closed, which the
-// system does however the test's process ends. An orderly exit also saves the compiled code for the next member.
+// Preloaded in a test member. It exits the member when the pipe to the test closes, which the kernel guarantees however
+// the test process exits. An orderly exit also saves the compiled code for the next member.
 import { rmSync } from "node:fs";
 import { Socket } from "node:net";
 import { guardedDirVariable, guardFd } from "./guarded.ts";

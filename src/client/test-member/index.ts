@@ -1,3 +1,3 @@
-// `etcd-appliance/testing`: a member for the tests of other projects. docs/client.md is its manual.
+// `etcd-appliance/testing`: a member for the tests of other projects. See docs/client.md.
 export { startEtcd } from "./start-etcd.ts";
 export type * from "./types.ts";

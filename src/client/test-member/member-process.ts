@@ -15,15 +15,15 @@ interface MemberPlace {
   readonly isUsual: boolean;
 }
 
-/** The process of a member. It ends with this one, and does not keep it alive. */
+/** The process of a member. It exits with the current process, and does not keep that process alive. */
 export class MemberProcess {
-  /** The end of its log. */
+  /** The tail of the member's log. */
   log = "";
   readonly #child: ChildProcess;
   readonly #gone: Promise<void>;
   readonly #ready: Promise<boolean>;
 
-  /** `directory` is removed if this process ends first. */
+  /** `directory` is removed if this process exits first. */
   constructor({ flags, directory, isUsual }: MemberPlace) {
     const { args, env, node } = memberProgram(isUsual);
     this.#child = spawn(node, [...args, ...flags], {

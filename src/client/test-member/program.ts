@@ -3,10 +3,10 @@ import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-/** What runs a member. */
+/** The command that runs a member. */
 interface Program {
   readonly node: string;
-  /** Options of Node and the main file. */
+  /** Node options and the main file. */
   readonly args: readonly string[];
   readonly env: Readonly<Record<string, string>>;
 }
@@ -31,9 +31,9 @@ export function memberProgram(isUsual: boolean): Program {
 }
 
 /**
- * The main file, after what is loaded before it. In the package all are in one folder, with a quick program for usual
- * members: see scripts/build/test-member.mjs. In the repository it is the build that `npm test` has made, or the
- * source.
+ * The preload options and the main file. In the package they are all in one directory, with a fast-starting build for
+ * members without custom flags: see scripts/build/test-member.mjs. In the repository it is the build that `npm test`
+ * has made, or the source.
  */
 function filesOf(isUsual: boolean, version: string): readonly string[] {
   const here = dirname(fileURLToPath(import.meta.url));
@@ -60,7 +60,7 @@ function nodeProgram(): { readonly node: string; readonly version: string } {
     const shipped = require(manifest) as { readonly version: string };
     return { node: join(dirname(manifest), "bin", "node"), version: `v${shipped.version}` };
   } catch (cause) {
-    const needs = `it needs Node ${nodeMajorMin}, and this is ${process.version}`;
+    const needs = `it requires Node ${nodeMajorMin}, but this is ${process.version}`;
     throw new Error(`Cannot start etcd: ${needs}; the package ${name} is not installed`, { cause });
   }
 }

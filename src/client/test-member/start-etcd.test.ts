@@ -12,7 +12,7 @@ import { temporaryDirectory } from "../../../test/support/temporary-directory.ts
 import { Client } from "../library/index.ts";
 import { startEtcd } from "./index.ts";
 
-/** Whether somebody listens there. */
+/** Whether a server listens at the endpoint. */
 async function isServed(endpoint: string): Promise<boolean> {
   const { hostname, port } = new URL(endpoint);
   const socket = connect(Number(port), hostname);
@@ -24,7 +24,7 @@ async function isServed(endpoint: string): Promise<boolean> {
   return isOpen;
 }
 
-test("a member keeps its data over a restart, and leaves nothing when it stops", async () => {
+test("a member keeps its data across a restart, and leaves nothing when it stops", async () => {
   const etcd = await startEtcd();
   const client = new Client({ ...etcd.clientOptions, timeoutMs: 60_000 });
   await client.put("a", "1");
@@ -46,11 +46,11 @@ test("members with TLS, a password and flags", async () => {
   await assert.rejects(stranger.get("a"), { code: "UNAUTHENTICATED" });
 });
 
-test("a member that cannot start tells why", async () => {
+test("a member that cannot start reports why", async () => {
   await assert.rejects(startEtcd({ args: ["--no-such-flag"] }), /did not start:\n.*no-such-flag/s);
 });
 
-test("a member ends with the process that started it, even if that was killed", async (t) => {
+test("a member exits with the process that started it, even if that was killed", async (t) => {
   const temporary = await temporaryDirectory(t);
   const script = `
     import { startEtcd } from ${JSON.stringify(new URL("index.ts", import.meta.url).href)};

@@ -16,8 +16,8 @@ function prepared(): Promise<ThrowAwayMember> {
 }
 
 /**
- * Starts a member for tests, with an empty store. It ends at `stop`, or with this process.
- * @throws {Error} with its log if it cannot start
+ * Starts a member for tests, with an empty database. It runs until `stop()` is called or this process exits.
+ * @throws {Error} if the member fails to start; the message includes its log
  */
 export async function startEtcd(options: TestEtcdOptions = {}): Promise<TestEtcd> {
   const { args = [], rootPassword, tls = false } = options;

@@ -91,7 +91,7 @@ export class ThrowAwayMember implements TestEtcd {
     return this.#process.log;
   }
 
-  /** @throws {Error} with its log if it ended */
+  /** @throws {Error} with its log if it exited */
   async ready(): Promise<void> {
     if (!(await this.#process.ready())) throw new Error(`etcd did not start:\n${this.log}`);
   }
@@ -132,7 +132,7 @@ export class ThrowAwayMember implements TestEtcd {
   }
 }
 
-/** Different ports that are free at the moment. */
+/** Distinct ports that are currently free. */
 async function freePorts(host: string, count: number): Promise<readonly number[]> {
   const servers = Array.from({ length: count }, () => createServer());
   const ports = await Promise.all(

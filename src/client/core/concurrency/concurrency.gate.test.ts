@@ -92,7 +92,7 @@ for (const kind of ["upstream", "ours"] as const) {
     assert.equal(await second.tryLock(), true);
   });
 
-  test(`a session that gives up a lock, or loses its lease, leaves the queue of the server "${kind}"`, async (t) => {
+  test(`a session that cancels its wait or loses its lease leaves the queue of the server "${kind}"`, async (t) => {
     const place = await setUp(t, kind);
     if (place === undefined) return;
     const { client } = place;

@@ -57,7 +57,7 @@ export class Election {
   }
 
   /**
-   * Stands for election and waits until it is won. Cancelling the wait withdraws the candidacy.
+   * Campaigns and waits until elected. Cancelling the wait withdraws the candidacy.
    * @throws {ClientError}
    */
   async campaign(value: Buffer, time: CallTime = {}): Promise<void> {
@@ -69,7 +69,7 @@ export class Election {
       const createdUpTo = claimed.revision - 1;
       await waitDeletes(session.client, { prefix, createdUpTo, signal: time.signal });
     } catch (error) {
-      // If no server can be reached, the end of the lease removes the key.
+      // If no server can be reached, the key is deleted when the lease expires.
       await this.#resign({ timeoutMs: streamLimits.leaveQueueMs }).catch(() => {});
       throw error;
     }
@@ -160,7 +160,7 @@ export class Election {
 
 interface Elected {
   readonly key: Buffer;
-  /** `answer` includes everything up to this revision. */
+  /** `response` includes everything up to this revision. */
   readonly revision: number;
   readonly answer: etcdserverpb.RangeResponse;
 }

@@ -84,7 +84,7 @@ export class Mutex {
     await this.#delete({});
   }
 
-  /** If no server can be reached, the end of the lease removes the key. */
+  /** If no server can be reached, the key is deleted when the lease expires. */
   async #leaveQueue(): Promise<void> {
     await this.#delete({ timeoutMs: streamLimits.leaveQueueMs }).catch(() => {});
   }

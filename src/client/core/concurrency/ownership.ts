@@ -20,7 +20,7 @@ export interface CallTime {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** The part of a session that a `Place` needs. */
+/** The part of a session that a `QueueSlot` needs. */
 export type Holder = Pick<Session, "client" | "leaseId">;
 
 /** A session's key in a queue: there is one per session and queue. */

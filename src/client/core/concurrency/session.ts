@@ -9,7 +9,7 @@ export const defaultTtlSeconds = 60;
 
 interface SessionOptions {
   /**
-   * How long the session's keys outlive it, in seconds.
+   * The TTL of the session's lease, in seconds.
    * @default 60, also for less than 1 (etcd: concurrency.WithTTL)
    */
   readonly ttlSeconds?: number;
@@ -30,7 +30,7 @@ export interface Session {
   readonly leaseId: bigint;
   /** As granted; the default for an existing lease. */
   readonly ttlSeconds: number;
-  /** Aborts when the lease is gone, or no longer kept alive. Never later than the server ends the lease. */
+  /** Aborts when the lease is gone, or no longer kept alive. Never later than the lease expires on the server. */
   readonly lost: AbortSignal;
   /** Stops keeping the lease alive; attached keys stay until it expires. */
   orphan(): Promise<void>;
@@ -71,7 +71,7 @@ export async function openSession(client: Client, options: SessionOptions = {}):
 interface KnownLease {
   readonly leaseId: bigint;
   readonly ttlSeconds: number;
-  /** When it ends unless it is renewed, on the client's clock; undefined for an existing lease. */
+  /** When it expires unless it is renewed, on the client's clock; undefined for an existing lease. */
   readonly endsMs: number | undefined;
 }
 

@@ -29,7 +29,7 @@ function answer(id: bigint, ttl: bigint): Response {
   return LeaseKeepAliveResponse.create({ id, ttl });
 }
 
-test("a lease is renewed at once, and whenever a third of its time has passed", async (t) => {
+test("a lease is renewed at once, and whenever a third of its TTL has passed", async (t) => {
   const { client, clock, streams } = await setUp(t);
   const responses = client.keepAlive(7n);
   const stream = await streams.next();
@@ -66,7 +66,7 @@ test("it ends when the server no longer has the lease", async (t) => {
   assert.equal(clock.pendingTimers, 0);
 });
 
-test("it ends when the lease's time has passed without a response", async (t) => {
+test("it ends when the lease's TTL has passed without a response", async (t) => {
   const { client, clock, streams } = await setUp(t);
   const responses = client.keepAlive(7n);
   const stream = await streams.next();
@@ -79,7 +79,7 @@ test("it ends when the lease's time has passed without a response", async (t) =>
   assert.deepEqual(await end, { done: true, value: undefined });
 });
 
-test("without a first response it ends after a while", async (t) => {
+test("without a first response it times out", async (t) => {
   const { client, clock, streams } = await setUp(t);
   const responses = client.keepAlive(7n);
   await (await streams.next()).request();
@@ -105,7 +105,7 @@ test("a broken stream is reopened, and pending renewals are sent again", async (
   assert.equal((await read).value.ttl, 50n);
 });
 
-test("an error that another stream would not avoid is reported", async (t) => {
+test("a non-retryable error is reported", async (t) => {
   const { client, streams } = await setUp(t);
   const responses = client.keepAlive(7n);
   (await streams.next()).fail(Status.unauthenticated, "etcdserver: no");
@@ -152,7 +152,7 @@ test("a slow reader loses the oldest responses", async (t) => {
   assert.equal((await slow.next()).value.ttl, 3n);
 });
 
-test("a renewal without an answer is sent again over another connection, in time", async (t) => {
+test("a renewal without a response is sent again over another connection, in time", async (t) => {
   const { client, clock, server, streams } = await setUp(t);
   const responses = client.keepAlive(7n, { endsMs: clock.monotonicMs() + 9_000 });
   const first = await streams.next();
@@ -172,7 +172,7 @@ test("a renewal without an answer is sent again over another connection, in time
   assert.equal(server.callsOf(LeaseKeepAlive.path).length, 2);
 });
 
-test("the time of a lease counts from the request, not from the answer", async (t) => {
+test("the TTL of a lease counts from the request, not from the response", async (t) => {
   const { client, clock, streams } = await setUp(t);
   const responses = client.keepAlive(7n, { endsMs: clock.monotonicMs() + 6_000 });
   const stream = await streams.next();

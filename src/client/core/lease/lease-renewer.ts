@@ -1,6 +1,6 @@
-// Keeps leases alive on one stream: each is renewed when a third of its time has passed. If there is no answer for
-// another third, the stream is reopened over another connection, as connections may be lost silently. A lease whose
-// time passes without an answer is given up.
+// Keeps leases alive on one stream: each is renewed when a third of its TTL has passed. If there is no response for
+// another third, the stream is reopened over another connection, as connections may be lost silently. A lease whose TTL
+// passes without a response is considered lost.
 import type { Timer } from "../../../platform/base/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { type ClientDeps, ClientError, Status } from "../../light/index.ts";
@@ -14,7 +14,7 @@ const { LeaseKeepAliveRequest } = etcdserverpb;
 type Response = etcdserverpb.LeaseKeepAliveResponse;
 type RenewalStream = ClientStream<etcdserverpb.LeaseKeepAliveRequest, Response>;
 
-/** How the keeper reaches a server. */
+/** How the renewer reaches a server. */
 interface LeaseServers {
   readonly deps: ClientDeps;
   /** Waits until a server is reached. @throws {ClientError} */
@@ -56,7 +56,7 @@ export class LeaseRenewer {
     });
   }
 
-  /** `endsMs`: when the lease ends unless it is renewed, on the client's clock; undefined if that is not known. */
+  /** `endsMs`: when the lease expires unless it is renewed, on the client's clock; undefined if that is not known. */
   add(leaseId: bigint, endsMs?: number): RenewalReader {
     const reader = new RenewalReader();
     const nowMs = this.#servers.deps.monotonicMs();
@@ -122,7 +122,7 @@ export class LeaseRenewer {
     this.#schedule();
   }
 
-  /** Sends due renewals, drops expired leases, and leaves a stream that does not answer. */
+  /** Sends due renewals, drops expired leases, and abandons a stream that does not respond. */
   #renewDue(): void {
     const nowMs = this.#servers.deps.monotonicMs();
     for (const renewal of [...this.#renewals.values()]) {
@@ -168,9 +168,9 @@ export class LeaseRenewer {
   }
 }
 
-const silence = "lease renewals have no answer";
+const silence = "no response to lease renewals";
 
-/** When the stream counts as lost if the answer has not come. */
+/** When the stream counts as lost if the response has not come. */
 function silentFromMs({ sentMs, ttlMs }: Renewal): number {
   if (sentMs === undefined) return Number.POSITIVE_INFINITY;
   return sentMs + Math.max(ttlMs / 3, streamLimits.keepAliveResponseMsMin);

@@ -25,7 +25,7 @@ export class RenewalReader {
 
   /** The next response; undefined when the lease is gone or the reader was ended. */
   async next(): Promise<Response | undefined> {
-    assert(this.#wake === undefined, "a lease's answers have one reader");
+    assert(this.#wake === undefined, "a lease's responses have one reader");
     while (this.#responses.length === 0) {
       if (this.#end?.error !== undefined) throw this.#end.error;
       if (this.#end !== undefined) return undefined;
@@ -48,8 +48,8 @@ export interface Renewal {
   sentMs: number | undefined;
   ttlMs: number;
   /**
-   * When it is lost unless the server answers before. Counted from the last answered request, not from its answer: the
-   * server may have renewed the lease right after the request was sent.
+   * When it is lost unless the server responds first. Counted from the last acknowledged request, not from its
+   * response: the server may have renewed the lease right after the request was sent.
    */
   deadlineMs: number;
 }

@@ -23,7 +23,7 @@ interface IssuedNames {
 
 const aroundNow: Validity = { fromSeconds: -3_600, toSeconds: 3_600 };
 
-/** An authority for one test, with its certificates in a folder. */
+/** A CA for one test, with its certificates in a directory. */
 export class TestCa {
   readonly caFile: string;
   readonly #directory: string;

@@ -42,7 +42,7 @@ function named<Q, A>(method: MethodDescriptor<Q, A>, handler: Handler): FakeMeth
   };
 }
 
-/** Answers each request with the result of `answer`, or with the error it throws. */
+/** Responds to each request with the result of `respond`, or with the error it throws. */
 export function answering<Q, A>(
   method: MethodDescriptor<Q, A>,
   answer: (request: Q, metadata: Metadata) => A | Promise<A>,

@@ -2,7 +2,7 @@ import { etcdErrors } from "../../../platform/base/index.ts";
 import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { ClientError, type ClientErrorFacts, Status } from "../../light/index.ts";
 
-/** The server ended a watch, with a response to the watch. */
+/** The server cancelled a watch with a watch response. */
 export class WatchCanceled extends ClientError {
   readonly answer: etcdserverpb.WatchResponse;
 
@@ -12,7 +12,7 @@ export class WatchCanceled extends ClientError {
   }
 }
 
-/** Why the server ended a watch (etcd: WatchResponse.Err of client/v3). */
+/** Why the server cancelled a watch (etcd: WatchResponse.Err of client/v3). */
 export function failureOfWatch(response: etcdserverpb.WatchResponse): WatchCanceled {
   const { cancelReason, compactRevision } = response;
   if (compactRevision !== 0) {

@@ -6,9 +6,9 @@ export interface WatchOptions {
   readonly key: Buffer;
   /** As in a range request. @default only the key */
   readonly rangeEnd?: Buffer;
-  /** The first revision wanted; 0: from now on. @default 0 */
+  /** The revision to start at; 0: only future changes. @default 0 */
   readonly startRevision?: number;
-  /** Events include the previous pair. */
+  /** Events include the previous key-value. */
   readonly prevKv?: boolean;
   /** Sends responses without events if nothing happens for long. */
   readonly progressNotify?: boolean;
@@ -20,7 +20,7 @@ export interface WatchOptions {
   readonly createdNotify?: boolean;
   /** Ends if its server has had no leader for a while. */
   readonly requiresLeader?: boolean;
-  /** Goes on at another server if its own has had no leader for a while. */
+  /** Fails over to another server if its own has had no leader for a while. */
   readonly leavesLeaderless?: boolean;
   readonly signal?: AbortSignal | undefined;
 }

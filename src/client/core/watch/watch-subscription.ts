@@ -24,7 +24,7 @@ export class WatchSubscription {
   state: WatchState = { kind: "waiting" };
   /**
    * Where it resumes after the stream broke: everything before was delivered or does not concern this watch. 0 until
-   * the server has told the revision for "from now on".
+   * the server has reported the revision for "from now on".
    */
   nextRevision: number;
   readonly #onDrained: () => void;

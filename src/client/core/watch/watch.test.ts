@@ -173,7 +173,7 @@ test("compaction ends a watch, and the error has the compact revision", async (t
   assert.deepEqual(await responses.next(), { done: true, value: undefined });
 });
 
-test("a refused watch reports the reason, and does not affect the others", async (t) => {
+test("a rejected watch reports the reason, and does not affect the others", async (t) => {
   const { client, watches } = await setUp(t);
   const refused = client.watch(key);
   const responses = client.watch(key);
@@ -187,7 +187,7 @@ test("a refused watch reports the reason, and does not affect the others", async
   assert.deepEqual(await revisionsOf(responses), [11]);
 });
 
-test("an error that another stream would not avoid ends all watches", async (t) => {
+test("a non-retryable error ends all watches", async (t) => {
   for (const [code, message] of [
     [Status.permissionDenied, "no"],
     [Status.unavailable, "etcdserver: no leader"],

@@ -21,7 +21,7 @@ interface WatchServers {
   readonly deps: ClientDeps;
   /** Waits until a server is reached. @throws {ClientError} if `signal` aborts, or none may be used */
   openStream(signal: AbortSignal): Promise<WatchStream>;
-  /** A server without a leader is left, instead of ending the watches. */
+  /** Fails over from a server without a leader, instead of ending the watches. */
   readonly leavesLeaderless: boolean;
   /** The token is no longer valid: the next stream needs a new one. */
   renewToken(): Promise<void>;
@@ -90,7 +90,7 @@ export class Watcher {
     }
   }
 
-  /** @throws {ClientError} if another stream would not help */
+  /** @throws {ClientError} if the error is not retryable */
   async #pauseMsAfter(error: ClientError | undefined): Promise<number> {
     const { reopenPauseFactor, reopenPauseMs, reopenPauseMsMax } = streamLimits;
     if (error === undefined) {
@@ -105,7 +105,7 @@ export class Watcher {
     return this.#pauseMs;
   }
 
-  /** True once, until a watch is accepted: otherwise a server that refuses each new token would be asked forever. */
+  /** True once, until a watch is accepted: otherwise a server that rejects each new token would be retried forever. */
   #mayRenewToken(): boolean {
     if (this.#isTokenNew) return false;
     this.#isTokenNew = true;
@@ -262,7 +262,7 @@ class FragmentJoiner {
     const joined = { pieces, bytes: bytes + responseBytes(response) };
     if (joined.bytes > streamLimits.joinedBytes) {
       this.#open.delete(response.watchId);
-      const message = `fragments of one answer have more than ${streamLimits.joinedBytes} bytes`;
+      const message = `fragments of one response have more than ${streamLimits.joinedBytes} bytes`;
       throw new ClientError({ code: Status.resourceExhausted, message });
     }
     pieces.push(response);
