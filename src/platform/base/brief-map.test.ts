@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { BriefMap } from "./brief-map.ts";
 
-test("keys lead to their values until they are removed", () => {
+test("keys map to their values until they are removed", () => {
   const map = new BriefMap<number, string>();
   for (const key of [3, 1, 2]) map.add(key, `value ${key}`);
   assert.deepEqual([map.size, map.get(1), map.get(4)], [3, "value 1", undefined]);
@@ -11,7 +11,7 @@ test("keys lead to their values until they are removed", () => {
   assert.deepEqual([...map.values()], ["value 3", "value 2", "again"]);
 });
 
-test("values may be removed while they are listed", () => {
+test("values may be removed while they are iterated", () => {
   const map = new BriefMap<number, number>();
   for (let key = 0; key < 100; key++) map.add(key, key);
   const seen: number[] = [];

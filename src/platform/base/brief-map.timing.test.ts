@@ -4,7 +4,7 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { BriefMap } from "./brief-map.ts";
 
-test("short collections free removed values, even if the map is old", () => {
+test("minor GCs free removed values, even if the map is old", () => {
   setFlagsFromString("--expose-gc");
   const collect = runInNewContext("gc") as (options?: { type: "minor" }) => void;
   const map = new BriefMap<number, readonly number[]>();

@@ -18,7 +18,7 @@ test("crc32c does not depend on where the bytes are in memory or on earlier call
   assert.notEqual(crc32c(0, both[0]), 0xe3069283);
 });
 
-test("crc32c of parts equals crc32c of the whole, at every cut", () => {
+test("crc32c of parts equals crc32c of the whole, at every split point", () => {
   const whole = Buffer.from("the checksum continues over the parts of a message");
   for (let cut = 0; cut <= whole.length; cut++) {
     const first = crc32c(0, whole, 0, cut);

@@ -44,7 +44,7 @@ function viewOf(bytes: Uint8Array): DataView {
 }
 
 /**
- * The checksum of the bytes before, `previous`, continued with `bytes[start..end)`, as an unsigned 32-bit number.
+ * Updates the checksum `previous` with `bytes[start..end)`, and returns it as an unsigned 32-bit number.
  * `previous` is 0 for a new checksum, or the result of an earlier call.
  */
 export function crc32c(previous: number, bytes: Uint8Array, start = 0, end = bytes.length): number {

@@ -1,6 +1,6 @@
-// All errors that a client can get, as etcd 3.5 words them (api/v3rpc/rpctypes). Clients compare the texts, so they are
-// exact. The codes are those on the wire: MemberNotEnoughStarted and RequestTooManyRequests have a status of their own
-// in etcd's table, but its servers send them, like the second half of this list, as Unknown.
+// All errors that a client can get, with etcd 3.5's messages (api/v3rpc/rpctypes). Clients compare the messages, so
+// they are exact. The codes are those on the wire: MemberNotEnoughStarted and RequestTooManyRequests have a status of
+// their own in etcd's table, but its servers send them, like the second half of this list, as Unknown.
 
 import { StatusCode as code } from "./grpc-status.ts";
 
@@ -139,7 +139,7 @@ interface EtcdErrorOptions extends ErrorOptions {
   readonly createdRevision?: number | undefined;
 }
 
-/** A client's mistake or a condition it must know about; `code` and `message` are sent as they are. */
+/** An error reported to the client; `code` and `message` are sent unchanged. */
 export class EtcdError extends Error {
   override readonly name = "EtcdError";
   readonly kind: EtcdErrorKind;

@@ -20,7 +20,7 @@ test("Go's notation is read as milliseconds", () => {
   for (const [text, ms] of cases) assert.deepEqual(parseGoDuration(text), { ms }, text);
 });
 
-test("durations that Go refuses are refused with Go's reason", () => {
+test("durations that Go rejects are rejected with Go's message", () => {
   assert.deepEqual(parseGoDuration("5"), { reason: 'time: missing unit in duration "5"' });
   for (const text of ["", "-", "s", "1x", "1s 2s", "1,5s", "9999999h", "1h-3m"]) {
     assert.deepEqual(parseGoDuration(text), { reason: `time: invalid duration ${JSON.stringify(text)}` });

@@ -22,7 +22,7 @@ const durationNsMax = 2n ** 63n - 1n;
 
 const part = /(\d*)(?:\.(\d*))?(ns|us|µs|μs|ms|s|m|h)/y;
 
-/** Milliseconds of a Go duration, or the reason why the text is invalid, in Go's words. */
+/** Parses a Go duration to milliseconds, or returns Go's error message. */
 export function parseGoDuration(text: string): { ms: number } | { reason: string } {
   const invalid = { reason: `time: invalid duration ${JSON.stringify(text)}` };
   const unsigned = text.replace(/^[-+]/, "");

@@ -26,7 +26,7 @@ test("quoted bytes are read back", () => {
   );
 });
 
-test("backquotes and octal numbers are read too, and unclosed quotes are refused", () => {
+test("backquotes and octal numbers are read too, and unclosed quotes are rejected", () => {
   assert.equal(scanGoQuoted("`a\\n`", 0)?.bytes.toString(), "a\\n");
   assert.equal(scanGoQuoted('"\\101\\u00e9"', 0)?.bytes.toString(), "Aé");
   for (const text of ['"a', "`a", "a", '"\\q"', '"\n"', ""]) {

@@ -16,14 +16,14 @@ export interface Clock {
   wallMs(): WallMs;
   /** Calls `run` once after `delayMs`. Does not keep the process alive by itself. */
   after(delayMs: number, run: () => void): Timer;
-  /** Calls `run` after the IO events of this turn of the event loop are handled: to collect the work of one turn. */
+  /** Calls `run` after the IO events of this event loop iteration are handled, to batch the work of one iteration. */
   soon(run: () => void): void;
   /** Resolves after pending IO has been handled: to cut synchronous work into slices. */
   yield(): Promise<void>;
 }
 
 export interface Random {
-  /** A whole number, evenly spread over 0 <= n < bound. */
+  /** A uniformly distributed integer, 0 <= n < bound. */
   below(bound: number): number;
   bytes(length: number): Buffer;
 }

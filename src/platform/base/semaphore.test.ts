@@ -23,7 +23,7 @@ test("a limited number of jobs runs at a time, the others follow in order", asyn
   assert.deepEqual(await Promise.all(jobs), [0, 1, 2, 3]);
 });
 
-test("a failed job makes room as well", async () => {
+test("a failed job releases its slot too", async () => {
   const semaphore = new Semaphore(1);
   const failing = semaphore.run(() => Promise.reject(new Error("no")));
   const next = semaphore.run(() => Promise.resolve("yes"));
@@ -36,7 +36,7 @@ function impatient(): Cancellable & { giveUp(): void } {
   return { onCancel: (listener) => void promise.then(listener), giveUp: resolve };
 }
 
-test("a job whose caller gives up while it waits never runs, and leaves its place in the queue", async () => {
+test("a job whose caller cancels while it waits never runs, and is removed from the queue", async () => {
   const semaphore = new Semaphore(1, 1);
   const end = Promise.withResolvers<string>();
   const [first, second] = [impatient(), impatient()];
@@ -52,7 +52,7 @@ test("a job whose caller gives up while it waits never runs, and leaves its plac
   assert.deepEqual(await Promise.all([running, waiting]), ["begun", "next"]);
 });
 
-test("under overload, impatient callers keep half of the places, and a patient one gets its turn", async () => {
+test("under overload, callers with short timeouts get half of the slots, and others do not starve", async () => {
   // A caller comes at each tick, which is five times as many as can be served.
   const [ticks, jobTicks, patienceTicks] = [2_000, 5, 50];
   const semaphore = new Semaphore(1);

@@ -1,25 +1,25 @@
 import { etcdError } from "./errors.ts";
 
-/** Whoever waits for the result of a job. */
+/** The caller that waits for the result of a job. */
 export interface Cancellable {
   /** `listener` runs once if the result is no longer wanted; at once if that is already so. */
   onCancel(listener: () => void): void;
 }
 
-/** A caller that waits for as long as it takes. */
+/** A caller that never cancels. */
 export const neverCancelled: Cancellable = { onCancel() {} };
 
 type Waiter = PromiseWithResolvers<void>;
 
-/** Shared, as thousands of callers may give up in one turn, and a stack trace for each would hold the event loop. */
+/** Shared, as thousands of callers may cancel in one tick, and a stack trace for each would block the event loop. */
 const cancelled = etcdError("Canceled");
 
 /**
- * Runs a few costly jobs at a time. The others wait in order, and are dropped when their callers give up.
+ * Runs a few costly jobs at a time. The others wait in order, and are dropped when their callers cancel.
  *
- * When callers give up, the queue is longer than their patience. The oldest job is then about to time out as well, so
- * strict order would serve nobody. Every second place then goes to the newest job. The others go to the oldest, so a
- * patient caller still gets its turn.
+ * Cancellations mean that the queueing delay exceeds the callers' timeouts. The oldest job is then about to time out as
+ * well, so strict FIFO order would serve nobody. Every second slot then goes to the newest job. The others go to the
+ * oldest, so a caller with a long timeout does not starve.
  */
 export class Semaphore {
   readonly #jobsMax: number;
@@ -28,7 +28,7 @@ export class Semaphore {
   readonly #waiting = new Set<Waiter>();
   #newest: Waiter | undefined;
   #running = 0;
-  /** A caller has given up since the newest job last went first. */
+  /** A caller has cancelled since the newest job last went first. */
   #isOverloaded = false;
   #wasNewestLast = false;
 
@@ -37,7 +37,7 @@ export class Semaphore {
     this.#waitingMax = waitingMax;
   }
 
-  /** @throws {EtcdError} RequestTooManyRequests; Canceled, if the caller gives up before the job begins. */
+  /** @throws {EtcdError} RequestTooManyRequests; Canceled, if the caller cancels before the job begins. */
   async run<Result>(job: () => Promise<Result>, caller = neverCancelled): Promise<Result> {
     if (this.#running < this.#jobsMax) this.#running++;
     else await this.#wait(caller);

@@ -40,7 +40,7 @@ test("a copy and its original do not see each other's changes", () => {
   }
 });
 
-test("entries may come and go while it is read", () => {
+test("entries may be added and removed during iteration", () => {
   const map = large();
   let seen = 0;
   for (const value of map.values()) {

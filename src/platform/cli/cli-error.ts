@@ -12,7 +12,7 @@ export const exitCodes = {
   badArguments: 128,
 } as const;
 
-/** Ends the program: `Error: <message>` on standard error, and the exit code. */
+/** Makes the program print `Error: <message>` to standard error and exit with `exitCode`. */
 export class CliError extends Error {
   override readonly name = "CliError";
   readonly exitCode: number;
@@ -33,7 +33,7 @@ export function badInput(message: string, options?: ErrorOptions): CliError {
   return new CliError(exitCodes.badInput, message, options);
 }
 
-/** Ends the program with this code; everything has been printed already. */
+/** Makes the program exit with this code; everything has been printed already. */
 export class QuietExit extends Error {
   override readonly name = "QuietExit";
   readonly exitCode: number;

@@ -13,8 +13,8 @@ interface Credentials {
 }
 
 /**
- * Parses `name:password`, or `name` with the password given separately or asked for. Undefined without a name, or with
- * an empty password: upstream clients do not authenticate with one either (etcd: client/v3/client.go).
+ * Parses `name:password`, or `name` with the password given separately or prompted for. Undefined without a name, or
+ * with an empty password: upstream clients do not authenticate with one either (etcd: client/v3/client.go).
  */
 export async function readCredentials(io: CliIo, flags: CredentialFlags): Promise<Credentials | undefined> {
   if (flags.user === "") return undefined;

@@ -13,8 +13,8 @@ interface EnvironmentOptions {
 }
 
 /**
- * Sets flags from variables: `--dial-timeout` from `ETCDCTL_DIAL_TIMEOUT`. A variable together with its flag ends the
- * program; an unknown variable or a bad value causes a warning (etcd: pkg/flags/flag.go, which ignores bad values
+ * Sets flags from variables: `--dial-timeout` from `ETCDCTL_DIAL_TIMEOUT`. Setting both a variable and its flag is a
+ * fatal error; an unknown variable or a bad value causes a warning (etcd: pkg/flags/flag.go, which ignores bad values
  * silently).
  */
 export function readEnvironment(

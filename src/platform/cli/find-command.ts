@@ -59,7 +59,7 @@ function wordPlaces(args: readonly string[], path: readonly Command[]): number[]
   return places;
 }
 
-/** An unknown flag is assumed to have a value; it is refused later, by name. */
+/** An unknown flag is assumed to have a value; it is rejected later, by name. */
 function takesNextWord(arg: string, flags: readonly Flag[]): boolean {
   if (arg.includes("=")) return false;
   if (arg.startsWith("--")) {

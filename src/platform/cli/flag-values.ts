@@ -52,7 +52,7 @@ export class FlagValues {
     const exact = this.integer(name);
     const value = Number(exact);
     if (Number.isSafeInteger(value)) return value;
-    const text = `--${name} must be at most ${Number.MAX_SAFE_INTEGER} either way: current value is ${exact}`;
+    const text = `--${name} must not exceed ${Number.MAX_SAFE_INTEGER} in absolute value: current value is ${exact}`;
     throw badArguments(text);
   }
 
@@ -71,7 +71,7 @@ export class FlagValues {
 
   #value(name: string, kind: Flag["kind"]): FlagValue {
     const flag = this.#flag(name);
-    assert(flag.kind === kind, "a flag is read as what it is");
+    assert(flag.kind === kind, "a flag is read as its declared kind");
     return this.#given.get(name) ?? initialValue(flag);
   }
 

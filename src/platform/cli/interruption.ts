@@ -1,6 +1,6 @@
 import type { CliIo } from "./io.ts";
 
-/** Aborts when a signal asks the program to end; the program must then end by itself. */
+/** Aborts on SIGINT or SIGTERM; the program must then exit by itself. */
 export function interruption(deps: Pick<CliIo, "interrupted">): AbortSignal {
   const controller = new AbortController();
   void deps.interrupted().then(() => controller.abort());

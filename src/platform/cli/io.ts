@@ -9,15 +9,15 @@ export interface CliIo {
   /** Wall clock. */
   date(): Date;
   /**
-   * Resolves when a signal asks the program to end, with the signal's name. After the first call, signals no longer end
-   * the process by themselves.
+   * Resolves on SIGINT or SIGTERM, with the signal's name. After the first call, signals no longer terminate the
+   * process by themselves.
    */
   interrupted(): Promise<NodeJS.Signals>;
 }
 
 export interface CliInput {
   readonly isTerminal: boolean;
-  /** All bytes up to the end. @throws {CliError} if there are more than any request may have */
+  /** Reads until EOF. @throws {CliError} if the input exceeds the maximum request size */
   readAll(): Promise<Buffer>;
   /**
    * One line without its terminator, or undefined at the end of the input. Text after the last "\n" is not a line.

@@ -43,11 +43,11 @@ test("numbers and durations are parsed as in Go", () => {
   assert.equal(values.durationMs("dial-timeout"), 60_500);
 });
 
-test("a number that would be rounded is refused", () => {
+test("a number that would be rounded is rejected", () => {
   assert.equal(parse("--limit=9007199254740991").values.number("limit"), 2 ** 53 - 1);
   for (const text of ["9007199254740992", "9223372036854775807", "-9007199254740993"]) {
     const { values } = parse(`--limit=${text}`);
-    const wanted = `--limit must be at most 9007199254740991 either way: current value is ${text}`;
+    const wanted = `--limit must not exceed 9007199254740991 in absolute value: current value is ${text}`;
     assert.throws(() => values.number("limit"), { name: "CliError", message: wanted });
   }
 });
@@ -73,7 +73,7 @@ const rejections: readonly [args: string[], message: string][] = [
 ];
 
 for (const [args, message] of rejections) {
-  test(`${args.join(" ")} is refused as pflag refuses it`, () => {
+  test(`${args.join(" ")} is rejected as pflag rejects it`, () => {
     assert.throws(() => parse(...args), { message });
   });
 }

@@ -40,7 +40,7 @@ function isTerminal(descriptor: number): boolean {
   return process.getBuiltinModule("node:tty").isatty(descriptor);
 }
 
-/** Writes synchronously, so that nothing is lost however the process ends. */
+/** Writes synchronously, so that nothing is lost however the process exits. */
 function processOutput(descriptor: 1 | 2): CliOutput {
   return {
     get isTerminal() {

@@ -26,7 +26,7 @@ test("lines are returned one after the other, however they are split", async () 
   assert.deepEqual(found, ["a", "bc", "", "d", undefined]);
 });
 
-test("an endless line is refused, and reading stops", async () => {
+test("an endless line is rejected, and reading stops", async () => {
   const { stream, read } = endless();
   const refused = { name: "CliError", exitCode: 3, message: /a line of standard input has more than/ };
   await assert.rejects(new LineReader(stream).next(), refused);

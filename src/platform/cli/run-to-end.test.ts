@@ -12,15 +12,15 @@ function run(program: string): { status: number | null; stderr: string } {
   return { status, stderr };
 }
 
-test("a program ends with its own exit code", () => {
+test("a program exits with its own exit code", () => {
   assert.deepEqual(run("Promise.resolve(0)"), { status: 0, stderr: "" });
   assert.deepEqual(run("Promise.resolve(5)"), { status: 5, stderr: "" });
 });
 
-test("a program that runs out of work before it is done has failed", () => {
+test("a program fails if the event loop drains before it finishes", () => {
   for (const program of ["new Promise(() => {})", "new Promise((resolve) => setTimeout(resolve, 9, 0).unref())"]) {
     const { status, stderr } = run(program);
     assert.equal(status, 1);
-    assert.match(stderr, /^Error: the command ended before its work was done/);
+    assert.match(stderr, /^Error: the command exited before it completed/);
   }
 });

@@ -22,7 +22,7 @@ test("a character that arrives in two pieces is kept whole", () => {
   }
 });
 
-test("erasing takes whole characters, and nothing from an empty text", () => {
+test("backspace removes whole characters, and does nothing on empty input", () => {
   assert.deepEqual(typed("\u007fa😀\u007fb\b\bc\r"), ["c", "done"]);
 });
 

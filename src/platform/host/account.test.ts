@@ -7,7 +7,7 @@ import { findAccount, may, rejectionOf } from "./account.ts";
 
 const root = { name: "root", uid: 0, gids: [0] };
 
-test("who may use a file is judged by owner, group and the rest", () => {
+test("file access is checked by owner, group and other bits", () => {
   const etcd = { name: "user etcd", uid: 900, gids: [900, 50] };
   assert.ok(may(etcd, { uid: 900, gid: 0, mode: 0o400 }, "read"));
   assert.ok(!may(etcd, { uid: 900, gid: 900, mode: 0o077 }, "read"));
@@ -25,7 +25,7 @@ test("the service's account is found with its groups", () => {
   assert.equal(findAccount("etcdd", { passwd, group }), undefined);
 });
 
-test("a file below a closed directory is out of reach", async (t) => {
+test("a file below a directory without search permission is inaccessible", async (t) => {
   const path = await mkdtemp(join(tmpdir(), "account-"));
   t.after(() => rm(path, { recursive: true, force: true }));
   await chmod(path, 0o755);

@@ -1,4 +1,4 @@
-// The account that a member runs as, and its rights to a file. The check itself may run as root, with more rights.
+// The account that a member runs as, and its file permissions. The check itself may run as root, with more privileges.
 import { readFile, stat } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 
@@ -51,7 +51,7 @@ export function findAccount(
 const bits = { read: 4, write: 2, enter: 1 } as const;
 export type Right = keyof typeof bits;
 
-/** Why the account lacks these rights to an existing file or directory; undefined if it has them. */
+/** Why the account lacks these permissions on an existing file or directory; undefined if it has them. */
 export async function rejectionOf(
   account: Account,
   path: string,
@@ -79,7 +79,7 @@ interface Ownership {
   readonly mode: number;
 }
 
-/** Whether the mode gives the account the right; root may read and write everything. */
+/** Whether the mode gives the account the permission; root may read and write everything. */
 export function may(account: Account, { uid, gid, mode }: Ownership, right: Right): boolean {
   if (account.uid === 0) return true;
   const shift = account.uid === uid ? 6 : account.gids.includes(gid) ? 3 : 0;

@@ -21,7 +21,7 @@ test("a timer does not fire before its delay", async () => {
   assert.ok(clock.monotonicMs() - start >= 19);
 });
 
-test("a negative delay fires on the next turn", async () => {
+test("a negative delay fires on the next tick", async () => {
   await fired(new RealClock(), -5);
 });
 

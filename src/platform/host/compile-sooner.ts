@@ -1,10 +1,10 @@
 import { setFlagsFromString } from "node:v8";
 
 /**
- * Approximate number of calls after which V8 compiles a function with its middle and its best compiler; V8's defaults
- * are 400 and 3,000. A server runs the same code for months. Until it is compiled, compiler threads take processor time
- * from requests, which are answered late: some thousand requests with these numbers, some ten thousand with the
- * defaults. Half of these numbers gained nothing more.
+ * Approximate number of calls after which V8 compiles a function with its mid-tier and its top-tier compiler; V8's
+ * defaults are 400 and 3,000. A server runs the same code for months. Until it is compiled, compiler threads take CPU
+ * time from requests and delay them: a few thousand requests with these numbers, tens of thousands with the defaults.
+ * Half of these numbers gained nothing more.
  */
 const callsUntilCompiled = { maglev: 200, turbofan: 1_000 };
 

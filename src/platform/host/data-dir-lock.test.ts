@@ -46,7 +46,7 @@ test("a free lock is taken at once, and its file stays empty", async (t) => {
   lock.release();
 });
 
-test("a second process waits, with a warning every ten seconds, until the first has ended", async (t) => {
+test("a second process waits, with a warning every ten seconds, until the first has exited", async (t) => {
   const dataDir = tempDirectory(t);
   const clock = new ManualClock();
   const { log, warnings } = recorder();
@@ -78,7 +78,7 @@ test("the kernel releases the lock of a process that was killed", async (t) => {
   (await waiting).release();
 });
 
-test("a stop ends the wait", async (t) => {
+test("a shutdown aborts the wait", async (t) => {
   const dataDir = tempDirectory(t);
   const clock = new ManualClock();
   const { log } = recorder();
@@ -91,7 +91,7 @@ test("a stop ends the wait", async (t) => {
   first.release();
 });
 
-test("a read-only directory is refused, and the error names it", async (t) => {
+test("a read-only directory is rejected, and the error names it", async (t) => {
   const { log } = recorder();
   await assert.rejects(
     lockDataDir(join(tempDirectory(t), "missing"), { clock: new ManualClock(), log }),

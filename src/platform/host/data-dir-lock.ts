@@ -21,7 +21,7 @@ export interface DataDirLock {
 export interface DataDirLockOptions {
   readonly clock: Clock;
   readonly log: Logger;
-  /** Ends the wait: the process was asked to stop. */
+  /** Aborts the wait when the process is shutting down. */
   readonly signal?: AbortSignal;
 }
 
@@ -60,7 +60,7 @@ export async function lockDataDir(dataDir: string, options: DataDirLockOptions):
       lock = tryLock(path);
     } catch (error) {
       throw new Error(
-        `Cannot lock data directory ${dataDir} (--data-dir): ${(error as Error).message}, want a writable directory`,
+        `Cannot lock data directory ${dataDir} (--data-dir): ${(error as Error).message}; expected a writable directory`,
       );
     }
     if (lock !== undefined) return lock;

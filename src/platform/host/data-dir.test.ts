@@ -60,13 +60,13 @@ test("a directory of upstream etcd is described in one line", async (t) => {
   assert.match(report.notice!, /holds a member of upstream etcd: .*member\/snap\/db$/);
 });
 
-test("a member that cannot be read is not taken for a missing one", async (t) => {
+test("a member that cannot be read is not mistaken for a missing one", async (t) => {
   const dataDir = await tempDirectory(t);
   await symlink("member", join(dataDir, "member"));
   await assert.rejects(prepareDataDir(dataDir, options), /Cannot use data directory .*ELOOP/);
 });
 
-test("a path that is not a directory is refused, and the error names its setting", async (t) => {
+test("a path that is not a directory is rejected, and the error names its setting", async (t) => {
   const path = join(await tempDirectory(t), "file");
   await writeFile(path, "");
   await assert.rejects(prepareDataDir(path, options), /Cannot use data directory .* \(--data-dir\)/);

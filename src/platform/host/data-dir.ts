@@ -119,7 +119,7 @@ async function orComplain(
     return await look();
   } catch (error) {
     throw new Error(
-      `Cannot use data directory ${dataDir} (${setting}): ${(error as Error).message}, want a directory of our own`,
+      `Cannot use data directory ${dataDir} (${setting}): ${(error as Error).message}; expected a directory owned by the user that runs etcd`,
     );
   }
 }

@@ -62,8 +62,8 @@ class HostFile implements DiskFile {
   }
 
   /**
-   * Writes whole pages past the page cache, if the file system supports it. Copying them into new cache pages costs
-   * three times the processor time, and more on virtual machines, whose memory may have to come from the host.
+   * Writes whole pages bypassing the page cache, if the file system supports it. Copying them into new cache pages
+   * costs three times the CPU time, and more on virtual machines, whose memory may have to come from the host.
    */
   async writeDirectly(): Promise<void> {
     if (process.platform !== "linux") return;

@@ -6,7 +6,7 @@ const env = { http_proxy: "web:3128", HTTPS_PROXY: "http://secure:3129" };
 const proxyOf = (url: string, more: Readonly<Record<string, string>> = {}) =>
   webProxyFor(new URL(url), { ...env, ...more })?.host;
 
-test("each scheme has its own web proxy, and this machine needs none", () => {
+test("each scheme has its own HTTP proxy, and loopback addresses bypass it", () => {
   assert.equal(proxyOf("http://10.0.0.1:2379"), "web:3128");
   assert.equal(proxyOf("https://10.0.0.1:2379"), "secure:3129");
   for (const host of ["localhost", "127.0.0.2", "[::1]"]) {
@@ -15,7 +15,7 @@ test("each scheme has its own web proxy, and this machine needs none", () => {
   assert.equal(proxyOf("unix://m1:2379"), undefined);
 });
 
-test("no_proxy excepts addresses, ranges and domains, as Go's HTTP client reads it", () => {
+test("no_proxy excludes addresses, ranges and domains, as Go's HTTP client reads it", () => {
   const isExcepted = (host: string, rule: string) =>
     proxyOf(`http://${host}:2379`, { no_proxy: `other, ${rule}` }) === undefined;
   const excepted = [
@@ -44,6 +44,6 @@ test("no_proxy excepts addresses, ranges and domains, as Go's HTTP client reads 
   for (const [host, rule] of others) assert.ok(!isExcepted(host!, rule!), `${host} ${rule}`);
 });
 
-test("a web proxy of another kind is refused by name", () => {
+test("a proxy with another scheme is rejected, and the error names it", () => {
   assert.throws(() => proxyOf("http://10.0.0.1", { http_proxy: "socks5://web:1080" }), /http_proxy/);
 });

@@ -1,5 +1,5 @@
-// The web proxy that the environment names for a URL, by the rules of Go's HTTP client, which upstream etcd follows:
-// `http_proxy`, `https_proxy` and `no_proxy`, in either case. This machine itself is never reached through one.
+// The HTTP proxy that the environment names for a URL, by the rules of Go's HTTP client, which upstream etcd follows:
+// `http_proxy`, `https_proxy` and `no_proxy`, in either case. Loopback addresses are never proxied.
 import { request as requestPlain } from "node:http";
 import { request as requestSecure } from "node:https";
 import { BlockList, isIP } from "node:net";
@@ -8,10 +8,10 @@ import { withoutCredentials } from "../base/index.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Timeout for opening a tunnel through a web proxy. */
+/** Timeout for opening a tunnel through an HTTP proxy. */
 const tunnelWithinMs = 10_000;
 
-/** @throws {Error} if the variable names no web proxy */
+/** @throws {Error} if the variable is not a valid proxy URL */
 export function webProxyFor(url: URL, env: Environment): URL | undefined {
   const host = url.hostname.replace(/^\[|\]$/g, "").toLowerCase();
   const port = url.port || (url.protocol === "https:" ? "443" : "80");
@@ -27,7 +27,7 @@ export function webProxyFor(url: URL, env: Environment): URL | undefined {
   const proxy = URL.parse(wanted);
   if (proxy !== null && /^https?:$/.test(proxy.protocol)) return proxy;
   const shown = withoutCredentials(wanted);
-  throw new Error(`Cannot use the web proxy ${shown} (${name}): want http://host:port`);
+  throw new Error(`Cannot use the HTTP proxy ${shown} (${name}); expected http://host:port`);
 }
 
 function isThisMachine(host: string): boolean {
@@ -60,14 +60,14 @@ function isWithin(host: string, range: string, bits: number): boolean {
   return list.check(host, family(host));
 }
 
-/** A connection to a host through a web proxy (RFC 9110 section 9.3.6). @throws {Error} that names the proxy */
+/** A connection to a host through an HTTP proxy (RFC 9110 section 9.3.6). @throws {Error} that names the proxy */
 export function openTunnel(proxy: URL, target: string): Promise<Duplex> {
   const { username, password, protocol, hostname, port } = proxy;
   const credentials = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
   const open = protocol === "https:" ? requestSecure : requestPlain;
   return new Promise((resolve, reject) => {
     const failed = (reason: string): void => {
-      reject(new Error(`the web proxy ${hostname}:${port || 80} does not reach ${target}: ${reason}`));
+      reject(new Error(`the HTTP proxy ${hostname}:${port || 80} cannot connect to ${target}: ${reason}`));
     };
     const request = open({
       method: "CONNECT",
@@ -92,7 +92,7 @@ export function openTunnel(proxy: URL, target: string): Promise<Duplex> {
       resolve(socket);
     });
     request.once("response", ({ statusCode }) => failed(`status ${statusCode}`));
-    request.once("timeout", () => request.destroy(new Error("no answer")));
+    request.once("timeout", () => request.destroy(new Error("timed out")));
     request.once("error", ({ message }) => failed(message));
     request.end();
   });

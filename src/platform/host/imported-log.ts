@@ -1,9 +1,9 @@
-// An upstream member's log in another directory (`--wal-dir`) is replaced inside that directory, which may be a mount
+// An upstream member's WAL in another directory (`--wal-dir`) is replaced inside that directory, which may be a mount
 // point:
 //
-//   <wal-dir>/imported           the new log, complete; <wal-dir> itself contains the upstream log until that is moved aside
+//   <wal-dir>/imported           the complete new WAL; the upstream WAL is in <wal-dir> until it is moved aside
 //   <wal-dir>/placing            the same later, without the files already moved to <wal-dir>
-//   <wal-dir>/official-<time>    the upstream log
+//   <wal-dir>/official-<time>    the upstream WAL
 import { mkdir, readdir, rename, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 import { isThere, syncDirectory } from "./names.ts";
@@ -11,12 +11,12 @@ import { isThere, syncDirectory } from "./names.ts";
 /** Segments, spare segments, and copies of damaged ones. */
 const logFile = /\.(wal|tmp|broken)$/;
 
-/** Where the new log is created. */
+/** Where the new WAL is created. */
 export function importedLogDir(walDir: string): string {
   return join(walDir, "imported");
 }
 
-/** Continues the replacement after a crash at any step. `aside`: the new name of the upstream log. */
+/** Continues the replacement after a crash at any step. `aside`: the new name of the upstream WAL. */
 export async function putLogInPlace(walDir: string, aside: string): Promise<void> {
   const [imported, placing] = [importedLogDir(walDir), join(walDir, "placing")];
   if (await isThere(imported)) {

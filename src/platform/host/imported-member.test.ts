@@ -43,7 +43,7 @@ test("only a replacement interrupted by a crash is continued", async (t) => {
 
 const segment = "0000000000000000-0000000000000000.wal";
 
-/** A data directory with a finished import, and a log in another directory. */
+/** A data directory with a finished import, and a WAL in another directory. */
 async function withLogElsewhere(t: TestContext) {
   const dir = await dirWith(t, "member", "imported/member");
   const wal = await dirWith(t, "imported");
@@ -64,7 +64,7 @@ async function assertInPlace({ dir, wal }: { readonly dir: string; readonly wal:
   assert.equal(await readFile(join(wal, aside, "0.tmp"), "utf8"), "spare");
 }
 
-test("a log in another directory is replaced there", async (t) => {
+test("a WAL in another directory is replaced there", async (t) => {
   const dirs = await withLogElsewhere(t);
   const { log } = await putImportedInPlace(dirs.dir, dirs.wal, now);
   assert.equal(log, join(dirs.wal, "official-2026-11-21T164005Z"));
@@ -92,13 +92,13 @@ const stops: Readonly<Record<string, (wal: string, aside: string) => Promise<voi
 };
 
 for (const [when, stop] of Object.entries(stops)) {
-  test(`a change of places that a crash has stopped ${when} is finished, where the log lies`, async (t) => {
+  test(`a replacement interrupted by a crash ${when} is finished in the WAL directory`, async (t) => {
     const dirs = await withLogElsewhere(t);
     const { dir, wal } = dirs;
     await writeFile(join(dir, "imported", "wal-dir"), wal);
     await rename(join(dir, "member"), join(dir, "member.official-2026-11-21T164005Z"));
     await stop(wal, join(wal, "official-2026-11-21T164005Z"));
-    const elsewhere = new RegExp(`its log lies at ${wal}: start with --wal-dir ${wal}`);
+    const elsewhere = new RegExp(`its WAL is in ${wal}; start with --wal-dir ${wal}`);
     await assert.rejects(finishImport(dir, ""), elsewhere);
     await assert.rejects(finishImport(dir, join(wal, "other")), elsewhere);
     assert.equal(await isImportUnfinished(dir), true);

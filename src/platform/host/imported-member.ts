@@ -5,7 +5,7 @@
 //   member                       the upstream member, until it becomes member.official-<time>
 //
 // Between the two renames there is no `member`: the next start must then finish the replacement, not create a new
-// member. If the log is in another directory, imported/wal-dir contains its path, and it is replaced between the two.
+// member. If the WAL is in another directory, imported/wal-dir contains its path, and it is replaced between the two.
 import { readdir, readFile, rename, rm } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { putLogInPlace } from "./imported-log.ts";
@@ -27,7 +27,7 @@ export interface KeptOriginal {
   readonly log: string | undefined;
 }
 
-/** @param walDir directory of the log, old and new; empty if it is in the data directory */
+/** @param walDir directory of the WAL, old and new; empty if it is in the data directory */
 export async function putImportedInPlace(dataDir: string, walDir: string, now: Date): Promise<KeptOriginal> {
   const time = now.toISOString().replaceAll(":", "").slice(0, 17);
   const aside = `official-${time}Z`;
@@ -53,8 +53,8 @@ export async function isImportUnfinished(dataDir: string): Promise<boolean> {
 /**
  * Finishes a replacement interrupted by a crash.
  * @returns whether there was anything to do
- * @param walDir `--wal-dir`; empty if the log is in the data directory
- * @throws {Error} if the log is in another directory
+ * @param walDir `--wal-dir`; empty if the WAL is in the data directory
+ * @throws {Error} if the WAL is in another directory
  */
 export async function finishImport(dataDir: string, walDir: string): Promise<boolean> {
   if (!(await isImportUnfinished(dataDir))) return false;
@@ -74,7 +74,7 @@ async function finishLog(dataDir: string, walDir: string): Promise<void> {
   if (!(await isThere(path))) return;
   const mark = await readFile(path, "utf8");
   if (walDir === "" || resolve(walDir) !== mark) {
-    throw new Error(`Cannot finish taking over ${dataDir}: its log lies at ${mark}: start with --wal-dir ${mark}`);
+    throw new Error(`Cannot finish importing ${dataDir}: its WAL is in ${mark}; start with --wal-dir ${mark}`);
   }
   await putLogInPlace(walDir, await asideOf(dataDir));
 }

@@ -2,7 +2,7 @@
 // one datagram. What operators search for has its own fields, besides the line that all outputs have:
 //
 //   PRIORITY, SYSLOG_IDENTIFIER, CODE_FILE   as usual; for journalctl -p warning, -t etcd
-//   ETCD_EVENT                               the message without its facts
+//   ETCD_EVENT                               the message without its fields
 //   ETCD_MEMBER, ETCD_CLUSTER, ETCD_TERM, ETCD_REVISION   the member's state when the line was written
 //   ETCD_PEER, ETCD_REMOTE, ETCD_STAGE       the other member, the client, the slow stage that the line is about
 import { type LogFields, type LogValue, withoutCredentials } from "../base/index.ts";
@@ -24,10 +24,10 @@ export const priorities: Readonly<Record<LineLevel, number>> = {
   fatal: 2,
 };
 
-/** The facts of a line that an output may need besides its text. */
+/** The parts of a line that an output may need besides its text. */
 export interface LogEntry {
   readonly level: LineLevel;
-  /** `folder/file.ts` */
+  /** `directory/file.ts` */
   readonly caller: string;
   readonly msg: string;
   readonly fields: LogFields | undefined;

@@ -24,7 +24,7 @@ export async function listenUrlOf(
 ): Promise<string> {
   const parsed = parseHostPort(address);
   if (parsed === undefined) {
-    throw new Error(`Cannot listen on "${address}" (${setting}): want host:port`);
+    throw new Error(`Cannot listen on "${address}" (${setting}); expected host:port`);
   }
   const { host, port } = parsed;
   const ip = host === "" ? "0.0.0.0" : isIP(host) > 0 ? host : await addressOfName(host, setting);

@@ -23,12 +23,12 @@ test("parseListenUrl accepts the URLs that etcd accepts", () => {
   assert.equal(parseListenUrl("unixs:///run/etcd.sock").kind, "unix");
 });
 
-test("parseListenUrl refuses names, missing ports and other schemes", () => {
+test("parseListenUrl rejects names, missing ports and other schemes", () => {
   assert.throws(() => parseListenUrl("http://example.com:2379"), {
     message: "expected IP in URL for binding (http://example.com:2379)",
   });
   assert.throws(() => parseListenUrl("http://:2379"), /expected IP/);
-  assert.throws(() => parseListenUrl("http://127.0.0.1"), /want scheme:\/\/host:port/);
+  assert.throws(() => parseListenUrl("http://127.0.0.1"), /expected scheme:\/\/host:port/);
   assert.throws(() => parseListenUrl("ftp://127.0.0.1:21"), RangeError);
   assert.throws(() => parseListenUrl("http://127.0.0.1:2379/path"), RangeError);
   assert.throws(() => parseListenUrl("http://127.0.0.1:65536"), /invalid port/);
@@ -61,7 +61,10 @@ test("a port in use is reported with its setting in one line", async () => {
   await assert.rejects(openListener(first.url, { setting, onConnection: drop }), (error) => {
     assert.ok(error instanceof ListenError);
     assert.equal(error.code, "EADDRINUSE");
-    assert.equal(error.message, `Cannot listen on ${first.url} (${setting}): address already in use, want a free one`);
+    assert.equal(
+      error.message,
+      `Cannot listen on ${first.url} (${setting}): address already in use; stop the process that uses it, or choose another address`,
+    );
     return true;
   });
   await first.close();
@@ -69,7 +72,7 @@ test("a port in use is reported with its setting in one line", async () => {
   await again.close();
 });
 
-test("a foreign address is refused with its reason", async () => {
+test("a foreign address is rejected with the cause", async () => {
   await assert.rejects(
     openListener("http://192.0.2.1:0", { setting, onConnection: drop }),
     /cannot assign requested address/,

@@ -5,7 +5,7 @@ import { type AddressInfo, connect, createServer, isIP, type Server, type Socket
 const backlogMax = 4_096;
 /** Idle time after which the kernel sends keepalive probes, in milliseconds (Go's listeners: 15 s). */
 const keepAliveIdleMs = 15_000;
-/** How long to wait for an answer on a unix socket path that may be in use, in milliseconds. */
+/** How long to wait for a connection to a unix socket path that may be in use, in milliseconds. */
 const probeMs = 1_000;
 
 export type ListenScheme = "http" | "https" | "unix" | "unixs";
@@ -21,7 +21,7 @@ export type ListenTarget =
     }
   | { readonly kind: "unix"; readonly scheme: "unix" | "unixs"; readonly path: string };
 
-/** The system refused to listen; the message is one line that names setting and address. */
+/** Binding or listening failed; the message is one line that names setting and address. */
 export class ListenError extends Error {
   override readonly name = "ListenError";
   /** The system's code: EADDRINUSE, EACCES, EADDRNOTAVAIL, ... */
@@ -46,7 +46,7 @@ export function parseListenUrl(url: string): ListenTarget {
   const tcp = /^(https?):\/\/(\[[^\]/]*\]|[^:/[\]]*):(\d{1,5})\/?$/.exec(url);
   if (tcp === null) {
     throw new RangeError(
-      `Cannot listen on ${JSON.stringify(url)}: want scheme://host:port with scheme http, https, unix or unixs`,
+      `Cannot listen on ${JSON.stringify(url)}; expected scheme://host:port with scheme http, https, unix or unixs`,
     );
   }
   const host = tcp[2]!.replace(/^\[|\]$/g, "");
@@ -67,7 +67,7 @@ export interface ListenOptions {
   readonly connectionsMax?: number;
   /** Sets SO_REUSEPORT. Default false. */
   readonly reusePort?: boolean;
-  /** A client that has ended its direction can still be sent data. Default false. */
+  /** A client that has half-closed its connection can still be sent data. Default false. */
   readonly allowHalfOpen?: boolean;
 }
 
@@ -100,9 +100,9 @@ function listen(server: Server, address: Address) {
 }
 
 const reasons: Readonly<Record<string, string>> = {
-  EADDRINUSE: "address already in use, want a free one",
-  EACCES: "permission denied, want a port above 1023 or CAP_NET_BIND_SERVICE",
-  EADDRNOTAVAIL: "cannot assign requested address, want an address of this machine",
+  EADDRINUSE: "address already in use; stop the process that uses it, or choose another address",
+  EACCES: "permission denied; use a port above 1023, or grant CAP_NET_BIND_SERVICE",
+  EADDRNOTAVAIL: "cannot assign requested address; expected an address of this machine",
 };
 
 function listenError(url: string, setting: string, cause: unknown): ListenError {
@@ -148,8 +148,8 @@ async function bind(server: Server, target: ListenTarget, reusePort: boolean): P
 
 /**
  * Opens a listener for a URL that `parseListenUrl` accepts.
- * @throws {RangeError} If the URL cannot be listened on by its form.
- * @throws {ListenError} If the system refuses.
+ * @throws {RangeError} If the URL is not a valid listen URL.
+ * @throws {ListenError} If binding or listening fails.
  */
 export async function openListener(url: string, options: ListenOptions): Promise<Listener> {
   const target = parseListenUrl(url);

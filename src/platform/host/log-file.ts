@@ -31,7 +31,7 @@ export function parseLogRotation(json: string): LogRotation {
     throw new Error(`improperly formatted log rotation config: ${(error as Error).message}`);
   }
   if (typeof given !== "object" || given === null || Array.isArray(given)) {
-    throw new Error("invalid log rotation config: want a JSON object");
+    throw new Error("invalid log rotation config; expected a JSON object");
   }
   const values = new Map(Object.entries(given));
   for (const [key, fallback] of Object.entries(rotationDefaults)) {
@@ -55,7 +55,7 @@ function backupPath(path: string, rotation: LogRotation): string {
   return join(dirname(path), `${basename(path, extension)}-${stamp}${extension}`);
 }
 
-/** Rotated files of this log in its folder, newest first, with the time in their name. */
+/** Rotated files of this log in its directory, newest first, with the time in their name. */
 async function listBackups(path: string): Promise<{ path: string; atMs: number }[]> {
   const extension = extname(path);
   const prefix = `${basename(path, extension)}-`;
@@ -98,7 +98,9 @@ export class FileSink extends DescriptorSink {
     try {
       fd = openSync(path, "a", 0o640);
     } catch (error) {
-      throw new Error(`Cannot open log file ${path} (${setting}): ${(error as Error).message}, want a writable path`);
+      throw new Error(
+        `Cannot open log file ${path} (${setting}): ${(error as Error).message}; expected a writable path`,
+      );
     }
     super(path, fd, { droppedLine });
     this.#rotation = rotation;
@@ -127,7 +129,7 @@ export class FileSink extends DescriptorSink {
       this.fd = next;
       this.#bytes = 0;
     } catch {
-      // The folder became read-only or full: keep appending to the current file, and try again at the next write.
+      // The directory became read-only or full: keep appending to the current file, and try again at the next write.
       return;
     }
     this.#tidying = this.#tidying.then(() => tidyBackups(this.name, rotation)).catch(() => undefined);

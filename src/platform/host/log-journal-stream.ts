@@ -29,7 +29,9 @@ export class JournalStreamSink implements LogSink {
   /** @throws {Error} If there is no journal on this machine. */
   constructor(path: string, { droppedLine, setting }: OutputOptions) {
     if (!existsSync(path)) {
-      throw new Error(`Cannot log to systemd/journal (${setting}): ${path} does not exist, want a running journald`);
+      throw new Error(
+        `Cannot log to systemd/journal (${setting}): ${path} does not exist; expected a running journald`,
+      );
     }
     this.#path = path;
     this.#droppedLine = droppedLine;

@@ -13,7 +13,7 @@ test("a repeated subject is admitted once per interval, with the number of suppr
   assert.equal(guard.admit("peer"), 5);
 });
 
-test("a guard forgets the oldest of too many subjects", () => {
+test("a rate limiter forgets the oldest of too many subjects", () => {
   const guard = new LogRateLimiter(new ManualClock(), 1_000);
   for (let i = 0; i <= 256; i++) assert.equal(guard.admit(String(i)), 0);
   assert.equal(guard.admit("256"), undefined);

@@ -12,7 +12,7 @@ interface Subject {
  * For a warning that may occur thousands of times a second: it is logged once, then once per interval with the number
  * of suppressed ones. The caller logs only what is admitted:
  *
- *     const held = guard.admit(peerId);
+ *     const held = limiter.admit(peerId);
  *     if (held !== undefined) log.warn("dropped a raft message", { to: peerId, "held-back": held });
  */
 export class LogRateLimiter {

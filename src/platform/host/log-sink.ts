@@ -20,7 +20,7 @@ export interface LogSink {
   write(line: string, entry: LogEntry): void;
   /** Resolves when all lines so far have been passed to the system, or after two seconds. */
   flush(): Promise<void>;
-  /** Writes what is pending synchronously: for a process that dies in this turn. */
+  /** Writes what is pending synchronously: for a process that exits in this tick. */
   flushNow(): void;
   close(): Promise<void>;
 }

@@ -128,7 +128,7 @@ test("a rotation config is checked", () => {
   assert.throws(() => parseLogRotation('{"maxsize":"1"}'), /invalid log rotation config: maxsize/);
 });
 
-test("outputs that exclude each other or cannot be opened are refused with the setting's name", (t) => {
+test("outputs that conflict or cannot be opened are rejected with the setting's name", (t) => {
   const clock = new ManualClock();
   assert.throws(() => new Log({ clock, outputs: ["default", "stdout"] }), /multi logoutput/);
   const path = join(tempDirectory(t), "missing", "etcd.log");
@@ -169,7 +169,7 @@ test("a journal without datagrams gets a header, then entries with their priorit
   await new Promise((resolve) => journal.close(resolve));
 });
 
-test("the default output is standard error, and a process that ends normally writes all its lines", () => {
+test("the default output is standard error, and a process that exits normally writes all its lines", () => {
   const script = `
     const { Log, RealClock } = await import(${JSON.stringify(new URL("index.ts", import.meta.url).href)});
     const logger = new Log({ clock: new RealClock() }).logger("bin/etcd.ts");
@@ -183,7 +183,7 @@ test("the default output is standard error, and a process that ends normally wri
   assert.equal(child.stdout, "");
 });
 
-test("an unread standard error neither blocks the process nor keeps a signal from ending it", async () => {
+test("an unread standard error neither blocks the process nor keeps a signal from killing it", async () => {
   const script = `
     const { Log, RealClock, dieOf } = await import(${JSON.stringify(new URL("index.ts", import.meta.url).href)});
     const logger = new Log({ clock: new RealClock() }).logger("bin/etcd.ts");

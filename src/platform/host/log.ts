@@ -16,9 +16,9 @@ type LogThreshold = (typeof logThresholds)[number];
 
 /** The port, plus methods that only the entry point uses: the last messages of a dying process. */
 interface ProcessLogger extends Logger {
-  /** A bug in the appliance. Logging it does not end the process; the caller does. */
+  /** A bug in the appliance. Logging it does not exit the process; the caller does. */
   panic(msg: string, fields?: LogFields): void;
-  /** The process cannot continue. Logging it does not end the process; the caller does. */
+  /** The process cannot continue. Logging it does not exit the process; the caller does. */
   fatal(msg: string, fields?: LogFields): void;
 }
 
@@ -54,7 +54,7 @@ export class Log {
   #threshold: number;
   #member: () => MemberContext | undefined = () => undefined;
 
-  /** @throws {Error} If an output cannot be opened or outputs exclude each other: one line that names the setting. */
+  /** @throws {Error} If an output cannot be opened or outputs conflict: one line that names the setting. */
   constructor(options: LogOptions) {
     this.#clock = new WallTimestamps(options.clock);
     this.#sampling = new LogSampling(options.clock);
@@ -81,7 +81,7 @@ export class Log {
     return opened;
   }
 
-  /** `caller` is where lines come from: `folder/file.ts`. Cheap enough for one per file, not for one per request. */
+  /** `caller` is where lines come from: `directory/file.ts`. Cheap enough for one per file, not for one per request. */
   logger(caller: string): ProcessLogger {
     const write = (level: LineLevel) => (msg: string, fields?: LogFields) =>
       this.#write(level, { caller, msg, fields });
@@ -114,7 +114,7 @@ export class Log {
     await Promise.all([...this.#sinks, ...this.#others].map((sink) => sink.flush()));
   }
 
-  /** For a process that dies in this turn of the event loop. */
+  /** For a process that exits in this iteration of the event loop. */
   flushNow(): void {
     for (const sink of [...this.#sinks, ...this.#others]) sink.flushNow();
   }
@@ -168,7 +168,7 @@ function checkOutputs(outputs: readonly string[], rotation: LogRotation | undefi
   }
   if (outputs.length === 0 || outputs.includes("")) {
     throw new Error(
-      "Cannot log to an empty output (--log-outputs): want default, stderr, stdout, systemd/journal or a file path",
+      "Cannot log to an empty output (--log-outputs); expected default, stderr, stdout, systemd/journal or a file path",
     );
   }
   const isFile = (output: string): boolean => standardDescriptors[output] === undefined && output !== "systemd/journal";

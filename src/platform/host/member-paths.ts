@@ -10,12 +10,12 @@ export interface MemberPaths {
   readonly upstreamStore: string;
 }
 
-/** Exists in restored data: what they were restored from, as JSON. */
+/** A JSON file in a restored data directory that records the source of the restore. */
 export function restoreNotePath(dataDir: string): string {
   return join(dataDir, "member", "RESTORED");
 }
 
-/** @param walDir `--wal-dir`; empty if the log is in the data directory */
+/** @param walDir `--wal-dir`; empty if the WAL is in the data directory */
 export function memberPaths(dataDir: string, walDir = ""): MemberPaths {
   const member = join(dataDir, "member");
   return {

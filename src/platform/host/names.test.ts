@@ -13,7 +13,7 @@ async function temporaryDirectory(t: TestContext): Promise<string> {
   return path;
 }
 
-/** A disk that refuses to sync directories, and records the attempts. */
+/** A disk that fails to sync directories, and records the attempts. */
 async function refusing(path: string, code: string) {
   const disk = new MemoryDisk();
   await disk.makeDirectory("/var/lib/etcd");

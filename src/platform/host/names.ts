@@ -1,4 +1,4 @@
-// Names in the file system: whether they exist, and how they become durable. By POSIX a new file or directory may be
+// Directory entries: whether they exist, and how they become durable. By POSIX a new file or directory may be
 // lost in a power cut until its parent directory is synced, even if its own content was.
 import { constants } from "node:fs";
 import { mkdir, open, stat } from "node:fs/promises";
@@ -59,7 +59,7 @@ function isForeign(error: unknown): boolean {
 
 /**
  * Some file systems, mostly network ones, cannot sync a directory, so there is nothing to wait for. A backup there is
- * better than none. A member's log does not get this far: it fails if any sync does.
+ * better than none. A member's WAL does not get this far: it fails if any sync does.
  */
 function isUnsyncable(error: unknown): boolean {
   const code = codeOf(error);

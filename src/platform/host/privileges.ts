@@ -24,7 +24,8 @@ export async function findOwner(directory: string): Promise<Account | undefined>
   const { stats } = target;
   const owner = (await findServiceIn(entries)) ?? (stats.uid === 0 ? undefined : await findAccountById(stats));
   if (owner === undefined) return undefined;
-  // A directory that the owner has closed itself does not count: it must not get root to do the work that way.
+  // A directory that the owner has made inaccessible itself does not count: it must not get root to do the work that
+  // way.
   const isReachable = entries.every(
     (entry) =>
       entry === target ||

@@ -9,7 +9,7 @@ test("below returns all numbers under its bound and no others", () => {
   assert.deepEqual([...seen].sort(), [0, 1, 2, 3]);
 });
 
-test("below refuses a bound without an even distribution", () => {
+test("below rejects a bound that cannot give a uniform distribution", () => {
   const random = new RealRandom();
   for (const bound of [0, -1, 1.5, 2 ** 48]) assert.throws(() => random.below(bound), /bound/);
 });

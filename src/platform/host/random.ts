@@ -3,7 +3,7 @@ import { assert, type Random } from "../base/index.ts";
 
 /** Numbers from the kernel's generator: suitable for tokens and identifiers as well as for election timeouts. */
 export class RealRandom implements Random {
-  /** `bound` is a whole number from 1 to 2^48 - 1. */
+  /** `bound` is an integer from 1 to 2^48 - 1. */
   below(bound: number): number {
     assert(Number.isSafeInteger(bound) && bound >= 1 && bound < 2 ** 48, "random bound in range");
     return randomInt(bound);

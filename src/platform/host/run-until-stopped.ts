@@ -4,7 +4,7 @@ import type { Log } from "./log.ts";
 import type { SystemdNotify } from "./sd-notify.ts";
 import { dieOf, onStopSignals } from "./signals.ts";
 
-/** For programs without data to save: waits for a signal, calls `stop`, and ends as the signal asks. Never resolves. */
+/** For programs without data to save: waits for a signal, calls `stop`, and exits with that signal. Never resolves. */
 export function runUntilStopped(
   { log, logger, notify }: { readonly log: Log; readonly logger: Logger; notify: SystemdNotify },
   stop: () => Promise<unknown>,

@@ -28,7 +28,7 @@ function runWithSignals(script: string, signals: readonly NodeJS.Signals[]): Pro
   });
 }
 
-test("after a graceful stop the process dies of the signal it received", async () => {
+test("after a graceful stop the process exits with the signal it received", async () => {
   for (const signal of ["SIGTERM", "SIGINT"] as const) {
     const outcome = await runWithSignals(
       `import { dieOf, onStopSignals } from ${moduleUrl};

@@ -5,9 +5,9 @@ const stopSignals = ["SIGTERM", "SIGINT"] as const;
 export type StopSignal = (typeof stopSignals)[number];
 
 export interface StopHandlers {
-  /** The first signal: stop gracefully, then call `dieOf(signal)`. */
+  /** The first signal: stop gracefully, then call `exitWithSignal(signal)`. */
   readonly graceful: (signal: StopSignal) => void;
-  /** A second signal while stopping: the last chance to log; the process dies of it when this returns. */
+  /** A second signal while stopping: the last chance to log; the signal kills the process when this returns. */
   readonly forced: (signal: StopSignal) => void;
 }
 
@@ -34,7 +34,7 @@ export function onStopSignals(handlers: StopHandlers): () => void {
 }
 
 /**
- * SIGHUP asks a service to read its files again. A program started in a terminal exits on it instead.
+ * SIGHUP makes a service reload its files. A program started in a terminal exits on it instead.
  * @returns A function that restores the default behaviour.
  */
 export function onReloadSignal(listener: () => void): () => void {
@@ -44,8 +44,8 @@ export function onReloadSignal(listener: () => void): () => void {
 }
 
 /**
- * Ends the process as the signal would have (143 and 130 in shells), as etcd does after a graceful stop. Process 1 of a
- * container cannot be killed by its own signal and exits with 0.
+ * Terminates the process as the signal would have (143 and 130 in shells), as etcd does after a graceful stop. Process
+ * 1 of a container cannot be killed by its own signal and exits with 0.
  */
 export function dieOf(signal: StopSignal): void {
   if (process.pid === 1) process.exit(0);

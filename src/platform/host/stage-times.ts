@@ -1,9 +1,9 @@
-// Finds out where slow requests spend their time. Requests share stages (one sync of the log serves all that arrived
+// Finds out where slow requests spend their time. Requests share stages (one WAL fsync serves all that arrived
 // meanwhile), so each stage records when it was slow, and a slow request is compared with these records.
 
 /**
- * queue: the event loop was busy with other work. raft: waiting for a quorum, or the leader. fsync: writing the log.
- * apply: applying log entries. read: reading pages. send: the client did not accept its answer.
+ * queue: the event loop was busy with other work. raft: waiting for a quorum, or the leader. fsync: writing the WAL.
+ * apply: applying log entries. read: reading pages. send: the client did not read its response.
  */
 export type Stage = "queue" | "raft" | "fsync" | "apply" | "read" | "send";
 

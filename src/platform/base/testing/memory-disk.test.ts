@@ -191,7 +191,7 @@ test("an operation fails as configured, and after a power cut all do", async () 
   await assert.rejects(disk.readFile("/file"), { code: "EPOWER" });
 });
 
-test("a full disk refuses writes that do not fit, and holes cost nothing", async () => {
+test("a full disk rejects writes that do not fit, and holes cost nothing", async () => {
   const disk = new MemoryDisk({ capacityBytes: 16_384 });
   const file = await disk.open("/file", "create");
   await file.truncate(1_000_000);

@@ -47,7 +47,7 @@ export type CrashOptions =
   /** A power cut that loses everything not synced. */
   | { readonly unsynced: "lost" }
   /**
-   * The end of the process, not of the machine. Everything is kept, but a later power cut may lose what was not synced.
+   * A crash of the process, not of the machine. Everything is kept, but a later power cut may lose what was not synced.
    */
   | { readonly unsynced: "kept" }
   /**
@@ -216,7 +216,7 @@ export class MemoryDisk implements Disk {
     if (this.#node(path) !== "directory") throw systemError("ENOTDIR", path);
   }
 
-  /** Lets the operation succeed, or throws its error. `spoil` is what a failing operation still does. */
+  /** Lets the operation succeed, or throws its error. `onFault` applies the side effects of a failing operation. */
   async #begin(kind: DiskOperationKind, path: string, spoil?: (fate: DiskFate) => void): Promise<void> {
     if (this.#powerCut) throw systemError("EPOWER", path);
     const number = this.#operations++;

@@ -136,7 +136,7 @@ export class MemoryFile {
   }
 
   /**
-   * The file after the end of the process, as a copy: it has all writes, and unsynced ones are still not synced. What a
+   * The file after a process crash, as a copy: it has all writes, and unsynced ones are still not synced. What a
    * failed sync did not write is lost.
    */
   handedOver(): MemoryFile {

@@ -88,7 +88,7 @@ export class MemoryNamespace {
     while (this.#unsynced[0]?.durable) applyTo(this.#synced, this.#unsynced.shift()!.change);
   }
 
-  /** The state after the end of the process: all names, and unsynced ones are still not synced. */
+  /** The state after a process crash: all names, and unsynced ones are still not synced. */
   handedOver(): MemoryNamespace {
     const left = new MemoryNamespace();
     const copyOf = copier((file) => file.handedOver());

@@ -1,8 +1,8 @@
-// Ports for programs that must be told their port before they start, and for addresses that must refuse connections.
+// Ports for programs that need to know their port before they start, and for addresses that must refuse connections.
 //
 // A port that was free a moment ago can be given to any socket by the kernel, or to another test. So these ports are
 // below the kernel's ephemeral range, and each has a lock among test processes: an abstract Unix socket, which the
-// kernel releases when the process ends.
+// kernel releases when the process exits.
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer, type ListenOptions, type Server } from "node:net";
@@ -12,7 +12,9 @@ const ephemeralRange = readFileSync("/proc/sys/net/ipv4/ip_local_port_range", "u
 const firstEphemeralPort = Number.parseInt(ephemeralRange, 10);
 const portCount = firstEphemeralPort - firstPort;
 
-/** Processes begin at different ports, so that the servers of one that has just ended are unlikely to be in the way. */
+/**
+ * Processes begin at different ports, so that the servers of one that has just exited are unlikely to be in the way.
+ */
 let attempts = process.pid * 101;
 
 /** @returns undefined if the address is in use */
@@ -29,7 +31,7 @@ async function tryListen(options: ListenOptions): Promise<Server | undefined> {
 
 /**
  * A TCP port that is free on every address, and that neither the kernel nor another test assigns until this process
- * ends.
+ * exits.
  */
 export async function reservePort(): Promise<number> {
   for (let left = portCount; left > 0; left--) {

@@ -3,7 +3,7 @@ const seedMax = 2 ** 31 - 1;
 
 function parseSeed(text: string): number {
   if (/^\d+$/.test(text) && Number(text) <= seedMax) return Number(text);
-  throw new Error(`Cannot use TEST_SEED=${text}: want a whole number from 0 to ${seedMax}`);
+  throw new Error(`Cannot use TEST_SEED=${text}; expected a whole number from 0 to ${seedMax}`);
 }
 
 /** The seed of every random choice in tests. It is 1 unless set; the full tier sets a new one and prints it. */

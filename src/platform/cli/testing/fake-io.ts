@@ -5,7 +5,7 @@ import { LineReader } from "../line-reader.ts";
 interface FakeIoOptions {
   readonly env?: Readonly<Record<string, string>>;
   readonly stdin?: string | Buffer;
-  /** The answers typed at a terminal, in order. Without them there is no terminal. */
+  /** The replies typed at a terminal, in order. Without them there is no terminal. */
   readonly secrets?: readonly string[];
 }
 
@@ -13,7 +13,7 @@ interface FakeIoOptions {
 interface FakeIo extends CliIo {
   readonly stdoutText: string;
   readonly stderrText: string;
-  /** Ends waits for `interrupted`. */
+  /** Resolves `interrupted`. */
   interrupt(): void;
 }
 

@@ -6,20 +6,20 @@ import { createInstruments, type InstrumentsOf, type MetricTable } from "./rows.
 const methodLabels = ["grpc_type", "grpc_service", "grpc_method"] as const;
 
 export const grpcMetrics = {
-  grpc_server_started_total: { type: "counter", help: "RPCs begun.", labels: methodLabels },
+  grpc_server_started_total: { type: "counter", help: "RPCs started.", labels: methodLabels },
   grpc_server_handled_total: {
     type: "counter",
-    help: "RPCs ended, by status code.",
+    help: "RPCs completed, by status code.",
     labels: [...methodLabels, "grpc_code"],
   },
   grpc_server_msg_received_total: {
     type: "counter",
-    help: "Messages received; an unary RPC receives one.",
+    help: "Messages received; a unary RPC receives one.",
     labels: methodLabels,
   },
   grpc_server_msg_sent_total: {
     type: "counter",
-    help: "Messages sent; an unary RPC that succeeds sends one.",
+    help: "Messages sent; a unary RPC that succeeds sends one.",
     labels: methodLabels,
   },
 } as const satisfies MetricTable;

@@ -20,10 +20,10 @@ const etcdMetrics = {
 
 /** The page counts its own scrapes, as Go's handler does. */
 const pageMetrics = {
-  promhttp_metric_handler_requests_in_flight: { type: "gauge", help: "Scrapes being answered." },
+  promhttp_metric_handler_requests_in_flight: { type: "gauge", help: "Scrapes being served." },
   promhttp_metric_handler_requests_total: {
     type: "counter",
-    help: "Scrapes answered, by HTTP status.",
+    help: "Scrapes served, by HTTP status.",
     labels: ["code"],
   },
 } as const satisfies MetricTable;

@@ -3,7 +3,7 @@ import { exponential, type MetricTable } from "./rows.ts";
 
 export const networkMetrics = {
   etcd_network_client_grpc_sent_bytes_total: { type: "counter", help: "Bytes sent to gRPC clients." },
-  etcd_network_client_grpc_received_bytes_total: { type: "counter", help: "Bytes got from gRPC clients." },
+  etcd_network_client_grpc_received_bytes_total: { type: "counter", help: "Bytes received from gRPC clients." },
   etcd_network_server_stream_failures_total: {
     type: "counter",
     help: "Watch/keepalive stream errors; Type receive|send.",

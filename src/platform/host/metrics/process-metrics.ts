@@ -3,11 +3,11 @@ import { readProcessStats } from "../process-stats.ts";
 import { createInstruments, type InstrumentsOf, type MetricTable } from "./rows.ts";
 
 export const processMetrics = {
-  process_cpu_seconds_total: { type: "counter", help: "User and system time, in seconds." },
+  process_cpu_seconds_total: { type: "counter", help: "User and system CPU time, in seconds." },
   process_max_fds: { type: "gauge", help: "Limit of open file descriptors." },
   process_open_fds: { type: "gauge", help: "Open file descriptors." },
   process_resident_memory_bytes: { type: "gauge", help: "Resident memory, in bytes." },
-  process_start_time_seconds: { type: "gauge", help: "Start, in seconds since 1970." },
+  process_start_time_seconds: { type: "gauge", help: "Process start time, in seconds since the Unix epoch." },
   process_virtual_memory_bytes: { type: "gauge", help: "Virtual memory, in bytes." },
   process_virtual_memory_max_bytes: { type: "gauge", help: "Limit of virtual memory, in bytes." },
   os_fd_used: { type: "gauge", help: "Open file descriptors." },

@@ -8,7 +8,7 @@ export const proxyMetrics = {
   etcd_grpc_proxy_cache_hits_total: { type: "gauge", help: "Cache hits (proxy)." },
   etcd_grpc_proxy_cache_misses_total: { type: "gauge", help: "Cache misses (proxy)." },
   etcd_proxy_requests_total: { type: "counter", help: "V2 proxy requests in.", labels: ["method"] },
-  etcd_proxy_handled_total: { type: "counter", help: "V2 proxy requests answered.", labels: ["method", "code"] },
+  etcd_proxy_handled_total: { type: "counter", help: "V2 proxy requests handled.", labels: ["method", "code"] },
   etcd_proxy_dropped_total: {
     type: "counter",
     help: "V2 proxy requests dropped.",

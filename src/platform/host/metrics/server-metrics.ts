@@ -18,13 +18,13 @@ export const serverMetrics = {
   },
   etcd_server_leader_stepped_aside_total: {
     type: "counter",
-    help: "Leadership handed over because of a stall here; label is disk or event-loop.",
+    help: "Leadership transfers caused by a local stall; label is disk or event-loop.",
     labels: ["cause"],
   },
   etcd_server_is_learner: { type: "gauge", help: "1 when member is a learner." },
   etcd_server_learner_promote_failures: {
     type: "counter",
-    help: "Promotions refused while leader; label is error text.",
+    help: "Promotions rejected while leader; label is error text.",
     labels: ["Reason"],
   },
   etcd_server_learner_promote_successes: { type: "counter", help: "Promotions done while leader." },
@@ -62,8 +62,8 @@ export const serverMetrics = {
     help: "1 for current cluster version, 0 for old ones.",
     labels: ["cluster_version"],
   },
-  etcd_server_health_success: { type: "counter", help: "/health answers that were healthy." },
-  etcd_server_health_failures: { type: "counter", help: "/health answers that were unhealthy." },
+  etcd_server_health_success: { type: "counter", help: "Successful /health checks." },
+  etcd_server_health_failures: { type: "counter", help: "Failed /health checks." },
   etcd_server_healthcheck: { type: "gauge", help: "Latest livez/readyz check result 1|0.", labels: ["type", "name"] },
   etcd_server_healthchecks_total: {
     type: "counter",
@@ -80,7 +80,7 @@ export const serverMetrics = {
   },
   etcd_server_certificate_expiry_timestamp_seconds: {
     type: "gauge",
-    help: "When a certificate or list of revoked ones ends, in seconds since 1970; label is the setting that names its file.",
+    help: "Expiry time of a certificate or CRL, in Unix seconds; label is the setting that names its file.",
     labels: ["setting"],
   },
   etcd_server_audit_lines_lost_total: { type: "counter", help: "Audit log lines dropped by a slow or failing output." },

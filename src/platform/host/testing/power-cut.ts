@@ -1,4 +1,4 @@
-// What would remain of a folder after a power cut, strictly by POSIX: of a file the bytes at its last sync, of a
+// What would remain of a directory after a power cut, strictly by POSIX: of a file the bytes at its last sync, of a
 // directory the names. Files removed since may be gone all the same; renamed ones have their old or their new name.
 //
 // It intercepts node:fs/promises, which the tools and the Disk port use to rename, move and sync.
@@ -7,7 +7,7 @@ import { syncBuiltinESMExports } from "node:module";
 import { dirname, join } from "node:path";
 import type { TestContext } from "node:test";
 
-/** Texts of files by their path in the folder; an empty directory ends in a slash. */
+/** Texts of files by their path in the directory; an empty directory ends in a slash. */
 export type Left = Readonly<Record<string, string>>;
 
 interface Entry {
@@ -33,7 +33,7 @@ export class PowerCut {
     this.#keepAll(directory);
   }
 
-  /** Works until the test ends. Existing content of the folder counts as durable. */
+  /** Works until the test ends. Existing content of the directory counts as durable. */
   static async watch(t: TestContext, directory: string): Promise<PowerCut> {
     const power = new PowerCut(directory);
     const handle = await promises.open(directory, "r");
@@ -65,15 +65,15 @@ export class PowerCut {
     return power;
   }
 
-  /** Calls `look` with what would remain after every change of a name and every sync. */
+  /** Calls `check` with what would remain after every change of a name and every sync. */
   atEveryStep(look: (left: Left) => void): void {
     this.#onStep = () => {
-      // The test's end removes the folder.
+      // The test's end removes the directory.
       if (isThere(this.#directory)) look(this.left());
     };
   }
 
-  /** An error thrown by `refuse` makes the sync fail. */
+  /** An error thrown by `hook` makes the sync fail. */
   refuseSync(refuse: (path: string) => void): void {
     this.#beforeSync = refuse;
   }
@@ -130,7 +130,7 @@ export class PowerCut {
   }
 }
 
-/** Creates a folder with what remains, for the restarted machine. */
+/** Creates a directory with what remains, for the restarted machine. */
 export function writeLeft(left: Left, directory: string): void {
   mkdirSync(directory, { recursive: true });
   for (const [name, text] of Object.entries(left)) {
@@ -149,7 +149,7 @@ function isThere(path: string): boolean {
   return lstatSync(path, { throwIfNoEntry: false }) !== undefined;
 }
 
-/** Everything in the folder with its current path. */
+/** Everything in the directory with its current path. */
 function placesIn(directory: string): ReadonlyMap<string, string> {
   const places = new Map([[entryAt(directory).id, directory]]);
   for (const name of readdirSync(directory, { recursive: true, encoding: "utf8" })) {
