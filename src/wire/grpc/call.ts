@@ -54,7 +54,7 @@ export interface CallHead {
 
 /**
  * "client": it reset the stream, or the connection is lost. "deadline": the client's deadline has passed, and it was
- * told so. "server": `abort` was called.
+ * sent that status. "server": `abort` was called.
  */
 export type CancelReason = "client" | "deadline" | "server";
 
@@ -72,7 +72,7 @@ export interface ServerCall {
   readonly isCancelled: boolean;
   /** `listener` runs once, when the call is cancelled; at once if it already is. */
   onCancel(listener: (reason: CancelReason) => void): void;
-  /** `listener` runs once, when the call is answered, failed or cancelled; at once if it already is. */
+  /** `listener` runs once, when the call has completed, failed or been cancelled; at once if it already is. */
   onOver(listener: () => void): void;
   /** `listener` runs once, when the call is over and its responses no longer take memory: they were sent or dropped. */
   onClosed(listener: () => void): void;
@@ -136,7 +136,7 @@ export abstract class Call implements ServerCall {
     return this.#cancelled !== undefined;
   }
 
-  /** Answered, failed or cancelled. */
+  /** Completed, failed or cancelled. */
   protected get isOver(): boolean {
     return this.#isOver;
   }
@@ -197,7 +197,7 @@ export abstract class Call implements ServerCall {
     return okTrailersWith(this.#trailers ?? none);
   }
 
-  /** Starts the deadline's timer: for calls that do not end in the turn in which they began. */
+  /** Starts the deadline's timer: for calls that do not end in the tick in which they began. */
   protected armDeadline(): void {
     if (this.deadlineMs === undefined || this.#isOver || this.#deadlineTimer !== undefined) return;
     const leftMs = Math.max(0, this.deadlineMs - this.context.clock.monotonicMs());

@@ -3,7 +3,7 @@ import { goWords, ProtobufError } from "../protobuf/index.ts";
 import { StatusCode, StatusError } from "./status.ts";
 
 /**
- * The status of a call whose message cannot be decoded, in grpc-go's words; `what` is the beginning of the text. A
+ * The status of a call whose message cannot be decoded, with grpc-go's message; `what` is the beginning of the text. A
  * failed assertion is a bug in the decoder, and is returned as it is.
  */
 export function decodeFailure(what: string, error: unknown): StatusError | InvariantError {

@@ -1,4 +1,4 @@
-// One call's exception or appetite for memory affects only that call.
+// One call's exception or memory use affects only that call.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";

@@ -15,7 +15,7 @@ export const gzipBytesMax = 256 * 1024;
 
 const compressedFlag = 1;
 
-/** @throws {StatusError} in grpc-go's words, if the data is invalid or too large when unpacked */
+/** @throws {StatusError} with grpc-go's message, if the data is invalid or too large when decompressed */
 export function unpacked(bytes: Buffer, maxBytes: number): Buffer {
   try {
     return gunzipSync(bytes, { maxOutputLength: maxBytes });

@@ -145,7 +145,7 @@ function call(
   });
 }
 
-test("a unary call can be answered at once or later", async () => {
+test("a unary call can respond synchronously or asynchronously", async () => {
   for (const method of ["Echo", "EchoLater"]) {
     for (const size of [0, 1, 100, 16_379, 16_380, 100_000]) {
       const request = Buffer.alloc(size, size & 0xff);
@@ -154,7 +154,7 @@ test("a unary call can be answered at once or later", async () => {
   }
 });
 
-test("a thousand concurrent calls on one connection are each answered", async () => {
+test("a thousand concurrent calls on one connection each get a response", async () => {
   const requests = Array.from({ length: 1000 }, (_, n) => Buffer.from(`request ${n}`));
   const outcomes = await Promise.all(requests.map((request) => call("Echo", request)));
   assert.deepEqual(
@@ -177,7 +177,7 @@ test("a large message is generated while the client reads it", async () => {
   assert.equal(outcome.value?.length, 50 * megabyte);
 });
 
-test("a request over the limit is refused in grpc-go's words", async () => {
+test("a request over the limit is rejected with grpc-go's message", async () => {
   const outcome = await call("Echo", Buffer.alloc(8 * megabyte + 1));
   assert.equal(outcome.error?.code, grpc.status.RESOURCE_EXHAUSTED);
   assert.equal(outcome.error?.details, "grpc: received message larger than max (8388609 vs. 8388608)");
@@ -245,7 +245,7 @@ test("a client stream gets one response", async () => {
   assert.equal(sum, "5000000");
 });
 
-test("a bidirectional stream answers message by message and ends with a status", async () => {
+test("a bidirectional stream responds message by message and ends with a status", async () => {
   const stream = client.makeBidiStreamRequest<Buffer, Buffer>("/t.T/Chat", identity, identity);
   const seen: string[] = [];
   const status = new Promise<grpc.ServiceError>((resolve) =>

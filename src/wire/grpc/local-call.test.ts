@@ -70,7 +70,7 @@ function setUp() {
   return { clock, reports, chats, heard, begin };
 }
 
-test("a request is answered, and counted like others", async () => {
+test("a request gets a response, and counted like others", async () => {
   const { begin, reports } = setUp();
   const call = begin("/t.T/Echo");
   await call.send(Buffer.from("hello"), { isLast: true });
@@ -101,7 +101,7 @@ test("a deadline ends the call", async () => {
   await assert.rejects(call.next(), { code: StatusCode.deadlineExceeded });
 });
 
-test("a large answer is gathered", async () => {
+test("a large response is assembled", async () => {
   const { begin, heard } = setUp();
   const call = begin("/t.T/Large");
   await call.send(Buffer.alloc(0), { isLast: true });
@@ -110,7 +110,7 @@ test("a large answer is gathered", async () => {
   assert.deepEqual(heard, ["closed"]);
 });
 
-test("answers of a stream come in order", async () => {
+test("responses of a stream arrive in order", async () => {
   const { begin } = setUp();
   const call = begin("/t.T/Twice");
   await call.send(Buffer.from("x"), { isLast: true });
@@ -144,7 +144,7 @@ test("both sides of a stream wait for each other", async () => {
   assert.equal(heard.at(-1), "end");
 });
 
-test("a call that is given up is cancelled", async () => {
+test("a call that is abandoned is cancelled", async () => {
   const { begin, heard, reports } = setUp();
   const call = begin("/t.T/Chat");
   call.cancel();

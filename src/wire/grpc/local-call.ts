@@ -17,7 +17,7 @@ import { StatusCode, StatusError } from "./status.ts";
 
 /** Limit for requests that the method has not read. Beyond it the sender waits. */
 const unreadBytesMax = 1024 * 1024;
-/** Bytes of a large response that are built per turn of the event loop. */
+/** Bytes of a large response that are built per event loop iteration. */
 const sliceBytes = 256 * 1024;
 /** Smaller responses are not limited by the `ResponseBudget`, so that most requests succeed while it is used up. */
 const freeResponseBytes = 64 * 1024;

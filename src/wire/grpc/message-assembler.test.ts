@@ -69,7 +69,7 @@ function statusOf(run: () => void): [StatusCode, string] {
   return [StatusCode.ok, ""];
 }
 
-test("compressed, unknown and too large messages are refused by their prefix, in grpc-go's words", () => {
+test("compressed, unknown and too large messages are rejected by their prefix, with grpc-go's message", () => {
   const push = (hex: string): [StatusCode, string] => {
     const bytes = Buffer.from(hex, "hex");
     const whole = statusOf(() => setUp(100).assembler.push(bytes, 0, bytes.length));
@@ -95,7 +95,7 @@ test("compressed, unknown and too large messages are refused by their prefix, in
   ]);
 });
 
-test("compressed messages are unpacked, up to the allowed size", () => {
+test("compressed messages are decompressed, up to the allowed size", () => {
   const packedOf = (text: string): Buffer => {
     const bytes = prefixed(gzipSync(text));
     bytes[0] = 1;
@@ -121,7 +121,7 @@ test("a length in a prefix alone allocates nothing", () => {
   assert.ok(held() <= 16 * 1024);
 });
 
-test("too many unfinished messages are refused", () => {
+test("too many unfinished messages are rejected", () => {
   const { assembler } = setUp(100_000, 20_000);
   const bytes = prefixed(Buffer.alloc(50_000));
   assert.deepEqual(

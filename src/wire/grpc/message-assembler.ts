@@ -14,8 +14,10 @@ interface HoldAccount {
   hold(bytes: number): boolean;
 }
 
-/** Buffer for a message that spans frames: this size at first, so that a length alone costs nothing; then its full length, but at
- * most this many times the bytes received. */
+/**
+ * The buffer for a message that spans frames starts at `firstBytes`, so that a declared length alone costs nothing. It
+ * then grows to the message's full length, but to at most `growthMax` times the bytes received.
+ */
 const firstBytes = 16 * 1024;
 const growthMax = 4;
 
@@ -70,7 +72,7 @@ export class MessageAssembler {
     if (at < end) this.#begin(bytes, at, end);
   }
 
-  /** @throws {StatusError} in grpc-go's words. */
+  /** @throws {StatusError} with grpc-go's message. */
   #check(bytes: Buffer, at: number): void {
     const flag = bytes[at]!;
     if (flag === 1 && !this.#isGzipped) {

@@ -156,7 +156,7 @@ test("a client that compresses its requests gets compressed responses", async ()
   client.hangUp();
 });
 
-test("refusals are in grpc-go's words, in a single header block", async () => {
+test("rejections use grpc-go's messages, in a single header block", async () => {
   const { client } = setUp();
   const snappy = head("/t.T/Echo", [["grpc-encoding", "snappy"]]);
   const get = head("/t.T/Echo").map(([name, value]): HeaderPair => [name, name === ":method" ? "GET" : value]);
@@ -229,7 +229,7 @@ test("a unary call without a body at all is EOF", async () => {
   client.hangUp();
 });
 
-test("a response over the limit is refused", async () => {
+test("a response over the limit is rejected", async () => {
   const { client } = setUp({ maxSendBytes: 10 });
   assert.deepEqual(await statusOf(client, { path: "/t.T/Echo", body: message("x".repeat(11)) }), [
     "grpc-status: 8",
@@ -415,7 +415,7 @@ test("a call that pauses at each message gets one at a time, even from a single 
   client.hangUp();
 });
 
-test("a malformed message ends a stream in grpc-go's words", async () => {
+test("a malformed message ends a stream with grpc-go's message", async () => {
   const { client } = setUp();
   const status = await statusOf(client, { path: "/t.T/Chat", body: Buffer.from([0, 0, 0, 0, 1, 0xff]) });
   assert.deepEqual(status, [

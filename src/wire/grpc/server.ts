@@ -47,7 +47,7 @@ export interface GrpcServerOptions extends CallOptions {
   readonly limits?: Partial<Http2Limits>;
   /** Takes over sockets that use HTTP/1.1. */
   readonly http1?: HttpServer;
-  /** Handles HTTP/2 requests that are not gRPC. @default answers 415 */
+  /** Handles HTTP/2 requests that are not gRPC. @default responds with 415 */
   readonly onPlainRequest?: RequestHandler["onRequest"];
   readonly hooks?: CallHooks & ConnectionHooks;
 }
@@ -166,7 +166,7 @@ export class GrpcServer implements RequestHandler {
     }
   }
 
-  /** @throws {StatusError} in grpc-go's words. */
+  /** @throws {StatusError} with grpc-go's message. */
   #readCall(head: RequestHead): Reading {
     if (head.method !== "POST") {
       throw new StatusError(

@@ -43,7 +43,7 @@ export interface BidiCall<Request, Response> extends ResponseStream<Response> {
   onMessage(listener: (message: Request) => void): void;
   /** The client has sent its last message. */
   onEnd(listener: () => void): void;
-  /** Holds back messages and, through the window, the client, until `resume`. */
+  /** Stops delivering messages until `resume`. Flow control then blocks the client. */
   pause(): void;
   resume(): void;
 }

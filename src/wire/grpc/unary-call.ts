@@ -12,7 +12,7 @@ import type { ServerMethod } from "./server-method.ts";
 import { StatusCode, StatusError } from "./status.ts";
 
 /**
- * Answers one request. A response returned synchronously is sent with the rest of the chunk being read, without a
+ * Handles one request. A response returned synchronously is sent with the rest of the chunk being read, without a
  * promise. To fail the call, throw `StatusError` or reject with it.
  */
 export type UnaryHandler<Request, Response> = (
@@ -93,7 +93,7 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver {
   }
 
   /**
-   * A client may delay the end of the body for ever, and a compressed message takes far more memory than it took to
+   * A client may delay the end of the body forever, and a compressed message takes far more memory than it took to
    * send.
    */
   #awaitEnd(): void {

@@ -22,7 +22,7 @@ class Producer {
     call.onDrain(() => this.drains++);
   }
 
-  /** @returns how many messages it sent until it was told to wait */
+  /** @returns how many messages it sent until it got backpressure */
   fill(): number {
     let count = 1;
     while (this.call.send(message)) count++;
