@@ -52,7 +52,7 @@ export async function callAuth<Request, Response extends AuthResponse>(
 /** For responses with only a header. */
 export function headerAlone(): void {}
 
-/** @param sentence error message for a wrong number of operands @throws {CliError} */
+/** @param usageMessage error message for a wrong number of operands @throws {CliError} */
 export function operandsOf({ args }: CliInvocation, count: number, sentence: string): readonly string[] {
   if (args.length !== count) throw badArguments(sentence);
   return args;

@@ -99,7 +99,7 @@ test("check perf passes with a fast server, and leaves nothing behind", async (t
   assert.deepEqual(done, ["compact 77", "defragment"]);
 });
 
-test("check perf fails if the server refuses requests", async (t) => {
+test("check perf fails if the server rejects requests", async (t) => {
   const { server } = await serve(t, { refuses: true });
   const { io, invocation, setting } = invoke("perf", server, {});
   await assert.rejects(checkPerf(invocation, setting, short), QuietExit);
@@ -179,7 +179,7 @@ test("keys begin with the same bytes as the prefix used for deletion", async () 
   assert.equal(seen[0]!.length, prefix.length + 16);
 });
 
-test("refusals are counted by message", async () => {
+test("rejections are counted by message", async () => {
   const summary = await writeLoad(load([fakeCaller([], (index) => index % 10 === 0)], {}));
   assert.deepEqual([...summary.errors], [["etcdserver: too many requests", 10]]);
 });

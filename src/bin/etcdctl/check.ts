@@ -232,7 +232,7 @@ function loadNameOf(flags: FlagValues): LoadName {
 const { Put, Compact, DeleteRange, Range } = services["etcdserverpb.KV"];
 const { Defragment } = services["etcdserverpb.Maintenance"];
 
-/** Time limit for each step of the cleanup. */
+/** Timeout for each step of the cleanup. */
 const cleanupTimeoutMs = 30_000;
 
 export interface WriteLoad {

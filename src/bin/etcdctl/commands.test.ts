@@ -53,7 +53,7 @@ test("a variable sets its flag", async () => {
   assert.equal(exit, 4);
 });
 
-test("a variable together with its flag ends the program", async () => {
+test("setting both a variable and its flag is a fatal error", async () => {
   const env = { ETCDCTL_WRITE_OUT: "json" };
   const { exit, stderr } = await run(["get", "a", "-w", "json"], { env });
   assert.equal(JSON.parse(stderr).level, "fatal");
@@ -95,7 +95,7 @@ test("certificate files must exist", async () => {
   assert.equal((await run(["get", "a", "--key="])).exit, 128);
 });
 
-test("a password is asked for, even without a terminal", async () => {
+test("a password is prompted for, even without a terminal", async () => {
   const endpoints = await closedEndpoint();
   const argv = ["get", "a", "--user=root", "--endpoints", endpoints, "--command-timeout=50ms"];
   const { stdout, exit } = await run(argv, { stdin: "secret\n" });
@@ -103,7 +103,7 @@ test("a password is asked for, even without a terminal", async () => {
   assert.equal(exit, 2);
 });
 
-test("what migrate cannot do is refused", async () => {
+test("unsupported migrate options are rejected", async () => {
   const alone = await run(["migrate"]);
   assert.match(alone.stderr, /^Error: migrate needs --data-dir: /);
   const transforming = await run(["migrate", "--data-dir=/d", "--transformer=/t"]);
@@ -124,7 +124,7 @@ test("completion supports four shells", async () => {
   assert.equal((await run(["completion", "nonsense"])).exit, 1);
 });
 
-test("a mirror with invalid limits or prefixes is refused", async () => {
+test("a mirror with invalid limits or prefixes is rejected", async () => {
   const endless = await run(["make-mirror", "--max-txn-ops=0", "127.0.0.1:1"]);
   assert.deepEqual(endless, { exit: 128, stdout: "", stderr: "Error: --max-txn-ops must be at least 1\n" });
   const both = ["--dest-prefix", "x", "--no-dest-prefix"];

@@ -6,7 +6,7 @@ import { fakeIo } from "../../platform/cli/testing/fake-io.ts";
 import { runEtcdctl } from "./commands.ts";
 
 for (const commandLine of ["lock a", "elect a b", "elect -l a"]) {
-  test(`"${commandLine}" ends when interrupted, even if no server answers`, async (t) => {
+  test(`"${commandLine}" exits when interrupted, even if no server responds`, async (t) => {
     const silent = createServer((socket) => {
       t.after(() => socket.destroy());
     });

@@ -137,7 +137,7 @@ function readOwner(client: Client, key: string, signal: AbortSignal): Promise<et
   return client.unary(Range, RangeRequest.create({ key: Buffer.from(key) }), { signal });
 }
 
-/** Resolves when the program is asked to end. @throws {CliError} when the session ends before that */
+/** Resolves when the program is interrupted. @throws {CliError} if the session expires first */
 function untilInterrupted(
   interrupted: AbortSignal,
   { lost, sentence }: { lost: AbortSignal; sentence: string },

@@ -49,7 +49,7 @@ export async function settingOf(invocation: CliInvocation): Promise<Setting> {
   };
 }
 
-/** What most commands need. */
+/** The client and settings for commands with unary calls. */
 export interface Connection extends Setting {
   readonly caller: UnaryCaller;
 }
@@ -76,7 +76,7 @@ interface CliErrorOptions {
   readonly sentence?: (text: string) => string;
 }
 
-/** Converts a failed call to the error that ends the program; other errors stay as they are. */
+/** Converts a failed call to a `CliError`; other errors are returned unchanged. */
 export function asCliError(
   error: unknown,
   { exitCode = exitCodes.error, sentence = (text) => text }: CliErrorOptions = {},
@@ -131,7 +131,7 @@ export async function clusterEndpoints(flags: FlagValues, setting: Setting): Pro
   });
 }
 
-/** What commands with streams need. */
+/** The client and settings for commands with streams. */
 export interface StreamingConnection extends Setting {
   readonly client: Client;
 }

@@ -67,7 +67,7 @@ export const globalFlags: readonly Flag[] = [
   { name: "discovery-srv-name", kind: "string", help: "service name to query when using DNS discovery" },
 ];
 
-/** Whether the response must include all earlier writes, or may be the local state of the server asked. */
+/** Whether the response must include all earlier writes, or may be the local state of the server. */
 export const consistencyFlag: Flag = {
   name: "consistency",
   kind: "string",

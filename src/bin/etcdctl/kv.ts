@@ -43,7 +43,7 @@ export async function get(invocation: CliInvocation): Promise<void> {
   });
 }
 
-/** Prints pairs as they arrive if the output format allows it; otherwise buffers them. */
+/** Prints key-values as they arrive if the output format allows it; otherwise buffers them. */
 async function printParts(
   parts: AsyncIterable<etcdserverpb.RangeStreamResponse>,
   output: Output,

@@ -165,7 +165,7 @@ interface Scan {
 }
 
 /**
- * The pairs below the prefix in the order of keys, all at one revision. The consumer may return a prefix of the pair's
+ * The key-values below the prefix in key order, all at one revision. The consumer may return a prefix of the current
  * key to skip all other keys below it. @throws {ClientError}
  */
 async function* scanKeys({
@@ -177,7 +177,7 @@ async function* scanKeys({
 }: Scan): AsyncGenerator<mvccpb.KeyValue, void, Buffer | undefined> {
   const range = prefixRange(prefix);
   const parts = readInParts(caller, { range, revision, isKeysOnly: !isWithValues }, options);
-  /** Skip the pairs below it. */
+  /** Keys below this prefix are skipped. */
   let done: Buffer | undefined;
   for (let part = await parts.next(); part.done !== true; ) {
     for (const pair of part.value.kvs) {

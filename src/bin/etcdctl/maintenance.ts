@@ -126,7 +126,7 @@ function versionOperand(args: readonly string[]): string {
 export async function migrate({ flags, io }: CliInvocation): Promise<void> {
   const dataDir = flags.text("data-dir");
   if (dataDir === "") {
-    throw new CliError(exitCodes.badArguments, "migrate needs --data-dir: that of a stopped member");
+    throw new CliError(exitCodes.badArguments, "migrate needs --data-dir, the data directory of a stopped member");
   }
   if (flags.text("transformer") !== "") {
     throw new CliError(exitCodes.badArguments, "--transformer is not supported: keys keep their values");

@@ -64,7 +64,7 @@ function rejectTaken(name: string, members: readonly etcdserverpb.Member[]): voi
   if (taken === undefined || name === "") return;
   throw new CliError(
     exitCodes.error,
-    `member ${paddedId(taken.id)} (${taken.peerUrls.join(", ")}) is called ${name} already: remove it first if the new one is to take its place, or choose another name`,
+    `member ${paddedId(taken.id)} (${taken.peerUrls.join(", ")}) is already named ${name}; remove it first to replace it, or choose another name`,
   );
 }
 

@@ -34,15 +34,15 @@ const pair = mvccpb.KeyValue.create({ key: Buffer.from("k"), value: Buffer.from(
 const nowhere = Buffer.alloc(0);
 const writes = [putOf(pair, { prefix: nowhere, destinationPrefix: nowhere })];
 
-test("an unchanged write is repeated until the destination is back", async () => {
+test("an unchanged write is retried until the destination is back", async () => {
   const { to, sent, io } = destination([away, late, away], 1);
   await writeAtDestination(to, writes);
   assert.equal(sent.length, 4);
   for (const request of sent) assert.deepEqual(request.success, writes);
-  assert.equal(io.stderrText.match(/; trying again\n/g)?.length, 3);
+  assert.equal(io.stderrText.match(/; retrying\n/g)?.length, 3);
 });
 
-test("a write refused by the destination ends the mirror", async () => {
+test("a write rejected by the destination ends the mirror", async () => {
   const { to, sent } = destination([away, refused], 1);
   await assert.rejects(writeAtDestination(to, writes), refused);
   assert.equal(sent.length, 2);
@@ -56,7 +56,7 @@ test("an interruption ends the wait for an unreachable destination", async () =>
   assert.equal(sent.length, 1);
 });
 
-test("an interruption lets the write end that has begun, and no other begins", async () => {
+test("an interruption lets the write in flight finish, and starts no other", async () => {
   const { to, sent, stop } = destination([], 1);
   const answered = Promise.withResolvers<void>();
   const { unary } = to.caller;

@@ -92,7 +92,7 @@ async function mirrorUntilStopped(mirror: Mirror, io: CliIo): Promise<void> {
     clearInterval(report);
     progress.clear();
     if (doneRevision > 0) {
-      io.stderr.write(`mirrored up to revision ${doneRevision}: go on with --rev ${doneRevision + 1}\n`);
+      io.stderr.write(`mirrored up to revision ${doneRevision}; resume with --rev ${doneRevision + 1}\n`);
     }
   }
   throw new QuietExit(exitCodes.interrupted);
@@ -182,7 +182,7 @@ export interface Destination {
 /**
  * Writes atomically, and retries until it succeeds: the write is idempotent. After an interruption, the write in flight
  * may finish, so that the destination's progress is known.
- * @throws {ClientError} if it is refused
+ * @throws {ClientError} if it is rejected
  */
 export async function writeAtDestination(
   { caller, options, io, signal, pauseMs = unknownOutcomePauseMs }: Destination,
@@ -198,7 +198,7 @@ export async function writeAtDestination(
     } catch (error) {
       if (!(error instanceof ClientError) || !error.isPassing) throw error;
       const reason = upstreamText(error);
-      io.stderr.write(`destination: ${reason}; trying again\n`);
+      io.stderr.write(`destination: ${reason}; retrying\n`);
       await pause(pauseMs, undefined, { signal });
     } finally {
       late.end();
@@ -221,7 +221,7 @@ function lateAbort(signal: AbortSignal): { readonly signal: AbortSignal; end(): 
   return { signal: late.signal, end };
 }
 
-// Converts pairs and events of the source to writes at the destination. Pure functions.
+// Converts key-values and events of the source to writes at the destination. Pure functions.
 
 interface KeyMapping {
   /** Prefix of the mirrored keys. */
@@ -293,7 +293,7 @@ export function byRevision(events: readonly mvccpb.Event[]): (readonly mvccpb.Ev
   return [...groups.values()];
 }
 
-/** Pairs per response while reading the current state: at most this many values of 1.5 MB are in memory. */
+/** Key-values per response while reading the current state: at most this many values of 1.5 MB are in memory. */
 const pageKeysMax = 100;
 
 /** Size of one transaction at the destination: servers accept requests of 1.5 MiB by default. */
@@ -302,11 +302,11 @@ const batchBytesMax = 1024 * 1024;
 /** How often the number of mirrored keys is printed (etcd: make_mirror_command.go). */
 const reportMs = 30_000;
 
-/** How long an interrupted mirror waits for the answer to its last write. */
+/** How long an interrupted mirror waits for the response to its last write. */
 const lastWriteMs = 2_000;
 
 /**
- * Pause after a write with an unknown outcome. A server gives up requests after 7 s (etcd: ReqTimeout with default
+ * Pause after a write with an unknown outcome. A server times out requests after 7 s (etcd: ReqTimeout with default
  * settings), so after this time none can be executed after the following writes.
  */
 const unknownOutcomePauseMs = 10_000;

@@ -131,7 +131,7 @@ function itemJson(field: FieldDescriptor, value: unknown): string {
   }
 }
 
-// Pairs, and the header of every response, in the formats "simple" and "fields".
+// Key-values, and the header of every response, in the formats "simple" and "fields".
 
 export interface KeyValueStyle {
   readonly isHex: boolean;
@@ -160,7 +160,7 @@ export function headerFields(text: TextOutput, header: etcdserverpb.ResponseHead
   text.line(`"RaftTerm" : ${header?.raftTerm ?? 0}`);
 }
 
-/** @param before prefix of the names: "Prev" for a previous pair */
+/** @param before prefix of the names: "Prev" for a previous key-value */
 export function keyValueFields(text: TextOutput, pair: mvccpb.KeyValue, before = ""): void {
   text.line(`"${before}Key" : ${goQuote(pair.key)}`);
   text.line(`"${before}CreateRevision" : ${pair.createRevision}`);

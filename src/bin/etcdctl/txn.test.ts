@@ -43,7 +43,7 @@ const refused: Readonly<Record<string, string>> = {
 };
 
 for (const [line, message] of Object.entries(refused)) {
-  test(`${line} is refused as bad input, and the error quotes it`, () => {
+  test(`${line} is rejected as bad input, and the error quotes it`, () => {
     assert.throws(() => parseCompare(line), { name: "CliError", exitCode: 3, message });
   });
 }

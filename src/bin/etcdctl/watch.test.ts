@@ -41,12 +41,12 @@ test("without operands the keys come from the environment", () => {
   refused("", end, 'ETCDCTL_WATCH_KEY is empty but got ETCDCTL_WATCH_RANGE_END="m"');
 });
 
-test("a missing key, too many operands, and an end together with a prefix are refused", () => {
+test("a missing key, too many operands, and an end together with a prefix are rejected", () => {
   refused("", {}, "bad number of arguments");
   refused("a b c", {}, "bad number of arguments");
   refused("a c --prefix", {}, "`range_end` and `--prefix` are mutually exclusive");
 });
 
-test("a revision that would be rounded is refused", () => {
+test("a revision that would be rounded is rejected", () => {
   assert.throws(() => ordered("a --rev 9223372036854775807"), /--rev must be at most/);
 });
