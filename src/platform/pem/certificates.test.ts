@@ -15,7 +15,7 @@ test("certificates are found in files of every usual form", async (t) => {
   const kept: Record<string, Buffer> = {
     plain: Buffer.from(leaf + root),
     "with CRLF": Buffer.from((leaf + root).replaceAll("\n", "\r\n")),
-    "behind a byte-order mark": Buffer.from(`\ufeff${leaf}${root}`),
+    "after a byte-order mark": Buffer.from(`\ufeff${leaf}${root}`),
     "in UTF-16": Buffer.from(`\ufeff${leaf}${root}`, "utf16le"),
     "between comments": Buffer.from(`# mine\nsubject=CN = é\n${leaf}\n\n# root:\n   ${root} end`),
     "in one line": Buffer.from((leaf + root).replace(/([^-])\n(?!-)/g, "$1")),
@@ -60,15 +60,15 @@ test("an unusable file is reported with its name and the reason", async (t) => {
   const modern = privateKey.export({ type: "pkcs8", format: "pem", ...secret }).toString();
   const old = privateKey.export({ type: "sec1", format: "pem", ...secret }).toString();
   const refused: [typeof readCertificates | typeof readKey, string, RegExp][] = [
-    [readCertificates, "", /^Cannot use a\.crt \(--cert-file\): there is no certificate in it: it is empty$/],
-    [readCertificates, "hello", /there is no certificate in it: it is not PEM$/],
-    [readCertificates, key, /there is no certificate in it, but PRIVATE KEY$/],
-    [readCertificates, cert.slice(0, 200), /there is no certificate in it: its end is missing$/],
-    [readCertificates, cert + cert.replace(/\n.{20}/, "\n"), /certificate 2 of 2 in it is damaged or cut off$/],
-    [readKey, cert, /there is no private key in it, but CERTIFICATE$/],
-    [readKey, modern, /the key is encrypted: want one without a passphrase \(openssl pkey/],
+    [readCertificates, "", /^Cannot use a\.crt \(--cert-file\): no certificate found: the file is empty$/],
+    [readCertificates, "hello", /no certificate found: the file is not in PEM format$/],
+    [readCertificates, key, /no certificate found: the file contains PRIVATE KEY$/],
+    [readCertificates, cert.slice(0, 200), /no certificate found: the PEM block is truncated$/],
+    [readCertificates, cert + cert.replace(/\n.{20}/, "\n"), /certificate 2 of 2 is corrupt or truncated$/],
+    [readKey, cert, /no private key found: the file contains CERTIFICATE$/],
+    [readKey, modern, /the key is encrypted: remove its passphrase \(openssl pkey/],
     [readKey, old, /the key is encrypted/],
-    [readKey, key.replace(/\n.{20}/, "\n"), /the private key in it is damaged or of an unknown kind$/],
+    [readKey, key.replace(/\n.{20}/, "\n"), /the private key is corrupt or of an unknown type$/],
   ];
   for (const [read, text, message] of refused) {
     assert.throws(() => read(file, Buffer.from(text)), { name: "TlsFileError", message });
@@ -77,12 +77,12 @@ test("an unusable file is reported with its name and the reason", async (t) => {
   const otherKey = other.privateKey.export({ type: "pkcs8", format: "pem" });
   assert.throws(
     () => identityOf({ file, bytes: Buffer.from(cert) }, { file: keyFile, bytes: Buffer.from(otherKey) }),
-    /^TlsFileError: Cannot use a\.key \(--key-file\): it is not the key of the certificate in a\.crt \(--cert-file\)$/,
+    /^TlsFileError: Cannot use a\.key \(--key-file\): the key does not match the certificate in a\.crt \(--cert-file\)$/,
   );
   const behind = Buffer.from(ca.certificate + cert);
   const found = identityOf({ file, bytes: behind }, { file: keyFile, bytes: Buffer.from(key) });
   assert.deepEqual(
     found.chain.map(({ subject }) => subject),
-    ["CN=server", "CN=test authority"],
+    ["CN=server", "CN=test CA"],
   );
 });

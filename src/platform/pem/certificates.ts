@@ -15,7 +15,7 @@ const certificateLabels: ReadonlySet<string | undefined> = new Set([
 export function readCertificates(file: TlsFile, bytes: Buffer): X509Certificate[] {
   const blocks = pemBlocks(bytes).filter(({ label }) => certificateLabels.has(label));
   if (blocks.length === 0) {
-    throw new TlsFileError(file, `there is no certificate in it${whatElse(bytes)}`);
+    throw new TlsFileError(file, `no certificate found${whatElse(bytes)}`);
   }
   const found = new Map<string, X509Certificate>();
   for (const [index, { der }] of blocks.entries()) {
@@ -34,7 +34,7 @@ function parsed(
     return new (crypto().X509Certificate)(der);
   } catch (cause) {
     const which = of === 1 ? "the certificate" : `certificate ${number} of ${of}`;
-    throw new TlsFileError(file, `${which} in it is damaged or cut off`, { cause });
+    throw new TlsFileError(file, `${which} is corrupt or truncated`, { cause });
   }
 }
 
@@ -43,20 +43,20 @@ export function readKey(file: TlsFile, bytes: Buffer): KeyObject {
   const blocks = pemBlocks(bytes);
   const block = blocks.find(({ label }) => label === undefined || label.endsWith("PRIVATE KEY"));
   if (block === undefined) {
-    throw new TlsFileError(file, `there is no private key in it${whatElse(bytes)}`);
+    throw new TlsFileError(file, `no private key found${whatElse(bytes)}`);
   }
   if (block.isEncrypted) {
-    const remedy = "want one without a passphrase (openssl pkey -in FILE -out NEWFILE)";
+    const remedy = "remove its passphrase (openssl pkey -in FILE -out NEWFILE)";
     throw new TlsFileError(file, `the key is encrypted: ${remedy}`);
   }
   for (const type of keyForms(block)) {
     try {
       return crypto().createPrivateKey({ key: block.der, format: "der", type });
     } catch {
-      // The key may have another form.
+      // Try the next key encoding.
     }
   }
-  throw new TlsFileError(file, "the private key in it is damaged or of an unknown kind");
+  throw new TlsFileError(file, "the private key is corrupt or of an unknown type");
 }
 
 function keyForms({ label }: PemBlock): readonly ("pkcs8" | "pkcs1" | "sec1")[] {
@@ -67,11 +67,11 @@ function keyForms({ label }: PemBlock): readonly ("pkcs8" | "pkcs1" | "sec1")[] 
 
 /** What the file contains instead, as files are easily mixed up. */
 function whatElse(bytes: Buffer): string {
-  if (bytes.length === 0) return ": it is empty";
+  if (bytes.length === 0) return ": the file is empty";
   const labels = new Set(pemBlocks(bytes).map(({ label }) => label ?? "DER"));
-  if (labels.size > 0) return `, but ${[...labels].join(" and ")}`;
+  if (labels.size > 0) return `: the file contains ${[...labels].join(" and ")}`;
   const isCutOff = bytes.includes("-----BEGIN ");
-  return isCutOff ? ": its end is missing" : ": it is not PEM";
+  return isCutOff ? ": the PEM block is truncated" : ": the file is not in PEM format";
 }
 
 export interface Identity {
@@ -96,7 +96,7 @@ export function identityOf(
   const leaf = certificates.find((certificate) => certificate.checkPrivateKey(privateKey));
   if (leaf === undefined) {
     const { path, setting } = cert.file;
-    throw new KeyMismatchError(key.file, `it is not the key of the certificate in ${path} (${setting})`);
+    throw new KeyMismatchError(key.file, `the key does not match the certificate in ${path} (${setting})`);
   }
   const chain = [leaf, ...certificates.filter((certificate) => certificate !== leaf)];
   return { leaf, chain, key: privateKey };

@@ -46,7 +46,7 @@ export class FileWatcher {
     });
   }
 
-  /** Call this before reading the files for another reason than a change. */
+  /** Call this before reading the files for any reason other than a change. */
   async markRead(): Promise<void> {
     this.#read = await this.#fingerprint();
   }

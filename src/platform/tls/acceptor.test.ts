@@ -13,7 +13,7 @@ import { handshakesPerTurn } from "./limits.ts";
 import { aroundNow, type IssuedFiles, TestCa } from "./testing/test-ca.ts";
 import { heard, openKeeper, openTlsPort } from "./testing/tls-port.ts";
 
-/** A port that requires certificates of its authority. */
+/** A port that requires client certificates signed by its CA. */
 async function guarded(t: TestContext, options: Partial<AcceptorOptions> = {}) {
   const authority = await TestCa.create(t);
   const { cert, key } = await authority.issue("server");
@@ -26,18 +26,18 @@ async function guarded(t: TestContext, options: Partial<AcceptorOptions> = {}) {
   return { authority, ...port, ca, as };
 }
 
-test("clients with a certificate of the authority are accepted, others are logged by name", async (t) => {
+test("clients with a certificate from the CA are accepted, others are logged by name", async (t) => {
   const { authority, log, port, ca, as, accepted } = await guarded(t);
   assert.equal(await as(await authority.issue("alice")), "hello");
   assert.equal(accepted[0]?.authorized, true);
 
   assert.equal(await heard(port, { ca }), "ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED");
-  await log.matching(/it showed no certificate, and one is asked for/);
+  await log.matching(/the remote side presented no certificate, but one is required/);
 
   const stranger = await (await TestCa.createIn(authority.directory, "other")).issue("bob");
   assert.notEqual(await as(stranger), "hello");
   await log.matching(
-    /rejected connection on client endpoint .*its certificate \(CN=bob\) was signed by CN=other, which is not among the authorities in ca\.pem/,
+    /rejected connection on client endpoint .*the remote certificate \(CN=bob\) was signed by CN=other, which is not among the CAs in ca\.pem/,
   );
 });
 
@@ -48,7 +48,7 @@ test("unusable certificates are logged with the reason", async (t) => {
   const old = { from: new Date(from.getTime() - hourMs), to: new Date(from.getTime() + 1_000) };
   const coming = { from: to, to: new Date(to.getTime() + hourMs) };
   assert.notEqual(await as(await authority.issue("old", old)), "hello");
-  await log.matching(/\(CN=old\) expired on .*this machine's clock says/);
+  await log.matching(/\(CN=old\) expired on .*the system time is/);
   assert.notEqual(await as(await authority.issue("coming", coming)), "hello");
   await log.matching(/\(CN=coming\) is valid only from /);
   assert.notEqual(await as(await authority.issue("server-only", { usages: ["serverAuth"] })), "hello");
@@ -64,16 +64,16 @@ test("if names are configured, only these are accepted", async (t) => {
   const byCommonName = await guarded(t, { allowed: { commonNames: ["a", "b"], hostnames: [] } });
   assert.equal(await byCommonName.as(await byCommonName.authority.issue("b")), "hello");
   assert.notEqual(await byCommonName.as(await byCommonName.authority.issue("c")), "hello");
-  await byCommonName.log.matching(/its common name is \\"c\\", allowed: a, b/);
+  await byCommonName.log.matching(/the certificate's CN is \\"c\\"; allowed: a, b/);
 
   const byHost = await guarded(t, { allowed: { commonNames: [], hostnames: ["x.a.test"] } });
   const hosts = ["*.a.test"];
   assert.equal(await byHost.as(await byHost.authority.issue("b", { hosts })), "hello");
   assert.notEqual(await byHost.as(await byHost.authority.issue("c")), "hello");
-  await byHost.log.matching(/it is for localhost, 127\.0\.0\.1, and none of these is allowed: x\.a/);
+  await byHost.log.matching(/the certificate is valid for localhost, 127\.0\.0\.1; allowed hostnames: x\.a/);
 });
 
-test("members must connect from an address of their certificate", async (t) => {
+test("a peer's source IP must match a SAN in its certificate", async (t) => {
   const names = {
     addressesOf: async (name: string) => (name === "here.test" ? ["127.0.0.1"] : ["10.0.0.9"]),
     nameOf: async () => "m1.cluster.test.",
@@ -87,10 +87,12 @@ test("members must connect from an address of their certificate", async (t) => {
     const name = `stranger ${hosts}`.replaceAll("*", "any");
     assert.notEqual(await as(await authority.issue(name, { hosts })), "hello", name);
   }
-  await log.matching(/on peer endpoint .*it comes from 127\.0\.0\.1, and its certificate is for 10\.0\.0\.1/);
+  await log.matching(
+    /on peer endpoint .*source IP 127\.0\.0\.1 does not match the certificate, which is valid for 10\.0\.0\.1/,
+  );
 });
 
-/** The session of a connection on which the port has said hello. */
+/** The session of a connection on which the server has sent `hello`. */
 async function sessionWith(options: ConnectionOptions): Promise<Buffer> {
   const socket = connectTls(options);
   const session = once(socket, "session");
@@ -100,7 +102,7 @@ async function sessionWith(options: ConnectionOptions): Promise<Buffer> {
   return first as Buffer;
 }
 
-test("clients that want to resume a session are verified anew", async (t) => {
+test("clients that try to resume a session are verified again", async (t) => {
   const { authority, ca, port } = await guarded(t);
   const client = await authority.issue("client");
   const files = { ca, cert: await readFile(client.cert), key: await readFile(client.key) };
@@ -114,7 +116,7 @@ test("clients that want to resume a session are verified anew", async (t) => {
   }
 });
 
-test("clients of all sorts are served: old TLS, no names, no protocols", async (t) => {
+test("clients of all sorts are served: old TLS, no SNI, no ALPN", async (t) => {
   const { authority, ca, port } = await guarded(t);
   const client = await authority.issue("client");
   const own = { ca, cert: await readFile(client.cert), key: await readFile(client.key) };
@@ -134,12 +136,12 @@ test("connections without TLS are logged once, silent ones not at all", async (t
     socket.end(sent);
     await once(socket, "close");
   }
-  await log.matching(/speaks plain HTTP, and this port wants TLS/);
+  await log.matching(/sent plain HTTP to a TLS port/);
   await log.matching(/PRI|is not TLS/);
   assert.equal(log.lines.length, 2, log.lines.join("\n"));
 });
 
-test("stalled handshakes delay nobody and are aborted (GHSA-6vch-q96h-7gc3)", async (t) => {
+test("stalled handshakes delay no other client and are aborted (GHSA-6vch-q96h-7gc3)", async (t) => {
   const clock = new ManualClock(Date.now());
   const atOnceMax = 200;
   const { authority, as, log, port, connections } = await guarded(t, { clock, atOnceMax });
@@ -155,7 +157,7 @@ test("stalled handshakes delay nobody and are aborted (GHSA-6vch-q96h-7gc3)", as
   // While others wait, a handshake may take one second.
   await clock.advance(1_000);
   assert.equal(await served, "hello");
-  await log.matching(/its handshake took over 1000 ms/);
+  await log.matching(/TLS handshake timed out after 1000 ms/);
   for (const socket of stalled) socket.destroy();
 });
 
@@ -169,7 +171,7 @@ test("clients get the issuers that they may lack, and not the root", async (t) =
   const below = await issueCertificate({ ...request, subject: [["CN", "server"]] }, issuer);
   const both = join(authority.directory, "both.pem");
   await writeFile(both, [authority.certificate, between.certificate].join(""));
-  /** What a client finds that trusts nobody. */
+  /** The result for a client that trusts no CA. */
   const shownBy = async (caBundle: string) => {
     const keeper = await openKeeper(t, { cert, key, caBundle }, { asksForCertificate: true });
     const { port } = await openTlsPort(t, keeper);

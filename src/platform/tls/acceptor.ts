@@ -34,9 +34,9 @@ export interface AcceptorOptions {
   /** Clients must present a certificate. */
   readonly asksForCertificate: boolean;
   readonly allowed: AllowedNames;
-  /** For the log: the setting and the file with the authorities. */
+  /** For the log: the CA file and its setting. */
   readonly caBundle: string;
-  /** Checks the address of a peer against the names in its certificate. If absent, every address is accepted. */
+  /** Used to match a peer's source IP against the SANs in its certificate. If absent, every address is accepted. */
   readonly names?: NameService;
   readonly protocols: readonly string[];
   /** Concurrent handshakes; by default `handshakesMax`. */
@@ -47,7 +47,7 @@ export interface AcceptorOptions {
 
 /**
  * What Node's own server does after a handshake (internal/tls/wrap, onServerSocketSecure). Node's server either closes
- * a refused socket before its certificate can be read, or makes certificates optional, so it is done here.
+ * a rejected socket before its certificate can be read, or makes certificates optional, so it is done here.
  */
 interface ServerSide extends TLSSocket {
   readonly ssl: (HandshakeSocket["ssl"] & { verifyError(): NodeJS.ErrnoException | null | undefined }) | null;
@@ -68,7 +68,7 @@ interface Visitor {
 
 interface Handshake extends Visitor {
   readonly socket: ServerSide;
-  /** Below TLS. */
+  /** The underlying plaintext socket. */
   readonly raw: Socket;
   readonly sinceMs: MonotonicMs;
 }
@@ -86,9 +86,8 @@ function visitorOf(socket: TLSSocket): Visitor {
 const sweepMs = 250;
 
 /**
- * Terminates TLS on sockets that others accept. Duration and number of handshakes are limited, and only a few begin per
- * turn of the event loop: thousands of clients that reconnect at once delay neither heartbeats nor existing
- * connections.
+ * Terminates TLS on sockets accepted by the caller. Duration and number of handshakes are limited, and only a few begin
+ * per event loop tick: thousands of clients that reconnect at once delay neither heartbeats nor existing connections.
  */
 export class TlsAcceptor {
   readonly #options: AcceptorOptions;
@@ -184,7 +183,7 @@ export class TlsAcceptor {
         socket.off("close", over);
         this.#proven.add(socket);
         onSocket(socket);
-        // The owner's listener must be in place before this one goes.
+        // The owner's listener must be in place before this one is removed.
         socket.off("error", onError);
       });
     });
@@ -194,7 +193,7 @@ export class TlsAcceptor {
     try {
       return this.#options.asksForCertificate ? await this.#judged(handshake) : undefined;
     } catch (error) {
-      return `its certificate cannot be read: ${String(error)}`;
+      return `cannot read the remote certificate: ${String(error)}`;
     }
   }
 
@@ -220,7 +219,7 @@ export class TlsAcceptor {
     const { clock } = this.#options;
     let timer: Timer | undefined;
     const late = new Promise<string>((resolve) => {
-      const text = `no name server confirmed within ${nameCheckMaxMs} ms that ${address} belongs to its certificate`;
+      const text = `DNS lookup to match ${address} with the certificate's SANs timed out after ${nameCheckMaxMs} ms`;
       timer = clock.after(nameCheckMaxMs, () => resolve(text));
     });
     const rejection = await Promise.race([addressRejection(certificate, address, names), late]);
@@ -228,7 +227,7 @@ export class TlsAcceptor {
     return rejection;
   }
 
-  /** Aborts slow handshakes; sooner while others wait, until there is room for some. */
+  /** Aborts slow handshakes; with shorter timeouts while all slots are taken and connections are queued. */
   #sweepTimer(afterMs = sweepMs): Timer {
     const { clock } = this.#options;
     return clock.after(afterMs, () => {
@@ -241,7 +240,7 @@ export class TlsAcceptor {
         if (tookMs < maxMs) continue;
         if (!isCrowded && tookMs - this.#turns.pausedMs(visitor.socket, nowMs) < maxMs) continue;
         if (aborted++ === abortedPerTurn) break;
-        this.#complain(visitor, `its handshake took over ${maxMs} ms`);
+        this.#complain(visitor, `TLS handshake timed out after ${maxMs} ms`);
         this.#handshakes.delete(visitor);
         visitor.socket.destroy();
       }

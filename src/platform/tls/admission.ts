@@ -1,16 +1,16 @@
-// Which certificates, of those signed by a trusted authority, a port accepts. The rules are etcd's (package transport).
+// Which certificates, of those signed by a trusted CA, a port accepts. The rules are etcd's (package transport).
 import type { X509Certificate } from "node:crypto";
 import { commonNameIn, isFor, namesOf, subjectText } from "./certificate-names.ts";
 import { normalSerial, type RevocationList } from "./revocation-list.ts";
 
 export interface AllowedNames {
-  /** The certificate must have one of these common names; if empty, any one will do. */
+  /** The certificate must have one of these CNs; if empty, any CN is accepted. */
   readonly commonNames: readonly string[];
-  /** The certificate must be for one of these names or addresses; if empty, any will do. */
+  /** The certificate must have a SAN for one of these names or addresses; if empty, any is accepted. */
   readonly hostnames: readonly string[];
 }
 
-/** Why the certificate is refused; undefined if it is accepted. */
+/** Why the certificate is rejected; undefined if it is accepted. */
 export function nameRejection(
   certificate: X509Certificate,
   { commonNames, hostnames }: AllowedNames,
@@ -18,10 +18,10 @@ export function nameRejection(
   if (commonNames.length > 0) {
     const name = commonNameIn(certificate.subject) ?? "";
     if (commonNames.includes(name)) return undefined;
-    return `its common name is ${JSON.stringify(name)}, allowed: ${commonNames.join(", ")}`;
+    return `the certificate's CN is ${JSON.stringify(name)}; allowed: ${commonNames.join(", ")}`;
   }
   if (hostnames.length === 0 || hostnames.some((name) => isFor(certificate, name))) return undefined;
-  return `it is for ${shownNames(certificate)}, and none of these is allowed: ${hostnames.join(", ")}`;
+  return `the certificate is valid for ${shownNames(certificate)}; allowed hostnames: ${hostnames.join(", ")}`;
 }
 
 /** Serial numbers of a certificate and of the issuers sent with it. */
@@ -35,7 +35,7 @@ export function serialsOf(certificate: X509Certificate): string[] {
   return serials;
 }
 
-/** OpenSSL verifies no longer chains. */
+/** OpenSSL's maximum verification depth. */
 const chainLengthMax = 100;
 
 export function revokedAmong(serials: readonly string[], revoked: RevocationList | undefined): string | undefined {
@@ -46,13 +46,13 @@ export function revokedAmong(serials: readonly string[], revoked: RevocationList
 export interface NameService {
   /** All addresses of a name. Rejects if it has none. */
   addressesOf(name: string): Promise<readonly string[]>;
-  /** The name of an address. Rejects if it has none. */
+  /** Reverse DNS lookup. Rejects if it has none. */
   nameOf(address: string): Promise<string>;
 }
 
 /**
  * Why a certificate may not be used from `address`: a member's certificate must be for its address, or for a name that
- * resolves to it or that it resolves to. Certificates without names and connections by a unix socket are not checked.
+ * resolves to it or that it resolves to. Certificates without SANs and connections over a unix socket are not checked.
  */
 export async function addressRejection(
   certificate: X509Certificate,
@@ -63,7 +63,7 @@ export async function addressRejection(
   if (address === undefined || (dns.length === 0 && ip.length === 0)) return undefined;
   if (ip.length > 0 && isFor(certificate, address)) return undefined;
   if (dns.length > 0 && (await isAddressOf(address, certificate, { dns, names }))) return undefined;
-  return `it comes from ${address}, and its certificate is for ${shownNames(certificate)}`;
+  return `source IP ${address} does not match the certificate, which is valid for ${shownNames(certificate)}`;
 }
 
 async function isAddressOf(
@@ -78,14 +78,14 @@ async function isAddressOf(
   return name !== undefined && isNameOf(name, certificate, dns);
 }
 
-/** Like etcd, lets a wildcard stand for several labels. */
+/** Like etcd, lets a wildcard match several labels. */
 function isNameOf(name: string, certificate: X509Certificate, dns: readonly string[]): boolean {
   const bare = name.replace(/\.$/, "");
   if (isFor(certificate, bare)) return true;
   return dns.some((pattern) => pattern.startsWith("*.") && bare.endsWith(pattern.slice(1)));
 }
 
-/** The names and addresses in a certificate, for messages. */
+/** The SANs of a certificate, for messages. */
 export function shownNames(certificate: X509Certificate): string {
   const { dns, ip } = namesOf(certificate);
   return [...dns, ...ip].join(", ") || `no host (${subjectText(certificate.subject)})`;

@@ -11,7 +11,7 @@ import { TestCa } from "./testing/test-ca.ts";
 import { revocationList } from "./testing/test-revocations.ts";
 import { heard, LogLines, openKeeper, openTlsPort } from "./testing/tls-port.ts";
 
-const again = /read the TLS files again/;
+const again = /reloaded the TLS files/;
 
 test("files that are replaced one after another are used once they match", async (t) => {
   const authority = await TestCa.create(t);
@@ -24,7 +24,7 @@ test("files that are replaced one after another are used once they match", async
 
   await rename(second.cert, first.cert);
   await keeper.reload();
-  await logger.matching(/the old ones stay in use.*first\.key .*it is not the key of the certificate in/);
+  await logger.matching(/the old ones stay in use.*first\.key .*the key does not match the certificate in/);
   assert.equal(keeper.current.identity?.leaf.subject, "CN=first");
   assert.equal(await heard(port, { ca }), "hello");
 
@@ -34,7 +34,7 @@ test("files that are replaced one after another are used once they match", async
   assert.equal(await heard(port, { ca }), "hello");
 });
 
-test("a link that changes to another folder is noticed, as Kubernetes replaces files", async (t) => {
+test("a symlink that is switched to another directory is detected, as when Kubernetes updates a secret", async (t) => {
   const ca = await TestCa.create(t);
   const { directory } = ca;
   for (const name of ["first", "second"]) {
@@ -64,17 +64,17 @@ test("an incomplete or missing file changes nothing", async (t) => {
   await copyFile(cert, `${cert}.whole`);
   await truncate(cert, 100);
   await keeper.reload();
-  await logger.matching(/the old ones stay in use.*server\.crt .*its end is missing/);
+  await logger.matching(/the old ones stay in use.*server\.crt .*the PEM block is truncated/);
   await rm(cert);
   await keeper.reload();
-  await logger.matching(/the old ones stay in use.*server\.crt .*there is no such file/);
+  await logger.matching(/the old ones stay in use.*server\.crt .*no such file/);
   assert.equal(keeper.server, before);
   await rename(`${cert}.whole`, cert);
   await logger.matching(again);
   assert.notEqual(keeper.server, before);
 });
 
-test("a revoked client is disconnected within a second and refused from then on; others stay", async (t) => {
+test("a revoked client is disconnected within a second and rejected from then on; others stay", async (t) => {
   const authority = await TestCa.create(t);
   const { cert, key } = await authority.issue("server");
   const [good, bad] = [await authority.issue("good"), await authority.issue("bad")];
@@ -109,7 +109,7 @@ test("a revoked client is disconnected within a second and refused from then on;
   kept.destroy();
 });
 
-test("revocation lists made by openssl are read, as DER and as PEM", async (t) => {
+test("CRLs made by openssl are read, as DER and as PEM", async (t) => {
   const authority = await TestCa.create(t);
   const { directory } = authority;
   const { cert, key, certificate } = await authority.issue("server");

@@ -64,7 +64,7 @@ export class CertReloader {
     return this.#server;
   }
 
-  /** For outgoing connections. Created when first needed, as loading the system's authorities takes time. */
+  /** For outgoing connections. Created when first needed, as loading the system's CAs takes time. */
   get client(): SecureContext {
     this.#client ??= clientContext(this.#credentials, this.#options.protocol);
     return this.#client;
@@ -99,7 +99,7 @@ export class CertReloader {
       return;
     }
     this.#failure = undefined;
-    logger.info("read the TLS files again", { side, files: pathsOf(files) });
+    logger.info("reloaded the TLS files", { side, files: pathsOf(files) });
     for (const listener of this.#listeners) listener(this.#credentials);
   }
 

@@ -1,4 +1,4 @@
-// Names and usages of a certificate, parsed from the texts of node:crypto.
+// SANs, subject and key usages of a certificate, parsed from the strings of node:crypto.
 import type { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 
@@ -19,7 +19,7 @@ export function namesOf({ subjectAltName = "" }: X509Certificate): CertificateNa
   return { dns: ofKind("DNS"), ip: ofKind("IP Address") };
 }
 
-/** Whether the certificate is for a name or an address. The common name does not count, as in Go. */
+/** Whether the certificate is valid for a DNS name or an IP address. The CN is ignored, as in Go. */
 export function isFor(certificate: X509Certificate, host: string): boolean {
   const bare = host.replace(/^\[|\]$/g, "");
   if (isIP(bare) !== 0) return certificate.checkIP(bare) !== undefined;
@@ -27,7 +27,7 @@ export function isFor(certificate: X509Certificate, host: string): boolean {
   return namesOf(certificate).dns.some((name) => covers(name.toLowerCase(), wanted));
 }
 
-/** A wildcard stands for one label. Go accepts `*.test`, which OpenSSL refuses. */
+/** A wildcard matches one label. Go accepts `*.test`, which OpenSSL rejects. */
 function covers(name: string, host: string): boolean {
   if (!name.startsWith("*.")) return name === host;
   const dot = host.indexOf(".");
@@ -36,7 +36,7 @@ function covers(name: string, host: string): boolean {
 
 const usageIds = { serverAuth: "1.3.6.1.5.5.7.3.1", clientAuth: "1.3.6.1.5.5.7.3.2" } as const;
 
-/** A certificate without an extended key usage is for all. */
+/** A certificate without an extended key usage is valid for all usages. */
 export function lacksUsage(certificate: X509Certificate, usage: "serverAuth" | "clientAuth"): boolean {
   const usages: readonly string[] | undefined = certificate.keyUsage;
   return usages !== undefined && usages.length > 0 && !usages.includes(usageIds[usage]);
@@ -44,12 +44,12 @@ export function lacksUsage(certificate: X509Certificate, usage: "serverAuth" | "
 
 /** One line: `CN=etcd-1, O=example`. */
 export function subjectText(distinguishedName: string | undefined): string {
-  return (distinguishedName ?? "").split("\n").filter(Boolean).join(", ") || "nobody";
+  return (distinguishedName ?? "").split("\n").filter(Boolean).join(", ") || "empty name";
 }
 
 /**
- * The common name in the subject of an X509Certificate, which has one line for each part, `CN=alice`, escaped as in RFC
- * 2253. The last of several counts, as in Go. undefined if there is none.
+ * The CN in the subject of an X509Certificate, which has one line for each part, `CN=alice`, escaped as in RFC
+ * 2253. The last of several applies, as in Go. undefined if there is none.
  */
 export function commonNameIn(subject: string | undefined): string | undefined {
   const parts = (subject ?? "").split("\n").flatMap((line) => line.split(" + "));

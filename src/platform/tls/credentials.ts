@@ -13,14 +13,14 @@ import { fileBytesMax } from "./limits.ts";
 import type { ProtocolOptions } from "./protocol.ts";
 import { type RevocationList, readRevocationList } from "./revocation-list.ts";
 
-/** The files of one port: this member's identity there, and the trusted authorities. */
+/** The files of one port: this member's identity there, and the trusted CAs. */
 export interface TlsFiles {
   readonly cert?: TlsFile;
   readonly key?: TlsFile;
   /** The identity for outgoing connections; by default `cert` and `key`. */
   readonly clientCert?: TlsFile;
   readonly clientKey?: TlsFile;
-  /** Trusted authorities; by default those of the system. */
+  /** Trusted CAs; by default those of the system. */
   readonly caBundle?: TlsFile;
   readonly revoked?: TlsFile;
 }
@@ -36,7 +36,7 @@ export interface Credentials {
 export interface FileReading {
   /** Rejects with the system's error. */
   readonly readFile: (path: string) => Promise<Buffer>;
-  /** Gives the event loop a turn. */
+  /** Yields to the event loop. */
   readonly nextTurn: () => Promise<void>;
 }
 
@@ -70,13 +70,13 @@ async function read(file: TlsFile, { readFile }: FileReading): Promise<Buffer> {
     throw new TlsFileError(file, readingFailure(cause), { cause });
   }
   if (bytes.length <= fileBytesMax) return bytes;
-  throw new TlsFileError(file, `it has ${bytes.length} bytes, want at most ${fileBytesMax}`);
+  throw new TlsFileError(file, `the file has ${bytes.length} bytes; expected at most ${fileBytesMax}`);
 }
 
 function readingFailure(cause: unknown): string {
   const code = cause instanceof Error && "code" in cause ? cause.code : undefined;
-  if (code === "ENOENT") return "there is no such file";
-  if (code === "EACCES") return "the member's user may not read it";
+  if (code === "ENOENT") return "no such file";
+  if (code === "EACCES") return "permission denied for the member's user";
   if (code === "EISDIR") return "it is a directory";
   return cause instanceof Error ? cause.message : String(cause);
 }
@@ -84,17 +84,17 @@ function readingFailure(cause: unknown): string {
 /** For accepted connections. */
 export interface ServerContexts {
   /**
-   * With the certificate, and without authorities. Where OpenSSL has some, it looks in every handshake for issuers to
-   * send along and checks their signatures, and clients check them once more.
+   * With the certificate but no CAs. Given CAs, OpenSSL searches them in every handshake for issuers to send and
+   * verifies their signatures, and clients verify them again.
    */
   readonly own: SecureContext;
-  /** With the authorities as well, for `setKeyCert`; undefined if clients need no certificate. */
+  /** With the CAs as well, for `setKeyCert`; undefined if clients need no certificate. */
   readonly trusting: SecureContext | undefined;
 }
 
 /**
  * @throws {Error} from OpenSSL, for example if a key is too weak
- * @param asksForCertificate - Clients must present a certificate, signed by the authorities.
+ * @param asksForCertificate - Clients must present a certificate, signed by a trusted CA.
  */
 export function serverContexts(
   { identity, caBundle }: Credentials,
@@ -112,10 +112,7 @@ export function serverContexts(
   };
 }
 
-/**
- * A certificate that is alone in its file, with the issuers below the root that only the file of authorities has:
- * clients may need them.
- */
+/** If a certificate is alone in its file, appends its intermediate CAs from the CA file: clients may need them. */
 function withIssuers(
   chain: readonly X509Certificate[],
   caBundle: readonly X509Certificate[] = [],

@@ -32,15 +32,15 @@ export function derOf(tag: number, ...parts: readonly Buffer[]): Buffer {
 export function derValueAt(bytes: Buffer, at: number): DerValue {
   const tag = bytes[at];
   const first = bytes[at + 1];
-  if (tag === undefined || first === undefined) throw new SyntaxError("it ends too early");
+  if (tag === undefined || first === undefined) throw new SyntaxError("unexpected end of data");
   const lengthBytes = first < 0x80 ? 0 : first & 0x7f;
   const start = at + 2 + lengthBytes;
   if (first === 0x80 || lengthBytes > 4 || start > bytes.length) {
-    throw new SyntaxError("it is not DER");
+    throw new SyntaxError("invalid DER encoding");
   }
   const length = lengthBytes === 0 ? first : bytes.readUIntBE(at + 2, lengthBytes);
   const end = start + length;
-  if (end > bytes.length) throw new SyntaxError("it ends too early");
+  if (end > bytes.length) throw new SyntaxError("unexpected end of data");
   return { tag, content: bytes.subarray(start, end), end };
 }
 
@@ -58,7 +58,7 @@ export function derTime({ tag, content }: DerValue): Date {
   const digits = content.toString("latin1").replace(/Z$/, "");
   const century = tag === derTag.generalizedTime ? "" : Number(digits.slice(0, 2)) < 50 ? "20" : "19";
   const parts = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)$/.exec(century + digits);
-  if (parts === null) throw new SyntaxError("it has an impossible time");
+  if (parts === null) throw new SyntaxError("invalid time value");
   const [year, month, day, hour, minute, second] = parts.slice(1).map(Number) as number[];
   return new Date(Date.UTC(year!, month! - 1, day, hour, minute, second));
 }

@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { guardKeys } from "./guard-keys.ts";
 import { LogLines } from "./testing/tls-port.ts";
 
-test("rights of others to a private key are taken away with a warning", async (t) => {
+test("other users' permissions on a private key are removed with a warning", async (t) => {
   const directory = await mkdtemp(join(tmpdir(), "guard-keys-"));
   t.after(() => rm(directory, { recursive: true, force: true }));
   const path = join(directory, "member.key");

@@ -1,4 +1,4 @@
-// Private keys must be readable by the member only. Corrects the mode with a warning; if it cannot, refuses the key.
+// Private keys must be readable by the member only. Corrects the mode with a warning; if it cannot, rejects the key.
 import { chmod, stat, statfs } from "node:fs/promises";
 import type { Logger } from "../base/index.ts";
 import { type TlsFile, TlsFileError } from "../pem/index.ts";
@@ -27,7 +27,7 @@ async function guardKey(file: TlsFile, logger: Logger): Promise<void> {
     logger.warn("removed the access of other users to a private key", { ...file, mode });
   } catch (cause) {
     if ((extra & others) === 0 || (await isInMemory(file.path))) return;
-    const reason = `all users of this machine can read this private key (mode ${mode}): want mode 600, and the member's account as owner`;
+    const reason = `all users of this machine can read this private key (mode ${mode}); set mode 600 and make the member's user its owner`;
     throw new TlsFileError(file, reason, { cause });
   }
 }

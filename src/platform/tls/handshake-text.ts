@@ -7,7 +7,7 @@ import { isFor, lacksUsage, subjectText } from "./certificate-names.ts";
 interface OtherSide {
   /** undefined if it presented none */
   readonly certificate: X509Certificate | undefined;
-  /** The setting and the file of the authorities that it was verified with. */
+  /** The CA file that it was verified with, and its setting. */
   readonly caBundle: string;
   /** Its role in the connection. */
   readonly side: "client" | "server";
@@ -16,8 +16,8 @@ interface OtherSide {
 
 /** Describes what is wrong with a certificate, by OpenSSL's code. */
 export function verificationText(code: string, { certificate, caBundle, side, nowMs }: OtherSide): string {
-  if (certificate === undefined) return "it showed no certificate, and one is asked for";
-  const subject = `its certificate (${subjectText(certificate.subject)})`;
+  if (certificate === undefined) return "the remote side presented no certificate, but one is required";
+  const subject = `the remote certificate (${subjectText(certificate.subject)})`;
   switch (code) {
     case "CERT_HAS_EXPIRED":
       if (certificate.validToDate.getTime() > nowMs) return `an issuer of ${subject} has expired`;
@@ -29,9 +29,9 @@ export function verificationText(code: string, { certificate, caBundle, side, no
     case "UNABLE_TO_VERIFY_LEAF_SIGNATURE":
     case "SELF_SIGNED_CERT_IN_CHAIN":
     case "DEPTH_ZERO_SELF_SIGNED_CERT":
-      return `${subject} was signed by ${subjectText(topIssuer(certificate))}, which is not among the authorities in ${caBundle}`;
+      return `${subject} was signed by ${subjectText(topIssuer(certificate))}, which is not among the CAs in ${caBundle}`;
     case "CERT_SIGNATURE_FAILURE":
-      return `${subject} was signed by another ${subjectText(certificate.issuer)} than the one in ${caBundle}`;
+      return `${subject} was not signed by the CA ${subjectText(certificate.issuer)} in ${caBundle}, but by another CA of that name`;
     case "INVALID_PURPOSE":
       return `${subject} lacks ${side === "client" ? "clientAuth" : "serverAuth"} in its extended key usage`;
     default:
@@ -41,7 +41,7 @@ export function verificationText(code: string, { certificate, caBundle, side, no
 
 /** Valid certificates fail if a clock is wrong. */
 function clockHint(nowMs: number): string {
-  return `, and this machine's clock says ${new Date(nowMs).toISOString()}`;
+  return `; the system time is ${new Date(nowMs).toISOString()}`;
 }
 
 function topIssuer(certificate: X509Certificate): string {
@@ -53,25 +53,25 @@ function topIssuer(certificate: X509Certificate): string {
   return top.issuer;
 }
 
-/** The other side's complaints about this member's certificate (RFC 8446, section 6), by OpenSSL's names. */
+/** The remote side's TLS alerts about this member's certificate (RFC 8446, section 6), by OpenSSL's names. */
 const complaints: readonly [RegExp, string][] = [
-  [/UNKNOWN_CA/, "it does not know the authority that signed"],
-  [/BAD_CERTIFICATE|CERTIFICATE_UNKNOWN/, "it refused"],
-  [/CERTIFICATE_EXPIRED/, "it rejected as expired"],
-  [/CERTIFICATE_REVOKED/, "it rejected as revoked"],
-  [/UNSUPPORTED_CERTIFICATE/, "it does not support"],
+  [/UNKNOWN_CA/, "the remote side does not trust the CA that signed"],
+  [/BAD_CERTIFICATE|CERTIFICATE_UNKNOWN/, "the remote side rejected"],
+  [/CERTIFICATE_EXPIRED/, "the remote side rejected as expired"],
+  [/CERTIFICATE_REVOKED/, "the remote side rejected as revoked"],
+  [/UNSUPPORTED_CERTIFICATE/, "the remote side does not support"],
 ];
 
 const handshakeTexts: readonly [RegExp, string][] = [
-  [/HTTP_REQUEST/, "it speaks plain HTTP, and this port wants TLS: https:// in its endpoint"],
+  [/HTTP_REQUEST/, "the client sent plain HTTP to a TLS port; use https:// in its endpoint"],
   [
     /WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG|UNKNOWN_PROTOCOL|RECORD_LAYER_FAILURE|BAD_RECORD_TYPE|UNEXPECTED_MESSAGE/,
-    "the connection is not TLS: want https:// in its endpoint",
+    "the connection is not TLS; use https:// in the endpoint",
   ],
-  [/DID_NOT_RETURN_A_CERTIFICATE/, "it showed no certificate, and one is asked for"],
+  [/DID_NOT_RETURN_A_CERTIFICATE/, "the remote side presented no certificate, but one is required"],
   [/UNSUPPORTED_PROTOCOL|PROTOCOL_VERSION/, "no TLS version in common"],
   [/NO_SHARED_CIPHER|HANDSHAKE_FAILURE/, "no cipher suite in common"],
-  [/NO_APPLICATION_PROTOCOL/, "it supports neither HTTP/2 nor HTTP/1.1"],
+  [/NO_APPLICATION_PROTOCOL/, "the remote side supports neither HTTP/2 nor HTTP/1.1"],
 ];
 
 /**
@@ -87,7 +87,7 @@ export function handshakeText(
   const complaint = complaints.find(([pattern]) => pattern.test(code))?.[1];
   if (complaint !== undefined && own !== undefined) {
     const isWrongName = wanted !== undefined && !isFor(own, wanted);
-    const asked = isWrongName ? `, and it asked for ${wanted}` : "";
+    const asked = isWrongName ? `; the requested server name was ${wanted}` : "";
     const about = `for ${shownNames(own)}, signed by ${subjectText(own.issuer)}, valid until ${own.validToDate.toISOString()}`;
     const isForNoServer = wanted !== undefined && lacksUsage(own, "serverAuth");
     const usage = isForNoServer ? ", which lacks serverAuth in its extended key usage" : "";

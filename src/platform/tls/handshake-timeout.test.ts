@@ -36,7 +36,7 @@ async function withStalledClient(t: TestContext) {
     await clock.advance(9_750);
     assert.deepEqual(log.lines, []);
     await clock.advance(500);
-    assert.match(log.lines.join(), /its handshake took over 10000 ms/);
+    assert.match(log.lines.join(), /TLS handshake timed out after 10000 ms/);
     await closed;
   };
   return { clock, port, ca: await readFile(ca.caFile), isAbortedAfterTenSeconds };

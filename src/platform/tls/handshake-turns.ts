@@ -1,12 +1,12 @@
 import type { Clock, MonotonicMs } from "../base/index.ts";
 import { handshakesMsPerTurn, resumedPerTurn } from "./limits.ts";
 
-/** What Node's TLS sockets have below them, besides what is documented. */
+/** The undocumented native handle of Node's TLS sockets. */
 interface Handshake {
-  /** Called before the client's first message is worked on. */
+  /** Called before the client's first message is processed. */
   onhandshakestart(nowMs: number): void;
   readStart(): void;
-  /** What the client sends waits in the kernel then. Does nothing once the socket is closed. */
+  /** Leaves the client's data in the kernel. Does nothing once the socket is closed. */
   readStop(): void;
 }
 
@@ -17,7 +17,7 @@ export interface HandshakeSocket {
 
 interface Watched {
   readonly socket: HandshakeSocket;
-  /** Thousands may have to be stopped in one turn, so their handles are at hand. */
+  /** Thousands may have to be stopped in one tick, so the handle is cached. */
   readonly ssl: Handshake;
   /** undefined while it is read */
   stoppedAtMs: MonotonicMs | undefined;
@@ -26,8 +26,8 @@ interface Watched {
 }
 
 /**
- * Many clients may speak at the same moment, and the event loop would work on all their handshakes in one turn. After
- * some milliseconds, those that are left wait for later turns.
+ * Limits the time spent on handshakes per event loop tick. Many clients may send at the same moment; after a few
+ * milliseconds, the remaining handshakes are paused until later ticks.
  */
 export class HandshakeTurns {
   readonly #clock: Clock;
@@ -35,7 +35,7 @@ export class HandshakeTurns {
   /** Unfinished handshakes. */
   readonly #watched = new Map<HandshakeSocket, Watched>();
   readonly #reading = new Set<Watched>();
-  /** Oldest first. Some may have finished in the turn in which they were stopped; those are not stopped again. */
+  /** Oldest first. Some may have finished in the tick in which they were stopped; those are not stopped again. */
   readonly #stopped: Watched[] = [];
 
   constructor(clock: Clock) {
@@ -64,7 +64,7 @@ export class HandshakeTurns {
     this.#reading.delete(watched);
   }
 
-  /** How long the socket of an unfinished handshake has not been read, in all. */
+  /** How long the socket of an unfinished handshake has been paused in total. */
   pausedMs(socket: HandshakeSocket, nowMs: MonotonicMs): number {
     const watched = this.#watched.get(socket);
     if (watched === undefined) return 0;

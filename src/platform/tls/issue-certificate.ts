@@ -14,11 +14,11 @@ export type SubjectParts = readonly (readonly ["O" | "OU" | "CN", string])[];
 
 export interface CertificateRequest {
   readonly subject: SubjectParts;
-  /** Names and addresses in the certificate. */
+  /** The certificate's SANs: DNS names and IP addresses. */
   readonly hosts?: readonly string[];
   readonly from: Date;
   readonly to: Date;
-  /** An authority may sign other certificates. */
+  /** A CA may sign other certificates. */
   readonly isCa?: boolean;
   readonly usages?: readonly ("serverAuth" | "clientAuth")[];
   /** The key that the certificate is for. */
@@ -117,8 +117,8 @@ function attributesOf(parts: SubjectParts): pki.CertificateField[] {
 }
 
 /**
- * Identifiers of the certificate's and its issuer's key: SHA-1 of the public key, as with most authorities (RFC 5280,
- * 4.2.1.2). Strict readers refuse certificates without them (Python since 3.13).
+ * Identifiers of the certificate's and its issuer's key: SHA-1 of the public key, as with most CAs (RFC 5280,
+ * 4.2.1.2). Strict verifiers reject certificates without them (Python since 3.13).
  */
 function keyIdentifiers(publicKey: KeyObject, issuerKey: KeyObject) {
   const [own, above] = [keyIdentifier(publicKey), keyIdentifier(createPublicKey(issuerKey))];

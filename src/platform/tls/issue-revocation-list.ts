@@ -54,7 +54,7 @@ export function issueRevocationList(
   return derOf(sequence, list, algorithm, signature);
 }
 
-/** Whether one of these authorities has signed the list, which may be PEM. */
+/** Whether one of these CAs has signed the CRL, which may be PEM. */
 export function isRevocationListOf(caBundle: readonly X509Certificate[], bytes: Buffer): boolean {
   try {
     const [list, , signature] = [...derValuesIn(derValueAt(pemBlocks(bytes)[0]!.der, 0).content)];

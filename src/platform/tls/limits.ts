@@ -1,4 +1,4 @@
-/** Size of a certificate, key or bundle. A distribution's bundle has 250 KB; revocation lists can be large. */
+/** Size of a certificate, key or bundle. A distribution's bundle has 250 KB; CRLs can be large. */
 export const fileBytesMax: number = 64 * 1024 * 1024;
 
 /** Interval at which the files are polled for changes. */
@@ -19,20 +19,20 @@ export const handshakesMax = 10_000;
  */
 export const handshakeCrowdedMs = 3_000;
 export const helloCrowdedMs = 1_000;
-/** Handshakes aborted per turn of the event loop. */
+/** Handshakes aborted per event loop tick. */
 export const abortedPerTurn = 100;
 /** Connections waiting for their handshake; further ones are closed. */
 export const waitingMax = 10_000;
 /**
- * Handshakes begun per turn of the event loop: each takes about a millisecond of it in all, and there are thousands
+ * Handshakes begun per event loop tick: each takes about a millisecond in total, and there are thousands
  * after a restart.
  */
 export const handshakesPerTurn = 4;
-/** Time for handshakes in one turn; then the others wait, and this many of them are read in each of the next turns. */
+/** Time budget for handshakes per tick. The others are then paused, and `resumedPerTick` resume in each later tick. */
 export const handshakesMsPerTurn = 3;
 export const resumedPerTurn = 4;
 
-/** How long name servers may take to check a member's address against its certificate. */
+/** Timeout of the DNS lookups that match a peer's source IP against its certificate. */
 export const nameCheckMaxMs = 5_000;
 
 /** Certificates that expire sooner are logged, once a day. */

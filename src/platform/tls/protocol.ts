@@ -46,7 +46,7 @@ export function protocolOptions(settings: ProtocolSettings): ProtocolOptions {
   const { minVersion, maxVersion, cipherSuites } = settings;
   const wanted = cipherSuites.length === 0 ? usualSuites : cipherSuites;
   const old = wanted.filter((name) => !newSuites.includes(name)).map(openSslName);
-  // OpenSSL has the usual ones. To ask it would load node:tls, which servers without TLS do not need.
+  // OpenSSL supports the default suites. Querying it would load node:tls, which servers without TLS do not need.
   const missing = new Set(missingSuites(cipherSuites).map(openSslName));
   const usable = old.filter((name) => !missing.has(name));
   if (usable.length === 0 && old.length > 0) {

@@ -2,10 +2,10 @@ import type { TLSSocket } from "node:tls";
 import { revokedAmong, serialsOf } from "./admission.ts";
 import type { CertReloader } from "./cert-reloader.ts";
 
-/** Connections whose other side presented a certificate: they end when it is revoked. */
+/** Connections authenticated by a certificate: they are closed when it is revoked. */
 export class ProvenConnections {
   readonly #keeper: CertReloader;
-  /** With the serial numbers; only kept while there is a revocation list. */
+  /** With the serial numbers; only kept while there is a CRL. */
   readonly #open = new Map<TLSSocket, readonly string[]>();
 
   constructor(keeper: CertReloader, onRevoked: (socket: TLSSocket, reason: string) => void = () => {}) {

@@ -2,26 +2,26 @@
 // them.
 //
 //   CertificateList ::= SEQUENCE { TBSCertList, AlgorithmIdentifier, BIT STRING }
-//   TBSCertList ::= SEQUENCE { version INTEGER OPTIONAL, AlgorithmIdentifier, issuer Name, thisUpdate Time, nextUpdate
-//   Time OPTIONAL,
+//   TBSCertList ::= SEQUENCE { version INTEGER OPTIONAL, AlgorithmIdentifier, issuer Name, thisUpdate Time,
+//                              nextUpdate Time OPTIONAL,
 //                              SEQUENCE OF SEQUENCE { serial INTEGER, revocationDate Time, ... } OPTIONAL, ... }
 
 import { pemBlocks, type TlsFile, TlsFileError } from "../pem/index.ts";
 import { type DerValue, derTag, derTime, derValueAt, derValuesIn } from "./der.ts";
 
 export interface RevocationList {
-  /** As written by `serialText`. */
+  /** As formatted by `formatSerial`. */
   readonly serials: ReadonlySet<string>;
   /** When the issuer planned to publish the next list; the earliest of several lists. */
   readonly nextUpdate: Date | undefined;
 }
 
-/** Entries read per turn of the event loop. */
+/** Entries parsed per event loop tick. */
 const entriesPerTurn = 5_000;
 
 /**
- * Like etcd, checks neither signature nor issuer, and accepts an outdated list.
- * @throws {TlsFileError} If there is no list in the file.
+ * Like etcd, checks neither signature nor issuer, and accepts an expired CRL.
+ * @throws {TlsFileError} If the file contains no CRL.
  */
 export async function readRevocationList(
   file: TlsFile,
@@ -30,7 +30,7 @@ export async function readRevocationList(
 ): Promise<RevocationList> {
   const blocks = pemBlocks(bytes).filter(({ label }) => label === undefined || label === "X509 CRL");
   if (blocks.length === 0) {
-    throw new TlsFileError(file, "there is no list of revoked certificates in it (X509 CRL)");
+    throw new TlsFileError(file, "no CRL found (X509 CRL)");
   }
   const serials = new Set<string>();
   let nextUpdate: Date | undefined;
@@ -48,7 +48,7 @@ export async function readRevocationList(
     }
   } catch (cause) {
     if (!(cause instanceof SyntaxError)) throw cause;
-    const reason = `it is not a list of revoked certificates: ${cause.message}`;
+    const reason = `invalid CRL: ${cause.message}`;
     throw new TlsFileError(file, reason, { cause });
   }
   return { serials, nextUpdate };
@@ -61,7 +61,7 @@ function partsOf(der: Buffer): { readonly nextUpdate: Date | undefined; readonly
   const [algorithm, issuer, thisUpdate, ...rest] = parts;
   expected(algorithm, derTag.sequence);
   expected(issuer, derTag.sequence);
-  if (thisUpdate === undefined || !isTime(thisUpdate)) throw new SyntaxError("it has no date");
+  if (thisUpdate === undefined || !isTime(thisUpdate)) throw new SyntaxError("missing thisUpdate");
   const next = rest[0] !== undefined && isTime(rest[0]) ? rest.shift() : undefined;
   const revoked = rest[0]?.tag === derTag.sequence ? rest[0].content : Buffer.alloc(0);
   return { nextUpdate: next && derTime(next), revoked };
@@ -73,7 +73,7 @@ function isTime({ tag }: DerValue): boolean {
 
 function expected(value: DerValue | undefined, tag: number): DerValue {
   if (value?.tag === tag) return value;
-  throw new SyntaxError("its structure is wrong");
+  throw new SyntaxError("unexpected ASN.1 structure");
 }
 
 /** A serial number as in X509Certificate, without leading zeros. */

@@ -12,7 +12,7 @@ import { aroundNow, type IssuedFiles, TestCa } from "./testing/test-ca.ts";
 import { revocationList } from "./testing/test-revocations.ts";
 import { openKeeper } from "./testing/tls-port.ts";
 
-/** A member that answers every request and presents this certificate. */
+/** A member that responds to every request and presents this certificate. */
 async function memberWith(t: TestContext, own: IssuedFiles, options: TlsOptions = {}) {
   const files = { cert: await readFile(own.cert), key: await readFile(own.key) };
   const server = createServer({ ...files, ...options }, (socket) => {
@@ -62,15 +62,15 @@ test("members with a good certificate are connected to, others fail with a reaso
   assert.equal(await outcome(await ca.issue("good")), "200");
   assert.match(
     await outcome(await ca.issue("good"), "m2.test"),
-    /^tls: the certificate is for localhost, 127\.0\.0\.1, not for m2\.test$/,
+    /^tls: the certificate is valid for localhost, 127\.0\.0\.1, not for m2\.test$/,
   );
   assert.match(
     await outcome(await other.issue("stranger")),
-    /^tls: its certificate \(CN=stranger\) was signed by CN=other, which is not among the authorities in ca\.pem/,
+    /^tls: the remote certificate \(CN=stranger\) was signed by CN=other, which is not among the CAs in ca\.pem/,
   );
   assert.match(
     await outcome(await ca.issue("client-only", { usages: ["clientAuth"] })),
-    /^tls: its certificate \(CN=client-only\) lacks serverAuth in its extended key usage$/,
+    /^tls: the remote certificate \(CN=client-only\) lacks serverAuth in its extended key usage$/,
   );
   const { from } = aroundNow();
   const old = { from: new Date(from.getTime() - 3_600_000), to: from };

@@ -13,15 +13,15 @@ interface DialingOptions {
   readonly keeper: CertReloader;
   /** Accepts any server certificate, for members that create their own. */
   readonly isUnverified: boolean;
-  /** The name that server certificates must be for. @default the one in the URL */
+  /** The name that server certificates must be valid for. @default the one in the URL */
   readonly serverName?: string;
   readonly allowed: AllowedNames;
-  /** For errors: the setting and the file with the authorities. */
+  /** For errors: the CA file and its setting. */
   readonly caBundle: string;
   readonly clock: Clock;
-  /** What to speak over TLS. @default http/1.1 */
+  /** ALPN protocols. @default http/1.1 */
   readonly protocols?: readonly string[];
-  /** A connection to `host:port` that something else has opened; undefined: a direct one. @default always direct */
+  /** Opens a tunnel to `host:port`, or returns undefined to connect directly. @default always direct */
   readonly tunnelTo?: TunnelTo;
 }
 
@@ -75,7 +75,7 @@ export class SecureAgent extends Agent {
     const { revoked } = keeper.current;
     const rejection = isFor(certificate, host)
       ? ((revoked && revokedAmong(serialsOf(certificate), revoked)) ?? nameRejection(certificate, allowed))
-      : `the certificate is for ${shownNames(certificate)}, not for ${host}`;
+      : `the certificate is valid for ${shownNames(certificate)}, not for ${host}`;
     return rejection === undefined ? undefined : new Error(`tls: ${rejection}`);
   }
 

@@ -10,7 +10,7 @@ import { LogLines } from "./testing/tls-port.ts";
 
 const dayMs = 24 * 3_600_000;
 
-test("a member keeps its self-signed certificate and renews it after two thirds of its life", async (t) => {
+test("a member keeps its self-signed certificate and renews it after two thirds of its lifetime", async (t) => {
   const root = await mkdtemp(join(tmpdir(), "self-signed-"));
   t.after(() => rm(root, { recursive: true, force: true }));
   const clock = new ManualClock(Date.now());

@@ -16,7 +16,7 @@ const backdatedMs = 3_600_000;
 
 interface SelfSignedOptions {
   readonly directory: string;
-  /** Names and addresses in the certificate. */
+  /** The certificate's SANs: DNS names and IP addresses. */
   readonly hosts: readonly string[];
   readonly validityYears: number;
   readonly clock: Clock;
@@ -28,7 +28,7 @@ interface SelfSignedFiles {
   readonly key: string;
 }
 
-/** Creates the files unless they exist and have a third of their life left. */
+/** Creates the files unless they exist and have a third of their lifetime left. */
 export async function provideSelfSigned(options: SelfSignedOptions): Promise<SelfSignedFiles> {
   const files = filesIn(options.directory);
   const left = await certificateIn(files);
@@ -69,7 +69,7 @@ async function certificateIn({ cert, key }: SelfSignedFiles): Promise<X509Certif
   }
 }
 
-/** After two thirds of its life. */
+/** After two thirds of its lifetime. */
 function isDue({ validFromDate, validToDate }: X509Certificate, nowMs: number): boolean {
   const fromMs = validFromDate.getTime();
   return nowMs - fromMs > ((validToDate.getTime() - fromMs) * 2) / 3;

@@ -8,7 +8,7 @@ import { expiryWarningDays } from "./limits.ts";
 
 const dayMs = 24 * 3_600_000;
 
-/** Something with an end date. */
+/** A certificate or CRL with its validity period. */
 interface Passing {
   readonly file: TlsFile;
   /** `the certificate (CN=m1)` */
@@ -22,13 +22,13 @@ interface ValidityOptions {
   readonly isMember: boolean;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Receives the end date of a setting's file, in seconds since 1970. */
+  /** Receives the expiry time of a setting's file, in Unix seconds. */
   readonly report: (setting: string, endSeconds: number) => void;
 }
 
 /**
- * Reports what others refuse or soon will: as a number for monitoring, and in the log, at the start, whenever files
- * change, and once a day.
+ * Reports certificates and CRLs that are invalid or about to expire, as a metric and in the log: at startup, whenever
+ * the files change, and once a day.
  */
 export function watchValidity(
   files: TlsFiles,
@@ -67,7 +67,7 @@ function passingOf({ cert, clientCert, caBundle, revoked }: TlsFiles, { current 
   add(caBundle, byEnd(current.caBundle).at(-1));
   const next = current.revoked?.nextUpdate;
   if (revoked !== undefined && next !== undefined) {
-    all.push({ file: revoked, what: "the list of revoked certificates", end: next });
+    all.push({ file: revoked, what: "the CRL", end: next });
   }
   return all;
 }
@@ -84,14 +84,14 @@ function warnOfTime({ file, what, from, end }: Passing, nowMs: number, logger: L
   const fields = { path: file.path, setting: file.setting };
   if (from !== undefined && from.getTime() > nowMs) {
     const times = { from: from.toISOString(), "clock-says": new Date(nowMs).toISOString() };
-    logger.error(`${what} is not valid yet: others refuse it`, { ...fields, ...times });
+    logger.error(`${what} is not valid yet and will be rejected`, { ...fields, ...times });
     return;
   }
   const daysLeft = Math.floor((end.getTime() - nowMs) / dayMs);
   if (daysLeft >= expiryWarningDays) return;
   const times = { end: end.toISOString(), "days-left": daysLeft };
-  if (end.getTime() > nowMs) logger.warn(`${what} ends soon`, { ...fields, ...times });
-  else logger.error(`${what} has ended: others refuse it`, { ...fields, ...times });
+  if (end.getTime() > nowMs) logger.warn(`${what} expires soon`, { ...fields, ...times });
+  else logger.error(`${what} has expired and will be rejected`, { ...fields, ...times });
 }
 
 function usageTroubles(
@@ -101,7 +101,7 @@ function usageTroubles(
 ): { readonly file: TlsFile; readonly text: string }[] {
   const look = (file: TlsFile | undefined, identity: Identity | undefined, usage: "serverAuth" | "clientAuth") => {
     if (file === undefined || identity === undefined || !lacksUsage(identity.leaf, usage)) return [];
-    const who = usage === "serverAuth" ? "those who connect here refuse" : "other members refuse";
+    const who = usage === "serverAuth" ? "connecting clients will reject" : "other members will reject";
     const subject = subjectText(identity.leaf.subject);
     const text = `the certificate (${subject}) lacks ${usage} in its extended key usage: ${who} it`;
     return [{ file, text }];

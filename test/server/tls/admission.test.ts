@@ -1,4 +1,4 @@
-// Which clients are accepted by the names in their certificate, here and at upstream etcd.
+// Which clients are accepted based on their certificate's CN and SANs, by the appliance and by upstream etcd.
 import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -24,7 +24,7 @@ const memberHosts: readonly (readonly string[])[] = [
 ];
 const clientHosts = [["ok.test"], ["*.test"], ["a.ok.test"], ["other.test", "ok.test"], []];
 
-test("names and revocations admit the same clients and members as at upstream etcd", async (t) => {
+test("allowed names and CRLs admit the same clients and peers as upstream etcd", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   const ca = await TestCa.create(t);
   const { caFile, directory } = ca;
@@ -58,7 +58,7 @@ test("names and revocations admit the same clients and members as at upstream et
   assert.ok(upstream.clients[0] && upstream.members[0]);
 });
 
-test("a revoked certificate is refused by every listener (GHSA-3wh4-j44w-pg92)", async (t) => {
+test("a revoked certificate is rejected by every listener (GHSA-3wh4-j44w-pg92)", async (t) => {
   const ca = await TestCa.create(t);
   const { caFile, directory } = ca;
   const hosts = [loopbackHost, "127.0.0.1", "localhost"];

@@ -1,4 +1,4 @@
-// Common kinds of certificates and keys, at this server and at upstream etcd.
+// Common kinds of certificates and keys, with the appliance and with upstream etcd.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { createPublicKey } from "node:crypto";
@@ -26,21 +26,21 @@ const clients: Readonly<Record<string, Profile>> = {
     keyKind: "ecdsa",
     extensions: ["extendedKeyUsage=serverAuth,clientAuth", "basicConstraints=critical,CA:false"],
   },
-  "Vault: Ed25519, names in alternatives": { keyKind: "ed25519", extensions: [names] },
+  "Vault: Ed25519, SANs": { keyKind: "ed25519", extensions: [names] },
   "no common name": { subject: ["O=ops"], extensions: [...clientOnly, "subjectAltName=DNS:a"] },
   "no name at all": { subject: [], extensions: ["subjectAltName=critical,DNS:a"] },
   "no extensions": {},
   "an address only": { subject: [], extensions: ["subjectAltName=critical,IP:10.0.0.1"] },
   "a server's": { extensions: ["extendedKeyUsage=serverAuth", names] },
-  "an authority's": { extensions: ["basicConstraints=critical,CA:true"] },
+  "a CA's": { extensions: ["basicConstraints=critical,CA:true"] },
   "several common names": { subject: ["0.CN=a", "1.CN=b"], extensions: clientOnly },
   "any usage": { extensions: ["extendedKeyUsage=anyExtendedKeyUsage"] },
 };
 
-/** OpenSSL wants the use itself to be named. */
+/** OpenSSL requires the specific usage to be listed. */
 const known = { "any usage": false };
 
-test("client certificates of all kinds are accepted or refused as by upstream etcd", async (t) => {
+test("client certificates of all kinds are accepted or rejected as by upstream etcd", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   const authority = await OpensslCa.create(t);
   const extensions = ["extendedKeyUsage=serverAuth,clientAuth", members];
@@ -55,9 +55,9 @@ test("client certificates of all kinds are accepted or refused as by upstream et
   await writeFile(chain, (await readFile(lower.cert, "utf8")) + (await readFile(below.caFile)));
   const all: (readonly [string, MadeFiles])[] = [
     ...(await Promise.all(shown)),
-    ["of an authority below, with it", { cert: chain, key: lower.key }],
-    ["of an authority below, without it", lower],
-    ["of somebody else", await (await OpensslCa.create(t, "other")).issue("x")],
+    ["from an intermediate CA, with the chain", { cert: chain, key: lower.key }],
+    ["from an intermediate CA, without the chain", lower],
+    ["from another CA", await (await OpensslCa.create(t, "other")).issue("x")],
   ];
   const outcomes = async (kind: "ours" | "upstream") =>
     Cluster.with({ members: [{ kind, tls }] }, async ({ members: [member] }) => {
@@ -76,7 +76,7 @@ test("client certificates of all kinds are accepted or refused as by upstream et
   assert.equal(upstream["a server's"], false);
 });
 
-test("an expired authority beside its successor does no harm, and a client may change its keys", async (t) => {
+test("an expired CA next to its successor is harmless, and a client may send a TLS key update", async (t) => {
   const ca = await TestCa.create(t);
   const { subject, privateKey } = ca.issuer;
   const [from, to] = [new Date(Date.now() - 7_200_000), new Date(Date.now() - 3_600_000)];
@@ -101,7 +101,7 @@ test("an expired authority beside its successor does no harm, and a client may c
     };
     ask();
     await isAnswered();
-    // A line with K changes the client's keys and asks for others of the server.
+    // A line with K sends a KeyUpdate and requests one from the server.
     client.stderr.on("data", (chunk) => {
       if (String(chunk).includes("KEYUPDATE")) ask();
     });
@@ -133,12 +133,12 @@ test("files with certificates and keys of all forms are read", async (t) => {
     ECDSA: ecdsa!,
     Ed25519: ed25519!,
     "PKCS#1": { cert: rsa!.cert, key: await file("pkcs1.key", pkcs1) },
-    "SEC1 behind its parameters": { cert: ecdsa!.cert, key: await file("sec1.key", withParameters) },
+    "SEC1 after its parameters": { cert: ecdsa!.cert, key: await file("sec1.key", withParameters) },
     "CRLF and a byte-order mark": {
       cert: await file("crlf.crt", `\ufeff${crlf(pem)}`),
       key: await file("crlf.key", `\ufeff${crlf(rsaKey)}`),
     },
-    "text around it, and the authority before it": {
+    "text around it, and the CA before it": {
       cert: await file("text.crt", `Bag Attributes\n    friendlyName: x\n${ca}# mine\n${described}`),
       key: rsa!.key,
     },

@@ -15,10 +15,10 @@ import { addUsers, logIn, UserClient } from "../auth/support/users.ts";
 
 const { AuthEnableRequest } = etcdserverpb;
 const Auth = services["etcdserverpb.Auth"];
-/** Longer than the registers of the processor, which core files always have, with parts of what was copied last. */
+/** Longer than the CPU registers, which are in every core file and hold parts of the data copied last. */
 const user = "Sesame-and-so-on".repeat(5).slice(0, 70);
 
-/** Into the process's directory, unless this machine hands them to a program or collects them elsewhere. */
+/** Core files go to the process's directory, unless this machine pipes them to a program or collects them elsewhere. */
 const isWrittenInPlace = !/^\||\//.test(await readFile("/proc/sys/kernel/core_pattern", "latin1"));
 
 test("a core file has no password, token or private key", async (t) => {

@@ -49,7 +49,7 @@ export class OpensslCa {
     return new OpensslCa(directory, await make(join(directory, "ca"), profile));
   }
 
-  /** An authority below this one, whose file has only its own certificate. */
+  /** An intermediate CA, whose file has only its own certificate. */
   async intermediate(commonName: string): Promise<OpensslCa> {
     const extensions = ["basicConstraints=critical,CA:true", "keyUsage=critical,keyCertSign"];
     const made = await this.issue(commonName, { subject: [`CN=${commonName}`], extensions });

@@ -1,6 +1,6 @@
 // Goal: when a member restarts, thousands of its clients come back at the same moment. All of them are served, and the
-// member hears its leader's heartbeats meanwhile. Method: 5,000 connections with client certificates; the member must
-// not start an election, and nothing may block its event loop.
+// member receives its leader's heartbeats meanwhile. Method: 5,000 connections with client certificates; the member
+// must not start an election, and nothing may block its event loop.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
@@ -13,13 +13,13 @@ import { eventually } from "../../support/cluster/eventually.ts";
 import type { ClientTls } from "../../support/etcd-client.ts";
 
 const clients = 5_000;
-/** A client that was refused tries again. */
+/** A rejected client retries. */
 const retryMs = 200;
-/** Nothing should take more than 10 ms; a busy machine stretches processor time, too. */
+/** Nothing should take more than 10 ms; a busy machine inflates CPU time, too. */
 const holdMsMax = 25;
 const monitor = fileURLToPath(new URL("../hostile/hold-monitor.ts", import.meta.url));
 
-/** Clients that keep one connection each, over which the member has answered. */
+/** Clients that keep one connection each, over which the member has responded. */
 class Crowd {
   readonly #address: { readonly host: string; readonly port: number };
   readonly #secureContext: ReturnType<typeof createSecureContext>;

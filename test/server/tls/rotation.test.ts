@@ -11,13 +11,13 @@ import { newConnections } from "./new-connections.ts";
 
 const hosts = [loopbackHost, "127.0.0.1", "localhost"];
 
-/** Replaces files as tools do: whole, under their names. */
+/** Replaces files as tools do: atomically, by renaming. */
 async function replace(path: string, content: string | Buffer): Promise<void> {
   await writeFile(`${path}.new`, content);
   await rename(`${path}.new`, path);
 }
 
-test("certificates and authorities are replaced under load with no failed request", async (t) => {
+test("certificates and CAs are replaced under load with no failed request", async (t) => {
   const old = await TestCa.create(t, "old");
   const next = await TestCa.createIn(old.directory, "next");
   const [first, second] = [await old.issue("first", { hosts }), await next.issue("second", { hosts })];
@@ -40,7 +40,7 @@ test("certificates and authorities are replaced under load with no failed reques
       const from = cluster.members.map((member) => member.logEnd);
       await replacing();
       for (const side of ["client", "peer"]) {
-        const read = new RegExp(`read the TLS files again","side":"${side}"`);
+        const read = new RegExp(`reloaded the TLS files","side":"${side}"`);
         await Promise.all(cluster.members.map((member, n) => member.logShows(read, from[n]!)));
       }
       await load.goesOn(50);

@@ -1,6 +1,6 @@
 // Goal: nobody but its owner sees a secret. Method: programs get secrets in every way that they can be given, do their
-// work and fail; then everything is searched that they print, log, serve and leave beside the store. Core files have a
-// test of their own.
+// work and fail; then everything that they print, log, serve and write outside the backend is searched. Core files have
+// a test of their own.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readdir, readFile, writeFile } from "node:fs/promises";
@@ -58,7 +58,7 @@ class Seen {
     this.add(`the name of ${place}`, name);
   }
 
-  /** All files but the store and the log, which have the users' hashes and values. */
+  /** All files except the backend and the WAL, which contain the users' hashes and values. */
   async addFiles(place: string, directory: string): Promise<void> {
     const entries = await readdir(directory, { recursive: true, withFileTypes: true });
     for (const { name, parentPath } of entries.filter((entry) => entry.isFile())) {
@@ -69,7 +69,7 @@ class Seen {
     }
   }
 
-  /** Runs a program to its end. @returns what it printed */
+  /** Runs a program until it exits. @returns what it printed */
   async run(
     program: "etcd" | "etcdctl" | "etcdutl",
     args: readonly string[],
@@ -91,7 +91,7 @@ class Seen {
   }
 }
 
-/** What servers tell over HTTP about themselves; a proxy passes on what it does not have itself. */
+/** The servers' HTTP status endpoints; a proxy forwards those that it does not serve itself. */
 const served = [
   "/metrics",
   "/debug/vars",
@@ -226,7 +226,7 @@ test("no secret is printed, logged, served or shown among the processes", async 
   assert.deepEqual(seen.found(), []);
 });
 
-test("no secret is in a message about a mistake", async (t) => {
+test("no error message contains a secret", async (t) => {
   const seen = new Seen();
   const directory = await temporaryDirectory(t);
   const ca = await TestCa.create(t);

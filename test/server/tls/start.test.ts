@@ -6,7 +6,7 @@ import { type IssuedFiles, TestCa } from "../../../src/platform/tls/testing/test
 import { ClusterMember } from "../../support/cluster/member.ts";
 import { openssl } from "./openssl-ca.ts";
 
-test("unusable files stop the start, and the last line says which and why", async (t) => {
+test("unusable files prevent startup, and the last line says which and why", async (t) => {
   const ca = await TestCa.create(t);
   const [good, other] = [await ca.issue("good"), await ca.issue("other")];
   const encrypted = join(ca.directory, "encrypted.key");
@@ -16,9 +16,9 @@ test("unusable files stop the start, and the last line says which and why", asyn
   await writeFile(junk, "-----BEGIN CERTIFICATE-----\nhello\n-----END CERTIFICATE-----\n");
   const mistakes: readonly (readonly [Pick<IssuedFiles, "cert" | "key">, RegExp])[] = [
     [{ cert: good.cert, key: encrypted }, /encrypted\.key \(--key-file\): the key is encrypted/],
-    [{ cert: good.cert, key: other.key }, /other\.key \(--key-file\): it is not the key of the/],
-    [{ cert: junk, key: good.key }, /junk\.crt \(--cert-file\): the certificate in it is damaged/],
-    [{ cert: "none", key: good.key }, /none \(--cert-file\): there is no such file/],
+    [{ cert: good.cert, key: other.key }, /other\.key \(--key-file\): the key does not match the/],
+    [{ cert: junk, key: good.key }, /junk\.crt \(--cert-file\): the certificate is corrupt/],
+    [{ cert: "none", key: good.key }, /none \(--cert-file\): no such file/],
   ];
   for (const [files, reason] of mistakes) {
     const member = await ClusterMember.create({
@@ -34,7 +34,7 @@ test("unusable files stop the start, and the last line says which and why", asyn
   }
 });
 
-test("what others will refuse is logged at the start, and SIGHUP reads the files again", async (t) => {
+test("invalid certificates are logged at startup, and SIGHUP reloads the files", async (t) => {
   const ca = await TestCa.create(t);
   const [from, to] = [new Date(Date.now() - 7_200_000), new Date(Date.now() - 3_600_000)];
   const old = await ca.issue("old", { from, to, usages: ["clientAuth"] });
@@ -45,7 +45,7 @@ test("what others will refuse is logged at the start, and SIGHUP reads the files
   const secure = `${member.clientUrl.replace("http:", "https:").replace(/\d+$/, "0")}`;
   member.start([`--initial-cluster=${member.initialEntry}`, `--listen-client-urls=${member.clientUrl},${secure}`]);
   await member.ready();
-  assert.match(member.log, /the certificate \(CN=old\) has ended: others refuse it/);
+  assert.match(member.log, /the certificate \(CN=old\) has expired and will be rejected/);
   assert.match(member.log, /the certificate \(CN=old\) lacks serverAuth/);
   const metrics = await member.get("/metrics");
   const seconds = Math.floor(to.getTime() / 1_000);
@@ -55,10 +55,10 @@ test("what others will refuse is logged at the start, and SIGHUP reads the files
   await copyFile(next.key, old.key);
   await copyFile(next.cert, old.cert);
   process.kill(member.pid!, "SIGHUP");
-  await member.logShows(/read the TLS files again/, end);
+  await member.logShows(/reloaded the TLS files/, end);
 });
 
-test("a member whose clock is an hour behind starts, and says what it makes of that", async (t) => {
+test("a member whose clock is an hour behind starts, and logs that its certificate is not valid yet", async (t) => {
   const ca = await TestCa.create(t);
   const [from, to] = [new Date(Date.now() + 3_600_000), new Date(Date.now() + 7_200_000)];
   const coming = await ca.issue("m1", { from, to });
@@ -68,5 +68,5 @@ test("a member whose clock is an hour behind starts, and says what it makes of t
   const secure = `${member.clientUrl.replace("http:", "https:").replace(/\d+$/, "0")}`;
   member.start([`--initial-cluster=${member.initialEntry}`, `--listen-client-urls=${member.clientUrl},${secure}`]);
   await member.ready();
-  assert.match(member.log, /the certificate \(CN=m1\) is not valid yet: others refuse it.*clock-says/);
+  assert.match(member.log, /the certificate \(CN=m1\) is not valid yet and will be rejected.*clock-says/);
 });

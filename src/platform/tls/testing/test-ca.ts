@@ -21,8 +21,8 @@ export class TestCa {
   readonly certificate: X509Certificate;
   readonly issuer: CertificateIssuer;
 
-  /** In its own folder, which is removed after the test. */
-  static async create(t: TestContext, name = "test authority"): Promise<TestCa> {
+  /** In its own directory, which is removed after the test. */
+  static async create(t: TestContext, name = "test CA"): Promise<TestCa> {
     const directory = await mkdtemp(join(tmpdir(), "tls-"));
     t.after(() => rm(directory, { recursive: true, force: true }));
     return TestCa.createIn(directory, name);

@@ -65,7 +65,7 @@ interface TlsPort {
   connections(): number;
 }
 
-/** A port that says `hello` to the clients that it accepts. */
+/** A port that sends `hello` to the clients that it accepts. */
 export async function openTlsPort(
   t: TestContext,
   keeper: CertReloader,
