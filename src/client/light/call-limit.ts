@@ -4,12 +4,12 @@ import type { CallOptions } from "./client-options.ts";
 import type { ClientDeps } from "./deps.ts";
 
 /**
- * The time limit of a call: its deadline, or the moment when the caller gives up. Release it when the call has ended. A
- * limit for a part of a call ends with the whole.
+ * The deadline and cancellation of a call, like Go's context. Release it when the call has ended. A limit derived with
+ * `within` ends when its parent does.
  */
 export class CallLimit {
   readonly deps: ClientDeps;
-  /** On the world's clock; Infinity without a deadline. */
+  /** On the clock of `deps`; Infinity without a deadline. */
   readonly deadlineMs: number;
   readonly #waiting = new Set<(error: ClientError) => void>();
   #error: ClientError | undefined;
@@ -84,7 +84,7 @@ export class CallLimit {
     for (const run of waiting) run(error);
   }
 
-  /** Ends all waiting. */
+  /** Cancels the timer, and detaches from the signal or the parent limit. */
   release(): void {
     this.#timer?.cancel();
     this.#timer = undefined;

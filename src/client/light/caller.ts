@@ -142,7 +142,7 @@ export class Caller<C extends Connection> implements UnaryCaller {
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
       const { cause } = error;
-      // No server was reached in time: the dialler's last error says more than a timeout.
+      // No server was reached in time: the dialer's last error is more informative than a timeout.
       const told =
         limit.error !== undefined && cause instanceof ClientError
           ? new ClientError({ code: error.code, message: dialFailure(cause), cause })

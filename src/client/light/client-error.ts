@@ -10,12 +10,12 @@ export interface ClientErrorFacts {
   readonly compactRevision?: number;
 }
 
-/** A call was refused, or reached no server. The message is the server's own, or describes the failure. */
+/** A call was rejected, or reached no server. The message is the server's own, or describes the failure. */
 export class ClientError extends Error {
   override readonly name = "ClientError";
   /** The gRPC status code. */
   readonly code: number;
-  /** The server that was asked; undefined if none was reached. */
+  /** The server that was called; undefined if none was reached. */
   readonly endpoint: string | undefined;
   /** No server has processed the request, so even a write may be sent again. */
   readonly isUnsent: boolean;
@@ -30,7 +30,7 @@ export class ClientError extends Error {
     this.compactRevision = facts.compactRevision;
   }
 
-  /** The server was unreachable, too slow or stopping: the call may be repeated. */
+  /** The server was unreachable, too slow or stopping: the call may be retried. */
   get isPassing(): boolean {
     return this.code === Status.unavailable || this.code === Status.deadlineExceeded;
   }
@@ -52,7 +52,7 @@ export function closedError(): ClientError {
   return new ClientError({ code: Status.cancelled, message });
 }
 
-/** In the form of upstream tools: errors of etcd and of the context alone, all others with gRPC's code. */
+/** In the form of upstream tools: etcd and context errors as the bare message, all others with the gRPC code. */
 export function upstreamText(error: ClientError): string {
   const isPlain = error.message.startsWith("etcdserver: ") || contextTexts.has(error.message);
   return isPlain ? error.message : statusText(error);

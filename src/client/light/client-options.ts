@@ -32,11 +32,11 @@ export interface ClientOptions {
   readonly dialTimeoutMs?: number;
   /** Time between pings on a connection, at least 10000. @default 10000 */
   readonly keepaliveTimeMs?: number;
-  /** The light client sends pings too, on connections that are silent although responses are due. @default false */
+  /** The light client sends pings too, on connections that are silent while responses are pending. @default false */
   readonly pingsSilentServers?: boolean;
-  /** Pings are also sent while no call is in flight. Servers refuse clients that do so too often. @default false */
+  /** Pings are also sent while no call is in flight. Servers disconnect clients that do so too often. @default false */
   readonly pingsIdleServers?: boolean;
-  /** A connection is closed when a ping has no answer after this long; 0 or less: the default. @default 6000 */
+  /** A connection is closed when a ping is not acknowledged within this time; 0 or less: the default. @default 6000 */
   readonly keepaliveTimeoutMs?: number;
   /** @default 2 MiB */
   readonly sendBytesMax?: number;
@@ -59,7 +59,7 @@ export interface CallOptions {
   /** Timeout over all attempts, in milliseconds. @default none */
   readonly timeoutMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** A server without a leader refuses the call. */
+  /** A server without a leader rejects the call. */
   readonly requiresLeader?: boolean;
   /** Sent with the call besides the client's own. */
   readonly metadata?: Metadata;
@@ -83,7 +83,7 @@ export interface UnaryCaller {
 /** The options with defaults, and with the contents of files. */
 export interface ClientSettings {
   readonly endpoints: readonly Endpoint[];
-  /** What the files hold at present. undefined: plain connections, unless the endpoint requires TLS */
+  /** The current contents of the files. undefined: plain connections, unless the endpoint requires TLS */
   readonly tls: TlsMaterial | undefined;
   readonly credentials: Credentials | undefined;
   readonly dialTimeoutMs: number;
@@ -101,7 +101,7 @@ export interface ClientSettings {
 
 /** @throws {TypeError} without an endpoint, or for an invalid one @throws {TlsFileError} */
 export function settingsOf(options: ClientOptions): ClientSettings {
-  if (options.endpoints.length === 0) throw new TypeError("Cannot make a client: no endpoint");
+  if (options.endpoints.length === 0) throw new TypeError("Cannot create a client: no endpoint");
   const { dialTimeoutMs = clientLimits.dialTimeoutMs, keepaliveTimeoutMs = 0 } = options;
   const tlsFiles = options.tls === undefined ? undefined : new TlsFiles(options.tls);
   return {

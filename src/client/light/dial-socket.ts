@@ -50,7 +50,7 @@ function opened(socket: Socket, event: "connect" | "secureConnect"): Promise<Soc
     socket.on("close", onClose);
     socket.once(event, () => {
       socket.removeListener("close", onClose);
-      // The error listener stays: without one, an error would end the process.
+      // The error listener stays: without one, an error would crash the process.
       resolve(socket);
     });
   });

@@ -8,7 +8,7 @@ interface SystemError {
   readonly address: string | undefined;
 }
 
-/** If several addresses were tried, the first one's error counts. */
+/** If several addresses were tried, the first one's error is used. */
 function systemErrorOf(error: unknown): SystemError | undefined {
   if (error instanceof AggregateError && error.errors.length > 0) {
     return systemErrorOf(error.errors[0]);

@@ -24,7 +24,7 @@ for (const [text, where, tls, serverName] of cases) {
   });
 }
 
-test("invalid endpoints are refused", () => {
+test("invalid endpoints are rejected", () => {
   const wrong = ["", "host", "ftp://a:1", "http://a:1/path", "http://", "a:port", "a:65536", "::1:1"];
   for (const text of wrong) assert.throws(() => parseEndpoint(text), TypeError, text);
 });

@@ -1,6 +1,6 @@
 // The address of a server as users write it: "host:port", "http://host:port", "https://host:port",
 // "unix:///run/etcd.sock", "unixs:///run/etcd.sock". After "unix:" or "unix://", a path without a leading slash is
-// relative to the current folder, as in etcd: "unix://localhost:2379" is the file "localhost:2379".
+// relative to the current directory, as in etcd: "unix://localhost:2379" is the file "localhost:2379".
 
 /** "optional": with TLS if the client has any TLS options. */
 type TlsUse = "never" | "optional" | "always";
@@ -9,7 +9,7 @@ interface EndpointFacts {
   /** As written by the user. */
   readonly text: string;
   readonly tls: TlsUse;
-  /** The name that the certificate must be for, unless the user gives another one. */
+  /** The name that the certificate must be valid for, unless the user gives another one. */
   readonly serverName: string;
 }
 
@@ -38,7 +38,7 @@ export function parseEndpoint(text: string): Endpoint {
   const tcp = /^(?:(https?):\/\/)?(\[[0-9a-zA-Z:.%]+\]|[^/?#:[\]\s]+):(\d{1,5})\/?$/.exec(trimmed);
   if (tcp === null || Number(tcp[3]) > 65_535) {
     throw new TypeError(
-      `Cannot use endpoint "${text}": wanted host:port, http://host:port, https://host:port, unix:///path or unixs:///path`,
+      `Cannot use endpoint "${text}": expected host:port, http://host:port, https://host:port, unix:///path or unixs:///path`,
     );
   }
   const [, scheme, bracketed = "", port] = tcp;

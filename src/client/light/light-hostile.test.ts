@@ -104,7 +104,7 @@ const messages: Readonly<Record<string, [(request: RawRequest) => Buffer, RegExp
     /compressed/,
   ],
   "data before headers": [({ streamId }) => dataFrame(streamId, Buffer.alloc(0)), /data before headers/],
-  "a status that is no number": [
+  "a non-numeric status": [
     ({ streamId }) => headersFrame(streamId, [...okHeaders, ["grpc-status", "ok"]], Flag.endStream),
     /malformed grpc-status: "ok"/,
   ],
@@ -126,7 +126,7 @@ for (const [name, [answer, expected]] of Object.entries(messages)) {
   });
 }
 
-test("pings are answered, and a server that does not read the answers is disconnected", async (t) => {
+test("pings are acknowledged, and a server that does not read the ACKs is disconnected", async (t) => {
   const ping = frameBytes(FrameType.ping, 0, 0, Buffer.alloc(8));
   const flood = (socket: Socket) => {
     socket.pause();
@@ -145,7 +145,7 @@ test("pings are answered, and a server that does not read the answers is disconn
   );
 });
 
-test("a server that falls silent is pinged, and given up if it does not answer", async (t) => {
+test("a silent server is pinged, and disconnected if it does not respond", async (t) => {
   const clock = new ManualClock();
   const ping = frameBytes(FrameType.ping, 0, 0, Buffer.alloc(8));
   const pong = frameBytes(FrameType.ping, Flag.ack, 0, Buffer.alloc(8));
@@ -156,7 +156,8 @@ test("a server that falls silent is pinged, and given up if it does not answer",
     onRequest: () => onRequest(),
     onPing(socket, isResponse) {
       if (isResponse) onRead();
-      // Only the first ping has an answer. The client's answer to the second frame shows that it has read the first.
+      // Only the first ping is acknowledged. The client's response to the second frame shows that it has read the
+      // first.
       else if (++pings === 1) socket.write(Buffer.concat([pong, ping]));
     },
   });

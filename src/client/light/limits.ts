@@ -3,7 +3,7 @@ const mib = 1024 * 1024;
 /** Limits for messages and retries. */
 export const clientLimits = {
   /**
-   * Larger requests are refused here: etcd's servers accept 1.5 MiB plus gRPC's overhead (clientv3:
+   * Larger requests are rejected locally: etcd's servers accept 1.5 MiB plus gRPC's overhead (clientv3:
    * MaxCallSendMsgSize).
    */
   sendBytesMax: 2 * mib,
@@ -31,7 +31,7 @@ export const clientLimits = {
   dialTimeoutMs: 2_000,
   /** If a server has not accepted the connection after this time, the next one is tried as well. */
   dialStaggerMs: 250,
-  /** grpc-go does not ping more often either, whatever its options; servers refuse clients that ping constantly. */
+  /** grpc-go does not ping more often either, whatever its options; servers disconnect clients that ping constantly. */
   keepaliveTimeMsMin: 10_000,
   keepaliveTimeoutMs: 6_000,
 } as const;

@@ -5,7 +5,7 @@ import { ClientError } from "./client-error.ts";
 import { attemptPauseMs, dialPauseMs, isWorthRetry } from "./retry-rules.ts";
 import { Status } from "./status.ts";
 
-/** Methods that clientv3 does not repeat: client/v3/retry.go calls them without a policy. */
+/** Methods that clientv3 does not retry: client/v3/retry.go calls them without a policy. */
 const onceOnly = new Set(
   [
     ["KV", "RangeStream Put DeleteRange Txn Compact"],
@@ -17,7 +17,7 @@ const onceOnly = new Set(
   ].flatMap(([service, names]) => names!.split(" ").map((n) => `/etcdserverpb.${service}/${n}`)),
 );
 
-test("after losing the server, writes are not repeated and everything else is", () => {
+test("after losing the server, writes are not retried and everything else is", () => {
   const lost = new ClientError({ code: Status.unavailable, message: "error reading from server" });
   const refused = new ClientError({ code: Status.outOfRange, message: "compacted" });
   for (const [service, methods] of Object.entries(services)) {
@@ -29,7 +29,7 @@ test("after losing the server, writes are not repeated and everything else is", 
   }
 });
 
-test("a request that was certainly not sent is repeated", () => {
+test("a request that was certainly not sent is retried", () => {
   const unsent = new ClientError({ code: Status.unavailable, message: "x", isUnsent: true });
   assert.ok(isWorthRetry(unsent, { path: "/etcdserverpb.KV/Put", endpoints: 1 }));
 });

@@ -1,13 +1,13 @@
-// When a failed call is repeated, as in clientv3 (etcd: client/v3/retry.go, retry_interceptor.go).
+// When a failed call is retried, as in clientv3 (etcd: client/v3/retry.go, retry_interceptor.go).
 import { etcdErrors } from "../../platform/base/index.ts";
 import type { ClientError } from "./client-error.ts";
 import { clientLimits } from "./limits.ts";
 import { Status } from "./status.ts";
 
 /**
- * Methods that may be repeated even if a server has already executed them. Most only read. The others never write a key
- * twice: a lease granted twice expires unless it is renewed (with the caller's own ID, the second grant is refused), a
- * revoked lease is not found, and an alarm or a leader stays where it was sent.
+ * Methods that may be retried even if a server has already executed them. Most only read. The others never write a key
+ * twice: a lease granted twice expires unless it is renewed (with the caller's own ID, the second grant is rejected), a
+ * revoked lease is not found, and setting an alarm or moving the leader is idempotent.
  */
 const repeatable: ReadonlySet<string> = new Set([
   "/etcdserverpb.KV/Range",
@@ -48,7 +48,7 @@ const staleTokens: ReadonlySet<string> = new Set([
   etcdErrors.AuthOldRevision.message,
 ]);
 
-/** The server refused the call before doing anything, and would accept a new token. */
+/** The server rejected the call before doing anything, and would accept a new token. */
 export function wantsNewToken(error: ClientError, hasCredentials: boolean): boolean {
   if (error.message === etcdErrors.UserEmpty.message) return hasCredentials;
   return staleTokens.has(error.message);

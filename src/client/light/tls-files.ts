@@ -14,12 +14,12 @@ import { systemText } from "./system-text.ts";
 
 /** Files in PEM form. */
 export interface TlsOptions {
-  /** Trusted authorities. @default those of the machine, or of SSL_CERT_FILE and SSL_CERT_DIR */
+  /** Trusted CAs. @default those of the machine, or of SSL_CERT_FILE and SSL_CERT_DIR */
   readonly caFile?: string | undefined;
   /** This client's certificate; requires `keyFile`. */
   readonly certFile?: string | undefined;
   readonly keyFile?: string | undefined;
-  /** The name that server certificates must be for. @default the endpoint's */
+  /** The name that server certificates must be valid for. @default the endpoint's */
   readonly serverName?: string | undefined;
   /** Accepts any server certificate. */
   readonly insecureSkipVerify?: boolean | undefined;

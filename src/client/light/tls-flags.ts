@@ -1,6 +1,6 @@
 import type { TlsOptions } from "./tls-files.ts";
 
-/** The TLS flags of a program; an empty text means not given. */
+/** The TLS flags of a program; an empty string means not given. */
 export interface TlsFlags {
   readonly caFile: string;
   readonly certFile: string;

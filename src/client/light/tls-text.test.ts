@@ -37,7 +37,7 @@ test("for certificates of other hosts, the error names these hosts", () => {
   assert.equal(of("10.0.0.2", "DNS:a.test"), noAddress);
 });
 
-test("other errors are reported in one line, in their own words", () => {
+test("other errors are reported in one line, with their own message", () => {
   assert.equal(tlsText(failed("read ECONNRESET\nmore")), "read ECONNRESET");
   assert.equal(tlsText("odd"), "odd");
 });

@@ -39,7 +39,7 @@ const verificationTexts: Readonly<Record<string, string>> = {
   CERT_NOT_YET_VALID: `${outsideOfItsTime}: it is not yet valid`,
 };
 
-/** A TLS error as one line; other errors keep their own words. */
+/** A TLS error as one line; other errors keep their message. */
 export function tlsText(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const alert = alertTexts[Number(/SSL alert number (\d+)/.exec(error.message)?.[1])];

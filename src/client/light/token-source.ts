@@ -18,7 +18,7 @@ export class TokenSource {
     this.#authenticate = authenticate;
   }
 
-  /** undefined if authentication is disabled. @throws {ClientError} if user or password is refused */
+  /** undefined if authentication is disabled. @throws {ClientError} if user or password is rejected */
   async token(limit: CallLimit): Promise<string | undefined> {
     const token = this.#token ?? this.#fetch();
     this.#token = token;
@@ -31,7 +31,7 @@ export class TokenSource {
     }
   }
 
-  /** The servers refused the token. */
+  /** The servers rejected the token. */
   async drop(refused: string | undefined): Promise<void> {
     const kept = this.#token;
     if (kept === undefined || (await kept.catch(() => undefined)) !== refused) return;

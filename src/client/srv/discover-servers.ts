@@ -12,7 +12,7 @@ export interface Discovery {
   readonly serviceName: string;
   /** Accepts servers without TLS, and does not check the others. */
   readonly isInsecure: boolean;
-  /** Trusted authorities; empty: certificates are not checked. */
+  /** Trusted CAs; empty: certificates are not checked. */
   readonly caFile: string;
   /** The setting with this file, for messages. */
   readonly caSetting: string;

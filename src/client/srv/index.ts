@@ -1,3 +1,3 @@
-// The servers that a domain names for clients of etcd, in its SRV records.
+// Discovery of etcd client endpoints from a domain's SRV records.
 export { findClientRecords, urlOf } from "./client-records.ts";
 export { type Discovery, discoverServers } from "./discover-servers.ts";
