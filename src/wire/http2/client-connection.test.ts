@@ -90,7 +90,7 @@ test("bodies larger than all windows pass in both directions", async () => {
   await server.stop();
 });
 
-test("a response that is not read stays within its window, and others go on", async () => {
+test("a response that is not read stays within its window, and others continue", async () => {
   const large = Buffer.alloc(4 * http2Limits.streamWindowBytes);
   const handler = new RecordingHandler(({ stream }) => {
     stream.sendHeaders([[":status", "200"]]);
@@ -118,7 +118,7 @@ test("the server's limit of streams is respected, less one", async () => {
   await server.stop();
 });
 
-test("a request that did not leave before the connection ended counts as refused", async () => {
+test("a request that was not sent before the connection ended counts as refused", async () => {
   const { connection, closed, server, reasons } = await serve(new RecordingHandler());
   const sent = ask(connection);
   await new Promise((resolve) => setImmediate(resolve));
@@ -135,7 +135,7 @@ const settings = frame(FrameType.settings, 0, 0, encodeSettings([]));
 const goAway = (lastStreamId: number) =>
   frame(FrameType.goAway, 0, 0, Buffer.concat([uint32Bytes(lastStreamId), uint32Bytes(0)]));
 
-test("requests after the last one that a leaving server names were refused", async () => {
+test("requests after the last stream ID in the server's GOAWAY count as refused", async () => {
   const [near, far] = duplexPair();
   far.resume();
   const { connection, ready, reasons } = connect(near);

@@ -142,13 +142,13 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
     this.#nextStreamId += 2;
     this.#streams.add(stream.id, stream);
     this.#sender.headers(stream, headers, isLast);
-    if (this.#nextStreamId > maxStreamId) this.#leave("connection has no stream left");
+    if (this.#nextStreamId > maxStreamId) this.#leave("connection has run out of stream IDs");
     return stream;
   }
 
   /** Accepts no more requests, and closes once the running ones are done. */
   leave(): void {
-    this.#leave("the client leaves");
+    this.#leave("the client is closing the connection");
   }
 
   /** Any received frame shows that the server is alive: see `receivedChunks`. */
@@ -172,7 +172,7 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
 
   // SenderHost
 
-  /** Output of all clients in this turn of the event loop goes out together. */
+  /** The output of all clients in this event loop tick is written together. */
   scheduleFlush(): void {
     if (this.#isFlushDue) return;
     this.#isFlushDue = true;
@@ -346,7 +346,7 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
   }
 
   #onBlock(streamId: number, isLast: boolean, { bytes, start, end }: BlockBytes): void {
-    // Also decoded for streams that have ended, as the compression table must stay in step.
+    // Also decoded for streams that have ended, as the compression table must stay in sync.
     const stream = this.#streams.get(streamId);
     let head: ResponseHead | undefined;
     let flaw = "peer header list size exceeded limit";

@@ -43,7 +43,7 @@ export function windowOverflow(): ConnectionError {
 }
 
 export function checkSize(isRight: boolean, frame: string): void {
-  if (!isRight) throw new ConnectionError(ErrorCode.frameSizeError, `${frame} has a wrong length`);
+  if (!isRight) throw new ConnectionError(ErrorCode.frameSizeError, `${frame} has an invalid length`);
 }
 
 export function controlFlood(): ConnectionError {

@@ -33,7 +33,7 @@ test("the server begins with its settings and a large window, and acknowledges t
   client.hangUp();
 });
 
-test("a request in one chunk is answered in one write", async () => {
+test("a request in one chunk gets its response in one write", async () => {
   const { client, handler } = serveRaw({}, new RecordingHandler(echo));
   client.begin();
   await client.settled();
@@ -56,7 +56,7 @@ test("a request in one chunk is answered in one write", async () => {
   client.hangUp();
 });
 
-test("after many frames, others get their turn before the next ones are read", async () => {
+test("after many frames, the connection yields before it reads more", async () => {
   const turns: number[] = [];
   let turn = 0;
   const handler = new RecordingHandler((request) => {
@@ -143,7 +143,7 @@ test("a response before the request's end asks the client to stop", async () => 
   client.hangUp();
 });
 
-test("responses stay within the windows of stream and connection, and streams take turns", async () => {
+test("responses stay within the windows of stream and connection, and streams are served round-robin", async () => {
   const body = Buffer.alloc(50_000, 1);
   const handler = new RecordingHandler(({ stream }) => {
     stream.sendHeaders([[":status", "200"]]);
@@ -242,7 +242,7 @@ test("a source without data continues when it is woken, and one that throws rese
   client.hangUp();
 });
 
-test("a producer over its stream's budget is told to wait, and when to go on", async () => {
+test("a producer over its stream's budget is paused, and resumed by onDrain", async () => {
   const { client, handler } = serveRaw({ limits: { streamQueuedBytes: 1000 } });
   client.beginShut();
   client.write(client.headersFrame(1, endAll));
@@ -347,7 +347,7 @@ test("a graceful stop lets open streams finish and refuses later ones", async ()
   assert.equal((await ended).error, undefined);
 });
 
-test("a stop tells the handlers", async () => {
+test("a stop notifies the handlers", async () => {
   const { client, server, handler } = serveRaw();
   client.begin();
   client.write(client.headersFrame(1, endHeaders));
@@ -364,7 +364,7 @@ test("unknown frames and settings are ignored", async () => {
   client.hangUp();
 });
 
-test("a header list over the limit is answered with 431", async () => {
+test("a header list over the limit is rejected with 431", async () => {
   const { client, handler } = serveRaw({ limits: { headerListBytes: 500 } });
   client.begin();
   client.write(client.headersFrame(1, endAll, [...postHead, ["long", "x".repeat(500)]]));

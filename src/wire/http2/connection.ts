@@ -73,7 +73,7 @@ export class Http2Connection implements FrameSink, SenderHost {
   #error: ConnectionError | undefined;
   #hasSettings = false;
   #isReading = false;
-  /** Frames that may be read before others get their turn. */
+  /** Frames that may be read before yielding to the event loop. */
   #framesLeft: number;
   #isCountDue = false;
   #isResting = false;
@@ -126,7 +126,7 @@ export class Http2Connection implements FrameSink, SenderHost {
     if (this.#state !== "open") return;
     this.#enter("leaving");
     this.#goAway(maxStreamId, ErrorCode.noError, "");
-    // Streams opened before the client reads the GOAWAY arrive before its answer to this ping.
+    // Streams opened before the client reads the GOAWAY arrive before its ACK of this ping.
     this.#sender.control(FrameType.ping, 0, leavingPing);
   }
 
@@ -311,7 +311,7 @@ export class Http2Connection implements FrameSink, SenderHost {
   }
 
   /**
-   * Resets the frame budget in the next turn. Not called after only a few frames, as that would cost more than reading
+   * Resets the frame budget in the next tick. Not called after only a few frames, as that would cost more than reading
    * them.
    */
   #countAnew(): void {
@@ -327,7 +327,7 @@ export class Http2Connection implements FrameSink, SenderHost {
     return this.#state === "closing" || this.#state === "closed";
   }
 
-  /** Pauses reading until other connections have had their turn. */
+  /** Pauses reading until other connections have been served. */
   #rest(): void {
     this.#isResting = true;
     this.#socket.pause();
@@ -464,7 +464,7 @@ export class Http2Connection implements FrameSink, SenderHost {
     const unfinished = this.#requests.unfinishedBlock ?? this.#reader.unfinishedFrame;
     const silence = this.#patience.checkInput({ hasSettings: this.#hasSettings, unfinished });
     if (silence === "dead") this.destroy();
-    else if (silence === "ask") this.#sender.control(FrameType.ping, 0, keepalivePing);
+    else if (silence === "ping") this.#sender.control(FrameType.ping, 0, keepalivePing);
   }
 
   /** Output that the peer does not accept: a socket that does not drain, and streams without a window. */
@@ -484,5 +484,5 @@ function destroyToo(this: Duplex): void {
 }
 
 function frameSizeError(what: string): ConnectionError {
-  return new ConnectionError(ErrorCode.frameSizeError, `${what} has a wrong length`);
+  return new ConnectionError(ErrorCode.frameSizeError, `${what} has an invalid length`);
 }

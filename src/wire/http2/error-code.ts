@@ -28,7 +28,7 @@ export class ConnectionError extends Error {
   }
 }
 
-/** Only one stream is at fault: it ends with RST_STREAM and the connection continues. */
+/** Only one stream is affected: it ends with RST_STREAM and the connection continues. */
 export class StreamError extends Error {
   override readonly name = "StreamError";
   readonly code: ErrorCode;

@@ -19,7 +19,7 @@ test("each kind of flood is counted separately and ends the connection", () => {
   guard.idleFrame();
   assert.throws(() => guard.control(), /^ConnectionError: too many SETTINGS or PING frames$/);
   assert.throws(() => guard.reset(), /^ConnectionError: too many stream resets$/);
-  assert.throws(() => guard.idleFrame(), /^ConnectionError: too many frames that carry nothing$/);
+  assert.throws(() => guard.idleFrame(), /^ConnectionError: too many frames without effect$/);
 });
 
 test("every second allows a few more", () => {

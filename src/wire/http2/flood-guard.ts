@@ -32,7 +32,7 @@ export class FloodGuard {
     if (++this.#controls > this.#limits.controlBurst) throw tooMany("SETTINGS or PING frames");
   }
 
-  /** A stream is reset because of the client's mistake, or before its request was complete. */
+  /** A stream is reset because of a client error, or before its request was complete. */
   reset(): void {
     if (++this.#resets > this.#limits.resetBurst) throw tooMany("stream resets");
   }
@@ -45,7 +45,7 @@ export class FloodGuard {
   /** A frame without content. */
   idleFrame(): void {
     if (++this.#idleFrames > this.#limits.idleFrameBurst) {
-      throw tooMany("frames that carry nothing");
+      throw tooMany("frames without effect");
     }
   }
 }

@@ -50,7 +50,7 @@ test("frames arrive unchanged, however they are split", () => {
   );
 });
 
-test("a frame that is too large is refused by its header, complete or split", () => {
+test("a frame that is too large is rejected by its header, complete or split", () => {
   const isSizeError = (error: unknown) => error instanceof ConnectionError && error.code === ErrorCode.frameSizeError;
   const head = Buffer.from("004001000000000001", "hex");
   assert.throws(() => readerInto([]).push(head), isSizeError);

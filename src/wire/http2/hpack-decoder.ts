@@ -189,7 +189,7 @@ export class HpackDecoder {
     return { name, value, flaw: flawOf(name, value) };
   }
 
-  /** RFC 7541 section 5.1; refuses what no valid block can need. */
+  /** RFC 7541 section 5.1; rejects values that no valid block needs. */
   #readInteger(prefixBits: number): number {
     const mask = (1 << prefixBits) - 1;
     let value = this.#bytes[this.#at++]! & mask;
@@ -219,7 +219,7 @@ export class HpackDecoder {
     const decodedBytesMax = Math.ceil((end - start) * huffmanGrowth);
     if (decodedBytesMax > scratch.length) scratch = Buffer.allocUnsafeSlow(decodedBytesMax);
     const length = decodeHuffman(this.#bytes, start, end, scratch);
-    if (length < 0) throw compressionError("Huffman code is wrong");
+    if (length < 0) throw compressionError("invalid Huffman code");
     return scratch.toString("latin1", 0, length);
   }
 }

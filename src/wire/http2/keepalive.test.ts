@@ -65,7 +65,7 @@ test("a response sent in between resets the count", async () => {
   setup.client.hangUp();
 });
 
-test("a silent client is pinged after the interval, and dropped if it does not answer", async () => {
+test("a silent client is pinged after the interval, and dropped if it does not respond", async () => {
   const setup = serveRaw({ keepalive: { intervalMs: 60_000, timeoutMs: 20_000 } });
   const pings = () => setup.client.received.filter(({ type }) => type === FrameType.ping);
   setup.client.begin();

@@ -76,20 +76,20 @@ const floods: readonly Flood[] = [
   {
     what: "empty DATA",
     limits: { idleFrameBurst: 3, idleFramesPerSecond: 3 },
-    text: "too many frames that carry nothing",
+    text: "too many frames without effect",
     begin: (client) => client.headersFrame(1, endHeaders),
     one: () => frame(FrameType.data, 0, 1, none),
   },
   {
     what: "PRIORITY",
     limits: { idleFrameBurst: 3, idleFramesPerSecond: 3 },
-    text: "too many frames that carry nothing",
+    text: "too many frames without effect",
     one: () => frame(FrameType.priority, 0, 1, Buffer.alloc(5)),
   },
 ];
 
 for (const { what, limits, text, begin, one } of floods) {
-  test(`a flood of ${what} is answered with ENHANCE_YOUR_CALM`, async () => {
+  test(`a flood of ${what} is rejected with ENHANCE_YOUR_CALM`, async () => {
     const { client, clock } = serveRaw({ limits });
     client.begin();
     if (begin !== undefined) client.write(begin(client));
@@ -127,7 +127,7 @@ test("streams reset after their response do not count as a flood", async () => {
   client.hangUp();
 });
 
-test("a flood of pings is answered with ENHANCE_YOUR_CALM even if keepalive would allow it", async () => {
+test("a flood of pings is rejected with ENHANCE_YOUR_CALM even if keepalive would allow it", async () => {
   const { client } = serveRaw({ limits: { controlBurst: 10 }, keepalive: { minTimeMs: 0, permitWithoutStream: true } });
   client.begin();
   client.write(repeat(12, frame(FrameType.ping, 0, 0, Buffer.alloc(8))));
@@ -153,7 +153,7 @@ test("endless CONTINUATION frames are answered with ENHANCE_YOUR_CALM", async ()
   assert.deepEqual([goAway.code, goAway.text], [ErrorCode.enhanceYourCalm, "too many CONTINUATION frames"]);
 });
 
-test("an endless header block is answered with ENHANCE_YOUR_CALM", async () => {
+test("an endless header block is rejected with ENHANCE_YOUR_CALM", async () => {
   const { client } = serveRaw();
   client.begin();
   client.write(client.headersFrame(1, 0));
@@ -339,7 +339,7 @@ test("a client that does not disconnect after GOAWAY is cut off", async () => {
   assert.equal(setup.client.serverSide.destroyed, true);
 });
 
-test("a client that does not answer the ping after GOAWAY still gets the final GOAWAY", async () => {
+test("a client that does not acknowledge the ping after GOAWAY still gets the final GOAWAY", async () => {
   const setup = serveRaw();
   setup.client.begin();
   setup.client.write(setup.client.headersFrame(1, endAll));
@@ -351,7 +351,7 @@ test("a client that does not answer the ping after GOAWAY still gets the final G
   await stopped;
 });
 
-test("limits that contradict each other are refused", () => {
+test("limits that contradict each other are rejected", () => {
   assert.throws(() => withLimits({ streamWindowBytes: 2 ** 30 }));
   assert.throws(() => withLimits({ headerListBytes: 2 ** 30 }));
   assert.throws(() => withLimits({ frameBytes: 1000 }));

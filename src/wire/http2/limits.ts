@@ -22,7 +22,7 @@ export interface Http2Limits {
   /** Largest frame payload accepted; RFC 9113's default, which is also all that gRPC clients send. FRAME_SIZE_ERROR. */
   readonly frameBytes: number;
   /**
-   * Sum of name + value + 32 per field (RFC 9113 6.5.2): room for tokens; grpc-go's limit is 16 MiB. Answered with 431.
+   * Sum of name + value + 32 per field (RFC 9113 6.5.2): room for tokens; grpc-go's limit is 16 MiB. Rejected with 431.
    */
   readonly headerListBytes: number;
   /** Compressed header block over all its frames; larger than `headerListBytes` so that 431 can be sent. */
@@ -35,7 +35,7 @@ export interface Http2Limits {
   readonly openStreams: number;
   /** Header lists of all open streams of a connection. REFUSED_STREAM. */
   readonly heldHeaderBytes: number;
-  /** Unfinished request bodies held by the owners of a connection's streams. The owner decides how to answer. */
+  /** Unfinished request bodies held by the owners of a connection's streams. The owner decides how to respond. */
   readonly heldBodyBytes: number;
   /** Receive window of a connection: unread request bytes of all its streams. FLOW_CONTROL_ERROR. */
   readonly connectionWindowBytes: number;
@@ -57,14 +57,14 @@ export interface Http2Limits {
   readonly serverQueuedBytes: number;
   /** Bytes passed to the socket and not yet accepted by the kernel, beyond which reading and pulling stop. */
   readonly socketBytes: number;
-  /** Output produced in one go before other work gets its turn. */
+  /** Output produced before yielding to the event loop. */
   readonly turnBytes: number;
-  /** Frames read in one go before other work gets its turn: a client may send thousands of small requests at once. */
+  /** Frames read before yielding to the event loop: a client may send thousands of small requests at once. */
   readonly turnFrames: number;
-  /** Connections that are read or closed in one go before other work gets its turn. */
+  /** Connections that are read or closed before yielding to the event loop. */
   readonly turnConnections: number;
   /**
-   * Streams reset by the peer before their request was complete, or by the server because of the peer's fault
+   * Streams reset by the peer before their request was complete, or by the server because of a peer error
    * (CVE-2023-44487, CVE-2025-8671). ENHANCE_YOUR_CALM.
    */
   readonly resetBurst: number;
@@ -75,13 +75,13 @@ export interface Http2Limits {
    */
   readonly cancelBurst: number;
   readonly cancelsPerSecond: number;
-  /** PING and SETTINGS frames, which the server must answer (CVE-2019-9512, CVE-2019-9515). ENHANCE_YOUR_CALM. */
+  /** PING and SETTINGS frames, which the server must acknowledge (CVE-2019-9512, CVE-2019-9515). ENHANCE_YOUR_CALM. */
   readonly controlBurst: number;
   readonly controlsPerSecond: number;
   /** Frames without effect: empty DATA, PRIORITY, frames on closed streams (CVE-2019-9518). ENHANCE_YOUR_CALM. */
   readonly idleFrameBurst: number;
   readonly idleFramesPerSecond: number;
-  /** Ids of streams reset by the server, remembered to tell late frames from protocol errors. */
+  /** Ids of streams reset by the server, remembered to distinguish late frames from protocol errors. */
   readonly rememberedResets: number;
 }
 
@@ -120,7 +120,7 @@ export const http2Limits: Http2Limits = {
   rememberedResets: 1024,
 };
 
-/** The limits with `overrides` applied; refuses combinations that cannot work. */
+/** The limits with `overrides` applied; rejects combinations that cannot work. */
 export function withLimits(overrides: Partial<Http2Limits>): Http2Limits {
   const limits = { ...http2Limits, ...overrides };
   assert(limits.headerListBytes <= limits.headerBlockBytes, "431 needs a block within its limit");

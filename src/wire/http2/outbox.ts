@@ -30,7 +30,7 @@ export class Slab {
   }
 }
 
-/** The output of a connection in this turn of the event loop, in as few buffers as possible, in order. */
+/** The output of a connection in this event loop tick, in as few buffers as possible, in order. */
 export class Outbox {
   readonly #slab: Slab;
   /** The buffer of the last `reserve`; [#start, #end) of it is the piece being filled. */

@@ -67,7 +67,7 @@ export function readRequestHead(list: HeaderList): RequestHead {
     if (field.flaw !== undefined) throw malformed(field.flaw);
     if (field.name.charCodeAt(0) === 0x3a) {
       if (fields.length > 0) throw malformed("pseudo-header after a regular field");
-      if (pseudo.has(field.name)) throw malformed(`two fields ${field.name}`);
+      if (pseudo.has(field.name)) throw malformed(`duplicate field ${field.name}`);
       pseudo.set(field.name, field.value);
     } else {
       checkRegularField(field);
@@ -80,7 +80,7 @@ export function readRequestHead(list: HeaderList): RequestHead {
 }
 
 function checkRegularField(field: HeaderField): void {
-  if (connectionFields.has(field.name)) throw malformed(`field ${field.name} is not for HTTP/2`);
+  if (connectionFields.has(field.name)) throw malformed(`field ${field.name} is not allowed in HTTP/2`);
   if (field.name === "te" && field.value !== "trailers") {
     throw malformed("te is not trailers");
   }
@@ -120,7 +120,7 @@ function readRegularFields(parts: RequestParts, fields: readonly HeaderField[]):
     else if (name === "content-length") {
       const length = /^[0-9]{1,15}$/.test(value) ? Number(value) : undefined;
       if (length === undefined || (parts.contentLength ?? length) !== length) {
-        throw malformed("content-length is not one number");
+        throw malformed("invalid content-length");
       }
       parts.contentLength = length;
     }

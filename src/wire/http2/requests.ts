@@ -271,7 +271,7 @@ export class Requests implements StreamHost {
 
   consume(stream: Http2Stream, bytes: number): void {
     if (stream.isClosed) return; // the whole window was returned when it closed
-    assert(bytes <= stream.unreadBytes, "only what came is consumed");
+    assert(bytes <= stream.unreadBytes, "only received bytes are consumed");
     stream.unreadBytes -= bytes;
     this.#window.consume(bytes);
     if (stream.isRemoteEnded) return;
@@ -486,7 +486,7 @@ export class Requests implements StreamHost {
   }
 
   #checkNotIdle(streamId: number): void {
-    if (streamId === 0) throw protocolError("a stream's frame on stream 0");
+    if (streamId === 0) throw protocolError("stream-level frame on stream 0");
     const isIdle = streamId > this.#lastStreamId || (streamId & 1) === 0;
     if (isIdle) throw protocolError("frame on an idle stream");
   }

@@ -20,9 +20,9 @@ import type { QueuedOutput } from "./queued-output.ts";
 import type { Http2Stream, InPlaceBody, PullSource } from "./stream.ts";
 
 export interface SenderHost {
-  /** There is output: `flush` must be called before this turn of the loop ends. */
+  /** There is output: `flush` must be called before this event loop tick ends. */
   scheduleFlush(): void;
-  /** This turn's share of output is used up and there is more: `pump` must be called in a later turn. */
+  /** This tick's output budget is used up and there is more: `pump` must be called in a later tick. */
   schedulePump(): void;
   /** END_STREAM of the response was sent. */
   onOutputEnd(stream: Http2Stream): void;
@@ -40,8 +40,8 @@ interface SenderOptions {
 
 /**
  * The sending half of a connection. A message is written directly to the outbox if nothing is queued before it and the
- * windows of stream and connection allow it; otherwise it is queued on its stream, and `pump` serves the streams in
- * turn, one frame each.
+ * windows of stream and connection allow it; otherwise it is queued on its stream, and `pump` serves the streams
+ * round-robin, one frame each.
  */
 export class Sender {
   readonly #host: SenderHost;
@@ -50,7 +50,7 @@ export class Sender {
   readonly #output: QueuedOutput | undefined;
   readonly #outbox: Outbox;
   readonly #encoder: HpackEncoder;
-  /** Streams with bytes to send and an open window, in the order of their turns. */
+  /** Streams with bytes to send and an open window, in round-robin order. */
   readonly #ready = new LazySet<Http2Stream>();
   /** Streams with bytes to send whose own window is used up. */
   readonly #blocked = new LazySet<Http2Stream>();
@@ -234,7 +234,7 @@ export class Sender {
     if (stream.queue.length === 0) this.#end(stream);
   }
 
-  /** A source that had no data may be asked again. */
+  /** A source that had no data may be pulled again. */
   wake(stream: Http2Stream): void {
     if (stream.queue.length > 0 && !this.#blocked.has(stream)) this.#serve(stream);
   }
@@ -311,7 +311,7 @@ export class Sender {
     );
   }
 
-  /** Gives a stream with queued data its turn, at once if no other stream is waiting. */
+  /** Schedules a stream with queued data; sends at once if no other stream is waiting. */
   #serve(stream: Http2Stream): void {
     if (this.#ready.has(stream) || this.#blocked.has(stream)) return;
     this.#ready.add(stream);
@@ -327,7 +327,7 @@ export class Sender {
     }
     const room = Math.min(this.#peerFrameBytes, this.#windowBytes, stream.sendWindowBytes);
     const front = stream.queue[0]!;
-    assert(!("written" in front), "a notice goes out with what is before it");
+    assert(!("written" in front), "a write callback is never at the front of the queue");
     const isSent = Buffer.isBuffer(front) ? this.#sendQueued(stream, room) : this.#sendPulled(stream, front, room);
     if (!isSent || stream.isClosed) return false;
     this.#passNotices(stream);

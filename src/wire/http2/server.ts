@@ -31,7 +31,7 @@ export interface Http2ServerOptions {
   readonly onConnectionClosed?: (connection: Http2Connection, error: ConnectionError | undefined) => void;
 }
 
-/** Serves HTTP/2 on sockets that others accept: plain, TLS, or any other byte stream. */
+/** Serves HTTP/2 on sockets accepted by the caller: plain, TLS, or any other byte stream. */
 export class Http2Server {
   readonly #options: Http2ServerOptions;
   readonly #limits: Http2Limits;

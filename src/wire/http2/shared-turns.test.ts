@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SharedTurns } from "./shared-turns.ts";
 
-/** Turns of an event loop that the test begins. */
+/** Event loop ticks that the test triggers. */
 function eventLoop() {
   let due: (() => void)[] = [];
   return {
@@ -16,7 +16,7 @@ function eventLoop() {
   };
 }
 
-test("of many that come at once, each turn serves some, in their order", () => {
+test("of many simultaneous connections, each tick serves a few, in arrival order", () => {
   const loop = eventLoop();
   const turns = new SharedTurns(loop, 4);
   const served: number[] = [];
@@ -27,14 +27,14 @@ test("of many that come at once, each turn serves some, in their order", () => {
   assert.deepEqual(served, [0, 1, 2, 3]);
   loop.turn();
   assert.equal(served.length, 8);
-  assert.ok(!turns.admits(), "those who wait come first");
+  assert.ok(!turns.admits(), "waiting connections come first");
   loop.turn();
   assert.deepEqual(served, [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]);
   loop.turn();
   assert.ok(turns.admits());
 });
 
-test("few cost no callback", () => {
+test("a light load schedules no callback", () => {
   const loop = eventLoop();
   const turns = new SharedTurns(loop, 4);
   assert.ok(turns.admits());

@@ -1,8 +1,8 @@
 import type { Clock } from "../../platform/base/index.ts";
 
 /**
- * Limits how many connections are served per turn of the event loop, in arrival order. Otherwise thousands of clients
- * that send or disconnect at once would all be served in one turn.
+ * Limits how many connections are served per event loop tick, in arrival order. Otherwise thousands of clients
+ * that send or disconnect at once would all be served in one tick.
  */
 export class SharedTurns {
   readonly #clock: Pick<Clock, "soon">;
@@ -11,7 +11,7 @@ export class SharedTurns {
   #served = 0;
   #isNextDue = false;
 
-  /** @param servedMax - how many are served in one turn */
+  /** @param servedMax - how many are served in one tick */
   constructor(clock: Pick<Clock, "soon">, servedMax: number) {
     this.#clock = clock;
     this.#servedMax = servedMax;
@@ -20,13 +20,13 @@ export class SharedTurns {
   /** Whether one more may be served now; otherwise it has to `wait`. */
   admits(): boolean {
     if (this.#waiting.length > 0 || this.#served >= this.#servedMax) return false;
-    // Under light load the count carries over turns: resetting it in every turn would cost more than serving the
-    // connections.
+    // Under light load the count carries over between ticks: resetting it in every tick would cost more than serving
+    // the connections.
     if (++this.#served > this.#servedMax / 2) this.#beginNext();
     return true;
   }
 
-  /** Calls `serve` in a later turn. */
+  /** Calls `serve` in a later tick. */
   wait(serve: () => void): void {
     this.#waiting.push(serve);
     this.#beginNext();

@@ -14,19 +14,19 @@ const limits = withLimits({
 const keepalive = { ...defaultKeepalive, intervalMs: 3_000, timeoutMs: 2_000 };
 const fine = { hasSettings: true, unfinished: undefined };
 
-test("a silent peer is pinged once, and considered dead if it does not answer", () => {
+test("a silent peer is pinged once, and considered dead if it does not respond", () => {
   const patience = new Patience(limits, keepalive);
   const heard = Array.from({ length: 7 }, () => patience.checkInput(fine));
-  const bearable = ["bearable", "bearable", "bearable"];
+  const bearable = ["ok", "ok", "ok"];
   // The first sweep sees the bytes that the connection began with.
-  assert.deepEqual(heard, [...bearable, "ask", "bearable", "dead", "dead"]);
+  assert.deepEqual(heard, [...bearable, "ping", "ok", "dead", "dead"]);
 });
 
 test("a peer that sends data is not pinged", () => {
   const patience = new Patience(limits, keepalive);
   for (let sweep = 0; sweep < 20; sweep++) {
     patience.heard();
-    assert.equal(patience.checkInput(fine), "bearable");
+    assert.equal(patience.checkInput(fine), "ok");
   }
 });
 
@@ -34,8 +34,8 @@ test("an interval of 0 disables pings, and a timeout of 0 considers no peer dead
   const never = new Patience(limits, { ...keepalive, intervalMs: 0 });
   const asked = new Patience(limits, { ...keepalive, timeoutMs: 0 });
   for (let sweep = 0; sweep < 20; sweep++) {
-    assert.equal(never.checkInput(fine), "bearable");
-    assert.equal(asked.checkInput(fine), sweep === 3 ? "ask" : "bearable");
+    assert.equal(never.checkInput(fine), "ok");
+    assert.equal(asked.checkInput(fine), sweep === 3 ? "ping" : "ok");
   }
 });
 
@@ -72,7 +72,7 @@ test("the timeout for output restarts whenever some of it is accepted", () => {
   }
   patience.checkOutput({ isCongested: true, sentFrames: 9 });
   const stuck = () => patience.checkOutput({ isCongested: true, sentFrames: 9 });
-  assert.throws(stuck, /^ConnectionError: output is not taken$/);
+  assert.throws(stuck, /^ConnectionError: timed out writing output$/);
   assert.doesNotThrow(() => patience.checkOutput({ isCongested: false, sentFrames: 9 }));
 });
 

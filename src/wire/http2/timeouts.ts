@@ -3,7 +3,7 @@ import type { Http2Limits } from "./limits.ts";
 import type { KeepaliveOptions } from "./ping-policy.ts";
 
 /** What to do about a silent connection: nothing, send a ping, or close it. */
-type Silence = "bearable" | "ask" | "dead";
+type Silence = "ok" | "ping" | "dead";
 
 /** The timeouts of a connection. Time is counted in sweeps, so that no frame needs to read the clock. */
 export class Patience {
@@ -64,25 +64,24 @@ export class Patience {
     const { intervalMs, timeoutMs } = this.#keepalive;
     this.#silentSweeps = this.#hasHeard ? 0 : this.#silentSweeps + 1;
     this.#hasHeard = false;
-    if (intervalMs <= 0) return "bearable";
+    if (intervalMs <= 0) return "ok";
     const silentMs = this.#silentSweeps * this.#limits.sweepMs;
     if (timeoutMs > 0 && silentMs >= intervalMs + timeoutMs) return "dead";
     const isTimeToAsk = silentMs >= intervalMs && silentMs - this.#limits.sweepMs < intervalMs;
-    return isTimeToAsk ? "ask" : "bearable";
+    return isTimeToAsk ? "ping" : "ok";
   }
 
   /**
    * Call this once per sweep. `sentFrames`: since the connection began.
    * @throws {ConnectionError} if the socket has accepted nothing for too long. The machine may have slept: clients
-   * reconnect after
-   *   NO_ERROR.
+   * reconnect after NO_ERROR.
    */
   checkOutput({ isCongested, sentFrames }: { readonly isCongested: boolean; readonly sentFrames: number }): void {
     const isStuck = isCongested && sentFrames === this.#sentFrames;
     this.#sentFrames = sentFrames;
     this.#stalledSweeps = isStuck ? this.#stalledSweeps + 1 : 0;
     if (!this.isStalled(this.#stalledSweeps)) return;
-    throw new ConnectionError(ErrorCode.noError, "output is not taken");
+    throw new ConnectionError(ErrorCode.noError, "timed out writing output");
   }
 
   /** Whether output that was not accepted for this many sweeps has timed out. */

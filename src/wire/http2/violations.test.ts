@@ -164,7 +164,7 @@ const wrongHeads: readonly (readonly [string, readonly HeaderPair[]])[] = [
   ["connection", [...postHead, ["connection", "close"]]],
   ["transfer-encoding", [...postHead, ["transfer-encoding", "chunked"]]],
   ["te: gzip", [...postHead, ["te", "gzip"]]],
-  ["a content-length that is no number", [...postHead, ["content-length", "1x"]]],
+  ["a non-numeric content-length", [...postHead, ["content-length", "1x"]]],
   ["two content-lengths", [...postHead, ["content-length", "1"], ["content-length", "2"]]],
   ["a content-length with no body", [...postHead, ["content-length", "1"]]],
 ];
@@ -179,7 +179,7 @@ for (const [what, code, ...bytes] of [
     ],
   ),
 ]) {
-  test(`${what} resets the stream and leaves the connection`, async () => {
+  test(`${what} resets the stream and keeps the connection open`, async () => {
     const { client } = serveRaw();
     client.begin();
     client.write(...bytes.map((piece) => (typeof piece === "function" ? piece(client) : piece)));
