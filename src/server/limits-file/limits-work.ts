@@ -1,5 +1,4 @@
-// Runs in the thread that reads a large limits file. `read-in-thread.ts` starts it, and asks for one part after the
-// other.
+// Runs in the thread that reads a large limits file. `read-in-thread.ts` starts it, and requests the parts one by one.
 import { parentPort, workerData } from "node:worker_threads";
 import { decodeFileText } from "../../platform/config/index.ts";
 import type { Limits } from "../api/index.ts";
@@ -14,7 +13,7 @@ export interface LimitsFile {
 export type LimitsPart =
   | { readonly default: Limits }
   | { readonly users: readonly (readonly [string, Limits])[] }
-  | { readonly mistake: string };
+  | { readonly error: string };
 
 /** The main thread handles a part of this size in under 2 ms. */
 const usersPerPart = 500;
@@ -29,7 +28,7 @@ function* parts({ bytes, path }: LimitsFile): Generator<LimitsPart, LimitsPart> 
     }
     return { users: [] };
   } catch (error) {
-    return { mistake: (error as Error).message };
+    return { error: (error as Error).message };
   }
 }
 

@@ -40,19 +40,19 @@ test("an empty file has no limits", () => {
 test("an error contains the line and what is allowed", () => {
   const names = "requests-per-second, bytes-in-flight, watches, prefixes";
   const cases = [
-    ["defaults:\n", 'limits.yml:1: "defaults", want default or users'],
-    ["default:\n  watchs: 3\n", `limits.yml:2: "watchs", want one of ${names}`],
-    ["default:\n  watches: many\n", 'limits.yml:2: watches is "many", want a number, from 1, or none'],
-    ["default:\n  watches: 0\n", 'limits.yml:2: watches is "0", want a number, from 1, or none'],
-    ["default:\n  watches: 3KiB\n", 'limits.yml:2: watches is "3KiB", want a number, from 1, or none'],
+    ["defaults:\n", 'limits.yml:1: "defaults"; expected default or users'],
+    ["default:\n  watchs: 3\n", `limits.yml:2: "watchs"; expected one of ${names}`],
+    ["default:\n  watches: many\n", 'limits.yml:2: watches is "many"; expected a number, at least 1, or none'],
+    ["default:\n  watches: 0\n", 'limits.yml:2: watches is "0"; expected a number, at least 1, or none'],
+    ["default:\n  watches: 3KiB\n", 'limits.yml:2: watches is "3KiB"; expected a number, at least 1, or none'],
     [
       "users:\n  ann:\n    bytes-in-flight: 3 MB\n",
-      'limits.yml:3: bytes-in-flight is "3 MB", want a number of bytes such as 64MiB, from 1, or none',
+      'limits.yml:3: bytes-in-flight is "3 MB"; expected a number of bytes such as 64MiB, at least 1, or none',
     ],
-    ["users: ann\n", 'limits.yml:1: "users", want names of users, each with limits'],
-    ["users:\n  ann:\n    prefixes:\n      a/: { size: 1 }\n", 'limits.yml:4: "size", want one of keys, bytes'],
-    ["- a\n", "limits.yml:1: the file is no map, want default and users"],
-    ["default:\n  watches: 1\n  watches: 2\n", "limits.yml:3: Map keys must be unique, want YAML"],
+    ["users: ann\n", 'limits.yml:1: "users"; expected names of users, each with limits'],
+    ["users:\n  ann:\n    prefixes:\n      a/: { size: 1 }\n", 'limits.yml:4: "size"; expected one of keys, bytes'],
+    ["- a\n", "limits.yml:1: the file is not a map; expected default and users"],
+    ["default:\n  watches: 1\n  watches: 2\n", "limits.yml:3: Map keys must be unique; expected YAML"],
   ];
   for (const [text, message] of cases) assert.throws(() => read(text!), { message });
 });

@@ -71,7 +71,7 @@ export function readLimitsFile(text: string, path: string): LimitsTable {
   }
   const prefixes = [all, ...users.values()].flatMap((limits) => [...limits.prefixes.keys()]);
   if (new Set(prefixes).size > prefixesMax) {
-    throw new Error(`${path}: ${new Set(prefixes).size} prefixes, want at most ${prefixesMax}`);
+    throw new Error(`${path}: ${new Set(prefixes).size} prefixes; expected at most ${prefixesMax}`);
   }
   return { default: all, users };
 }
@@ -96,7 +96,7 @@ class Reader {
     const { contents } = this.#document;
     if (contents === null || (isScalar(contents) && contents.value === null)) return [];
     if (isMap(contents)) return this.#unique((contents as YAMLMap).items);
-    throw this.#mistakeAt(0, "the file is no map", "default and users");
+    throw this.#mistakeAt(0, "the file is not a map", "default and users");
   }
 
   name({ key }: Pair): string {
@@ -140,7 +140,7 @@ class Reader {
     if (digits !== "" && unit.test(suffix) && value >= 1 && Number.isSafeInteger(value)) {
       return value;
     }
-    throw this.mistake(pair, `${this.name(pair)} is ${quoted(given)}`, `${want}, from 1, or none`);
+    throw this.mistake(pair, `${this.name(pair)} is ${quoted(given)}`, `${want}, at least 1, or none`);
   }
 
   mistake({ key }: Pair, what: string, want: string): Error {
@@ -149,7 +149,7 @@ class Reader {
 
   #mistakeAt(offset: number, what: string, want: string): Error {
     const line = Math.max(1, this.#lines.linePos(offset).line);
-    return new Error(`${this.#path}:${line}: ${what}, want ${want}`);
+    return new Error(`${this.#path}:${line}: ${what}; expected ${want}`);
   }
 }
 

@@ -27,7 +27,7 @@ export async function readLimits(path: string): Promise<LimitsTable> {
   try {
     const { size } = await stat(path);
     if (size > fileBytesMax) {
-      throw new Error(`${path} has ${size} bytes, want at most ${fileBytesMax}`);
+      throw new Error(`${path} has ${size} bytes; expected at most ${fileBytesMax}`);
     }
     const bytes = await readFile(path);
     if (size > readHereBytesMax) {
@@ -48,7 +48,7 @@ export async function watchLimitsFile(path: string, { clock, logger }: LimitsDep
   const reload = async (use: (table: LimitsTable) => void): Promise<undefined> => {
     try {
       use(await readLimits(path));
-      logger.info("read the limits file again", { path });
+      logger.info("reloaded the limits file", { path });
     } catch (error) {
       const { message, cause } = error as Error;
       const text = cause instanceof Error ? `${message}: ${cause.message}` : message;

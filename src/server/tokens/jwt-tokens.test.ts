@@ -80,13 +80,13 @@ test("with only a public key, tokens can be verified but not created", async (t)
   assert.throws(() => reader.sign(who), { kind: "AuthVerifyOnly" });
 });
 
-test("keys that are missing, of the wrong kind or do not match are refused by name", async (t) => {
+test("keys that are missing, of the wrong kind or do not match are rejected with the reason", async (t) => {
   const { pub, priv, write, open } = start(t);
   const causeOf = (text: RegExp) => (error: Error) => text.test(String(error.cause));
   await assert.rejects(open("sign-method=RS256"), causeOf(/missing key data/));
   await assert.rejects(open(`sign-method=RS256,priv-key=${priv}`), causeOf(/no such file/));
   write(makePair("ES256"));
-  await assert.rejects(open(`sign-method=XS256,priv-key=${priv}`), causeOf(/want one of RS256/));
+  await assert.rejects(open(`sign-method=XS256,priv-key=${priv}`), causeOf(/expected one of RS256/));
   await assert.rejects(open(`sign-method=RS256,priv-key=${priv}`), causeOf(/type ec prime256v1/));
   await assert.rejects(open(`sign-method=ES384,priv-key=${priv}`), causeOf(/with ES384/));
   const { publicKey } = makePair("ES256");

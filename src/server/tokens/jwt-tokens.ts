@@ -118,7 +118,7 @@ export class JwtTokens {
     try {
       this.#keys = await readKeys(this.#options);
       this.#verified.clear();
-      logger.info("read the keys for auth tokens again", { files });
+      logger.info("reloaded the auth token keys", { files });
     } catch (error) {
       logger.error("cannot use the new keys for auth tokens; the old ones stay in use", {
         files,

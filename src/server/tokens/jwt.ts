@@ -63,13 +63,13 @@ export class JwtKeys {
     const method = signMethods[methodName];
     if (method === undefined) {
       throw new Error(
-        `auth: invalid auth signature method: ${JSON.stringify(methodName)}, want one of ${signMethodNames.join(", ")}`,
+        `auth: invalid auth signature method: ${JSON.stringify(methodName)}; expected one of ${signMethodNames.join(", ")}`,
       );
     }
     this.#name = methodName;
     this.#method = method;
     if (method.family === "HMAC") {
-      if (!privateKey?.length) throw new Error("auth: missing key data: want priv-key");
+      if (!privateKey?.length) throw new Error("auth: missing key data; expected priv-key");
       this.#private = privateKey;
       return;
     }
@@ -81,7 +81,7 @@ export class JwtKeys {
     }
     this.#public = given ?? own;
     if (this.#public === undefined) {
-      throw new Error("auth: missing key data: want pub-key, priv-key, or both");
+      throw new Error("auth: missing key data; expected pub-key, priv-key, or both");
     }
   }
 

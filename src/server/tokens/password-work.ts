@@ -18,7 +18,7 @@ export interface PasswordResult {
 
 /**
  * Lower priority than the rest of the member, so that many logins at once do not delay heartbeats. Half of the usual
- * share of a processor: with less, logins would time out on a busy machine.
+ * CPU share: with less, logins would time out on a busy machine.
  */
 const niceness = 3;
 

@@ -44,7 +44,7 @@ test("many passwords at once are all compared in threads, and each gets its own 
   assert.equal(posted.mock.callCount(), expected.length);
 });
 
-test("malformed and very costly hashes match nothing, and do not affect the passwords behind them", async () => {
+test("malformed and very costly hashes match nothing, and do not affect the passwords queued after them", async () => {
   const passwords = new BcryptPasswords(4);
   const hash = await passwords.hash("x");
   const rest = hash.slice(7);
@@ -63,7 +63,7 @@ test("only the first 72 bytes of a password count, however long it is", async ()
 
 test("a job that crashes its thread fails alone", async () => {
   const hash = await new BcryptPasswords(4).hash("x");
-  // The library throws at a cost that is no number.
+  // The library throws at a non-numeric cost.
   const passwords = new BcryptPasswords("4" as unknown as number);
   const crashing = Array.from({ length: 4 }, () => assert.rejects(passwords.hash("x"), /thread crashed/));
   const behind = Array.from({ length: 4 }, () => passwords.matches("x", hash));

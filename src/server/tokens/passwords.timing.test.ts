@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { BcryptPasswords } from "./passwords.ts";
 
-test("an unknown user is refused no sooner than a wrong password", async () => {
+test("an unknown user is rejected no sooner than a wrong password", async () => {
   const passwords = new BcryptPasswords(7);
   const hash = await passwords.hash("x");
   const tookMs = async (against: string | undefined): Promise<number> => {

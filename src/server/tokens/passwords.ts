@@ -1,11 +1,11 @@
-// Passwords are stored as bcrypt hashes, as in upstream etcd. Hashing one takes about 60 ms of processor time, so it
+// Passwords are stored as bcrypt hashes, as in upstream etcd. Hashing one takes about 60 ms of CPU time, so it
 // happens in separate threads, which start with the first password.
 import { availableParallelism } from "node:os";
 import { Worker } from "node:worker_threads";
 import { passwordCode } from "./password-code.ts";
 import type { PasswordJob, PasswordResult } from "./password-work.ts";
 
-/** One processor is left for the member. */
+/** One CPU is left for the member. */
 const threadsMax = Math.max(1, Math.min(4, availableParallelism() - 1));
 /** Node itself takes 4 MB, a hash almost nothing. */
 const threadMemoryMb = 32;
@@ -97,7 +97,7 @@ export class BcryptPasswords {
     });
     worker.on("error", (cause) => {
       this.#threads.splice(this.#threads.indexOf(thread), 1);
-      // Only the job that was running fails. Those behind it go to another thread.
+      // Only the job that was running fails. Those queued after it go to another thread.
       const [running, ...waiting] = jobs.values();
       running?.result.reject(new Error("Cannot hash a password: its thread crashed", { cause }));
       for (const job of waiting) this.#submit(job);

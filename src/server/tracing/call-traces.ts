@@ -24,7 +24,7 @@ const failures: ReadonlySet<number> = new Set([
   StatusCode.dataLoss,
 ]);
 
-/** Makes a span of each recorded call. */
+/** Creates a span for each sampled call. */
 export class CallTraces {
   readonly #options: CallTracesOptions;
 

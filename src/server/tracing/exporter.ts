@@ -44,7 +44,7 @@ export class Exporter {
     else this.#timer ??= this.#options.clock.after(batchMs, () => this.#send());
   }
 
-  /** Sends what is left. */
+  /** Flushes the queued spans. */
   async stop(): Promise<void> {
     await this.#sending;
     if (this.#queue.length > 0) await this.#export(tracingLimits.lastExportMaxMs);
@@ -77,7 +77,7 @@ export class Exporter {
       this.#dropped += spans.length;
       const held = this.#guard.admit("lost");
       if (held === undefined) return;
-      this.#options.logger.warn("the collector does not take traces", {
+      this.#options.logger.warn("cannot export traces to the collector", {
         address: this.#options.address,
         "dropped-spans": this.#dropped,
         error: (error as Error).message,

@@ -18,7 +18,7 @@ interface TracingOptions {
 
 export interface Tracing {
   readonly onCallEnd: NonNullable<CallHooks["onCallEnd"]>;
-  /** Sends what is left. */
+  /** Flushes the queued spans. */
   stop(): Promise<void>;
 }
 

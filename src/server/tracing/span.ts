@@ -1,4 +1,4 @@
-/** Text or whole numbers. */
+/** Strings or integers. */
 export type SpanAttributes = Readonly<Record<string, string | number>>;
 
 /** A call, as the collector gets it. */

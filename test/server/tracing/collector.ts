@@ -92,7 +92,7 @@ export class Collector {
     return collector;
   }
 
-  /** The first span so far or to come that fits. */
+  /** The first matching span, received already or later. */
   async span(fits: (span: ReceivedSpan) => boolean): Promise<ReceivedSpan> {
     for (;;) {
       const found = this.spans.find(fits);

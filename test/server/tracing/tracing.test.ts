@@ -38,7 +38,7 @@ async function startTraced(t: TestContext, kind: ServerKind, samplesPerMillion: 
   return { collector, server, client };
 }
 
-/** One span of each kind: with a parent, refused, and without a parent. */
+/** One span of each kind: with a parent, rejected, and without a parent. */
 async function traced(t: TestContext, kind: ServerKind): Promise<ReceivedSpan[]> {
   const { collector, client } = await startTraced(t, kind, 1_000_000);
   await client.ask(Put, PutRequest.create({ key }), recorded);
@@ -84,7 +84,7 @@ const shown = ({ name, kind, status, resource }: ReceivedSpan) => {
   return { name, kind, status, resource };
 };
 
-test("without samples only calls of recorded traces are traced", async (t) => {
+test("with a sampling rate of 0, only calls of sampled traces are traced", async (t) => {
   const { collector, server, client } = await startTraced(t, "ours", 0);
   for (let n = 0; n < 10; n += 1) await client.ask(Put, PutRequest.create({ key }));
   await client.ask(Put, PutRequest.create({ key }), recorded);
@@ -96,14 +96,14 @@ test("without samples only calls of recorded traces are traced", async (t) => {
   );
 });
 
-test("a collector that is away costs no request", async (t) => {
+test("an unreachable collector fails no request", async (t) => {
   const server = await TestServer.start("ours", flags(await freeAddress(), 1_000_000));
   t.after(() => server.stop());
   const client = new EtcdClient(server.endpoint);
   t.after(() => client.close());
   const requests = Array.from({ length: 600 }, () => client.ask(Put, PutRequest.create({ key })));
   await Promise.all(requests);
-  while (!server.logTail.includes("the collector does not take traces")) {
+  while (!server.logTail.includes("cannot export traces to the collector")) {
     await client.ask(Put, PutRequest.create({ key }));
   }
 });
