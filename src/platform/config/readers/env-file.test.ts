@@ -60,14 +60,14 @@ test("ignored lines cause a warning", () => {
   assert.deepEqual(
     warnings.map(({ message }) => message),
     [
-      "ignored a line whose name is no variable name",
-      "a quote is never closed: the value ends with the file",
+      "ignored a line with an invalid variable name",
+      "unterminated quote: the value extends to the end of the file",
       "unrecognized environment variable",
     ],
   );
 });
 
-test("a line with export counts, with a warning that systemd ignores it and what to do", () => {
+test("a line with export applies, with a warning that systemd ignores it and what to do", () => {
   const text = "\ufeffETCD_WAL_DIR=/w\nexport ETCD_NAME=a\n export  ETCD_MAX_WALS = 7\n";
   const textsBy = (reader: "etcd" | "systemd") =>
     readEnvironmentFile(text, "f", reader).givens.map((given) => given.text);
@@ -75,7 +75,7 @@ test("a line with export counts, with a warning that systemd ignores it and what
   assert.deepEqual(textsBy("etcd"), ["a", "7"]);
   assert.deepEqual(textsBy("systemd"), []);
   const { warnings } = readEnvironmentFile(text, "f", "systemd");
-  const remedies = [/save it without one$/, /take away the word export$/];
+  const remedies = [/save it without one$/, /remove the word export$/];
   for (const [at, remedy] of [remedies[0]!, remedies[1]!, remedies[1]!].entries()) {
     assert.match(warnings[at]!.message, remedy);
   }

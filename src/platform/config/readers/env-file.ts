@@ -5,7 +5,7 @@ import { scanAssignments } from "./systemd-assignments.ts";
 import { readVariables, type Variable } from "./variables.ts";
 
 const validName = /^[A-Za-z_][A-Za-z0-9_]*$/;
-const noVariable = "ignored a line whose name is no variable name";
+const noVariable = "ignored a line with an invalid variable name";
 const byteOrderMark = "\ufeff";
 
 /** Whether systemd, which is stricter, or the program itself reads the lines. */
@@ -13,7 +13,7 @@ export type LineReader = "systemd" | "etcd";
 
 /**
  * Any text can be read; ignored lines cause a warning. In files that a shell reads as well, `export` may precede a
- * name: systemd ignores such a line, but here it counts.
+ * name: systemd ignores such a line, but here it applies.
  */
 export function readEnvironmentFile(text: string, path: string, reader: LineReader = "etcd"): ParsedSource {
   const variables: Variable[] = [];
@@ -27,7 +27,7 @@ export function readEnvironmentFile(text: string, path: string, reader: LineRead
       continue;
     }
     if (!assignment.closed) {
-      warnings.push({ message: "a quote is never closed: the value ends with the file", fields });
+      warnings.push({ message: "unterminated quote: the value extends to the end of the file", fields });
     }
     variables.push({
       name,
@@ -47,10 +47,10 @@ function withoutExport(name: string): string {
 export function passedOverAdvice(name: string): string | undefined {
   if (validName.test(name)) return undefined;
   if (validName.test(withoutExport(name))) {
-    return "systemd passes over a line that begins with export: take away the word export";
+    return "systemd ignores a line that begins with export: remove the word export";
   }
   if (name.startsWith(byteOrderMark) && validName.test(withoutExport(name.slice(1)))) {
-    return "systemd passes over the first line, as the file begins with a byte-order mark: save it without one";
+    return "systemd ignores the first line because the file begins with a byte-order mark: save it without one";
   }
   return undefined;
 }

@@ -16,20 +16,20 @@ interface FollowDeps {
   readonly logger: Logger;
 }
 
-/** Connects again when one of the TLS files has changed. */
+/** Reconnects when one of the TLS files has changed. */
 export function followFiles(cluster: Cluster, tls: TlsOptions | undefined, { clock, logger }: FollowDeps): void {
   const files = [tls?.caFile, tls?.certFile, tls?.keyFile].filter((file) => file !== undefined);
   if (files.length === 0) return;
   const onChange = async (): Promise<"retry" | undefined> => {
     if (!(await reloadFiles(cluster, tls?.certFile ?? "", logger))) return "retry";
-    logger.info("read the TLS files for the cluster again", { files });
+    logger.info("reloaded the TLS files for the cluster", { files });
     return undefined;
   };
   const options = { clock, pollIntervalMs: proxyLimits.filePollIntervalMs };
   void FileWatcher.open(files, options).then((watcher) => watcher.start({ onChange }));
 }
 
-/** Connects again with the current TLS files, or logs why not. @param certFile - empty if there is none */
+/** Reconnects with the current TLS files, or logs why not. @param certFile - empty if there is none */
 export async function reloadFiles(cluster: Cluster, certFile: string, logger: Logger): Promise<boolean> {
   try {
     await rejectNamedCertificate(certFile);
@@ -43,16 +43,14 @@ export async function reloadFiles(cluster: Cluster, certFile: string, logger: Lo
   }
 }
 
-/**
- * Connects to the members that the cluster has, instead of those given at the start. An interval of 0 changes nothing.
- */
+/** Periodically replaces the configured endpoints with those of the current members. An interval of 0 disables this. */
 export function followMembers(
   cluster: Cluster,
   intervalMs: number,
   { clock, logger, own }: FollowDeps & { readonly own: OwnCalls },
 ): void {
   if (intervalMs <= 0) return;
-  const look = async (): Promise<void> => {
+  const poll = async (): Promise<void> => {
     try {
       const request = etcdserverpb.MemberListRequest.create({ linearizable: true });
       const { members } = await own.ask(MemberList, request, { timeoutMs: intervalMs + 5_000 });
@@ -60,7 +58,7 @@ export function followMembers(
       const isSame = String(endpoints.toSorted()) === String([...cluster.endpoints].sort());
       if (endpoints.length > 0 && !isSame) {
         cluster.reconnect(endpoints);
-        logger.info("the cluster has other members", { endpoints });
+        logger.info("cluster membership changed", { endpoints });
       }
     } catch (error) {
       logger.warn("cannot look up the members of the cluster", {
@@ -68,9 +66,9 @@ export function followMembers(
         error: (error as Error).message,
       });
     }
-    clock.after(intervalMs, look);
+    clock.after(intervalMs, poll);
   };
-  clock.after(intervalMs, look);
+  clock.after(intervalMs, poll);
 }
 
 /**
@@ -88,6 +86,6 @@ export async function rejectNamedCertificate(file: string): Promise<void> {
   const name = [new X509Certificate(bytes).toLegacyObject().subject?.CN].flat().findLast(Boolean);
   if (name === undefined) return;
   throw new Error(
-    `cert has non empty Common Name (${name}): want a certificate without one in ${file} (--cert), as members would take it for a user`,
+    `cert has non empty Common Name (${name}): use a certificate without a CN in ${file} (--cert), as members would treat the CN as a user name`,
   );
 }
