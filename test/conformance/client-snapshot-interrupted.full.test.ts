@@ -80,7 +80,7 @@ const interruptions: readonly Interruption[] = [
     stderr: /^/,
   },
   {
-    what: "etcdctl is told to stop",
+    what: "etcdctl receives SIGTERM",
     interrupt: (save) => save.kill("SIGTERM"),
     exit: failed,
     left: [],

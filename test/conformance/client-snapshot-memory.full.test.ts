@@ -148,7 +148,7 @@ test("four snapshots that nobody reads use no more than their queues", async (t)
   const streams = Array.from({ length: clientSnapshotsMax }, () => begin(t, url));
   await Promise.all(streams.map((stream) => once(stream, "response")));
   let highest = -1;
-  // Until nothing more arrives for as many turns of the event loop as it takes to read a part of the store.
+  // Until nothing more arrives for as many event loop iterations as it takes to read a part of the store.
   while (live.highest > highest) {
     highest = live.highest;
     for (let turn = 0; turn < 500; turn++) await new Promise((resolve) => setImmediate(resolve));

@@ -70,7 +70,7 @@ async function open(path: string): Promise<BoltFile> {
 
 type Content = Record<string, Record<string, string>>;
 
-/** Every bucket's pairs, keys and values as hex. */
+/** Every bucket's entries, with values as hex. */
 async function contentOf(path: string): Promise<Content> {
   const file = await open(path);
   const content: Content = {};
@@ -84,7 +84,7 @@ async function contentOf(path: string): Promise<Content> {
   return content;
 }
 
-/** Pairs that differ, as `bucket/key`. */
+/** Entries that differ, as `bucket/key`. */
 function differences(ours: Content, theirs: Content): string[] {
   const found: string[] = [];
   for (const bucket of new Set([...Object.keys(ours), ...Object.keys(theirs)])) {
@@ -121,7 +121,7 @@ test("after the same requests the file is upstream etcd's, and upstream tools re
   assert.deepEqual(differences(subject.content, upstream.content), expected);
   assert.equal(subject.status.revision, upstream.status.revision);
   if (!isSame) return;
-  // The hash covers all pairs of all buckets, so it can only be the same if they are.
+  // The hash covers all entries of all buckets, so it can only be the same if they are.
   assert.deepEqual([subject.status.hash, subject.status.totalKey], [upstream.status.hash, upstream.status.totalKey]);
 });
 
@@ -164,7 +164,7 @@ test("a file taken during writes is of one revision, and complete up to it", asy
   const requestPut = (n: number, key: string) => ({
     requestPut: PutRequest.create({ key: Buffer.from(key), value: Buffer.alloc(3_000, n) }),
   });
-  /** Each transaction puts two pairs in one revision. */
+  /** Each transaction puts two keys in one revision. */
   const writer = async (lane: number): Promise<void> => {
     for (let n = 0; isSaving; n++) {
       const success = [requestPut(n, `a ${lane}`), requestPut(n, `b ${n % 200}`)].map((op) => RequestOp.create(op));

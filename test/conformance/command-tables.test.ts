@@ -34,9 +34,9 @@ const ours: Readonly<Record<ProgramName, Command>> = { etcdctl, etcdutl };
 
 /** Commands that only explain why they do nothing. */
 const refused: Readonly<Record<string, string>> = {
-  "etcdutl backup": "copies a v2 store with new identities; went with 3.6",
+  "etcdutl backup": "copies a v2 store with new identities; removed in 3.6",
   "etcdutl migrate": "there is one schema for all versions",
-  "etcdutl snapshot save": "it is the server that makes snapshots; refused by upstream etcdutl too",
+  "etcdutl snapshot save": "it is the server that makes snapshots; rejected by upstream etcdutl too",
 };
 
 /** Additions of the appliance: commands with all of their subcommands, and flags. */

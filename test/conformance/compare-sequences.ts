@@ -64,7 +64,7 @@ class Bench {
   }
 }
 
-/** Random sequences must get the same answers and events from both. `count` sequences at scale 1. */
+/** Random sequences must get the same responses and events from both. `count` sequences at scale 1. */
 export async function compareSequences(
   t: TestContext,
   operations: fc.Arbitrary<Operation[]>,

@@ -7,7 +7,7 @@ import { services } from "../../src/wire/protobuf/index.ts";
 const root = join(import.meta.dirname, "../..");
 const page = readFileSync(join(root, "docs", "compatibility.md"), "utf8");
 
-/** Rows of all tables of a section, cells trimmed, heads and rulers left out. */
+/** Rows of all tables of a section, cells trimmed, without header and separator rows. */
 function tableOf(heading: string): string[][] {
   const section = page.split(/^## /m).find((part) => part.startsWith(`${heading}\n`));
   assert.ok(section !== undefined, `docs/compatibility.md has a section ${heading}`);
@@ -30,7 +30,7 @@ test("docs/compatibility.md lists every RPC of the method table, in its order", 
   assert.deepEqual(listed, served);
 });
 
-test("every RPC, path and command bears one of the three marks", () => {
+test("every RPC, path and command has one of the three statuses", () => {
   for (const heading of ["gRPC", "HTTP", "Files", "etcdctl", "etcdutl"]) {
     for (const row of tableOf(heading)) {
       if (row[0] === "the live key space") continue;
@@ -39,7 +39,7 @@ test("every RPC, path and command bears one of the three marks", () => {
   }
 });
 
-test("links between our documents lead somewhere", () => {
+test("links between the documents resolve", () => {
   const documents = ["README.md", "CONTRIBUTING.md", "CHANGELOG.md"].concat(
     ["architecture", "operations", "compatibility", "benchmarks"].map((name) => `docs/${name}.md`),
   );

@@ -93,7 +93,7 @@ function applyTo(store: Store, operations: readonly Operation[]): void {
 }
 
 async function compareHashes(upstream: Upstream, store: Store): Promise<void> {
-  // 3.4 refuses the compact revision itself, which 3.5 accepts.
+  // 3.4 rejects the compact revision itself, which 3.5 accepts.
   const from = Math.max(2, store.compactRevision + 1);
   for (let revision = from; revision <= store.currentRevision; revision++) {
     const ours = await store.hashKv(revision);

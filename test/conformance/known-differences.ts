@@ -27,7 +27,7 @@ const knownDifferences: readonly KnownDifference[] = [
   },
   {
     rpc: "/etcdserverpb.Maintenance/Status",
-    what: "version, sizes of the database, raft indexes, and what 3.4 does not tell",
+    what: "version, sizes of the database, raft indexes, and fields that 3.4 does not report",
     reason:
       "The releases differ, upstream etcd's file is bbolt pages, and a starting leader sets the cluster version once or twice.",
     hide: (response) =>
@@ -45,26 +45,26 @@ const knownDifferences: readonly KnownDifference[] = [
   },
   {
     rpc: "/etcdserverpb.Maintenance/HashKV",
-    what: "3.4.23 refuses the revision of the last compaction itself",
+    what: "3.4.23 rejects the revision of the last compaction itself",
     reason: "Since 3.5 that hash is what members compare after a compaction.",
   },
   {
     rpc: "/etcdserverpb.Maintenance/HashKV",
-    what: "3.4.23 does not tell which revision it has hashed",
-    reason: "Since 3.6 it is in the answer.",
+    what: "3.4.23 does not report which revision it has hashed",
+    reason: "Since 3.6 it is in the response.",
     hide: (response) => without(response, "hash_revision"),
   },
   {
     rpc: "/etcdserverpb.Lease/LeaseTimeToLive",
     what: "remaining seconds and the order of keys",
     reason:
-      "The two are asked a moment apart, perhaps across a full second; keys come in the random order of a Go map.",
+      "The two are queried a moment apart, perhaps across a full second; keys come in the random order of a Go map.",
     hide: (response) => ({ ...without(response, Number(response.TTL) > 0 ? "TTL" : ""), keys: sorted(response.keys) }),
   },
   {
     rpc: "/etcdserverpb.KV/Range",
     what: "sort orders and targets that have no name",
-    reason: "Late releases refuse them, 3.4.23 ignores them.",
+    reason: "Late releases reject them, 3.4.23 ignores them.",
   },
   {
     rpc: "/etcdserverpb.KV/Range",
@@ -95,8 +95,8 @@ const knownDifferences: readonly KnownDifference[] = [
   },
   {
     rpc: "/etcdserverpb.Watch/Watch",
-    what: "3.4.23 answers a progress request at once, also when a watcher is still behind",
-    reason: "Fixed in 3.5.8: the answer promises that all events up to its revision were sent.",
+    what: "3.4.23 responds to a progress request at once, also when a watcher is still behind",
+    reason: "Fixed in 3.5.8: the response guarantees that all events up to its revision were sent.",
   },
   {
     rpc: "/etcdserverpb.Watch/Watch",

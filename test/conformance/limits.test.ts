@@ -1,4 +1,4 @@
-// Both servers refuse what is too large, too many or unknown, and accept what is just small enough.
+// Both servers reject what is too large, too many or unknown, and accept what is just small enough.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { etcdserverpb, type MethodDescriptor, services } from "../../src/wire/protobuf/index.ts";
@@ -27,7 +27,7 @@ function withLockstep(name: string, body: (lockstep: Lockstep, t: TestContext) =
   });
 }
 
-withLockstep("requests are refused from the same size on", async (lockstep) => {
+withLockstep("requests are rejected above the same size", async (lockstep) => {
   const key = Buffer.from("k");
   const put = (bytes: number) => lockstep.put(key, Buffer.alloc(bytes, "x"));
   await put(requestBytesMax - 200);
@@ -39,7 +39,7 @@ withLockstep("requests are refused from the same size on", async (lockstep) => {
   await lockstep.call(KV.Range, RangeRequest.create({ key }));
 });
 
-withLockstep("transactions are refused from the same number of operations on", async (lockstep) => {
+withLockstep("transactions are rejected above the same number of operations", async (lockstep) => {
   const puts = (count: number, prefix: string) =>
     Array.from({ length: count }, (_, n) =>
       RequestOp.create({ requestPut: PutRequest.create({ key: Buffer.from(prefix + n) }) }),
@@ -125,7 +125,7 @@ withLockstep("large watch responses are split into the same fragments", async (l
       watches.push(await watchNow(client, { fragment, events: 6 }));
     }
   }
-  // With the previous pairs, the second transaction has more than 2 MiB, the limit above which there are fragments.
+  // With previous key-values, the second transaction exceeds 2 MiB, the threshold for fragmentation.
   for (const letter of ["x", "y"]) {
     const success = ["a", "b", "c"].map((name) =>
       RequestOp.create({
@@ -140,7 +140,7 @@ withLockstep("large watch responses are split into the same fragments", async (l
   assert.deepEqual(subjectWhole, upstreamWhole);
 });
 
-withLockstep("methods and services that do not exist are named in the refusal", async (lockstep) => {
+withLockstep("methods and services that do not exist are named in the error", async (lockstep) => {
   const unknownPaths = [
     "/etcdserverpb.KV/Nonsense",
     "/etcdserverpb.Nonsense/Range",

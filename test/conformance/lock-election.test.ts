@@ -31,7 +31,7 @@ async function withLockstep(
   }
   await body(lockstep);
   // Upstream's services renew the lease of a call in the background, or not if the call is over sooner. Leases are
-  // listed by their end.
+  // listed in order of expiry.
   for (const id of leases) {
     await lockstep.keepAlive(etcdserverpb.LeaseKeepAliveRequest.create({ id }));
   }

@@ -25,7 +25,7 @@ export interface Compared {
    */
   readonly isNamespaced?: boolean;
   /**
-   * An upstream proxy turns the codes of most errors into "unknown", and answers serializable reads from an outdated
+   * An upstream proxy turns the codes of most errors into "unknown", and serves serializable reads from an outdated
    * cache.
    */
   readonly isUpstreamProxied?: boolean;
@@ -96,7 +96,7 @@ export class Lockstep {
     this.#journal = [];
   }
 
-  /** @throws {assert.AssertionError} If the answers differ. */
+  /** @throws {assert.AssertionError} If the responses differ. */
   async call<Request, Response>(method: MethodDescriptor<Request, Response>, request: Request): Promise<Answer> {
     this.note(method.name, plainOf(method.request, request));
     const responses = await Promise.all(this.clients.map((client) => client.call(method, request)));
@@ -141,7 +141,7 @@ export class Lockstep {
 
   /**
    * Upstream etcd's hash includes compacted data until it is removed and committed, if no key lives at that revision,
-   * so this must be done first. A physical compaction of the same revision is refused, but only after the previous one
+   * so this must be done first. A physical compaction of the same revision is rejected, but only after the previous one
    * has finished; a defragmentation would not wait for one that has not started yet.
    */
   async hash(request: etcdserverpb.HashKVRequest): Promise<void> {

@@ -124,8 +124,8 @@ const upstreamFollows = [
 ];
 
 /**
- * A condition for `until`, which asks after every message. To search all entries each time would delay the member's
- * heartbeats.
+ * A condition for `until`, which evaluates it after every message. To search all entries each time would delay the
+ * member's heartbeats.
  */
 function hasApplied({ applied }: BareMember, text: string): () => boolean {
   let next = 0;
@@ -158,7 +158,7 @@ test("an upstream follower forwards proposals and acknowledges entries of this l
   assert.equal(await pair.get("key"), "forwarded value\n");
 });
 
-test("an upstream member answers this member's queries", async (t) => {
+test("an upstream member responds to this member's queries", async (t) => {
   const pair = await Pair.create(t);
   if (pair === undefined) return;
   pair.startUpstream(await pair.newDataDir());

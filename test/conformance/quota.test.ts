@@ -1,6 +1,6 @@
-// Goal: a full key space refuses only what would make it grow, reports this everywhere, and is writable again after a
+// Goal: a full key space rejects only what would make it grow, reports this everywhere, and is writable again after a
 // compaction and a disarm, without a defragmentation. Method: a member with a small quota, filled by overwriting one
-// key; upstream etcd's responses for the refusals, its own program for the alarm.
+// key; upstream etcd's responses for the rejections, its own program for the alarm.
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
@@ -48,7 +48,7 @@ async function health(): Promise<string> {
   return (await fetch(`http://${server!.endpoint}/health`)).text();
 }
 
-test("a full key space refuses growth, and a compaction frees space", async () => {
+test("a full key space rejects growth, and a compaction frees space", async () => {
   const puts = Math.ceil(quotaBytes / value.length) + 2;
   const responses: Answer[] = [];
   for (let n = 0; n < puts; n++) responses.push(await put());
@@ -76,6 +76,6 @@ test("a full key space refuses growth, and a compaction frees space", async () =
     alarm: AlarmType.NOSPACE,
   });
   assert.ok("message" in (await client.call(Alarm, disarm)));
-  assert.ok("message" in (await put()), "there is room again");
+  assert.ok("message" in (await put()), "writes succeed again");
   assert.match(await health(), /"health":"true"/);
 });

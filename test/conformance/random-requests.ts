@@ -1,5 +1,5 @@
 // Random requests for few keys, so that they interact. Revisions are relative to that of the servers when the request
-// is sent: an arbitrary returns a function of the world, not a message.
+// is sent: an arbitrary returns a function of the servers' state, not a message.
 import { fc } from "../../src/platform/base/testing/fast-check.ts";
 import { etcdserverpb } from "../../src/wire/protobuf/index.ts";
 
@@ -16,7 +16,7 @@ const bytes = (latin1: string) => Buffer.from(latin1, "latin1");
 /** Few enough for Go's sort to keep the order of equal elements, as insertion sort does (up to 12 elements). */
 const keys = ["a", "aa", "ab", "a\0", "b", "b\xff", "\0", "\xff", "\xff\xff", "c"].map(bytes);
 
-/** Most requests name a key; some do not, and are refused. */
+/** Most requests name a key; some do not, and are rejected. */
 const key = fc.oneof(
   { weight: 60, arbitrary: fc.constantFrom(...keys) },
   { weight: 1, arbitrary: fc.constant(Buffer.alloc(0)) },
@@ -97,7 +97,7 @@ export const put: fc.Arbitrary<Build<etcdserverpb.PutRequest>> = fc
     prevKv: fc.boolean(),
     ignoreValue: rarely,
     ignoreLease: rarely,
-    // With a value or a lease these are refused; one case in three is enough.
+    // With a value or a lease these are rejected; one case in three is enough.
     obeys: fc.nat(2).map((n) => n > 0),
   })
   .map(({ obeys, ...fields }) => {
@@ -211,7 +211,7 @@ const leaseId = fc.oneof(
   { weight: 1, arbitrary: fc.constant(99n) },
 );
 
-/** Long enough not to expire during a sequence; and one that is refused. */
+/** Long enough not to expire during a sequence; and one that is rejected. */
 export const leaseGrant = fc
   .record({ id: leaseId, ttl: fc.constantFrom(100n, 1_000n, 9_000_000_000n, 9_000_000_001n) })
   .map((fields): Build<etcdserverpb.LeaseGrantRequest> => {

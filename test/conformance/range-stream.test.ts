@@ -49,8 +49,8 @@ const asked: Readonly<Record<string, Partial<etcdserverpb.RangeRequest>>> = {
   "no key": {},
   descending: { ...list, sortOrder: SortOrder.DESCEND },
   "by revision": { ...list, sortOrder: SortOrder.ASCEND, sortTarget: SortTarget.MOD },
-  "new pairs": { ...list, minModRevision: 5n },
-  "a revision to come": { ...list, revision: 1n << 40n },
+  "recently modified keys": { ...list, minModRevision: 5n },
+  "a future revision": { ...list, revision: 1n << 40n },
 };
 
 /** Short, so that differences are readable. */
@@ -82,7 +82,7 @@ async function said(client: EtcdClient): Promise<Record<string, unknown>> {
   return responses;
 }
 
-test("a streamed range is the response of Range in parts, and refused alike", async (t) => {
+test("a streamed range is the response of Range in parts, and is rejected in the same cases", async (t) => {
   const client = await startFilled(t, "ours");
   const ours = await said(client);
   assert.deepEqual(ours.descending, { code: 12, details: "RangeStream does not support custom sort orders" });

@@ -133,7 +133,7 @@ export class WatchPair {
     // See the known differences. Transcripts are of 3.7, whichever version is installed.
     const isRecent = this.#lockstep.transcript !== undefined || upstreamMinor() > 4;
     if (this.#hasCompactedWatcher && isRecent) return;
-    // Servers answer once the first revision of every watcher is there. Each round writes one.
+    // Servers respond once the start revision of every watcher exists. Each round writes one.
     const starts = this.#watchers.map(({ request }) => Number(request.startRevision));
     do await this.settle();
     while (this.#lockstep.deps.revision < Math.max(...starts));

@@ -30,7 +30,7 @@ test("examples", { concurrency: sessionsAtOnce }, async (t) => {
   const launchers = new Map<string, Launcher>();
   const builds = languages.map((language) => {
     const { name } = language;
-    return t.test(`${name}: programs say what they need`, async (t) => {
+    return t.test(`${name}: programs report missing configuration`, async (t) => {
       const launcher = await prepare(t, language, join(scratch, name));
       if (launcher === undefined) return;
       launchers.set(name, launcher);

@@ -26,7 +26,7 @@ async function run(...[program, ...args]: string[]): Promise<string> {
   const options = { timeoutMs: buildWithinMs, env: { MAVEN_OPTS: quickJava.join(" ") } };
   const { exit, stdout, stderr } = await runCommand(program!, args, options);
   if (exit === 0) return stdout;
-  throw new Error(`${program} ${args.join(" ")} ended with ${exit}:\n${stdout}${stderr}`);
+  throw new Error(`${program} ${args.join(" ")} exited with ${exit}:\n${stdout}${stderr}`);
 }
 
 const go: Language = {
@@ -85,7 +85,7 @@ export async function prepare(
   for (const [program, ...args] of needs) {
     const { exit } = await runCommand(program!, args, { timeoutMs: buildWithinMs });
     if (exit === 0) continue;
-    skipOutsideCi(t, `${name} is missing: ${program} ${args.join(" ")} ended with ${exit}`);
+    skipOutsideCi(t, `${name} is missing: ${program} ${args.join(" ")} exited with ${exit}`);
     return undefined;
   }
   return build(scratch);

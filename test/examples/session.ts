@@ -1,4 +1,4 @@
-// Runs the session of a page: with a member of its own, and with a line for each program that can be cut.
+// Runs the session of a page: with its own member, and a proxy for each program so that its connections can be cut.
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { CuttingProxy } from "../../src/client/core/testing/cutting-proxy.ts";
@@ -10,7 +10,7 @@ import type { Step } from "./transcript.ts";
 /** Leases take 10 s to expire, and pings 15 s to find a dead connection. The rest is for busy machines. */
 const lineWithinMs = 90_000;
 
-/** After SIGTERM, the JVM always ends with 143. SIGKILL is in the pages. */
+/** After SIGTERM, the JVM always exits with 143. SIGKILL is in the pages. */
 const gracefulExits: ReadonlySet<number | string> = new Set([0, 143, "SIGKILL"]);
 
 /** The command that runs an example program in one language. */
@@ -49,13 +49,13 @@ export class Session {
     for (const { action, lines } of steps) {
       await this.#act(action);
       for (const line of lines) await this.#expect(line, action);
-      // All are asked, so that all forget their repeated lines.
+      // Every job is checked, so that each discards its repeated lines.
       const [talkative] = this.#jobs.filter((job) => job.hasMoreThanShown());
       assert.ok(!talkative, `after ${action}, the page does not have:\n${talkative?.report}`);
     }
     for (const { job } of this.#background) {
       const exit = await job.exited;
-      assert.ok(gracefulExits.has(exit), `a program ended with ${exit}:\n${job.report}`);
+      assert.ok(gracefulExits.has(exit), `a program exited with ${exit}:\n${job.report}`);
     }
   }
 
@@ -90,7 +90,7 @@ export class Session {
       assert.equal(await job.exited, 0, job.report);
       return;
     }
-    assert.equal(args.pop(), "&", `${command}: want etcdctl, kill, or a program in the background`);
+    assert.equal(args.pop(), "&", `${command}: expected etcdctl, kill, or a program in the background`);
     const line = await CuttingProxy.start(this.#t, this.member.endpoint);
     const launcher = this.#launchers[this.#background.length % this.#launchers.length]!;
     const job = this.#spawn(launcher(program!, args), { ETCD_ENDPOINTS: line.endpoint });

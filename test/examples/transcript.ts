@@ -1,5 +1,5 @@
 // The pages in `examples/` show a shell session each. These sessions are the tests: their commands are run, and their
-// lines must come.
+// output must appear.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 

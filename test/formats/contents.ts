@@ -4,7 +4,7 @@ import { runCommand } from "../support/command.ts";
 import { ownCommand } from "../support/own-command.ts";
 import type { TestServer } from "../support/server.ts";
 
-/** How the member ended. */
+/** How the member was shut down. */
 export const endings = ["stopped", "killed"] as const;
 
 /** Commands, and what they printed. */

@@ -1,4 +1,4 @@
-// What a release has stored opens whole in every later one. record.ts adds a format.
+// Every later release reads all data that a release has stored. record.ts adds a format.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
@@ -12,7 +12,7 @@ const testdata = join(import.meta.dirname, "testdata");
 
 for (const archive of readdirSync(testdata)) {
   for (const ending of endings) {
-    test(`${archive}: a ${ending} member has all its data, and keeps new ones`, async (t) => {
+    test(`${archive}: a ${ending} member has all its data, and persists new writes`, async (t) => {
       const directory = await temporaryDirectory(t);
       execFileSync("tar", ["--extract", "--no-same-owner", "--file", join(testdata, archive)], { cwd: directory });
       const recorded: Contents = JSON.parse(readFileSync(join(directory, `${ending}.json`), "utf8"));

@@ -1,6 +1,6 @@
 // `APPLIANCE_TEST_BUILD=<dist of a release> node test/formats/record.ts <format>` writes
-// testdata/format-<format>.tar.gz: data directories of that release, and what it said was in them. Format 1 is that of
-// 0.1.0. Format 2 adds the saved key index and users.
+// testdata/format-<format>.tar.gz: data directories of that release, and the contents that it reported. Format 1 is
+// that of 0.1.0. Format 2 adds the saved key index and users.
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -18,7 +18,7 @@ function check(args: readonly string[], env: Readonly<Record<string, string>> = 
 const anyPort = ["--listen-peer-urls=http://127.0.0.1:0", "--listen-client-urls=http://127.0.0.1:0"];
 const advertised = "--advertise-client-urls=http://localhost:2379";
 
-test("settings that are good exit with 0, and leave nothing behind", async (t) => {
+test("valid settings exit with 0, and leave nothing behind", async (t) => {
   const path = await temporaryDirectory(t);
   const args = ["--check-config", ...anyPort, advertised, "--data-dir", join(path, "data")];
   const { exitCode, text, complaint } = check(args);
@@ -28,7 +28,7 @@ test("settings that are good exit with 0, and leave nothing behind", async (t) =
   assert.deepEqual(readdirSync(path), []);
 });
 
-test("every mistake is told with its place, also for scripts", async (t) => {
+test("every error is reported with its source, also as JSON", async (t) => {
   const path = await temporaryDirectory(t);
   const file = join(path, "etcd.conf");
   writeFileSync(file, "ETCD_NAME=a\nETCD_HEARTBEAT_INTERVAL=often\nETCD_MAX_WALS=-1\n");
@@ -51,7 +51,7 @@ test("every mistake is told with its place, also for scripts", async (t) => {
   assert.match(fromVariable.text, /from environment ETCD_ELECTION_TIMEOUT/);
 });
 
-test("the settings of a running member are not held against it", async (t) => {
+test("a running member's own address and data directory are not reported as in use", async (t) => {
   const server = await TestServer.start("ours");
   t.after(() => server.stop());
   const args = [`--listen-client-urls=http://${server.endpoint}`, advertised];

@@ -117,7 +117,7 @@ describe("root in the directories of another user", { skip: needsRoot }, () => {
     assert.match(await restore(), /so they stay/);
     assert.match(await restore("--token=second"), /The data before are kept/);
     assert.deepEqual([ownersIn(data), ownersIn(wal)], [[otherUid], [otherUid]]);
-    assert.equal(readdirSync(join(wal, "..")).length, 2, "the WAL, and the one before");
+    assert.equal(readdirSync(join(wal, "..")).length, 2, "the new WAL and the previous one");
     assert.deepEqual(readdirSync(etc), []);
 
     const latest = tree.link("data/latest.db", snapshot);
@@ -146,7 +146,7 @@ describe("root in the directories of another user", { skip: needsRoot }, () => {
     assert.deepEqual([readdirSync(etc), ownersIn(etc)], [[], [0]]);
   });
 
-  test("own-data and handOver give away etcd's files, and nothing behind a link", async (t) => {
+  test("own-data and handOver change the owner of etcd's files, and nothing behind a link", async (t) => {
     const ownData = async (path: string): Promise<void> => {
       const script = join(import.meta.dirname, "../../packaging/own-data");
       const env = { PATH: "/usr/bin:/bin", ETCD_DATA_DIR: path };

@@ -1,4 +1,4 @@
-// Every kind of call of the client library, at both servers.
+// Every kind of call of the client library, against both servers.
 // @mixed-versions
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -36,7 +36,7 @@ async function usePairs(client: Client): Promise<void> {
   await client.put(binary, binary);
   const read = await client.get(binary);
   assert.deepEqual(Buffer.from(read!.valueBytes), Buffer.from(binary));
-  assert.throws(() => read?.value, /not UTF-8 text: read valueBytes/);
+  assert.throws(() => read?.value, /not valid UTF-8; use valueBytes/);
   const { deleted, previous } = await client.delete({ prefix: "a" }, { withPrevious: true });
   assert.deepEqual([deleted, previous[0]?.value], [1, "2"]);
 }
@@ -49,12 +49,12 @@ async function readRanges(client: Client): Promise<void> {
   const seen: string[] = [];
   const revision = await all.revision();
   for await (const pair of all) {
-    // Later parts are of the revision of the first one.
+    // Later pages are read at the revision of the first one.
     if (seen.length === 0) await client.delete("range/149");
     seen.push(pair.key);
   }
   assert.deepEqual(seen, names);
-  await assert.rejects(all.toArray(), /taken before/);
+  await assert.rejects(all.toArray(), /already iterated/);
   const past = await client.getAll({ prefix: "range/" }, { revision, keysOnly: true }).toArray();
   assert.deepEqual([past.length, past[0]?.value], [150, ""]);
   assert.equal(await client.count({ prefix: "range/" }), 149);
@@ -150,9 +150,7 @@ async function elect(client: Client): Promise<void> {
   await assert.rejects(first.proclaim("late"), { code: "OWNERSHIP_LOST" });
 }
 
-/**
- * With the pairs before, the second transaction is larger than one answer of the server, which sends it in fragments.
- */
+/** With previous key-values, the second transaction exceeds one response, so the server sends it in fragments. */
 async function seeTransactions(client: Client): Promise<void> {
   const keys = ["a", "b", "c", "d"].map((name) => `large/${name}`);
   const watch = client.watch({ prefix: "large/" }, { withPrevious: true });
@@ -209,13 +207,13 @@ async function administer(client: Client): Promise<void> {
 }
 
 for (const kind of ["upstream", "ours"] as const) {
-  test(`all calls at the server "${kind}"`, async (t) => {
+  test(`all calls against the server "${kind}"`, async (t) => {
     const client = await startClient(t, kind);
     if (client === undefined) return;
-    await t.test("pairs", () => usePairs(client));
-    await t.test("ranges are read in parts at one revision", () => readRanges(client));
+    await t.test("key-values", () => usePairs(client));
+    await t.test("ranges are read in pages at one revision", () => readRanges(client));
     await t.test("transactions", () => makeTransactions(client));
-    await t.test("a watch tells where a transaction ends", () => seeTransactions(client));
+    await t.test("a watch reports where a transaction ends", () => seeTransactions(client));
     await t.test("leases", () => holdLeases(client));
     await t.test("locks", () => takeTurns(client));
     await t.test("elections", () => elect(client));
@@ -223,7 +221,7 @@ for (const kind of ["upstream", "ours"] as const) {
   });
 }
 
-test("errors tell whether to try again, and signals end calls with their reason", async () => {
+test("errors report whether to retry, and signals abort calls with their reason", async () => {
   // Nobody listens there: the address was free and is this process's own.
   const client = new Client({ endpoints: await freeAddress(), timeoutMs: 200 });
   await assert.rejects(client.put("a", ""), (error) => {
@@ -239,16 +237,16 @@ test("errors tell whether to try again, and signals end calls with their reason"
   await assert.rejects(client.get("a"), { code: "CLOSED" });
 });
 
-test("bad input is refused before anything is sent", async () => {
+test("bad input is rejected before anything is sent", async () => {
   const client = new Client({ endpoints: await freeAddress() });
   const wrong = { prefix: undefined } as unknown as { prefix: string };
   await assert.rejects(client.delete(wrong), /Cannot use undefined as prefix/);
-  await assert.rejects(client.delete({} as typeof wrong), /Cannot tell which keys are meant/);
-  assert.throws(() => client.getAll("a" as unknown as typeof wrong), /want { prefix } or/);
+  await assert.rejects(client.delete({} as typeof wrong), /Invalid key range; expected a key/);
+  assert.throws(() => client.getAll("a" as unknown as typeof wrong), /expected { prefix } or/);
   await assert.rejects(client.put("a", 5 as unknown as string), /Cannot use number as value/);
   await assert.rejects(client.put("a", "", { lease: "x" }), /Cannot use "x" as a lease/);
-  await assert.rejects(client.lease({ ttlSeconds: 0.5 }), /want whole seconds/);
-  await assert.rejects(client.lock(""), /Cannot lock "": want a name/);
+  await assert.rejects(client.lease({ ttlSeconds: 0.5 }), /expected a whole number of seconds/);
+  await assert.rejects(client.lock(""), /Invalid lock name ""; expected a non-empty string/);
   assert.throws(() => new Client({ endpoints: [] }), /no endpoint/);
   await client.close();
 });

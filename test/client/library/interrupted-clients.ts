@@ -26,7 +26,7 @@ export function connect(t: TestContext, endpoint: string): Client {
   return client;
 }
 
-/** Accepts connections and never answers. */
+/** Accepts connections and never responds. */
 export async function startSilentServer(t: TestContext): Promise<string> {
   const server = createServer((socket) => socket.on("error", () => {}).unref());
   server.listen(0, "127.0.0.1").unref();
@@ -35,7 +35,7 @@ export async function startSilentServer(t: TestContext): Promise<string> {
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-/** As if a cable was cut: open connections hear nothing more, and new ones do not either. */
+/** As if a cable was cut: neither open connections nor new ones receive anything. */
 export async function cutOff(t: TestContext, proxy: CuttingProxy): Promise<void> {
   proxy.target = await startSilentServer(t);
   proxy.stall();

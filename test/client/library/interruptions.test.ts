@@ -1,5 +1,5 @@
 // What users of other clients complain about: watches that fall silent after the connection broke (microsoft/etcd3
-// issues 31, 72 and 78), and leases that are lost without a word, or told much later (issues 13, 57 and 110).
+// issues 31, 72 and 78), and leases that are lost silently, or reported much later (issues 13, 57 and 110).
 // @mixed-versions
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
@@ -11,7 +11,7 @@ import { connect, patient, placeFor, shown, startSilentServer, take } from "./in
 for (const kind of ["upstream", "ours"] as const) {
   const isMissing = (t: TestContext) => kind === "upstream" && requireUpstream(t, "etcd") === undefined;
 
-  test(`a watch goes on after its server was killed, at the server "${kind}"`, async (t) => {
+  test(`a watch resumes after its server was killed, against the server "${kind}"`, async (t) => {
     if (isMissing(t)) return;
     const { member, direct } = await placeFor(t, kind);
     const watch = direct.watch({ prefix: "k/" });
@@ -28,7 +28,7 @@ for (const kind of ["upstream", "ours"] as const) {
     }
   });
 
-  test(`a watch tells what a compaction has hidden from it, at the server "${kind}"`, async (t) => {
+  test(`a watch reports a compaction that hid events from it, against the server "${kind}"`, async (t) => {
     if (isMissing(t)) return;
     const { member, direct } = await placeFor(t, kind);
     const proxy = await CuttingProxy.start(t, member.endpoint);

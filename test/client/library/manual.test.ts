@@ -20,7 +20,7 @@ interface Program {
   readonly printed: readonly string[];
 }
 
-/** All examples as one program. The names of one do not bother the others, except those of the first. */
+/** All examples as one program. Each has its own scope, except the first, whose names are shared. */
 function programOf(page: string): Program {
   const examples = [...page.matchAll(/^```ts\n(.*?)^```$/gms)].map(([, code]) => code!);
   const imports = examples.flatMap((example) => example.match(/^import .*$/gm) ?? []);

@@ -17,7 +17,7 @@ export class RestartingMember {
     this.#process = new EtcdProcess(command);
   }
 
-  /** It may not serve yet: clients wait for it. It ends with the test. */
+  /** It may not serve yet: clients wait for it. It is killed when the test ends. */
   static async start(t: TestContext, kind: ServerKind): Promise<RestartingMember> {
     const dataDir = await mkdtemp(join(fastDataParent, "etcd-library-"));
     const own = { client: await freeAddress(), peer: await freeAddress() };

@@ -7,11 +7,11 @@ import { requireUpstream } from "../../support/upstream.ts";
 import { connect, cutOff, placeFor, shown, take } from "./interrupted-clients.ts";
 
 for (const kind of ["upstream", "ours"] as const) {
-  test(`connections that fall silent, at the server "${kind}"`, { concurrency: true }, async (t) => {
+  test(`connections that fall silent, against the server "${kind}"`, { concurrency: true }, async (t) => {
     if (kind === "upstream" && requireUpstream(t, "etcd") === undefined) return;
     const { member, direct } = await placeFor(t, kind);
     await Promise.all([
-      t.test("a watch notices it and goes on", async (t) => {
+      t.test("a watch notices it and resumes", async (t) => {
         const proxy = await CuttingProxy.start(t, member.endpoint);
         const watch = connect(t, proxy.endpoint).watch("silent");
         await watch.ready();
@@ -19,7 +19,7 @@ for (const kind of ["upstream", "ours"] as const) {
         await direct.put("silent", "1");
         assert.deepEqual((await take(watch, 1)).map(shown), ["put silent 1"]);
       }),
-      t.test("a lease is kept over another connection, and watches go with it", async (t) => {
+      t.test("a lease is kept alive over a new connection, and watches move to it", async (t) => {
         const proxy = await CuttingProxy.start(t, member.endpoint);
         const client = connect(t, proxy.endpoint);
         const lease = await client.lease({ ttlSeconds: 12 });

@@ -1,5 +1,5 @@
-// Goal: a crowd of clients that gave up on their logins does not keep out those who come after them. Each checked
-// password of the v3 API leaves an entry in the log, which tells how many were checked.
+// Goal: many abandoned logins do not block later clients. Each checked
+// password of the v3 API leaves an entry in the log, which shows how many were checked.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
@@ -10,7 +10,7 @@ const { Authenticate } = services["etcdserverpb.Auth"];
 const { Status } = services["etcdserverpb.Maintenance"];
 const crowd = 500;
 
-test("the passwords of clients that have given up are not checked", async (t) => {
+test("the passwords of clients that have timed out are not checked", async (t) => {
   const server = await TestServer.start("ours", ["--bcrypt-cost", "8"]);
   t.after(() => server.stop());
   const { client, as } = await startUsers(server.endpoint, {});

@@ -76,7 +76,7 @@ test("a revision belongs to the request that created it, even if its client left
   abandoned.end(framed(PutRequest.encode(PutRequest.create({ key }))), () => abandoned.close(constants.NGHTTP2_CANCEL));
   await reached(2);
 
-  // Bob holds a lock (3). Ann queues for it (4) and gives up (5).
+  // Bob holds a lock (3). Ann queues for it (4) and cancels (5).
   for (const id of [1n, 2n, 3n]) await bob.ask(LeaseGrant, LeaseGrantRequest.create({ id, ttl: 600n }));
   await bob.ask(Lock, v3lockpb.LockRequest.create({ name: key, lease: 1n }));
   const waiting = openGrpc(session, Lock.path, { token });

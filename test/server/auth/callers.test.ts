@@ -69,7 +69,7 @@ const forEverybody = new Set([
   "/grpc.health.v1.Health/Watch",
 ]);
 
-/** Upstream etcd ends it without a message, which clients take for the end of the election. */
+/** Upstream etcd ends it without a message, which clients interpret as the end of the election. */
 const silentWhenRefused = "/v3electionpb.Election/Observe";
 /** It waits for a leader for ever. */
 const waits = new Set([`${silentWhenRefused} some`, `${silentWhenRefused} root`]);
@@ -100,7 +100,7 @@ test("only a few requests need no user, and every caller gets the response of up
   t.after(() => {
     for (const { client } of Object.values(served)) client.close();
   });
-  // Releases before 2026 allow some of them, and 3.7 tells everybody whether authentication is enabled.
+  // Releases before 2026 allow some of them, and 3.7 reports to anyone whether authentication is enabled.
   const isComparable = upstreamMinor() >= 7;
   for (const method of methods) {
     for (const caller of ["nobody", "wrong", "plain", "some", "root"]) {

@@ -1,4 +1,4 @@
-// Goal: with --client-cert-auth the common name of a client's certificate is its user, as in upstream etcd. Method: the
+// Goal: with --client-cert-auth the CN of a client's certificate is its user, as in upstream etcd. Method: the
 // same commands with several certificates on both servers; the output must be equal.
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -29,7 +29,7 @@ const commands: readonly (readonly [name: string, command: string])[] = [
   ["stranger", "get a"],
 ];
 
-test("a certificate's common name is the user, as in upstream etcd", async (t) => {
+test("a certificate's CN is the user, as in upstream etcd", async (t) => {
   if (requireUpstream(t, "etcd") === undefined || requireUpstream(t, "etcdctl") === undefined) return;
   const directory = await temporaryDirectory(t);
   const ca = new TestCa(directory);

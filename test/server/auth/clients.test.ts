@@ -57,7 +57,7 @@ test("upstream etcdctl, a Go client, unlocks with a new token when the first has
   const { endpoint } = await start(t);
   const ctl = (...args: readonly string[]) =>
     runCommand(upstreamEtcdctl, ["--endpoints", endpoint, "--user", "ann:ann", ...args], { env: { ETCDCTL_API: "3" } });
-  // The command that holds the lock ends the token.
+  // The command that holds the lock invalidates the token.
   const passwd = `echo ann | "$0" --endpoints ${endpoint} --user root:root user passwd ann --interactive=false`;
   const locked = await ctl("lock", "a", "--", "sh", "-c", passwd, upstreamEtcdctl);
   assert.deepEqual([locked.exit, locked.stdout], [0, "Password updated\n"], locked.stderr);

@@ -1,5 +1,5 @@
-// Goal: users may change a lease if they may write its keys, and see its keys if they may read them; so it is with
-// locks and elections, which are keys with leases. Method: as for permissions, each user sends requests about leases
+// Goal: users may change a lease if they may write its keys, and see its keys if they may read them; the same applies
+// to locks and elections, which are keys with leases. Method: as for permissions, each user sends requests about leases
 // with each set of keys, also to upstream etcd.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";

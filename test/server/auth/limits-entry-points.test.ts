@@ -43,7 +43,7 @@ test("limits hold for every kind of request", async (t) => {
   t.after(() => client.close());
   const [root, ann, cay] = [as("root"), as("ann"), as("cay")];
 
-  await t.test("a branch that does not run frees no room", async () => {
+  await t.test("a branch that does not run frees no quota", async () => {
     await ann.ask(Put, putOf("a/large", large));
     const request = TxnRequest.create({
       success: [RequestOp.create({ requestPut: putOf("a/more", large.subarray(100)) })],
@@ -52,7 +52,7 @@ test("limits hold for every kind of request", async (t) => {
     assert.match(await ann.try(Txn, request), /bytes below "a\/"/);
   });
 
-  await t.test("concurrent puts and locks see each other, and overwrites need no room", async () => {
+  await t.test("concurrent puts and locks see each other, and overwrites need no quota", async () => {
     const putAll = (keyOf: (n: number) => string) =>
       Promise.all(Array.from({ length: 200 }, (_, n) => ann.try(Put, putOf(keyOf(n)))));
     assert.equal(allowedIn(await putAll((n) => `b/${n % 5}`)), 200);

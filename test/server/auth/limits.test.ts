@@ -45,7 +45,7 @@ test("users have the limits in the file, also after it changes; an invalid file 
   const createRequest = WatchCreateRequest.create({ key: Buffer.from("a") });
   const rejectionOfWatch = async () => {
     const watch = await ann.exchange(Watch, WatchRequest.create({ createRequest }));
-    return watch.kind === "answered" ? watch.response.cancelReason : assert.fail("no answer");
+    return watch.kind === "answered" ? watch.response.cancelReason : assert.fail("no response");
   };
   let reason = "";
   while (reason === "") reason = await rejectionOfWatch();

@@ -91,19 +91,19 @@ const operations: Readonly<Record<string, Operation>> = {
     ...reads,
     ask: (user, span) => user.try(KV.Range, { ...range(span), countOnly: true }),
   },
-  "a range in parts": {
+  "a streamed range": {
     ...reads,
     sinceMinor: 7,
     ask: async ({ client, options }, span) => verdictOf(await client.collect(KV.RangeStream, range(span), options)),
   },
   "a watch": { ...reads, sinceMinor: 5, ask: watch },
   "a put": { ...writes, ask: (user, span) => user.try(KV.Put, put(span)) },
-  "a put that shows what was there": {
+  "a put with prev_kv": {
     ...readsAndWrites,
     ask: (user, span) => user.try(KV.Put, { ...put(span), prevKv: true }),
   },
   "a deletion": { ...writes, spans: asked, ask: (user, span) => user.try(KV.DeleteRange, deletion(span)) },
-  "a deletion that shows what was there": {
+  "a deletion with prev_kv": {
     ...readsAndWrites,
     spans: asked,
     ask: (user, span) => user.try(KV.DeleteRange, { ...deletion(span), prevKv: true }),
@@ -115,7 +115,7 @@ const operations: Readonly<Record<string, Operation>> = {
     ask: txn((span) => TxnRequest.create({ failure: [RequestOp.create({ requestRange: range(span) })] })),
   },
   "a put in a transaction": { ...writes, ask: txn((span) => inTxn({ requestPut: put(span) })) },
-  "a put in a transaction that shows what was there": {
+  "a put with prev_kv in a transaction": {
     ...readsAndWrites,
     sinceMinor: 5,
     ask: txn((span) => inTxn({ requestPut: { ...put(span), prevKv: true } })),

@@ -13,7 +13,7 @@ const { AuthenticateRequest, AuthUserChangePasswordRequest, StatusRequest } = et
 const { Authenticate, UserChangePassword } = services["etcdserverpb.Auth"];
 const { Status } = services["etcdserverpb.Maintenance"];
 
-/** Of all files below a directory. */
+/** The contents of all files below a directory. */
 async function textOf(dir: string): Promise<string> {
   const entries = await readdir(dir, { recursive: true, withFileTypes: true });
   const files = entries.filter((entry) => entry.isFile());

@@ -1,5 +1,5 @@
 // Goal: members find their cluster in every supported way, members of both kinds find the same one, and a member that
-// does not belong to it is refused. Method: processes, with an upstream etcd as the discovery service.
+// does not belong to it is rejected. Method: processes, with an upstream etcd as the discovery service.
 // @mixed-versions
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
@@ -59,7 +59,9 @@ async function membersMeet(t: TestContext, kinds: readonly MemberKind[], discove
   await put(members[0]!, "met", "yes");
   for (const member of members) {
     assert.equal(await get(member, "met"), "yes");
-    await eventually("all have told their names", async () => (await namesOf(member)).every((name) => name !== ""));
+    await eventually("all have published their names", async () =>
+      (await namesOf(member)).every((name) => name !== ""),
+    );
     assert.deepEqual(await namesOf(member), ["m1", "m2", "m3"]);
   }
 
@@ -81,7 +83,7 @@ async function meetAtUrl(t: TestContext): Promise<void> {
   assert.match(fifth.log, /the cluster is full; becoming a proxy/);
   assert.equal(await get(fifth, "met"), "yes");
   assert.deepEqual(await namesOf(fifth), ["m1", "m2", "m3"]);
-  // What it has become, it remains.
+  // It remains a proxy after a restart.
   await fifth.stop();
   fifth.start();
   await fifth.ready();
@@ -98,7 +100,7 @@ test("members meet at another etcd cluster", async (t) => {
   await membersMeet(t, ["ours", hasV2 ? "ours" : "upstream", "ours"], discovery);
 });
 
-test("a founder that is alone in its settings does not begin an empty cluster when it has lost its data", async (t) => {
+test("a founder with only itself in --initial-cluster does not start an empty cluster when it has lost its data", async (t) => {
   const founder = await create(t, "ours", "founder");
   const alone = ["--initial-cluster", founder.initialEntry, ...stableElections];
   founder.start(alone);
@@ -109,7 +111,7 @@ test("a founder that is alone in its settings does not begin an empty cluster wh
   const entries = `${founder.initialEntry},${second.initialEntry}`;
   second.start(["--initial-cluster", entries, "--initial-cluster-state", "existing"]);
   await second.ready();
-  await eventually("the founder has noted the other one", async () => existsSync(`${founder.dataDir}.peers`));
+  await eventually("the founder has recorded its peer", async () => existsSync(`${founder.dataDir}.peers`));
   await founder.kill();
   await rm(founder.dataDir, { recursive: true });
   founder.start(alone);
@@ -117,7 +119,7 @@ test("a founder that is alone in its settings does not begin an empty cluster wh
   assert.match(founder.log, /Cannot start a new cluster: member [0-9a-f]+ has already been boot/);
 });
 
-test("a member that lost its data does not return as if nothing had happened", async () => {
+test("a member that lost its data cannot restart or rejoin under its old identity", async () => {
   const options = { members: [{ kind: "ours" }, { kind: "ours" }, { kind: "ours" }] } as const;
   await Cluster.with(options, async (cluster) => {
     const [member] = await cluster.followers();

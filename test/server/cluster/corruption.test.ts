@@ -50,7 +50,7 @@ async function withCorruptMember(
     await writeFile(path, file);
     upstream.start();
     // Not until it is healthy: the leader may raise the alarm before that is visible.
-    await eventually("the corrupt member answers", () => upstream.get("/health"));
+    await eventually("the corrupt member responds", () => upstream.get("/health"));
     await work(cluster, upstream);
   });
 }

@@ -19,14 +19,17 @@ const { Auth, KV } = { Auth: services["etcdserverpb.Auth"], KV: services["etcdse
 
 const args = ["--snapshot-count", "20"];
 
-/** Members of 3.4 do not report the position of their store, so a member of the appliance is asked in the end. */
+/**
+ * Members of 3.4 do not report the position of their store, so a member of the appliance is eventually used as the
+ * source.
+ */
 const clusters: readonly (readonly MemberKind[])[] = [
   ["ours", "ours", "ours"],
   ["ours", "upstream", "ours"],
 ];
 
 for (const kinds of clusters) {
-  test(`a member without its store gets that of another one: ${kinds.join(", ")}`, async (t) => {
+  test(`a member without its backend rebuilds it from another member: ${kinds.join(", ")}`, async (t) => {
     if (kinds.includes("upstream") && requireUpstream(t, "etcd") === undefined) return;
     await Cluster.with({ members: kinds.map((kind) => ({ kind })), args }, async (cluster) => {
       const [spoiled, , third] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];
@@ -38,7 +41,7 @@ for (const kinds of clusters) {
       await put(third, ["while it was away", "written"]);
       const from = spoiled.logEnd;
       spoiled.start();
-      await spoiled.logShows(/the store is made anew/, from);
+      await spoiled.logShows(/rebuilt the backend from another member/, from);
       await spoiled.ready();
       await put(spoiled, ["afterwards", "written"]);
       await agreement(cluster.members);
@@ -47,7 +50,7 @@ for (const kinds of clusters) {
   });
 }
 
-test("a member without its store gets that of another one while users have to log in, over TLS", async (t) => {
+test("a member without its backend rebuilds it from another member with authentication enabled, over TLS", async (t) => {
   const ca = await TestCa.create(t);
   const hosts = [loopbackHost, "localhost"];
   const tls = { caFile: ca.caFile, ...(await ca.issue("member", { hosts })) };
@@ -67,7 +70,7 @@ test("a member without its store gets that of another one while users have to lo
     await root.ask(KV.Put, PutRequest.create({ key, value }));
     const from = spoiled.logEnd;
     spoiled.start();
-    await spoiled.logShows(/the store is made anew/, from);
+    await spoiled.logShows(/rebuilt the backend from another member/, from);
     await spoiled.ready();
     const rootThere = await logIn(spoiled.client, "root");
     const { kvs } = await rootThere.ask(KV.Range, RangeRequest.create({ key }));

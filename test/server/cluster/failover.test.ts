@@ -49,7 +49,7 @@ async function loseLeaders(t: TestContext, kinds: readonly MemberKind[]): Promis
 const clusters = byTier<readonly (readonly MemberKind[])[]>({
   gate: [["upstream", "ours", "ours"]],
   full: [
-    // Upstream members alone test the test.
+    // A cluster of only upstream members validates the test itself.
     ["upstream", "upstream", "upstream"],
     ["upstream", "upstream", "ours"],
     ["upstream", "ours", "ours"],

@@ -45,7 +45,7 @@ class Tour {
   }
 
   /**
-   * An upstream learner refuses a stream as soon as it is opened. A client that has not sent its request by then prints
+   * An upstream learner rejects a stream as soon as it is opened. A client that has not sent its request by then prints
    * EOF, and must repeat it.
    */
   async #run(command: string, endpoints: readonly ClusterMember[]) {
@@ -119,7 +119,7 @@ async function changeAnnounced(
     first,
   }: { readonly cluster: Cluster; readonly leader: ClusterMember; readonly first: ClusterMember },
 ): Promise<void> {
-  // Always the same member is asked, as another one may not know yet what this one has done.
+  // Always the same member is used, as another one may not know yet what this one has done.
   const ask = (command: string) => cluster.etcdctl(command.split(" "), [first.endpoint]);
   // Voters count as connected after five seconds.
   await eventually("a member can be added", async () => {
@@ -142,7 +142,7 @@ async function changeAnnounced(
   await tour.step(`move-leader ${id}`, ...cluster.members);
   await tour.step(`member remove ${id}`, first);
   await tour.step(`member remove ${id}`, first);
-  // Other upstream members do not understand this refusal of the leader, and repeat the request.
+  // Other upstream members do not understand this error from the leader, and repeat the request.
   await tour.step(`member promote ${id}`, leader);
   await ask(`member add voter --peer-urls ${nowhere(3)}`);
   const voter = await unstartedId(cluster, first);

@@ -182,7 +182,7 @@ export async function awayUntilSnapshot(cluster: Cluster, away: ClusterMember): 
   assert.ok((await snapshotsReceived(away)) > 0, `${away.name} came back without a snapshot`);
   if (away.kind === "ours") {
     const format = leader.kind === "ours" ? "files" : "bolt";
-    await away.logShows(new RegExp(`"made a store of the leader's snapshot".*"${format}"`), awayFrom);
+    await away.logShows(new RegExp(`"created a backend from the leader's snapshot".*"${format}"`), awayFrom);
   }
   await agreement(cluster.members);
   // A member that returned this way is a normal member.

@@ -17,12 +17,12 @@ const { PutRequest, RangeRequest } = etcdserverpb;
 const { Put, Range } = services["etcdserverpb.KV"];
 
 const unavailable = 14;
-/** The load's clients write below "load/": this key is never written, as the writes to it are refused. */
+/** The load's clients write below "load/": this key is never written, as the writes to it are rejected. */
 const rejectedKey = Buffer.from("refused");
 const lostShare = 0.1;
 /**
- * What a member could not even propose, or ask its peers, is refused with the code of its context: 2 in 3.4, 4 in later
- * versions.
+ * A request that a member could not even propose or forward to its peers fails with the code of its context: 2 in 3.4,
+ * 4 in later versions.
  */
 const rejection = /^([24] context deadline exceeded$|14 etcdserver: request timed out)/;
 /** The member's number in the network. */
@@ -34,7 +34,7 @@ function textOf(outcome: CallOutcome<unknown>): string {
   return outcome.kind === "answered" ? "answered" : `${outcome.error.code} ${outcome.error.details}`;
 }
 
-/** A member without a quorum refuses requests that need one, and serves its own data. */
+/** A member without a quorum rejects requests that need one, and serves its own data. */
 async function knowsItsPlace(member: ClusterMember): Promise<void> {
   await eventually(`${member.name} has no leader`, async () => {
     return (await statusOf(member)).leader === 0n;
@@ -81,7 +81,7 @@ async function isolateFollower(deps: Deps): Promise<void> {
   await isolate(deps, (await deps.cluster.followers())[0]!);
 }
 
-/** Nobody hears the leader, but it hears everybody. */
+/** The leader's outgoing packets are dropped; its incoming packets arrive. */
 async function muteLeader(deps: Deps): Promise<void> {
   const { network, cluster, load } = deps;
   const leader = await cluster.leader();
@@ -96,7 +96,7 @@ async function muteLeader(deps: Deps): Promise<void> {
   await load.goesOn();
 }
 
-/** A follower hears the leader, but not vice versa; then the other way round. */
+/** Drops packets from a follower to the leader, then those in the other direction. */
 async function halfDeafFollower(deps: Deps): Promise<void> {
   const { network, cluster, load } = deps;
   for (const direction of ["to the leader", "from the leader"] as const) {

@@ -30,7 +30,7 @@ async function stateOf(cluster: Cluster) {
   };
 }
 
-/** Remains of a refused snapshot would also be here. */
+/** Remains of a rejected snapshot would also be here. */
 async function snapshotFiles({ dataDir }: ClusterMember): Promise<string[]> {
   const inSnap = await readdir(join(dataDir, "member", "snap"));
   const inStore = await readdir(join(dataDir, "member", "store"));
@@ -66,7 +66,7 @@ function ask(
   return new Promise((resolve) => {
     const request = httpRequest(`${target.peerUrl}${path}`, {
       method: "POST",
-      // A connection that was closed by a refusal must not be reused.
+      // A connection that was closed after a rejection must not be reused.
       agent: false,
       headers: {
         "X-Server-From": "1",
@@ -145,12 +145,16 @@ async function attacksWithFiles(target: ClusterMember, leader: ClusterMember): P
   return [
     attack("files of an unknown kind", whole, /unknown X-Etcd-Appliance-Snapshot/, "leveldb-files/3"),
     { ...cut, request: { ...cut.request, missingBytes: half } },
-    attack("files without their end", whole.subarray(0, -9), /cut off/),
-    attack("files with more behind their end", Buffer.concat([whole, whole]), /behind their end/),
-    attack("a file with another sum", garbled, /the sum of 000005.ldb is wrong/),
-    attack("a file for another directory", escaping, /it is none of a database's/),
-    attack("a file with a pointer's name", await filesBody({ PREPARED: Buffer.from("1\n") }), /none of/),
-    attack("files that are no database", whole, /Cannot open the database at .*(manifest|Corruption)/i),
+    attack("truncated files", whole.subarray(0, -9), /the body is truncated/),
+    attack("files with data after the end frame", Buffer.concat([whole, whole]), /unexpected data after the end frame/),
+    attack("a file with a wrong checksum", garbled, /checksum mismatch in 000005.ldb/),
+    attack("a file for another directory", escaping, /not a database file name/),
+    attack(
+      "a file with a pointer's name",
+      await filesBody({ PREPARED: Buffer.from("1\n") }),
+      /not a database file name/,
+    ),
+    attack("files that are not a database", whole, /Cannot open the database at .*(manifest|Corruption)/i),
     attack("no files at all", await filesBody({}), /Cannot open the database at/),
   ];
 }
@@ -172,7 +176,7 @@ function attacksOn(target: ClusterMember, leader: ClusterMember): readonly Attac
     {
       name: "a message of another cluster",
       request: { path: "/raft", headers: { "X-Etcd-Cluster-ID": "dead" }, body: misled },
-      log: /"refused a request of another member".*cluster ID mismatch/,
+      log: /"rejected a request from another member".*cluster ID mismatch/,
     },
     {
       name: "an invalid message",
@@ -185,9 +189,9 @@ function attacksOn(target: ClusterMember, leader: ClusterMember): readonly Attac
       log: /"rejected Raft message to mismatch member"/,
     },
     {
-      name: "a message without an end",
+      name: "an oversized message",
       request: { path: "/raft", headers: { "Content-Length": String(hugeBytes) }, body: garbled },
-      log: /"failed to read Raft message".*the body is over/,
+      log: /"failed to read Raft message".*the body exceeds/,
     },
     {
       name: "a snapshot cut halfway",
@@ -209,14 +213,14 @@ function attacksOn(target: ClusterMember, leader: ClusterMember): readonly Attac
       log: /"failed to decode Raft message"/,
     },
     {
-      name: "a snapshot whose message has no end",
+      name: "a snapshot with an oversized message",
       request: { path: "/raft/snapshot", body: Buffer.concat([u64(hugeBytes), garbled]) },
       log: /"failed to decode Raft message".*/,
     },
   ];
 }
 
-const tooLarge = /Cannot take a number of 1099511627776 from a raft stream/;
+const tooLarge = /Invalid number 1099511627776 in a raft stream/;
 
 /** With the reader's message when it closes the stream. */
 const poisons: readonly (Poison & { readonly name: string; readonly log: RegExp })[] = [
@@ -227,13 +231,13 @@ const poisons: readonly (Poison & { readonly name: string; readonly log: RegExp 
     log: /Cannot read type 7 in a msgapp stream/,
   },
   {
-    name: "a message without an end",
+    name: "an oversized message",
     kind: "msgapp",
     bytes: Buffer.concat([Buffer.from([2]), u64(hugeBytes)]),
     log: tooLarge,
   },
   {
-    name: "entries without an end",
+    name: "too many entries",
     kind: "msgapp",
     bytes: Buffer.concat([Buffer.from([1]), u64(hugeBytes)]),
     log: tooLarge,
@@ -244,7 +248,7 @@ const poisons: readonly (Poison & { readonly name: string; readonly log: RegExp 
     bytes: Buffer.concat([u64(16), Buffer.alloc(16, 0xff)]),
     log: /"lost TCP streaming connection.*"stream-reader-type":"message".*(varint|decode|protobuf)/i,
   },
-  { name: "a message without an end", kind: "message", bytes: u64(hugeBytes), log: tooLarge },
+  { name: "an oversized message", kind: "message", bytes: u64(hugeBytes), log: tooLarge },
 ];
 
 test("nothing but traffic of healthy members changes anything through the peer port", async (t) => {
@@ -308,7 +312,7 @@ async function foreignMember(cluster: Cluster): Promise<void> {
       const initial = [foreigner, ...cluster.members].map((member) => member.initialEntry);
       foreigner.start(["--initial-cluster", initial.join(","), "--initial-cluster-token", "foreign"]);
       for (const [place, member] of cluster.members.entries()) {
-        await member.logShows(/"refused a request of another member".*cluster ID/, ends[place]!);
+        await member.logShows(/"rejected a request from another member".*cluster ID/, ends[place]!);
       }
     });
   } finally {

@@ -43,8 +43,8 @@ const {
 } = etcdserverpb;
 
 /**
- * The server's message, which 3.4 sends with the code UNKNOWN; or the client's own, for calls that upstream does not
- * answer.
+ * The server's message, which 3.4 sends with the code UNKNOWN; or the client's own, for calls that upstream never
+ * responds to.
  */
 const outOfTime = "deadline exceeded";
 

@@ -1,4 +1,4 @@
-// The container's entry program, outside a container: only what ends before it executes the server.
+// The container's entry program, outside a container: only cases that exit before it executes the server.
 import assert from "node:assert/strict";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";

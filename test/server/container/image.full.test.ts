@@ -93,7 +93,7 @@ const isHealthy = (container: Container, command: readonly string[]): Promise<tr
     { withinMs: 60_000, everyMs: 500 },
   );
 
-/** A folder that belongs to root, as Docker makes one for a volume. */
+/** A directory that belongs to root, as Docker makes one for a volume. */
 async function volume(name: string): Promise<string> {
   const directory = join(work, "volumes", name);
   await mkdir(directory, { recursive: true });
@@ -183,7 +183,7 @@ test("podman loads the image and runs the cluster of compose.yaml", async (t) =>
   assert.equal(await podman.run("inspect", "--format={{.State.ExitCode}}", "etcd1"), "0");
 });
 
-test("the command of upstream's tutorial works, with a folder of somebody else and upstream's data in it", async (t) => {
+test("the command of upstream's tutorial works, with another user's directory and upstream's data in it", async (t) => {
   if (!canRun(t) || requireUpstream(t, "etcd") === undefined) return;
   const start = machines(t, ["s1"]);
   const upstream = await startUpstreamEtcd(t);
@@ -234,7 +234,7 @@ test("the command of upstream's tutorial works, with a folder of somebody else a
   await etcdctl(member, "snapshot", "save", "/etcd-data/first.db");
   assert.equal(await member.stop(), 0);
 
-  // With a file that is not etcd's, the folder and that file keep their owners.
+  // With a file that is not etcd's, the directory and that file keep their owners.
   await chown(directory, 1000, 1000);
   const again = await start("s1", asTyped);
   await isHealthy(again, ["etcdctl", "endpoint", "health"]);
@@ -250,7 +250,7 @@ test("the command of upstream's tutorial works, with a folder of somebody else a
   assert.equal(await etcdctl(restored, "get", "greeting", "--print-value-only"), "from upstream");
 });
 
-test("the variables of Bitnami's image set a password, before anybody can come without one", async (t) => {
+test("the variables of Bitnami's image set a password, before any unauthenticated client is served", async (t) => {
   if (!canRun(t)) return;
   const names = composed.map(([name]) => name);
   const start = machines(t, names);

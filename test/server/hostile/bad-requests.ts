@@ -25,7 +25,7 @@ const deleteOp = (name: string, end = "") =>
     requestDeleteRange: DeleteRangeRequest.create({ key: Buffer.from(name), rangeEnd: Buffer.from(end) }),
   });
 const txnOp = (fields: Partial<etcdserverpb.TxnRequest>) => RequestOp.create({ requestTxn: TxnRequest.create(fields) });
-/** An enum's number without a name. */
+/** A number that the enum does not define. */
 const unnamed = 99 as 0;
 
 const emptyKeys: readonly RequestCase[] = [
@@ -143,8 +143,8 @@ const compares: readonly RequestCase[] = [
 ];
 
 const transactions: readonly RequestCase[] = [
-  ask("an operation that is none", Txn, { success: [RequestOp.create()] }),
-  ask("an operation that is none, in the branch not taken", Txn, { failure: [RequestOp.create()] }),
+  ask("an empty operation", Txn, { success: [RequestOp.create()] }),
+  ask("an empty operation, in the branch not taken", Txn, { failure: [RequestOp.create()] }),
   ask("129 operations", Txn, { success: Array.from({ length: 129 }, (_, n) => putOp(`too many ${n}`)) }),
   ask("129 comparisons", Txn, { compare: Array.from({ length: 129 }, () => Compare.create({ key })) }),
   ask("1 + 128 operations on two levels", Txn, {
@@ -162,7 +162,7 @@ const transactions: readonly RequestCase[] = [
   ask("a key put twice in the branch not taken", Txn, { failure: [putOp("twice"), putOp("twice")] }),
   ask("a key put and deleted", Txn, { success: [putOp("twice"), deleteOp("t", "u")] }),
   ask("a key put on two levels", Txn, { success: [putOp("twice"), txnOp({ success: [putOp("twice")] })] }),
-  ask("a put with an unknown lease behind a good one", Txn, {
+  ask("a put with an unknown lease after a valid one", Txn, {
     success: [putOp("not written"), putOp("nor this", { lease: 4711n })],
   }),
 ];
@@ -191,12 +191,12 @@ const others: readonly RequestCase[] = [
   ask("disarming what is not armed", Alarm, { action: 2, alarm: 1 }),
   ask("moving the leader to nobody", MoveLeader, { targetId: 1n }),
   ask("a member without URLs", MemberAdd, {}),
-  ask("a member whose URL is none", MemberAdd, { peerUrls: ["\u0000 not a url"] }),
+  ask("a member with an invalid URL", MemberAdd, { peerUrls: ["\u0000 not a url"] }),
   ask("a member whose URL has no port", MemberAdd, { peerUrls: ["http://127.0.0.1"] }),
-  ask("removal of a member that is not", MemberRemove, { id: 1n }),
-  ask("update of a member that is not", MemberUpdate, { id: 1n, peerUrls: ["http://127.0.0.1:1"] }),
+  ask("removal of an unknown member", MemberRemove, { id: 1n }),
+  ask("update of an unknown member", MemberUpdate, { id: 1n, peerUrls: ["http://127.0.0.1:1"] }),
   ask("update of a member to no URL", MemberUpdate, { id: 1n, peerUrls: ["x"] }),
-  ask("promotion of a member that is not", MemberPromote, { id: 1n }),
+  ask("promotion of an unknown member", MemberPromote, { id: 1n }),
 ];
 
 const binary: readonly RequestCase[] = [1, 2, 127, 128, 255, 4096, 65_537].flatMap((length) =>
@@ -215,7 +215,7 @@ const binary: readonly RequestCase[] = [1, 2, 127, 128, 255, 4096, 65_537].flatM
   }),
 );
 
-/** Upstream etcd 3.4.23 ignores some of these and crashes at others; later releases refuse them. */
+/** Upstream etcd 3.4.23 ignores some of these and crashes at others; later releases reject them. */
 export const unnamedNumbers: readonly RequestCase[] = [
   ask("alarm action without name", Alarm, { action: unnamed }),
   ask("sort order without name", Range, { key, rangeEnd: Buffer.from("z"), sortOrder: unnamed }),

@@ -63,8 +63,8 @@ export const badStreams: readonly StreamCase[] = [
   watch("a request that asks for nothing", [nothing, 0], [create({ key }), 1]),
   watch("unknown fields", [hex("a00605a206020102"), 0], [create({ key }), 1]),
   watch("a broken message", [hex("0a0561"), 1]),
-  watch("a broken message behind a good one", [create({ key }), 1], [hex("0801"), 1]),
-  renew("leases that are not", 0n, 4711n, -5n, -(2n ** 63n), 2n ** 63n - 1n),
+  watch("a broken message after a valid one", [create({ key }), 1], [hex("0801"), 1]),
+  renew("unknown leases", 0n, 4711n, -5n, -(2n ** 63n), 2n ** 63n - 1n),
   { what: "a broken renewal", method: LeaseKeepAlive, steps: [[hex("0880"), 1]] },
 ];
 

@@ -117,6 +117,6 @@ export const brokenMessages: Readonly<Record<string, readonly RequestCase[]>> = 
   "messages cut short": truncated,
   "fields of the wrong type": wrongTypes,
   "varints at and past their limits": varints,
-  "lengths that lie": lengths,
+  "wrong lengths": lengths,
   "unknown fields": unknownFields,
 };

@@ -24,7 +24,7 @@ export class Canary {
 
   /** The slowest response since the last call, and the number of rounds. */
   takeReport(): string {
-    const report = `${this.#rounds} rounds, the slowest answer after ${this.#worstMs.toFixed(0)} ms`;
+    const report = `${this.#rounds} rounds, the slowest response after ${this.#worstMs.toFixed(0)} ms`;
     this.#worstMs = 0;
     this.#rounds = 0;
     return report;
@@ -61,7 +61,7 @@ export class Canary {
     const startMs = performance.now();
     const got = await response;
     this.#worstMs = Math.max(this.#worstMs, performance.now() - startMs);
-    assert.ok("message" in got, `the canary is refused: ${JSON.stringify(got)}`);
+    assert.ok("message" in got, `the canary's request failed: ${JSON.stringify(got)}`);
     return got;
   }
 }

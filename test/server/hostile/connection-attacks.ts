@@ -96,7 +96,7 @@ class Target {
     return response.message.kvs;
   }
 
-  /** Resolves when there is a large response again, as those still pending for others were given up. */
+  /** Resolves when a large response is served again, which shows that those pending for other clients were dropped. */
   async isFree(): Promise<void> {
     const response = await eventually("responses to disconnected clients are released", async () => {
       const got = await this.client.call(Range, RangeRequest.create(allKeys));
@@ -161,7 +161,7 @@ const scenarios: Record<string, (target: Target, t: TestContext) => Promise<void
   "connections that break the rules are closed with the right error code": (target) =>
     expectGoAway(target, brokenFrames),
 
-  "header lists that are too large are refused, compressed or not, and the connection stays open": async (target) => {
+  "header lists that are too large are rejected, compressed or not, and the connection stays open": async (target) => {
     for (const [what, run] of Object.entries(largeHeaders)) {
       await target.repeat(async (attacker) => {
         run(attacker);

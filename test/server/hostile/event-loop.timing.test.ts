@@ -21,6 +21,6 @@ test("no large request blocks the event loop", async (t) => {
     await run(client);
     const heldMs = (await server.ask("worst hold")) as number;
     t.diagnostic(`${what}: ${heldMs.toFixed(1)} ms`);
-    assert.ok(heldMs < holdMsMax, `${what} held it ${heldMs} ms`);
+    assert.ok(heldMs < holdMsMax, `${what} blocked it for ${heldMs} ms`);
   }
 });

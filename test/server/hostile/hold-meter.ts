@@ -1,16 +1,16 @@
-// How long single turns of the event loop take: CPU time of the main thread. Time in which the machine ran something
+// The duration of single event loop iterations, as CPU time of the main thread. Time in which the machine ran something
 // else does not count, nor do V8's garbage collections, which depend on the size of the heap and not on what is done in
-// a turn.
+// an iteration.
 import { PerformanceObserver, performance } from "node:perf_hooks";
 
 /**
  * The goal is 10 ms. The largest requests take up to 31 ms, and the same work twice as long on a busy machine as on a
- * quiet one: processor time is stretched, too.
+ * quiet one: CPU time increases under load, too.
  */
 export const holdMsMax = 60;
 
 const microsecondsPerMs = 1000;
-/** Shorter turns are not looked at. */
+/** Shorter iterations are ignored. */
 const longMs = 5;
 
 interface Turn {
@@ -34,7 +34,7 @@ export class HoldMeter {
     this.#observer.observe({ entryTypes: ["gc"] });
   }
 
-  /** To be called once in each turn. */
+  /** To be called once in each iteration. */
   tick(): void {
     const now = { ms: performance.now(), cpuMs: threadCpuMs() };
     const cpuMs = now.cpuMs - this.#last.cpuMs;
@@ -42,7 +42,7 @@ export class HoldMeter {
     this.#last = now;
   }
 
-  /** The longest turn since the last call. */
+  /** The longest iteration since the last call. */
   takeWorstMs(): number {
     this.#pauses.push(...this.#observer.takeRecords());
     const worstMs = Math.max(0, ...this.#turns.map((turn) => this.#workMs(turn)));

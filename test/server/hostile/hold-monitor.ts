@@ -1,5 +1,5 @@
-// Loaded before the server (`node --import`): measures how long the event loop is blocked. Asked over the channel, it
-// returns the longest time since the last question, in milliseconds.
+// Loaded before the server (`node --import`): measures how long the event loop is blocked. For each IPC message, it
+// returns the longest time since the previous one, in milliseconds.
 import { HoldMeter } from "./hold-meter.ts";
 
 const tickMs = 1;

@@ -7,5 +7,5 @@ export const knownDifferences: Readonly<Record<string, string>> = {
     "A negative revision means the current one, as in Range; upstream etcd hashes no record at all.",
   "hash at revision -9223372036854775808":
     "A negative revision means the current one, as in Range; upstream etcd hashes no record at all.",
-  "a tag over 32 bits": "No writer makes such a tag; upstream etcd takes its low half for the tag.",
+  "a tag over 32 bits": "No writer makes such a tag; upstream etcd uses its low 32 bits as the tag.",
 };

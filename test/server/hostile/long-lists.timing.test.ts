@@ -7,7 +7,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { LongLists } from "../../../src/server/api/long-lists.ts";
 import { readLimits } from "../../../src/server/limits-file/watch-limits-file.ts";
 import type { Backend } from "../../../src/store/backend/index.ts";
-// Otherwise loaded on first use, and to strip its types would count as a hold. Builds have no types.
+// Otherwise loaded on first use, and type stripping would count as blocking the event loop. Builds have no types.
 import "../../../src/server/limits-file/read-in-thread.ts";
 import { RealClock } from "../../../src/platform/host/index.ts";
 import { Lessor } from "../../../src/store/lease/index.ts";
@@ -19,10 +19,10 @@ import { HoldMeter, holdMsMax } from "./hold-meter.ts";
 const { LeaseTimeToLiveResponse } = etcdserverpb;
 
 const many = 1_000_000;
-/** Fewer than the server applies in one turn, as it looks at the clock after each. */
+/** Fewer than the server applies in one iteration, as it checks the clock after each. */
 const stepItems = 200;
 
-/** Runs `work`, and fails if the event loop was held for too long at a time. */
+/** Runs `work`, and fails if the event loop was blocked for too long at a time. */
 async function freely<T>(t: TestContext, what: string, work: () => Promise<T>): Promise<T> {
   const running = work();
   let isDone = false;
@@ -37,7 +37,7 @@ async function freely<T>(t: TestContext, what: string, work: () => Promise<T>): 
   }
   const worstMs = meter.takeWorstMs();
   t.diagnostic(`${what}: ${worstMs.toFixed(1)} ms`);
-  assert.ok(worstMs < holdMsMax, `${what} held the event loop for ${worstMs} ms`);
+  assert.ok(worstMs < holdMsMax, `${what} blocked the event loop for ${worstMs} ms`);
   return running;
 }
 

@@ -1,4 +1,4 @@
-// Requests that are much work for a server, on a key space of many keys.
+// Requests that are expensive for a server, on a key space of many keys.
 import { authpb, etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import type { Answer, GrpcClient } from "../../support/grpc-client.ts";
 
@@ -55,7 +55,7 @@ async function repeat(count: number, ask: (n: number) => Promise<unknown>): Prom
 
 async function must(response: Promise<Answer>): Promise<Answer> {
   const got = await response;
-  if (!("message" in got)) throw new Error(`refused with ${got.code}: ${got.details}`);
+  if (!("message" in got)) throw new Error(`rejected with ${got.code}: ${got.details}`);
   return got;
 }
 
@@ -83,7 +83,7 @@ async function watchOne(client: GrpcClient, watchers: number): Promise<void> {
   stream.close();
 }
 
-/** In another order than theirs: there are not 7,919 times as many. */
+/** Grants keys out of order. Each occurs once, as `of` is not a multiple of the prime 7,919. */
 function grantKey(client: GrpcClient, n: number, of: number): Promise<Answer> {
   const perm = authpb.Permission.create({ key: keyOf((n * 7_919) % of) });
   return must(client.call(RoleGrantPermission, RoleGrantPermission.request.create({ name: largeRole, perm })));
@@ -201,7 +201,7 @@ export function longRequests(keys: number): readonly LongRequest[] {
         }),
     },
     {
-      what: "the end of that role",
+      what: "deletion of that role",
       run: (client) => must(client.call(RoleDelete, RoleDelete.request.create({ role: largeRole }))),
     },
     { what: "a list of all users", run: (client) => must(client.call(UserList, UserList.request.create())) },

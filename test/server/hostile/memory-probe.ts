@@ -1,4 +1,4 @@
-// Loaded before the server (`node --import`): asked over the channel, it returns the memory in use after a full garbage
+// Loaded before the server (`node --import`): for each IPC message, it returns the memory in use after a full garbage
 // collection, in bytes.
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";

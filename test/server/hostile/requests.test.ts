@@ -21,7 +21,7 @@ function shown({ method }: RequestCase, response: Answer): Answer {
   return "message" in response ? { message: hideKnownDifferences(path, response.message) } : response;
 }
 
-/** A method that this version does not support is refused by its name, so there is nothing to compare. */
+/** A method that this version does not support is rejected as unimplemented, so there is nothing to compare. */
 function isLeftOut(response: Answer): boolean {
   return "code" in response && response.code === unimplemented;
 }
@@ -44,7 +44,7 @@ async function startBoth(t: TestContext): Promise<HostilePair | undefined> {
   return both;
 }
 
-test("bad requests and broken messages are answered as by upstream etcd, and change nothing", async (t) => {
+test("bad requests and broken messages get the same responses as from upstream etcd, and change nothing", async (t) => {
   const both = await startBoth(t);
   if (both === undefined) return;
   for (const [group, requests] of Object.entries({ ...badRequests, ...brokenMessages })) {
@@ -55,7 +55,7 @@ test("bad requests and broken messages are answered as by upstream etcd, and cha
   }
 });
 
-test("bad requests on streams are answered as by upstream etcd", async (t) => {
+test("bad requests on streams get the same responses as from upstream etcd", async (t) => {
   const both = await startBoth(t);
   if (both === undefined) return;
   for (const played of badStreams) {
@@ -103,7 +103,7 @@ const rejections: Readonly<Record<string, string>> = {
   "a length of 2^63 - 1": "grpc: error unmarshalling request: unexpected EOF",
 };
 
-test("requests that crash upstream etcd are refused or ignored", async (t) => {
+test("requests that crash upstream etcd are rejected or ignored", async (t) => {
   const both = await startBoth(t);
   if (both === undefined) return;
   for (const request of [...unnamedNumbers, ...overflowingLengths]) {

@@ -1,4 +1,4 @@
-// Goal: clients that are slow, greedy or suddenly gone get the right answer, cost little and disturb nobody.
+// Goal: clients that are slow, greedy or suddenly gone get the right response, cost little and disturb nobody.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect, constants } from "node:http2";
@@ -31,13 +31,13 @@ async function becomes(name: string, value: number): Promise<void> {
   while ((await metric(name)) !== value) await new Promise((resolve) => setImmediate(resolve));
 }
 
-test("a request that is too large is read past, and the connection goes on", async () => {
+test("a request that is too large is discarded, and the connection stays open", async () => {
   const socket = await sendOversizedRequest(server.endpoint);
   socket.destroy();
   await isWell();
 });
 
-test("a request without an end is answered once it is whole", async () => {
+test("an unterminated chunked request gets its response once its JSON is complete", async () => {
   const { socket, until } = rawConnection(server.endpoint);
   socket.write(postHead("/v3/kv/range", "Transfer-Encoding: chunked"));
   for (const byte of range) socket.write(`1\r\n${byte}\r\n`);
@@ -45,7 +45,7 @@ test("a request without an end is answered once it is whole", async () => {
   socket.destroy();
 });
 
-test("two lengths of one request are refused", async () => {
+test("a request with conflicting lengths is rejected", async () => {
   const both = rawConnection(server.endpoint);
   both.socket.write(postHead("/v3/kv/range", "Content-Length: 4", "Transfer-Encoding: chunked"));
   assert.match(await both.closed(), /^HTTP\/1.1 400 /);
@@ -55,7 +55,7 @@ test("two lengths of one request are refused", async () => {
   await isWell();
 });
 
-test("a client that half-closes its connection gets its answer, but no stream", async () => {
+test("a client that half-closes its connection gets its response, but no stream", async () => {
   const { socket, closed } = rawConnection(server.endpoint);
   socket.end(`${postHead("/v3/kv/range", `Content-Length: ${range.length}`)}${range}`);
   assert.match(await closed(), /^HTTP\/1.1 200 OK[\s\S]*\}\}$/);
@@ -93,7 +93,7 @@ test("a reset HTTP/2 stream ends its watch and nothing else", async (t) => {
   await isWell();
 });
 
-test("a stream that begins with something broken is told so", async () => {
+test("a stream whose first message is invalid gets an error", async () => {
   const body = '{"create_request":{"key":"Zm9v!"}}';
   assert.deepEqual(await askJson(server.endpoint, { path: "/v3/watch", body }), {
     status: 400,
@@ -102,7 +102,7 @@ test("a stream that begins with something broken is told so", async () => {
   });
 });
 
-test("websockets begin only where the gateway is", async () => {
+test("websockets are accepted only on gateway routes", async () => {
   await assert.rejects(websocketStream(server.endpoint, "/health"));
   const strict = await TestServer.start("ours", ["--enable-grpc-gateway=false"]);
   try {

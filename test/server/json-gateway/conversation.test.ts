@@ -1,4 +1,4 @@
-// Goal: every route, and every kind of mistake in a request, is answered byte for byte as by upstream etcd 3.7. Method:
+// Goal: every route, and every kind of invalid request, gets byte for byte the response of upstream etcd 3.7. Method:
 // one conversation with a fresh member, compared with the recorded responses of upstream etcd.
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -8,7 +8,7 @@ import { holdConversation } from "./hold-conversation.ts";
 import type { JsonResponse } from "./json-client.ts";
 import { recordedResponses } from "./recorded-responses.ts";
 
-/** Each answer behind its request, so that a difference says which it is. */
+/** Pairs each response with its request, so that a diff identifies the request. */
 function shown(responses: readonly JsonResponse[]): readonly unknown[] {
   return responses.map((response, index) => {
     const { path, body } = conversation[index]!;
@@ -16,11 +16,11 @@ function shown(responses: readonly JsonResponse[]): readonly unknown[] {
   });
 }
 
-test("every route and every mistake is answered as by upstream etcd 3.7", async () => {
+test("every route and every invalid request gets the response of upstream etcd 3.7", async () => {
   assert.deepEqual(shown(await holdConversation("ours")), shown(recordedResponses()));
 });
 
-test("the conversation leaves no route out but streams without an end", () => {
+test("the conversation covers every route except endless streams", () => {
   const asked = new Set(conversation.map(({ path }) => path));
   const endless = ["/v3/watch", "/v3/election/observe"];
   assert.deepEqual(

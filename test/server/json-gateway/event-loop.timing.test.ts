@@ -1,5 +1,5 @@
-// Goal: large JSON does not hold the event loop. Method: as test/server/hostile/event-loop.timing.test.ts, whose
-// monitor counts CPU time of the main thread from one turn to the next.
+// Goal: large JSON does not block the event loop. Method: as test/server/hostile/event-loop.timing.test.ts, whose
+// monitor counts CPU time of the main thread from one iteration to the next.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
@@ -20,7 +20,7 @@ function puts(from: number): string {
   return JSON.stringify({ success });
 }
 
-/** 30,000 ranges, of which the server takes no more than a transaction may have. */
+/** 30,000 ranges, of which the server accepts no more than a transaction may have. */
 const tooManyOperations = JSON.stringify({
   success: Array.from({ length: 30_000 }, (_, n) => ({ request_range: { key: base64(`${n}`) } })),
 });
@@ -28,11 +28,11 @@ const tooManyOperations = JSON.stringify({
 const requests: readonly (readonly [string, string, string, number])[] = [
   ["a range of all keys", "kv/range", JSON.stringify(everything), 200],
   ["a transaction of too many operations", "kv/txn", tooManyOperations, 400],
-  ["a field that nobody knows", "kv/range", `{"key":"YQ==","x":[${"1,".repeat(2_000_000)}1]}`, 200],
+  ["an unknown field", "kv/range", `{"key":"YQ==","x":[${"1,".repeat(2_000_000)}1]}`, 200],
   ["a value of 1.4 MB", "kv/put", JSON.stringify({ key: "YQ==", value: "a".repeat(1_400_000) }), 200],
 ];
 
-test("large JSON does not hold the event loop", async (t) => {
+test("large JSON does not block the event loop", async (t) => {
   const monitor = fileURLToPath(new URL("../hostile/hold-monitor.ts", import.meta.url));
   const server = await TestServer.start("ours", [], { nodeArgs: ["--import", monitor] });
   t.after(() => server.stop());
@@ -46,6 +46,6 @@ test("large JSON does not hold the event loop", async (t) => {
     assert.equal(status, wanted, what);
     const heldMs = (await server.ask("worst hold")) as number;
     t.diagnostic(`${what}: ${heldMs.toFixed(1)} ms`);
-    assert.ok(heldMs < holdMsMax, `${what} held it ${heldMs} ms`);
+    assert.ok(heldMs < holdMsMax, `${what} blocked it for ${heldMs} ms`);
   }
 });

@@ -5,7 +5,7 @@ import { TestServer } from "../../support/server.ts";
 import { askJson } from "./json-client.ts";
 import { rawConnection } from "./raw-http.ts";
 
-test("a head that does not come is waited for ten seconds, and others are served meanwhile", async (t) => {
+test("incomplete request headers time out after ten seconds, and others are served meanwhile", async (t) => {
   const server = await TestServer.start("ours");
   t.after(() => server.stop());
   const { socket, closed } = rawConnection(server.endpoint);

@@ -2,7 +2,7 @@ import { type ServerKind, TestServer } from "../../support/server.ts";
 import { conversation } from "./conversation.ts";
 import { askJson, type JsonResponse, withoutWhims } from "./json-client.ts";
 
-/** What chance, the clock or the disk decides, and not the request. */
+/** Values that depend on randomness, the clock or the disk, not on the request. */
 const masks: readonly (readonly [RegExp, string])[] = [
   [/"token":"[^"]*"/, '"token":"<token>"'],
   [/"(dbSize|dbSizeInUse|raftIndex|raftAppliedIndex)":"\d+"/g, '"$1":"<$1>"'],

@@ -1,6 +1,6 @@
 // Requests to the JSON gateway of either server, as text.
 
-/** Status, body, and of the headers what the gateway itself sets. */
+/** Status, body, and the header that the gateway itself sets. */
 export interface JsonResponse {
   readonly status: number;
   readonly type: string | null;
@@ -30,8 +30,7 @@ export async function askJson(
 }
 
 /**
- * protojson writes a blank behind commas or none, and after "proto:" one or another: each build of a program as it
- * likes.
+ * Depending on the build, protojson may write a space after commas, and a normal or non-breaking space after "proto:".
  */
 export function withoutWhims({ status, type, body }: JsonResponse): JsonResponse {
   return { status, type, body: body.replaceAll(/, (?=["{[\d])/g, ",").replaceAll("proto:\u00a0", "proto: ") };

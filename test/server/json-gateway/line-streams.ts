@@ -12,7 +12,7 @@ export interface LineStream {
   close(): void;
 }
 
-/** Lines that have come, and those who wait for them. */
+/** Received lines, and the reader that waits for them. */
 class Lines {
   #text = "";
   #isOver = false;

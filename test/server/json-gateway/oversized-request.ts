@@ -13,7 +13,7 @@ export async function sendOversizedRequest(endpoint: string): Promise<Socket> {
   for (let n = 0; n < 200; n++) {
     if (!socket.write(chunk)) await new Promise((resolve) => socket.once("drain", resolve));
   }
-  // The head announced one byte less than there are before the value.
+  // The headers announced one byte less than there are before the value.
   const refused = await until(/bytes"\}/);
   assert.match(refused, /^HTTP\/1.1 429 /);
   assert.match(

@@ -7,7 +7,7 @@ import * as random from "../../conformance/random-requests.ts";
 
 export interface RandomJson {
   readonly path: string;
-  /** Of the method, for what is known to differ. */
+  /** Of the method, to look up known differences. */
   readonly rpc: string;
   readonly isBroken: boolean;
   build(deps: random.Deps): string;
@@ -16,7 +16,7 @@ export interface RandomJson {
 const KV = services["etcdserverpb.KV"];
 const Lease = services["etcdserverpb.Lease"];
 
-/** Decides at each place of a text, again and again the same numbers. */
+/** Makes the random choices for a text by cycling through a fixed list of numbers. */
 class Dice {
   readonly #numbers: readonly number[];
   #next = 0;
@@ -46,7 +46,7 @@ function respelled(text: string, dice: Dice): string {
 
 const scraps = ['"', "}", "{", ",", "null", "1.5", "\\u12", "[", "é", "-", ":", " "];
 
-/** protojson 1.36.11 and earlier, as in upstream etcd 3.7.4, overlook what follows a number between quotes. */
+/** protojson 1.36.11 and earlier, as in upstream etcd 3.7.4, ignore what follows a number between quotes. */
 const numberWithTail = /"-?\d+(?:\.\d+)?[^"\w.+-]/;
 
 function broken(text: string, dice: Dice): string {
@@ -63,7 +63,7 @@ function request<Request, Response>(
 ): fc.Arbitrary<RandomJson> {
   const numbers = fc.array(fc.nat(), { minLength: 40, maxLength: 40 });
   return fc.tuple(messages, numbers, fc.nat(9)).map(([build, faces, chance]) => {
-    // Upstream etcd does not answer a stream that begins with something broken; the appliance says what is wrong.
+    // Upstream etcd does not respond to a stream whose first message is invalid; the appliance returns an error.
     const isBroken = chance === 0 && !rpc.endsWith("LeaseKeepAlive");
     return {
       path: `/v3/${path}`,

@@ -1,9 +1,9 @@
-// Random JSON requests get the same status and body from both servers. A failure names what replays it:
+// Random JSON requests get the same status and body from both servers. A failure shows how to repeat it:
 //
 //     TEST_SEED=<seed> ETCD_DIFFERENTIAL_PATH=<path> npm test -- test/server/json-gateway/random-requests.test.ts
 //
-// Beside upstream etcd 3.6 or later (ETCD_OFFICIAL) bodies are compared byte for byte, also those of broken requests.
-// Earlier ones have an older gateway: there errors have another form, and what is broken is a matter of taste.
+// Against upstream etcd 3.6 or later (ETCD_OFFICIAL) bodies are compared byte for byte, also those of broken requests.
+// Earlier ones have an older gateway: there errors have another form, and other requests count as invalid.
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
@@ -30,7 +30,7 @@ function asToday(response: JsonResponse): JsonResponse {
 
 /** Where the methods themselves, not their JSON, are known to differ from those of 3.7. */
 function withoutLaterChanges(response: JsonResponse, rpc: string, request: string): JsonResponse {
-  // Which of several mistakes in a transaction is named.
+  // Which of several errors in a transaction is returned.
   if (rpc.endsWith("/Txn") && response.status !== 200 && response.body.includes("etcdserver: ")) {
     return { ...response, status: 0, body: "refused" };
   }
@@ -39,7 +39,7 @@ function withoutLaterChanges(response: JsonResponse, rpc: string, request: strin
   return { ...response, body: response.body.replace(/,"lease":"\d+"/g, "") };
 }
 
-/** What a server calls a lease that has no ID in the request. */
+/** The ID that a server chooses for a lease if the request has none. */
 const chosenId = /"ID":"(?!9223372036854775807")\d{15,}"/;
 
 interface Asked {
@@ -84,7 +84,7 @@ async function compareRequests(
     fc.asyncProperty(fc.array(randomJson, { minLength: 10, maxLength: 40 }), async (requests) => {
       for (const request of requests) await ask(request);
     }),
-    // What was asked before is part of the case, so a shorter one proves nothing.
+    // Earlier requests are part of the failing case, so shrinking would prove nothing.
     { ...run, endOnFailure: true },
   );
   t.diagnostic(`${asked} requests`);
@@ -92,8 +92,8 @@ async function compareRequests(
   assert.ok(!result.failed, `${replay}\n${result.errorInstance}`);
 }
 
-test("random JSON requests get the answers of upstream etcd", (t) =>
+test("random JSON requests get the responses of upstream etcd", (t) =>
   compareRequests(t, { seed: testSeed, numRuns: sequenceCount, ...(path !== undefined && { path }) }));
 
-test("the JSON requests of seed 806337489 get the answers of upstream etcd", (t) =>
+test("the JSON requests of seed 806337489 get the responses of upstream etcd", (t) =>
   compareRequests(t, { seed: 806_337_489, numRuns: byTier({ gate: 20, full: 100 }) }));

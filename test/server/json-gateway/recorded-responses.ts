@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { holdConversation } from "./hold-conversation.ts";
 import type { JsonResponse } from "./json-client.ts";
 
-/** What upstream etcd 3.7.4 answered to the conversation, one answer a line. */
+/** The responses of upstream etcd 3.7.4 to the conversation, one per line. */
 export const gatewayRecordingFile = join(import.meta.dirname, "testdata/official-3.7.4.jsonl");
 
 export async function recordGateway(): Promise<string> {

@@ -1,5 +1,5 @@
 // Goal: streams work over chunked HTTP/1.1 and over websockets, line for line as with upstream etcd. Method: the same
-// conversation with both servers; each step waits for the answer to the one before.
+// conversation with both servers; each step waits for the response to the one before.
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { connect } from "node:http2";
@@ -29,7 +29,7 @@ async function take(stream: LineStream, count: number): Promise<readonly Line[]>
   return lines;
 }
 
-/** Watches that are asked for one after the other, while events come. */
+/** Watches that are created one after the other, while events arrive. */
 async function watchOn(endpoint: string, open: Open): Promise<readonly Line[]> {
   const stream = await open(endpoint, "/v3/watch");
   const put = (key: string) => ask(endpoint, "kv/put", { key: base64(key), value: base64("<&>") });
@@ -49,7 +49,7 @@ async function watchOn(endpoint: string, open: Open): Promise<readonly Line[]> {
   return seen;
 }
 
-/** Watches that are all asked for at the beginning. */
+/** Watches that are all created at the beginning. */
 async function watch(endpoint: string, open: Open): Promise<readonly Line[]> {
   const stream = await open(endpoint, "/v3/watch");
   stream.send({ create_request: { key: base64("a"), prev_kv: true } });
@@ -114,10 +114,10 @@ test("streams over HTTP/1.1 and websockets are those of upstream etcd", async (t
   }
 });
 
-test("requests may follow while answers come", async (t) => {
+test("requests may be sent while responses arrive", async (t) => {
   const pair = await pairFor(t);
   if (pair === undefined) return;
-  // Go's HTTP/1.1 server reads a request to its end before it answers, so only websockets have this there.
+  // Go's HTTP/1.1 server reads a request to its end before it responds, so upstream supports this only over websockets.
   const { subject, upstream } = await onBoth(pair, ({ endpoint }) => watchOn(endpoint, websocketStream));
   assert.deepEqual(subject, upstream);
   const server = await TestServer.start("ours");
@@ -125,7 +125,7 @@ test("requests may follow while answers come", async (t) => {
   assert.deepEqual(await watchOn(server.endpoint, chunkedStream), upstream);
 });
 
-test("a snapshot comes as lines, and is whole", async (t) => {
+test("a snapshot is streamed as lines, and is complete", async (t) => {
   const server = await TestServer.start("ours");
   t.after(() => server.stop());
   await ask(server.endpoint, "kv/put", { key: base64("a"), value: base64("a".repeat(100_000)) });
@@ -139,7 +139,7 @@ test("a snapshot comes as lines, and is whole", async (t) => {
   assert.deepEqual(createHash("sha256").update(Buffer.concat(blobs)).digest(), sum);
 });
 
-test("a websocket shows its token as a protocol or a cookie", async (t) => {
+test("a websocket sends its token as a protocol or a cookie", async (t) => {
   const pair = await pairFor(t);
   if (pair === undefined) return;
   const talk = async ({ endpoint }: TestServer) => {

@@ -1,4 +1,4 @@
-// Goal: people who type what tutorials say get what these show. Method: the commands as they stand there, in a shell,
+// Goal: commands from tutorials print what the tutorials show. Method: run them verbatim in a shell,
 // with another port.
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";

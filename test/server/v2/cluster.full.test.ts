@@ -20,7 +20,7 @@ async function agree(cluster: Cluster): Promise<void> {
   for (const state of states) assert.deepEqual(state, states[0]);
 }
 
-/** Keys with short TTLs, written through every member, go everywhere. */
+/** Keys with short TTLs, written through every member, expire on all members. */
 async function expire(cluster: Cluster): Promise<void> {
   const keys = cluster.members.map(({ name }) => `/v2/keys/short/${name}`);
   const ask = (endpoint: string, method: string, path: string, body?: string) =>

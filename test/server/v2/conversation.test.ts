@@ -142,7 +142,7 @@ function masked(response: V2Response, request: V2Request, { endpoint }: TestServ
   return { status, headers, body: shown };
 }
 
-test("users, roles, members and mistakes are answered as by upstream etcd", async (t) => {
+test("users, roles, members and invalid requests get the responses of upstream etcd", async (t) => {
   if (requireUpstream(t, "etcd") === undefined || upstreamMinor() !== 4) return;
   const pair = await startPair(["--enable-v2"]);
   t.after(() => stopPair(pair));

@@ -1,4 +1,4 @@
-// Debian's etcdctl with ETCDCTL_API=2 says the same with the appliance and with upstream etcd.
+// Debian's etcdctl with ETCDCTL_API=2 prints the same with the appliance and with upstream etcd.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
@@ -68,7 +68,7 @@ const session: readonly string[] = [
   "role remove r",
 ];
 
-/** etcdctl also turns to the addresses that members advertise, so they must be right. */
+/** etcdctl also connects to the addresses that members advertise, so they must be right. */
 async function start(t: TestContext, kind: MemberKind): Promise<ClusterMember> {
   const cluster = await Cluster.start({ members: [{ kind }], args: ["--enable-v2"] });
   t.after(() => cluster.dispose());
@@ -109,7 +109,7 @@ test("etcdctl exec-watch runs a program for each change", async (t) => {
   const args = ["exec-watch", "--recursive", "/watched", "--", "env"];
   const watching = new Conversation(upstreamEtcdctl, args, { env });
   t.after(() => watching.kill("SIGKILL"));
-  // It does not say when it begins to wait.
+  // It does not report when it begins to wait.
   while (!watching.stdout.includes("ETCD_WATCH_ACTION=set")) await say(server, "set /watched 1");
   assert.match(watching.stdout, /^ETCD_WATCH_KEY=\/watched$/m);
   assert.match(watching.stdout, /^ETCD_WATCH_VALUE=1$/m);

@@ -1,4 +1,4 @@
-// Goal: large trees do not hold the event loop. Method: as test/server/json-gateway/event-loop.timing.test.ts.
+// Goal: large trees do not block the event loop. Method: as test/server/json-gateway/event-loop.timing.test.ts.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
@@ -13,17 +13,17 @@ const large = "x".repeat(1_400_000);
 const requests: readonly (readonly [string, V2Request, number])[] = [
   ["a list", { method: "GET", path: "/v2/keys/many" }, 200],
   ["a sorted list", { method: "GET", path: "/v2/keys/?recursive=true&sorted=true" }, 200],
-  ["an agreed list", { method: "GET", path: "/v2/keys/many?quorum=true" }, 200],
+  ["a quorum list", { method: "GET", path: "/v2/keys/many?quorum=true" }, 200],
   ["a write while lists are frozen", { method: "PUT", path: "/v2/keys/many/k1", body: "value=" }, 200],
   ["a large value", { method: "PUT", path: "/v2/keys/large", body: `value=${large}` }, 201],
   ["many fields", { method: "PUT", path: "/v2/keys/k", body: "a&".repeat(200_000) }, 400],
   ["many invalid fields", { method: "PUT", path: "/v2/keys/k", body: ";&".repeat(200_000) }, 400],
   ["a deep key", { method: "PUT", path: `/v2/keys${"/a".repeat(200)}`, body: "value=" }, 201],
   ["too deep a key", { method: "PUT", path: `/v2/keys${"/b".repeat(201)}`, body: "value=" }, 400],
-  ["the end of a directory", { method: "DELETE", path: "/v2/keys/many?recursive=true" }, 200],
+  ["deletion of a directory", { method: "DELETE", path: "/v2/keys/many?recursive=true" }, 200],
 ];
 
-test("large trees do not hold the event loop", async (t) => {
+test("large trees do not block the event loop", async (t) => {
   const monitor = fileURLToPath(new URL("../hostile/hold-monitor.ts", import.meta.url));
   const nodeArgs = ["--import", monitor];
   const server = await TestServer.start("ours", ["--enable-v2"], { nodeArgs });
@@ -41,6 +41,6 @@ test("large trees do not hold the event loop", async (t) => {
     assert.equal(status, wanted, what);
     const heldMs = (await server.ask("worst hold")) as number;
     t.diagnostic(`${what}: ${heldMs.toFixed(1)} ms`);
-    assert.ok(heldMs < holdMsMax, `${what} held it ${heldMs} ms`);
+    assert.ok(heldMs < holdMsMax, `${what} blocked it for ${heldMs} ms`);
   }
 });

@@ -5,11 +5,11 @@ import { eventually } from "../../support/cluster/eventually.ts";
 import { TestServer } from "../../support/server.ts";
 import { askV2 } from "./v2-client.ts";
 
-/** More than may wait. */
+/** More than the queue of password checks holds. */
 const crowd = 1_500;
 const headers = { Authorization: `Basic ${btoa("root:secret")}` };
 
-test("too many waiting passwords are refused, and those of clients that leave are dropped", async (t) => {
+test("excess password checks are rejected, and those of clients that leave are dropped", async (t) => {
   const server = await TestServer.start("ours", ["--enable-v2", "--bcrypt-cost=10"]);
   t.after(() => server.stop());
   const { endpoint } = server;

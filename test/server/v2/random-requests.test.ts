@@ -1,5 +1,5 @@
 // Random requests to /v2/keys get the same status, headers and body from the appliance and from upstream etcd 3.4. A
-// failure names what replays it:
+// failure shows how to repeat it:
 //
 //     TEST_SEED=<seed> ETCD_DIFFERENTIAL_PATH=<path> npm test -- test/server/v2/random-requests.test.ts
 
@@ -24,7 +24,7 @@ async function responseTo(endpoint: string, request: V2Request): Promise<V2Respo
   return readV2(waiting);
 }
 
-test("random requests to /v2/keys get the answers of upstream etcd", async (t) => {
+test("random requests to /v2/keys get the responses of upstream etcd", async (t) => {
   if (requireUpstream(t, "etcd") === undefined || upstreamMinor() !== 4) return;
   const pair = await startPair(["--enable-v2"]);
   t.after(() => stopPair(pair));
@@ -44,7 +44,7 @@ test("random requests to /v2/keys get the answers of upstream etcd", async (t) =
     fc.asyncProperty(fc.array(randomV2, { minLength: 10, maxLength: 40 }), async (requests) => {
       for (const request of requests) await ask(request);
     }),
-    // What was asked before is part of the case, so a shorter one proves nothing.
+    // Earlier requests are part of the failing case, so shrinking would prove nothing.
     { seed, numRuns: sequenceCount, endOnFailure: true, ...(path !== undefined && { path }) },
   );
   t.diagnostic(`${asked} requests`);

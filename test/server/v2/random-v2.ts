@@ -1,5 +1,5 @@
-// Random requests to the v2 API, for few keys, so that they meet. Indexes are relative to that of the store when the
-// request is sent.
+// Random requests to the v2 API, for few keys, so that they interact. Indexes are relative to that of the store when
+// the request is sent.
 import { fc } from "../../../src/platform/base/testing/fast-check.ts";
 import type { V2Request } from "./v2-client.ts";
 
@@ -119,7 +119,7 @@ const wait = fc.nat(30).map(
     (at) => ({ method: "GET", path: `/v2/keys?wait=true&recursive=true&waitIndex=${at - back}` }),
 );
 
-/** Forms that are none. */
+/** Invalid forms. */
 const broken = fc
   .record({
     method: fc.constantFrom("PUT", "GET", "PATCH", "DELETE"),

@@ -1,5 +1,5 @@
-// Goal: people who type what tutorials of the v2 API say get what these show. Method: the commands as they stand there,
-// in a shell, with another port. The answers are those that upstream etcd 3.4 gives.
+// Goal: commands from tutorials of the v2 API print what the tutorials show. Method: run them verbatim in a shell, with
+// another port. The responses are those that upstream etcd 3.4 gives.
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { runCommand } from "../../support/command.ts";
@@ -64,7 +64,7 @@ for (const [command, output] of commands) {
   test(command, async () => assert.equal(await typed(command), output));
 }
 
-test("--cors counts here too", async (t) => {
+test("--cors applies to the v2 API too", async (t) => {
   const guarded = await TestServer.start("ours", ["--enable-v2", "--cors=http://app.example"]);
   t.after(() => guarded.stop());
   const headers = { Origin: "http://app.example" };

@@ -31,14 +31,14 @@ const comparedHeaders = new Set([
 ]);
 const formHeaders = { "Content-Type": "application/x-www-form-urlencoded" };
 
-/** Resolves when the headers are there. */
+/** Resolves when the headers have arrived. */
 export function openV2(endpoint: string, { method, path, body, headers }: V2Request): Promise<IncomingMessage> {
   const [host, port] = endpoint.split(":");
   return new Promise((resolve, reject) => {
     const sent = { ...(body !== undefined && formHeaders), ...headers };
     const request = httpRequest({ host, port, method, path, headers: sent, agent }, resolve);
     request.on("error", reject);
-    request.setTimeout(responseWithinMs, () => request.destroy(new Error(`no answer to ${path}`)));
+    request.setTimeout(responseWithinMs, () => request.destroy(new Error(`no response to ${path}`)));
     request.end(body);
   });
 }

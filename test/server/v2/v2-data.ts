@@ -5,7 +5,7 @@ import { askV2, type V2Request } from "./v2-client.ts";
 
 const names = ["a", "b", "c", "_d"];
 
-/** Writes of all kinds, also some that are refused. */
+/** Writes of all kinds, also some that are rejected. */
 export async function writeV2(endpoint: string, random: SeededRandom, requests: number): Promise<void> {
   const pick = (from: readonly string[]): string => from[random.below(from.length)]!;
   const path = (): string => `/v2/keys${Array.from({ length: 1 + random.below(3) }, () => `/${pick(names)}`).join("")}`;
@@ -20,7 +20,7 @@ export async function writeV2(endpoint: string, random: SeededRandom, requests: 
   ];
   for (let n = 0; n < requests; n++) {
     const { status, body } = await askV2(endpoint, kinds[random.below(kinds.length)]!());
-    // Members of 3.5 refuse a new TTL for a directory in this way.
+    // Members of 3.5 reject a new TTL for a directory in this way.
     assert.ok(status < 500 || body.includes("Not a file ()"), `status ${status}: ${body}`);
   }
 }
@@ -29,7 +29,7 @@ export async function writeV2(endpoint: string, random: SeededRandom, requests: 
 export async function v2StateOf(endpoint: string): Promise<unknown> {
   const get = async (path: string): Promise<unknown> => {
     const { status, headers, body } = await askV2(endpoint, { method: "GET", path: `/v2${path}` });
-    // How much of a TTL is left depends on when the answer was written.
+    // How much of a TTL is left depends on when the response was written.
     return { status, index: headers["x-etcd-index"], body: body.replace(/"ttl":\d+/g, '"ttl":0') };
   };
   return {

@@ -20,7 +20,7 @@ export async function linesUntil(response: IncomingMessage, text: string): Promi
 }
 
 /**
- * Writes a key with a TTL of one second, and checks that a waiting client is told of its expiry.
+ * Writes a key with a TTL of one second, and checks that a waiting client is notified of its expiry.
  * @returns the milliseconds until then
  */
 export async function watchExpiry(endpoint: string): Promise<number> {

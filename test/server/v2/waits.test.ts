@@ -1,4 +1,4 @@
-// Clients that wait for changes of v2 keys are told the same by the appliance and by upstream etcd 3.4.
+// Clients that wait for changes of v2 keys get the same events from the appliance and from upstream etcd 3.4.
 
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
@@ -40,7 +40,7 @@ after(async () => {
   if (pair !== undefined) await stopPair(pair);
 });
 
-test("waiting clients are told the same as by upstream etcd", async (t) => {
+test("waiting clients get the same events as from upstream etcd", async (t) => {
   if (requireUpstream(t, "etcd") === undefined || !isComparable) return;
   t.diagnostic(`seed ${seed}`);
   const both = await startPair(["--enable-v2"]);
@@ -90,7 +90,7 @@ test("the headers come before the event", async () => {
   assert.match((await linesUntil(response, "never"))[0]!, /"value":"1"/);
 });
 
-test("a stream that begins in the past goes on with what comes", async () => {
+test("a stream that starts in the past continues with new events", async () => {
   const since = await put("/past", "value=1");
   await put("/past", "value=2");
   const path = `/v2/keys/past?wait=true&stream=true&waitIndex=${since}`;
@@ -101,7 +101,7 @@ test("a stream that begins in the past goes on with what comes", async () => {
   assert.deepEqual(values, ["1", "2", "3"]);
 });
 
-test("more than 1,000 events ago is too long", async () => {
+test("a wait index more than 1,000 events old is rejected", async () => {
   const first = await put("/old", "value=0");
   for (let n = 1; n <= 1_000; n++) await put("/old", `value=${n}`);
   const wait = (index: number) =>
@@ -117,11 +117,11 @@ test("more than 1,000 events ago is too long", async () => {
   assert.match((await wait(first + 1)).body, /"value":"1"/);
 });
 
-test("a key goes when its time has passed, and those who wait are told", async () => {
+test("a key expires after its TTL, and waiting clients are notified", async () => {
   const tookMs = await watchExpiry(server.endpoint);
   assert.ok(tookMs >= 990, `${tookMs} ms`);
 });
 
-test("a client that does not read its stream is cut off", async () => {
+test("a client that does not read its stream is disconnected", async () => {
   await overflowStream(server.endpoint);
 });

@@ -13,7 +13,7 @@ const outcome = await client.transaction({
   else: [op.delete("stock/tea")],
 });
 if (outcome.succeeded) {
-  // Only right types compile: the second result is a pair, or undefined.
+  // Compiles only if the types are right: the second result is a key-value, or undefined.
   const value: string | undefined = outcome.results[1]?.value;
   console.log("stored", value);
 } else {

@@ -87,7 +87,7 @@ export function drawProgram(seed: number, length: number): readonly Step[] {
     const key = Buffer.from(pick(keys));
     return { key, rangeEnd: Buffer.from(pick(["", "", "c", "d", "e", "\0"])) };
   };
-  /** Not for an empty range, which 3.4 grants and later versions refuse. */
+  /** Not for an empty range, which 3.4 grants and later versions reject. */
   const perm = (): authpb.Permission => {
     const drawn = span();
     const isEmpty = drawn.rangeEnd.length > 0 && Buffer.compare(drawn.key, drawn.rangeEnd) >= 0;
@@ -169,7 +169,7 @@ export class ProgramRun {
     this.#clients = clients;
   }
 
-  /** The response without the server's own values, or the refusal. */
+  /** The response without the server's own values, or the error. */
   async take({ as, method, request }: Step): Promise<unknown> {
     for (;;) {
       const client = this.#clients[this.#steps++ % this.#clients.length]!;
@@ -184,7 +184,7 @@ export class ProgramRun {
         if (details === "etcdserver: user name is empty" && token !== undefined) continue;
         return `${code} ${details}`;
       }
-      // While authentication is disabled, 3.4 refuses invalid tokens.
+      // While authentication is disabled, 3.4 rejects invalid tokens.
       if (method === (Auth.AuthDisable as MethodDescriptor)) this.#tokens.clear();
       const { header: _, token: given, ...response } = plainOf(method.response, outcome.response);
       if (Array.isArray(response.perm)) return { ...response, perm: inAnyOrder(response.perm) };
@@ -201,8 +201,8 @@ function inAnyOrder(permissions: readonly unknown[]): string[] {
 }
 
 /**
- * Waits until the member has applied all that was answered before. Until then it takes tokens that a new password has
- * ended. A linearizable read waits before its user is looked at.
+ * Waits until the member has applied everything acknowledged so far. Until then it accepts tokens that a password
+ * change has invalidated. A linearizable read waits before its user is checked.
  */
 async function catchUp(client: EtcdClient): Promise<void> {
   await client.call(KV.Range, RangeRequest.create({ key: Buffer.from("a") }));

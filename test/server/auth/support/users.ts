@@ -25,7 +25,7 @@ export interface Grant extends Span {
   readonly kind: PermissionKind;
 }
 
-/** "allowed", or the code and the text of the refusal. */
+/** "allowed", or the code and the text of the error. */
 export type Verdict = string;
 
 export function verdictOf(outcome: CallOutcome<unknown>): Verdict {
@@ -45,7 +45,7 @@ export class UserClient {
     this.options = token === undefined ? {} : { metadata: { token } };
   }
 
-  /** @throws {Error} if the server refuses */
+  /** @throws {Error} if the server rejects the request */
   ask<Request, Response>(method: MethodDescriptor<Request, Response>, request: Request) {
     return this.client.ask(method, request, this.options);
   }

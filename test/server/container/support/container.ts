@@ -23,13 +23,13 @@ export interface ContainerSpec {
   readonly host: Host;
   /** Variables that users set. */
   readonly env: Readonly<Record<string, string>>;
-  /** Folder of this machine to path in the container. */
+  /** Maps a host directory to a path in the container. */
   readonly volumes: Readonly<Record<string, string>>;
   /** @default that of the image */
   readonly command?: readonly string[];
   /** @default root, as the image says */
   readonly user?: number;
-  /** Names of all containers, as Docker's own name server knows them. */
+  /** Names of all containers, as Docker's own DNS server knows them. */
   readonly names: readonly { readonly name: string; readonly host: Host }[];
 }
 
@@ -69,7 +69,7 @@ export class Container {
     }
   }
 
-  /** Its root file system is read-only. @param work folder for the runtime's files */
+  /** Its root file system is read-only. @param work directory for the runtime's files */
   static async start(image: Image, spec: ContainerSpec, work: string): Promise<Container> {
     const bundle = join(work, spec.name);
     await rm(bundle, { recursive: true, force: true });

@@ -18,7 +18,7 @@ export interface PodmanSpec {
   readonly env: Readonly<Record<string, string>>;
   /** As in a Compose file: a volume's name and a path. */
   readonly volumes: readonly string[];
-  /** Names of all containers, as Podman's own name server knows them. */
+  /** Names of all containers, as Podman's own DNS server knows them. */
   readonly names: readonly { readonly name: string; readonly host: Host }[];
 }
 
@@ -41,7 +41,7 @@ export class Podman {
     ];
   }
 
-  /** @throws {Error} with what it said */
+  /** @throws {Error} with its stderr */
   async run(...args: readonly string[]): Promise<string> {
     const { exit, stdout, stderr } = await this.try(...args);
     if (exit !== 0) throw new Error(`podman ${args.join(" ")}: ${stderr}`);
