@@ -1,5 +1,5 @@
 // The remaining time of a lease survives a crash if checkpoints are stored, and starts anew if they are not, as in
-// etcd. One member in a simulated world; the test advances the clock, and the crash loses what was not synced.
+// etcd. One member in a simulation; the test advances the clock, and the crash loses what was not synced.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdserverpb } from "../../src/wire/protobuf/index.ts";
@@ -39,7 +39,7 @@ for (const { name, options, leftSeconds } of [
     machine.crash();
     const second = await live(machine, options);
     const left = await remaining(second, id);
-    assert.ok(Math.abs(left - leftSeconds) < 6 * 60, `${left} s left, want about ${leftSeconds}`);
+    assert.ok(Math.abs(left - leftSeconds) < 6 * 60, `${left} s left; expected about ${leftSeconds}`);
     await second.clock.advance((left + 10) * 1_000);
     const response = await passTimeUntil(second.clock, second.member.leases.timeToLive({ leaseId: id, keys: false }));
     assert.equal(response.ttl, -1n, "it ends in its time");

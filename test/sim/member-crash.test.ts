@@ -52,9 +52,9 @@ async function perform(member: Member, operation: Operation): Promise<number | u
   return undefined;
 }
 
-/** What clients know: the state after each request, and how many of the requests were answered. */
+/** What clients know: the state after each request, and how many of the requests got a response. */
 class History {
-  /** Element 0 is the initial state of this life. */
+  /** Element 0 is the initial state of this incarnation. */
   states: KeySpaceState[];
   acknowledged = 0;
 
@@ -157,7 +157,7 @@ async function live(life: Life, history: History, random: SeededRandom): Promise
   if (failures.length > 0) throw failures[0];
 }
 
-/** All requests are answered, or the member is dead. */
+/** All requests have a response, or the member is dead. */
 async function answered(life: Life, running: Iterable<Promise<void>>): Promise<void> {
   await passTimeUntil(life.clock, Promise.race([life.death, Promise.all(running)]));
 }
@@ -171,7 +171,7 @@ async function stopOrDie(life: Life): Promise<void> {
   }
 }
 
-/** Lives and crashes of one member. Returns in how many lives it served requests. */
+/** Starts and crashes one member repeatedly. Returns in how many incarnations it served requests. */
 async function runSeed(seed: number, lives: number): Promise<number> {
   const machine = new Machine(seed);
   const { random } = machine;

@@ -1,4 +1,4 @@
-// One member in a simulated world: a disk that loses power, and a manual clock. Each life of the member ends in a
+// One member in a simulation: a disk that loses power, and a manual clock. Each incarnation of the member ends in a
 // crash, and the next one begins with what the crash left.
 import { createHash } from "node:crypto";
 import type { Clock, Logger } from "../../src/platform/base/index.ts";
@@ -29,7 +29,7 @@ export const simulatedOptions: MemberOptions = optionsInTest({
 /** So small that a few requests fill several. */
 const writeBufferBytes = 2_048;
 
-/** The machine: the state that survives from one life to the next. */
+/** The machine: the state that survives from one incarnation to the next. */
 export class Machine {
   disk: MemoryDisk = new MemoryDisk();
   readonly walDir = "/data/member/wal";
@@ -55,12 +55,12 @@ export class Machine {
     return openSimulatedBackend({ clock, disk: this.disk, dir, writeBufferBytes, takeFailure });
   }
 
-  /** In the next life, this disk operation fails, or the power is cut there. */
+  /** In the next incarnation, this disk operation fails, or the power is cut there. */
   failAt(operation: number, fate: "power-cut" | "EIO"): void {
     this.disk.configure({ onOperation: ({ number }) => (number === operation ? fate : undefined) });
   }
 
-  /** The state for the next life after the member's end: unsynced data survives at random. */
+  /** The state for the next incarnation after the member's end: unsynced data survives at random. */
   crash(): void {
     const { random } = this;
     const ways: CrashOptions[] = [
@@ -73,7 +73,7 @@ export class Machine {
   }
 }
 
-/** Why a life ended without a stop. */
+/** Why an incarnation ended without a stop. */
 export interface Death {
   readonly reason: unknown;
 }

@@ -1,6 +1,6 @@
 // A follower that receives a leader's snapshot, while its power fails or its disk breaks at each disk operation in
-// turn. After the restart it has its old state or the new one, never half of it; the new one if it had told the leader
-// so; and then it accepts the snapshot again. TEST_SEED=<n> changes the random decisions.
+// turn. After the restart it has its old state or the new one, never half of it; the new one if it had reported that to
+// the leader; and then it accepts the snapshot again. TEST_SEED=<n> changes the random decisions.
 
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
@@ -103,12 +103,12 @@ function failAt({ disk }: Machine, operation: number, fate: Fate): () => boolean
   return () => disk.operations <= failing;
 }
 
-/** One life of the follower. */
+/** One incarnation of the follower. */
 class Life {
   readonly clock = new ManualClock();
   readonly #died = Promise.withResolvers<void>();
   isDead = false;
-  /** The follower has told the leader that it has everything up to here. */
+  /** The follower has reported to the leader that it has everything up to here. */
   acknowledged = 0;
   #handler!: PeerHandler;
   #running!: RunningMember;
@@ -162,7 +162,7 @@ class Life {
     }
   }
 
-  /** The leader sends, and repeats it until the follower answers or is dead. */
+  /** The leader sends, and repeats it until the follower responds or is dead. */
   async receive({ message, format, body }: Sent): Promise<void> {
     const receiving = this.#handler
       .receiveSnapshot(message, { format, chunks: inPieces(body, 64_000) })

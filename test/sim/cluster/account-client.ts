@@ -21,8 +21,8 @@ const responses: ReadonlySet<EtcdErrorKind> = new Set<EtcdErrorKind>([
 ]);
 
 /**
- * Changes users, roles and permissions one after the other, and compares every answer with a model. A name for which a
- * change has an unknown outcome is not used again.
+ * Changes users, roles and permissions one after the other, and compares every response with a model. A name for which
+ * a change has an unknown outcome is not used again.
  */
 export class AccountClient {
   readonly #client: Client;
@@ -45,7 +45,7 @@ export class AccountClient {
     }
   }
 
-  /** At the end, when every member answers. */
+  /** At the end, when every member responds. */
   async check(): Promise<void> {
     for (const user of this.#users) await this.#lookAtUser(user);
     for (const role of this.#roles) await this.#lookAtRole(role);

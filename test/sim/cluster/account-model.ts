@@ -29,7 +29,7 @@ export class AccountModel {
     return [...named, ...owners.map(([user]) => user)];
   }
 
-  /** @returns the error that the change must end with; undefined if it takes effect */
+  /** @returns the error that the change must fail with; undefined if it takes effect */
   apply(change: AccountChange): EtcdErrorKind | undefined {
     switch (change.kind) {
       case "add user":

@@ -3,7 +3,7 @@ import { type AuthStore, nobody } from "../../../src/store/auth/index.ts";
 import type { Machine } from "../world/machine.ts";
 import type { StateWatch } from "./state-watch.ts";
 
-/** Compares a member's users and roles with the others'. Returns them; undefined if it cannot answer. */
+/** Compares a member's users and roles with the others'. Returns them; undefined if it cannot respond. */
 export async function accountsOf({ name, running }: Machine, state: StateWatch): Promise<string | undefined> {
   if (running === undefined) return undefined;
   const { member, life } = running;

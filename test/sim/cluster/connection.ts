@@ -6,11 +6,11 @@ import type { VirtualLoop } from "../world/virtual-loop.ts";
 
 export type Response<Result> =
   | { readonly kind: "answered"; readonly result: Result }
-  /** The member refused the request. */
+  /** The member rejected the request. */
   | { readonly kind: "error"; readonly error: EtcdError }
   /** It never got the request. */
   | { readonly kind: "refused" }
-  /** No answer: the member died, or took too long. */
+  /** No response: the member died, or took too long. */
   | { readonly kind: "lost" };
 
 const delayMs = [0.05, 0.5] as const;
@@ -19,7 +19,7 @@ const timeoutMs = 9_000;
 /** Delay before a client notices that the other side has died. */
 const lookMs = 50;
 
-/** Calls to a member over a connection that breaks when the member's process ends. */
+/** Calls to a member over a connection that breaks when the member's process exits. */
 export class Connection {
   readonly #loop: VirtualLoop;
   readonly #random: Random;

@@ -2,7 +2,7 @@ import { EtcdError } from "../../../src/platform/base/index.ts";
 import type { Machine } from "../world/machine.ts";
 import type { StateWatch } from "./state-watch.ts";
 
-/** Compares a member's hash with the others'. Returns the compacted revision; undefined if it cannot answer. */
+/** Compares a member's hash with the others'. Returns the compacted revision; undefined if it cannot respond. */
 export async function hashOf({ name, running }: Machine, state: StateWatch): Promise<number | undefined> {
   if (running === undefined) return undefined;
   const { member, life } = running;

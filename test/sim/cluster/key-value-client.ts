@@ -26,7 +26,7 @@ const readPauseMs = [1, 20] as const;
 
 /**
  * Only reads, mostly from one member, even if that is isolated: a write there waits for its response, while a wrong
- * read is answered at once.
+ * read is served at once.
  */
 export async function readKeys(client: Client, isOver: () => boolean): Promise<void> {
   while (!isOver()) {

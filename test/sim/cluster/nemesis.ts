@@ -41,7 +41,7 @@ const faults: readonly (readonly [weight: number, fault: Fault])[] = [
 ];
 const weights = faults.reduce((sum, [weight]) => sum + weight, 0);
 
-/** Causes faults. All of them end, by themselves or with `makeWell`. */
+/** Causes faults. All of them end, by themselves or with `heal`. */
 export class Nemesis {
   readonly #deps: NemesisDeps;
   #isWell = false;
@@ -333,7 +333,7 @@ export class Nemesis {
     }
   }
 
-  /** The leader with the highest term, if several members believe to lead. */
+  /** The leader with the highest term, if several members consider themselves leader. */
   #leader(): Machine | undefined {
     const leaders = this.#deps.machines.filter(({ running }) => running?.member.raft.isLeader);
     const term = (machine: Machine): number => machine.running!.member.raft.term;

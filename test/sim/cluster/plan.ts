@@ -20,14 +20,14 @@ export interface Plan {
   };
   /** Mean time between two faults. */
   readonly faultIntervalMs: number;
-  /** How many of a thousand first starts end in a power cut. The next start is a first start again. */
+  /** Per mille of first starts that end in a power cut. The next start is a first start again. */
   readonly firstStartCutPerMille: number;
   readonly preVote: boolean;
   readonly snapshotEntries: number;
   readonly catchUpEntries: number;
   /** Small: each entry is sent in its own message. */
   readonly messageBytesMax: number;
-  /** How many of a thousand members receive a snapshot as files of the database. */
+  /** Per mille of members that receive a snapshot as files of the database. */
   readonly takesFilesPerMille: number;
   readonly storeHabits: StoreHabits;
   /** Large values fill the store's logs, so that much data follows a lost page. */

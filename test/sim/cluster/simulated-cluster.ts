@@ -52,7 +52,7 @@ const drainMs = 3_000;
 const eventsPerMinuteMax = 1_500_000;
 const everything = { key: "\0", end: "\0" };
 
-/** A cluster, its clients and its faults, in a simulated world determined by one seed. */
+/** A cluster, its clients and its faults, in a simulation determined by one seed. */
 export class SimulatedCluster {
   readonly #options: RunOptions;
   readonly #random: SeededRandom;
@@ -118,7 +118,7 @@ export class SimulatedCluster {
 
   async run(): Promise<RunReport> {
     this.#trace.add(`seed ${this.#options.seed}, plan ${JSON.stringify(this.#plan)}`);
-    // Only a member can have left a promise unhandled: in reality that ends its process.
+    // Only a member can have left a promise unhandled: in reality that crashes its process.
     const unhandled = (error: unknown): void => this.#fail(asFailure(error));
     process.on("unhandledRejection", unhandled);
     try {
@@ -147,7 +147,7 @@ export class SimulatedCluster {
     };
   }
 
-  /** Members that answer one another ever faster may prevent time from advancing. */
+  /** Members that respond to one another ever faster may prevent time from advancing. */
   get #eventsMax(): number {
     return eventsPerMinuteMax * (this.#options.minutes + 1);
   }

@@ -1,5 +1,5 @@
-// Checking that the simulation finds these mistakes takes minutes: `npm run sim:mistakes`. This only checks that they
-// can be planted.
+// Checking that the simulation finds these mutants takes minutes: `npm run sim:mutants`. This only checks that they
+// can be applied.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
@@ -7,7 +7,7 @@ import { allMutants } from "./all.ts";
 import { mutate, piecesOf } from "./mutant.ts";
 
 for (const mutant of allMutants) {
-  test(`this mistake can be planted: ${mutant.name}`, () => {
+  test(`this mutant can be applied: ${mutant.name}`, () => {
     const pieces = piecesOf(mutant);
     assert.equal(new Set(pieces.map(({ file }) => file)).size, pieces.length, "one replacement per file");
     for (const piece of pieces) {
@@ -17,8 +17,8 @@ for (const mutant of allMutants) {
   });
 }
 
-test("a mistake whose source text no longer exists is an error", () => {
+test("a mutant whose source text no longer exists is an error", () => {
   const piece = { file: "f.ts", find: "old", replace: "new" };
-  assert.throws(() => mutate(piece, "other"), /0 times, want once/);
-  assert.throws(() => mutate(piece, "old old"), /2 times, want once/);
+  assert.throws(() => mutate(piece, "other"), /0 times; expected once/);
+  assert.throws(() => mutate(piece, "old old"), /2 times; expected once/);
 });

@@ -37,7 +37,7 @@ import { watchDropsWhenFull } from "./watch-drops-when-full.ts";
 import { watchGap } from "./watch-gap.ts";
 import { watchGapBySnapshot } from "./watch-gap-by-snapshot.ts";
 
-/** Mistakes that the simulation must find. */
+/** Mutants that the simulation must find. */
 export const allMutants: readonly Mutant[] = [
   commitsEarlierTerm,
   acknowledgesBeforeSync,

@@ -1,12 +1,12 @@
-// Loaded before a simulation (`node --import`): plants the mistake named by MISTAKE into the source as it is loaded.
+// Loaded before a simulation (`node --import`): applies the mutant named by MUTANT to the source as it is loaded.
 import { readFileSync } from "node:fs";
 import { registerHooks } from "node:module";
 import { allMutants } from "./all.ts";
 import { mutate, piecesOf } from "./mutant.ts";
 
-const mutant = allMutants.find(({ name }) => name === process.env.MISTAKE);
-if (mutant === undefined) throw new Error(`There is no mistake "${process.env.MISTAKE}"`);
-const planted = new Map(
+const mutant = allMutants.find(({ name }) => name === process.env.MUTANT);
+if (mutant === undefined) throw new Error(`Unknown mutant "${process.env.MUTANT}"`);
+const mutated = new Map(
   piecesOf(mutant).map((piece) => {
     const url = new URL(`../../../${piece.file}`, import.meta.url);
     return [url.href, mutate(piece, readFileSync(url, "utf8"))];
@@ -16,7 +16,7 @@ const planted = new Map(
 registerHooks({
   load(url, context, nextLoad) {
     const loaded = nextLoad(url, context);
-    const source = planted.get(url);
+    const source = mutated.get(url);
     return source === undefined ? loaded : { ...loaded, source };
   },
 });

@@ -1,4 +1,4 @@
-/** A piece of the source, and a plausible mistake in its place. */
+/** A fragment of the source, and a plausible bug that replaces it. */
 export interface Piece {
   /** Relative to the repository. */
   readonly file: string;
@@ -7,11 +7,11 @@ export interface Piece {
   readonly replace: string;
 }
 
-/** A known mistake. */
+/** A deliberate bug, for mutation testing. */
 export interface Mutant extends Piece {
-  /** Describes the mistake in one sentence. */
+  /** Describes the bug in one sentence. */
   readonly name: string;
-  /** Other code that would compensate for the mistake, and is removed too. */
+  /** Other code that would compensate for the bug, and is removed too. */
   readonly also?: readonly Piece[];
   /** Which simulation must find it. @default "cluster" */
   readonly simulation?: "cluster" | "replicas";
@@ -23,9 +23,9 @@ export function piecesOf(mutant: Mutant): readonly Piece[] {
   return [mutant, ...(mutant.also ?? [])];
 }
 
-/** @throws {Error} If the text does not occur exactly once: then the mistake must be rewritten. */
+/** @throws {Error} If the text does not occur exactly once: then the mutant must be rewritten. */
 export function mutate({ file, find, replace }: Piece, source: string): string {
   const places = source.split(find).length - 1;
   if (places === 1) return source.replace(find, () => replace);
-  throw new Error(`Cannot plant ${JSON.stringify(find)}: it is in ${file} ${places} times, want once`);
+  throw new Error(`Cannot mutate ${JSON.stringify(find)}: it occurs in ${file} ${places} times; expected once`);
 }

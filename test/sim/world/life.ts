@@ -2,7 +2,7 @@ import type { Timer } from "../../../src/platform/base/index.ts";
 import type { VirtualLoop } from "./virtual-loop.ts";
 
 /**
- * One life of a process, from its start to its crash or end. Everything that it waits for in the simulated world goes
+ * One incarnation of a process, from its start to its crash or end. Everything that it waits for in the simulation goes
  * through here, so that it can crash at any of these points: from then on nothing arrives. A process that is held (a
  * suspended machine, a long pause of the event loop) gets everything when it is released.
  */
@@ -43,7 +43,7 @@ export class Life {
     return { cancel: () => timer.cancel() };
   }
 
-  /** Never resolves once the life is over. */
+  /** Never resolves once the incarnation has ended. */
   sleep(delayMs: number): Promise<void> {
     return new Promise((resolve) => this.after(delayMs, resolve));
   }

@@ -12,10 +12,10 @@ export interface ClockFaults {
 }
 
 const beginningOfTimeMs: WallMs = 1_700_000_000_000;
-/** Maximum duration of a turn of the event loop. */
+/** Maximum duration of an event loop iteration. */
 const turnMsMax = 0.05;
 
-/** A machine's clock, which is slightly too fast or too slow, and the turns of one process's event loop. */
+/** A machine's clock, which is slightly too fast or too slow, and the iterations of one process's event loop. */
 export class MachineClock implements Clock {
   readonly #loop: VirtualLoop;
   readonly #life: Life;

@@ -29,7 +29,9 @@ export interface StoreHabits {
   readonly backgroundDelayMsMax: number;
 }
 
-/** The state of a machine that survives from one life to the next: a file system, for the log and for the store. */
+/**
+ * The state of a machine that survives from one incarnation to the next: a file system, for the log and for the store.
+ */
 export class MachineDisks {
   readonly #random: Random;
   readonly #habits: StoreHabits;
@@ -75,7 +77,7 @@ export class MachineDisks {
     return { disk, backend };
   }
 
-  /** The process has ended; some of its operations in progress were executed. */
+  /** The process has exited; some of its operations in progress were executed. */
   interrupt(): void {
     for (const settle of this.#pending) if (chance(this.#random, 500)) settle("power-cut");
     this.#pending.clear();

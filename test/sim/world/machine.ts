@@ -17,7 +17,7 @@ export interface MachineDeps {
   readonly random: Random;
   readonly network: Network;
   readonly trace: Trace;
-  /** How many of a thousand chunks of a snapshot break its connection. */
+  /** Per mille of snapshot chunks that break its connection. */
   snapshotCutPerMille(): number;
   snapshotStalls(): boolean;
   count(fault: string): void;
@@ -25,9 +25,9 @@ export interface MachineDeps {
   firstStart(machine: Machine): void;
   /** Its member is about to install a leader's snapshot. */
   takesSnapshot(machine: Machine): void;
-  /** A member runs; nothing has been applied yet in this life. */
+  /** A member runs; nothing has been applied yet in this incarnation. */
   started(machine: Machine, running: Running): void;
-  /** A process ended without a fault that explains it. */
+  /** A process exited without a fault that explains it. */
   failed(machine: Machine, error: unknown): void;
 }
 
@@ -62,7 +62,7 @@ export class Machine {
   #state: State = { kind: "off" };
   #id: bigint | undefined;
   #hasRun = false;
-  /** The disk was told to fail, so the member may end itself. */
+  /** A disk failure was injected, so the member may exit. */
   #mayFail = false;
 
   constructor(

@@ -41,7 +41,7 @@ function connect(encodes: boolean) {
 }
 
 for (const encodes of [false, true]) {
-  test(`a calm network delivers everything in order, ${encodes ? "as bytes" : "as it is"}`, async () => {
+  test(`a healthy network delivers everything in order, ${encodes ? "as bytes" : "as it is"}`, async () => {
     const { received, send, pass } = connect(encodes);
     send(50);
     await pass();
@@ -78,14 +78,14 @@ test("a cut in one direction is reported to the sender, and the other direction 
   assert.equal(network.openSinceMs(1n, 2n), 1_000);
 });
 
-test("most deaths are reported to the others", async () => {
+test("most crashes are reported to the others", async () => {
   const { network, gone, pass } = connect(false);
   for (let n = 0; n < 100; n++) network.processEnded(1n);
   await pass();
   assert.ok(gone.length > 60 && gone.length < 100, `${gone.length}`);
 });
 
-test("a death behind a network cut is not reported, nor is the dead member told", async () => {
+test("a crash behind a network partition is not reported, nor is the crashed member notified", async () => {
   const { network, gone, pass } = connect(false);
   network.setLink(2n, 1n, { ...calmWeather, isCut: true });
   for (let n = 0; n < 20; n++) network.processEnded(1n);

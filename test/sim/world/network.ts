@@ -10,7 +10,7 @@ import type { VirtualLoop } from "./virtual-loop.ts";
 /** The behaviour of one direction between two machines. */
 export interface LinkWeather {
   readonly isCut: boolean;
-  /** How many of a thousand messages are lost, duplicated, or overtake others. */
+  /** Per mille of messages that are lost, duplicated, or overtake others. */
   readonly lostPerMille: number;
   readonly doubledPerMille: number;
   readonly overtakingPerMille: number;
@@ -29,7 +29,7 @@ export const calmWeather: LinkWeather = {
 export interface Endpoint {
   readonly handler: PeerHandler;
   readonly life: Life;
-  /** Called with the sender of a message: it can be answered, even if its address was not known. */
+  /** Called with the sender of a message: it can be replied to, even if its address was not known. */
   meet(id: bigint): void;
   /** See `PeerTransport`. */
   readonly takesFiles: boolean;
@@ -38,7 +38,7 @@ export interface Endpoint {
 }
 
 /**
- * How many of a thousand deaths of a process are reported to another member late, or never. The others are reported at
+ * Per mille of process crashes that are reported to another member late, or never. The others are reported at
  * once.
  */
 const deathToldLatePerMille = 150;
@@ -140,8 +140,8 @@ export class Network {
   }
 
   /**
-   * A process ended, and its machine refuses connections: connected members are told, at the earliest after the time of
-   * three messages.
+   * A process exited, and its machine refuses connections: connected members are notified, at the earliest after the
+   * time of three messages.
    */
   processEnded(id: bigint): void {
     const { random, count } = this.#deps;

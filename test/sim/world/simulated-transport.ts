@@ -16,14 +16,14 @@ interface TransportDeps {
   readonly random: Random;
   readonly network: Network;
   readonly trace: Trace;
-  /** How many of a thousand chunks end a snapshot. */
+  /** Per mille of chunks that abort a snapshot. */
   readonly snapshotCutPerMille: () => number;
   /** Whether the snapshot that begins now stalls. */
   readonly snapshotStalls: () => boolean;
   count(fault: string): void;
 }
 
-/** Timeout of a request without an answer. */
+/** Timeout of a request without a response. */
 const queryTimeoutMs = 2_000;
 
 /** One process's connection to the other members: replaces rafthttp. */
@@ -186,7 +186,7 @@ export class SimulatedTransport implements PeerTransport {
     }
   }
 
-  /** Sends a request to the other process, which may die before it answers. */
+  /** Sends a request to the other process, which may die before it responds. */
   async #ask<Response>(id: bigint, question: (other: PeerHandler) => Promise<Response>): Promise<Response> {
     const { network, life, id: own } = this.#deps;
     const unreachable = () => new Error(`member ${id.toString(16)} cannot be reached`);

@@ -27,7 +27,7 @@ test("promises settle before the next event", async () => {
   assert.deepEqual(seen, ["promises", "next"]);
 });
 
-test("an event that throws ends the run, and so does an empty world", async () => {
+test("an event that throws ends the run, and so does an empty queue", async () => {
   const loop = new VirtualLoop();
   loop.after(1, () => {
     throw new Error("an event's own");
@@ -38,6 +38,6 @@ test("an event that throws ends the run, and so does an empty world", async () =
   );
   await assert.rejects(
     loop.runUntil(() => false),
-    /stands still/,
+    /no pending events/,
   );
 });

@@ -10,7 +10,7 @@ interface Event {
 const batchEvents = 128;
 
 /**
- * Time and order of all events in a simulated world: one queue, one event at a time, and time jumps from one to the
+ * Time and order of all events in a simulation: one queue, one event at a time, and time jumps from one to the
  * next. All promises that an event resolves settle before the next one.
  */
 export class VirtualLoop {
@@ -18,7 +18,7 @@ export class VirtualLoop {
   #order = 0;
   readonly #heap: Event[] = [];
 
-  /** Milliseconds since the world began: true time, which no member's clock shows. */
+  /** Milliseconds since the simulation began: true time, which no member's clock shows. */
   get nowMs(): number {
     return this.#nowMs;
   }
@@ -61,13 +61,14 @@ export class VirtualLoop {
           return;
         }
         try {
-          if (!this.#next()) end(() => reject(new Error("the simulated world stands still")));
+          if (!this.#next()) end(() => reject(new Error("the simulation has no pending events")));
         } catch (error) {
           end(() => reject(error));
         }
         if (isLast) turn();
       };
-      // Each immediate is a separate task: promises settle between two of them, without a full turn of the event loop.
+      // Each immediate is a separate task: promises settle between two of them, without a full iteration of the event
+      // loop.
       const turn = (): void => {
         for (let n = 1; n <= batchEvents; n++) setImmediate(step, n === batchEvents);
       };
