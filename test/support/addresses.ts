@@ -1,6 +1,6 @@
-// Listen addresses of members. Ports must be known before members start, as all are told about all, and remain theirs
-// while they are down. Each test process has its own loopback addresses, 127.64.0.0 and above, so a member never
-// reaches a member of another test.
+// Listen addresses of members. Ports must be known before members start, as each is configured with all the others, and
+// remain theirs while they are down. Each test process has its own loopback addresses, 127.64.0.0 and above, so a
+// member never reaches a member of another test.
 import { reservePort } from "../../src/platform/base/testing/reserve-port.ts";
 
 /** This process's own address. Process IDs of Linux have at most 22 bits. */

@@ -1,4 +1,4 @@
-// Runs programs: to their end, or interactively, waiting for expected output instead of sleeping.
+// Runs programs: to completion, or interactively, waiting for expected output instead of sleeping.
 import { type ChildProcess, spawn } from "node:child_process";
 
 const commandTimeoutMs = 30_000;
@@ -37,7 +37,7 @@ export class Conversation {
       this.#stderr += text;
       this.#wake();
     });
-    // A program that ended before it read all of its input has not failed.
+    // A program that exited before it read all of its input has not failed.
     this.#child.stdin?.on("error", () => undefined);
     this.#child.once("close", (code, signal) => {
       this.#exit = code ?? signal ?? "unknown";
@@ -68,7 +68,7 @@ export class Conversation {
 
   /**
    * Resolves when standard output matches.
-   * @throws {Error} If the program ends without it, or is killed after the timeout.
+   * @throws {Error} If the program exits without it, or is killed after the timeout.
    */
   async until(pattern: RegExp, timeoutMs = commandTimeoutMs): Promise<void> {
     const matched = await this.#waitFor(() => pattern.test(this.#stdout) || this.#exit !== undefined, timeoutMs);
@@ -77,7 +77,7 @@ export class Conversation {
     throw new Error(`${this.#command}: no ${pattern} in:\n${this.#stdout}\n${this.#stderr}`);
   }
 
-  /** Waits for the end. @throws {Error} After the timeout; the program is then killed. */
+  /** Waits for the exit. @throws {Error} After the timeout; the program is then killed. */
   async end(timeoutMs = commandTimeoutMs): Promise<CommandResult> {
     if (!(await this.#waitFor(() => this.#exit !== undefined, timeoutMs))) {
       this.kill("SIGKILL");
@@ -107,7 +107,7 @@ export class Conversation {
   }
 }
 
-/** Runs a program to its end. */
+/** Runs a program to completion. */
 export async function runCommand(
   program: string,
   args: readonly string[],

@@ -81,7 +81,7 @@ function answer(query: Buffer, { a, srv }: Zone): Buffer {
   ];
   const isKnown = name in srv || name in a;
   const message = Buffer.concat([query.subarray(0, end), ...records]);
-  message.writeUInt16BE(isKnown ? 0x8180 : 0x8183, 2); // an answer, or "no such name"
+  message.writeUInt16BE(isKnown ? 0x8180 : 0x8183, 2); // an answer, or NXDOMAIN
   message.writeUInt16BE(records.length, 6);
   message.writeUInt32BE(0, 8);
   return message;

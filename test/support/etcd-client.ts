@@ -94,7 +94,7 @@ export class EtcdClient {
   }
 
   /**
-   * Like `call`, but a failure fails the test. Reads that meet a change of the leader are repeated, as official clients
+   * Like `call`, but a failure fails the test. Reads that fail on a leader change are retried, as upstream clients
    * do.
    */
   async ask<Request, Response>(
@@ -106,7 +106,7 @@ export class EtcdClient {
       const outcome = await this.call(method, request, options);
       if (outcome.kind === "answered") return outcome.response;
       const { code, details } = outcome.error;
-      // Servers say so to reads only.
+      // Servers return this error for reads only.
       if (details === "etcdserver: leader changed" && tries < triesMax) continue;
       throw new Error(`${method.name}: code ${code}: ${details}`);
     }

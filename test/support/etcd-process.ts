@@ -8,7 +8,7 @@ import { ServerLog } from "./server-log.ts";
 const stopWithinMs = 60_000;
 
 /**
- * What a single member says about itself, whatever its ports. IDs depend on the peer URL, so these are always equal
+ * The URLs that a single member advertises, whatever its ports. IDs depend on the peer URL, so these are always equal
  * (member 8e9e05c52164694d of cluster cdf818194e3a8c32, as on every etcd with default settings). It never dials these
  * URLs.
  */
@@ -41,7 +41,7 @@ export function loneMemberFlags(
 }
 
 /**
- * `args` with the lowest cost of passwords, unless they name one. etcdctl gives a login 2 s, which a hash of the
+ * `args` with the lowest bcrypt cost, unless they set one. etcdctl gives a login 2 s, which a hash of the
  * default cost can take on a machine that runs other tests.
  */
 export function withQuickPasswords(args: readonly string[]): readonly string[] {
@@ -81,7 +81,7 @@ export class EtcdProcess {
   readonly child: ChildProcess;
   readonly log: ServerLog;
 
-  /** Starts the process, which the caller must end. */
+  /** Starts the process, which the caller must stop. */
   constructor(
     [program, ...args]: readonly string[],
     { env = process.env, hasChannel = false, log = new ServerLog() }: EtcdProcessOptions = {},
@@ -104,13 +104,13 @@ export class EtcdProcess {
     return this.child.exitCode === null && this.child.signalCode === null;
   }
 
-  /** Ends it like a crash. */
+  /** Kills it, as in a crash. */
   kill(): Promise<ProcessExit> {
     this.child.kill("SIGKILL");
     return this.exited;
   }
 
-  /** Ends it like systemd. @returns undefined if it had to be killed */
+  /** Stops it as systemd does. @returns undefined if it had to be killed */
   async stop(withinMs = stopWithinMs): Promise<ProcessExit | undefined> {
     this.child.kill("SIGTERM");
     let isLate = false;

@@ -6,7 +6,7 @@ import { type PlainMessage, plainOf } from "./plain-message.ts";
 
 const responseWithinMs = 20_000;
 
-/** The response: a message, or the status of a refusal. */
+/** The response: a message, or the status of an error. */
 export type Answer = { readonly message: PlainMessage } | { readonly code: number; readonly details: string };
 
 export class GrpcClient {
@@ -21,7 +21,7 @@ export class GrpcClient {
     this.#client.close();
   }
 
-  /** A unary call. Refusals are responses; only errors without a status throw. */
+  /** A unary call. Error statuses are responses; only errors without a status throw. */
   async call<Request, Response>(method: MethodDescriptor<Request, Response>, request: Request): Promise<Answer> {
     const outcome = await this.#client.call(method, request);
     if (outcome.kind !== "answered") return outcome.error;

@@ -20,7 +20,7 @@ export interface Host {
 /** Names are not reused, as the kernel takes some time to clean up a namespace. */
 let networksMade = 0;
 
-/** Needs what `requireNamespaces` looks for.. */
+/** Needs what `requireNamespaces` checks for. */
 export function makeHosts(t: Pick<TestContext, "after">, count: number): readonly Host[] {
   deleteLeftovers(prefix);
   const subnet = freeSubnet();

@@ -37,7 +37,7 @@ const raftIndexes: Mask = (text) =>
     .replace(/(true, false, \d+, )\d+, \d+(?=, )/g, "$1<index>, <index>")
     .replace(/(true \| +false \| +\d+ \| +)\d+ \| +\d+(?= \|)/g, "$1<index> | <index>");
 
-/** Remaining seconds of a lease: the two servers may be asked before and after a full second. */
+/** Remaining seconds of a lease: the two servers may be queried before and after a full second. */
 const remainingTtl: Mask = (text) =>
   text
     .replace(/remaining\(\d+s\)/g, "remaining(<seconds>)")

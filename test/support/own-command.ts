@@ -3,7 +3,8 @@ import { join } from "node:path";
 type ProgramName = "etcd" | "etcdctl" | "etcdutl";
 
 /**
- * A folder with `bin` and `lib`, as created by a build. `npm test` sets it, as built programs start five times as fast.
+ * A directory with `bin` and `lib`, as created by a build. `npm test` sets it, as built programs start five times as
+ * fast.
  */
 const built = process.env.APPLIANCE_TEST_BUILD;
 

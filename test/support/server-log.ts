@@ -22,7 +22,7 @@ export class ServerLog {
     return this.#dropped + this.#text.length;
   }
 
-  /** With nothing, when a process has ended. */
+  /** With nothing, when a process has exited. */
   add(text: string): void {
     this.#text += text;
     if (this.#text.length > 2 * charactersMax) {
@@ -60,6 +60,6 @@ export class ServerLog {
 interface Waiting {
   readonly from?: number;
   readonly withinMs?: number;
-  /** Checked after each line, and when the process ends. */
+  /** Checked after each line, and when the process exits. */
   readonly isOver?: () => boolean;
 }

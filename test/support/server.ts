@@ -93,12 +93,12 @@ export class TestServer {
     return !this.#process.isRunning;
   }
 
-  /** Ends the process like a crash. Its data remains until it is stopped. */
+  /** Kills the process, as in a crash. Its data remains until it is stopped. */
   async kill(): Promise<void> {
     await this.#process.kill();
   }
 
-  /** Ends the process and removes its data. May be called twice. */
+  /** Stops the process and removes its data. May be called twice. */
   async stop(): Promise<void> {
     await this.#process.stop(stopWithinMs);
     await rm(this.dataDir, { recursive: true, force: true });
@@ -122,7 +122,7 @@ interface TestServerOptions {
   /** @default free ones */
   readonly listen?: Addresses;
   /**
-   * What others are told. A server whose list of members is followed must name addresses of this test.
+   * The advertised addresses. A server whose list of members is followed must name addresses of this test.
    * @default those of a default etcd
    */
   readonly advertised?: Addresses;

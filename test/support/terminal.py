@@ -1,6 +1,6 @@
-# Runs a program at its own terminal. Standard output is what the terminal shows. Each line of standard input is JSON: {"text": what is
-# typed, "hidden": whether to wait first until the terminal does not echo}. At the end, standard error says whether the terminal echoes, and
-# the exit code is the program's (128 and the signal).
+# Runs a program at its own terminal. Standard output is what the terminal shows. Each line of standard input is JSON:
+# {"text": what is typed, "hidden": whether to wait first until the terminal does not echo}. At the end, standard error
+# says whether the terminal echoes, and the exit code is the program's (128 and the signal).
 import fcntl, json, os, pty, select, struct, sys, termios
 
 ROWS, COLUMNS = 24, 80

@@ -36,7 +36,7 @@ export class Terminal {
 
   async end(): Promise<TerminalEnd> {
     const { stdout, stderr, exit } = await this.#conversation.end();
-    // A terminal begins lines by itself.
+    // A terminal adds carriage returns by itself.
     const screen = stdout.replaceAll("\r\n", "\n");
     return { screen, isShowing: stderr.endsWith("shows\n"), exit };
   }

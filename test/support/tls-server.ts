@@ -10,7 +10,7 @@ import { withQuickPasswords } from "./etcd-process.ts";
 import { getText } from "./get-text.ts";
 import { type ServerKind, serverCommand } from "./server.ts";
 
-/** The server's certificate and its trusted authorities. */
+/** The server's certificate and its trusted CAs. */
 export interface TlsIdentity {
   readonly ca: TestCa;
   /** For localhost and 127.0.0.1. */

@@ -22,7 +22,7 @@ interface UpstreamProgram {
 export const upstreamEtcd = process.env.ETCD_OFFICIAL ?? "/usr/bin/etcd";
 export const upstreamEtcdctl = join(dirname(upstreamEtcd), "etcdctl");
 const etcdutl = join(dirname(upstreamEtcd), "etcdutl");
-/** What looks into snapshot files and restores them: etcdctl until 3.5, and with 3.6 etcdutl only. */
+/** The tool that inspects and restores snapshot files: etcdctl until 3.5, and with 3.6 etcdutl only. */
 export const upstreamSnapshotTool = existsSync(etcdutl) ? etcdutl : upstreamEtcdctl;
 
 const programs = {
@@ -52,7 +52,7 @@ function isInstalled(name: UpstreamName): boolean {
 /**
  * The program's path; undefined after marking the test as skipped, when the caller returns:
  *
- *     const etcd = requireOfficial(t, "etcd");
+ *     const etcd = requireUpstream(t, "etcd");
  *     if (etcd === undefined) return;
  *
  * @throws {Error} If it is missing and CI is set.
@@ -66,11 +66,11 @@ export function requireUpstream(t: TestContext, name: UpstreamName): string | un
   return undefined;
 }
 
-/** Debian's, which tests ask for where there is none. */
+/** Debian's version, assumed if no upstream etcd is installed. */
 const debianVersion = "3.4.23";
 let versionKnown: string | undefined;
 
-/** `3.5.35`: what upstream etcd says it is. */
+/** `3.5.35`: the version that upstream etcd reports. */
 export function upstreamVersion(): string {
   if (versionKnown === undefined) {
     const { stdout } = spawnSync(upstreamEtcd, ["--version"], { encoding: "utf8" });
@@ -79,7 +79,7 @@ export function upstreamVersion(): string {
   return versionKnown;
 }
 
-/** The `5` of 3.5.35: whether it can do what came or went with a version. */
+/** The `5` of 3.5.35: for features that a version added or removed. */
 export function upstreamMinor(): number {
   return Number(upstreamVersion().split(".")[1]);
 }
@@ -92,8 +92,8 @@ export interface UpstreamEtcd {
 }
 
 /**
- * Starts a one-member upstream etcd in a fresh directory and waits until it is healthy. It ends with the test.
- * Call `requireOfficial(t, "etcd")` first.
+ * Starts a one-member upstream etcd in a fresh directory and waits until it is healthy. It is stopped after the test.
+ * Call `requireUpstream(t, "etcd")` first.
  */
 export async function startUpstreamEtcd(t: TestContext, extraArgs: readonly string[] = []): Promise<UpstreamEtcd> {
   const dataDir = await mkdtemp(join(tmpdir(), "official-etcd-"));

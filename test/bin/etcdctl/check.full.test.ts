@@ -20,7 +20,7 @@ async function checkedBy(tool: ServerKind, { endpoint }: TestServer, args: reado
   });
 }
 
-test("etcdctl: check perf runs to its result", async (t) => {
+test("etcdctl: check perf runs to completion", async (t) => {
   if (!requireBoth(t)) return;
   const pair = await startPair();
   t.after(() => stopPair(pair));
@@ -56,7 +56,7 @@ Defragmented "<endpoint>"
 PASS: Approximate system memory used : <n> MB.
 `;
 
-test("etcdctl: check datascale runs to its result, and leaves nothing behind", async (t) => {
+test("etcdctl: check datascale runs to completion, and leaves nothing behind", async (t) => {
   if (!requireBoth(t)) return;
   const pair = await startPair();
   t.after(() => stopPair(pair));

@@ -1,4 +1,4 @@
-// `check perf` of the appliance's etcdctl on a member. etcdctl-check.full.test.ts compares the same output with
+// `check perf` of the appliance's etcdctl on a member. check.full.test.ts compares the same output with
 // upstream's.
 import assert from "node:assert/strict";
 import { test } from "node:test";

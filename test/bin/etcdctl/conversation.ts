@@ -24,7 +24,7 @@ export class Talk {
     return this.#transcript;
   }
 
-  /** Runs a command to its end. */
+  /** Runs a command to completion. */
   async run(commandLine: string, stdin = ""): Promise<void> {
     this.#transcript += await this.#session.run({ run: commandLine, stdin });
   }
@@ -43,7 +43,7 @@ export class Talk {
     for (const started of this.#started) started.kill("SIGKILL");
   }
 
-  /** Waits for the end of a started command and records its output. */
+  /** Waits for a started command to exit and records its output. */
   async note(commandLine: string, conversation: Conversation): Promise<void> {
     const result = await conversation.end();
     this.#transcript += `$ etcdctl ${commandLine}\n${this.#session.transcribe(commandLine, result)}exit ${result.exit}\n`;

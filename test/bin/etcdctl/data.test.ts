@@ -76,7 +76,7 @@ for (const kind of servers) {
   });
 }
 
-test("snapshot save logs its steps, and refuses what upstream etcdctl refuses", async (t) => {
+test("snapshot save logs its steps, and rejects what upstream etcdctl rejects", async (t) => {
   if (!requireBoth(t)) return;
   const directory = await temporaryDirectory(t);
   const { endpoint } = await startServer(t, "upstream");
@@ -148,7 +148,7 @@ for (const kind of servers) {
     mirror.kill("SIGINT");
     const ended = await mirror.end();
     assert.equal(ended.exit, 5);
-    const next = /go on with --rev (\d+)/.exec(ended.stderr)?.[1];
+    const next = /resume with --rev (\d+)/.exec(ended.stderr)?.[1];
     assert.ok(next !== undefined, ended.stderr);
     await say(source.endpoint, ["put", "a/4", "four"]);
     const again = startMirror(source, [...words, `--rev=${next}`, destination.endpoint]);

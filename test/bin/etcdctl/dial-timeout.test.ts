@@ -1,5 +1,5 @@
 // --dial-timeout=0s waits for a connection without a limit. Without a timer, the process once had nothing to wait for,
-// and ended with 0.
+// and exited with 0.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { stat } from "node:fs/promises";

@@ -17,7 +17,7 @@ import { asNewer } from "./versions.ts";
 interface Place {
   readonly plain: TestServer;
   readonly secure: TlsServer;
-  /** The certificates' folder. */
+  /** The certificates' directory. */
   readonly tls: string;
   /** Starts a program that uses the test's DNS server. */
   readonly launcher: readonly string[];
@@ -53,7 +53,7 @@ async function startPlace(t: TestContext, kind: ServerKind): Promise<Place> {
   const ca = new TestCa(tls);
   await ca.writeCa();
   const server = await ca.issue("server", {
-    // A discovered domain stands for its servers, if records without TLS are refused.
+    // A discovered domain is the expected server name, if records without TLS are rejected.
     dns: ["secure.test", "m1.secure.test", "mixed.test"],
     ip: ["127.0.0.1"],
   });

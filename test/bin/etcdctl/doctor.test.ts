@@ -91,7 +91,7 @@ test("the doctor finds missing members and a lost quorum", async () => {
     const one = await diagnose(endpoints, quick);
     assert.deepEqual(faults(one), [silent(third!.endpoint), noBackup]);
     assert.equal(one.exit, 1);
-    // Members are found through any of them, and those that were not asked are reported.
+    // Members are found through any of them, and those that were not queried are reported.
     assert.deepEqual(faults(await diagnose([first!.endpoint], [...quick, "--cluster"])).sort(), [
       noBackup,
       silent(`http://${third!.endpoint}`),
@@ -151,7 +151,7 @@ test("the doctor finds certificates that expire soon, the servers' and its own",
     [
       `warning ${endpoint}: ${ends("its certificate")}`,
       `warning etcdctl: ${ends(`the certificate ${ending.cert}`)}`,
-      // The test's authority expires in an hour.
+      // The test's CA expires in an hour.
       `warning etcdctl: the certificate ${ca.caFile} ends in 0 days, on ${new Date(Date.now() + hourMs).toISOString().slice(0, 10)}`,
     ],
   );

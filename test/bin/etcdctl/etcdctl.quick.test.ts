@@ -12,7 +12,7 @@ import { withoutServerChanges } from "./versions.ts";
 
 /**
  * The gate has one for each group of commands. It runs all scenarios with the appliance's etcdctl, in
- * etcdctl-tools.test.ts.
+ * tools.test.ts.
  */
 const scenarios = scenariosByTier(
   [...keyValueScenarios, ...memberScenarios, ...authScenarios],

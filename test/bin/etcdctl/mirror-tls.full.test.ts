@@ -16,7 +16,7 @@ const kinds: readonly ServerKind[] = ["upstream", "ours"];
 const env = { ETCDCTL_API: "3" };
 
 interface Certificates extends TlsIdentity {
-  /** The certificate of an authority that the servers do not know. */
+  /** The certificate of a CA that the servers do not know. */
   readonly otherCa: string;
 }
 
@@ -32,7 +32,7 @@ before(async () => {
 });
 after(() => rm(identity.directory, { recursive: true, force: true }));
 
-/** A source with one pair. */
+/** A source with one key. */
 async function startSource(t: TestContext): Promise<string> {
   const server = await TestServer.start("ours");
   t.after(() => server.stop());
@@ -103,7 +103,7 @@ for (const kind of byTier<readonly ServerKind[]>({ gate: ["ours"], full: kinds }
   }
 }
 
-test("unusable files for the destination are refused by both etcdctl alike", async (t) => {
+test("unusable files for the destination are rejected by both etcdctl alike", async (t) => {
   if (requireUpstream(t, "etcdctl") === undefined) return;
   const { client, directory } = identity;
   for (const flags of [
@@ -117,7 +117,7 @@ test("unusable files for the destination are refused by both etcdctl alike", asy
   }
 });
 
-test("while TLS with the destination fails, the reason is printed and it is tried again", async (t) => {
+test("while TLS with the destination fails, the reason is printed and the connection is retried", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   const source = await startSource(t);
   const destination = await startDestination(t, "upstream");
@@ -127,7 +127,7 @@ test("while TLS with the destination fails, the reason is printed and it is trie
   for (const flags of ways) {
     const words = ["--endpoints", source, "--command-timeout=3s", "make-mirror", ...flags];
     const mirror = startMirror(t, "ours", [...words, destination]);
-    await mirror.until(/x509: certificate signed by unknown authority[\s\S]*; trying again\n/);
+    await mirror.until(/x509: certificate signed by unknown authority[\s\S]*; retrying\n/);
     mirror.kill("SIGINT");
     assert.equal((await mirror.end()).exit, 5);
   }

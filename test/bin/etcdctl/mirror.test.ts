@@ -193,7 +193,7 @@ test("a mirror continues with --rev, and reports if that revision is compacted",
   const first = startMirror(t, "ours", [...words, destination.endpoint]);
   await seen(destination.client, "a");
   const ended = await interrupt(first);
-  const next = Number(/go on with --rev (\d+)/.exec(ended.stderr)?.[1]);
+  const next = Number(/resume with --rev (\d+)/.exec(ended.stderr)?.[1]);
   assert.equal(next, 3, ended.stderr);
   await put(source.client, "b", "2");
   await remove(source.client, "a");
@@ -267,6 +267,6 @@ test("a destination that is killed and returns gets what was written meanwhile",
   const { stderr } = await interrupt(mirror);
   // The interruption may come between the last put and its response: then the put is not counted, and would be
   // repeated.
-  assert.match(stderr, /^mirrored up to revision (4: go on with --rev 5|5: go on with --rev 6)$/m);
+  assert.match(stderr, /^mirrored up to revision (4; resume with --rev 5|5; resume with --rev 6)$/m);
   assert.deepEqual(await pairsOf(after.client), { b: "2", last: "" });
 });

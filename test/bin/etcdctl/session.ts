@@ -40,7 +40,7 @@ function wordsOf(commandLine: string): string[] {
   return [...commandLine.matchAll(/'([^']*)'|"([^"]*)"|(\S+)/g)].map((match) => match[1] ?? match[2] ?? match[3]!);
 }
 
-/** Runs one command line of etcdctl to its end. */
+/** Runs one command line of etcdctl to completion. */
 export type Etcdctl = (
   words: readonly string[],
   options: Pick<CommandOptions, "env" | "stdin">,
@@ -64,7 +64,7 @@ export const etcdctlOf: Readonly<Record<ServerKind, Etcdctl>> = {
 
 /** The server of a session. */
 export interface SessionServer extends Pick<TestServer, "endpoint"> {
-  /** Other values of this side, such as a folder, by their name in steps: `$folder`. */
+  /** Other values of this side, such as a directory, by their name in steps: `$out`. */
   readonly places?: Readonly<Record<string, string>>;
 }
 
@@ -82,7 +82,7 @@ export class EtcdctlSession {
     return { ETCDCTL_API: "3", ETCDCTL_ENDPOINTS: this.#server.endpoint };
   }
 
-  /** A variable is refused if its flag is given, so a command line with endpoints has none. */
+  /** A variable is rejected if its flag is given, so a command line with endpoints has none. */
   #envFor(commandLine: string): Readonly<Record<string, string>> {
     return commandLine.includes("--endpoints") ? { ETCDCTL_API: "3" } : this.env;
   }

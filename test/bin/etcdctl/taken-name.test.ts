@@ -17,7 +17,7 @@ test("a member cannot be added under the name of another one", async (t) => {
   const add = (name: string) => etcdctl("member", "add", name, "--learner", "--peer-urls=http://127.0.0.1:1");
   const refused = await add("default");
   assert.equal(refused.exit, 1);
-  assert.match(refused.stderr, /is called default already: remove it first/);
+  assert.match(refused.stderr, /is already named default; remove it first/);
   assert.equal((await etcdctl("member", "list")).stdout.trim().split("\n").length, 1);
   const added = await add("other");
   assert.equal(added.exit, 0, added.stderr);

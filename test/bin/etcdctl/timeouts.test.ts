@@ -1,5 +1,5 @@
-// How long both etcdctl wait for servers that do not respond, and how they end: at an address where nobody listens, and
-// at one that accepts connections and stays silent.
+// How long both etcdctl wait for servers that do not respond, and how they exit: at an address where nobody listens,
+// and at one that accepts connections and stays silent.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
@@ -73,7 +73,7 @@ const steps: readonly Step[] = [
   { run: "! get a --user=root:secret", env: { ETCDCTL_DIAL_TIMEOUT: "250ms" } },
 ];
 
-/** With these, upstream etcdctl waits for ever, whatever its timeout. With upstream's exit codes. */
+/** With these, upstream etcdctl waits forever, whatever its timeout. With upstream's exit codes. */
 const endless = { txn: 1, "lease timetolive 1": 2, "lease list": 2, "user list": 1, "role list": 1 };
 
 const scenario: Scenario = { name: "nobody answers", steps };
@@ -103,7 +103,7 @@ for (const [where, open] of Object.entries(places)) {
   });
 }
 
-test("the appliance's etcdctl respects its timeout even where upstream etcdctl waits for ever", async (t) => {
+test("the appliance's etcdctl respects its timeout even where upstream etcdctl waits forever", async (t) => {
   const endpoint = await silentServer(t);
   const env = { ETCDCTL_ENDPOINTS: endpoint, ETCDCTL_COMMAND_TIMEOUT: "250ms" };
   for (const [command, wanted] of Object.entries(endless)) {

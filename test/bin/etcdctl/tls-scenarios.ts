@@ -1,5 +1,5 @@
-// Commands for both etcdctl at servers that require certificates. `$tls` is the folder with all certificates, `$out` a
-// separate one for each side.
+// Commands for both etcdctl at servers that require certificates. `$tls` is the directory with all certificates, `$out`
+// a separate one for each side.
 import type { Scenario, Step } from "./session.ts";
 import { inEveryTableFormat } from "./steps.ts";
 

@@ -19,11 +19,11 @@ import { asNewer } from "./versions.ts";
 const past = { fromSeconds: -7_200, toSeconds: -3_600 };
 
 interface Certificates extends TlsIdentity {
-  /** The folder with all certificates. */
+  /** The directory with all certificates. */
   readonly tls: string;
 }
 
-/** An authority, and certificates of a server, of a client, an expired one, and one of another authority. */
+/** A CA, and certificates of a server, of a client, an expired one, and one of another CA. */
 async function makeCertificates(): Promise<Certificates> {
   const directory = await mkdtemp(join(tmpdir(), "etcd-test-tls-"));
   const tls = join(directory, "tls");
@@ -87,7 +87,7 @@ for (const scenario of scenarios) {
   });
 }
 
-test("both etcdctl, with TLS: without --cacert the machine's own authorities are used", async (t) => {
+test("both etcdctl, with TLS: without --cacert the system's CAs are used", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   if (requireUpstream(t, "etcdctl") === undefined) return;
   const server = await startTlsServer("upstream", identity);

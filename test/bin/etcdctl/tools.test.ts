@@ -1,5 +1,5 @@
 // On the appliance, its etcdctl prints what upstream etcdctl 3.4 and 3.7 have printed on upstream etcd. Where versions
-// differ, it follows 3.5; see etcdctl-versions.ts and etcdctl-changes-3.7.ts.
+// differ, it follows 3.5; see versions.ts and changes-3.7.ts.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withoutChangesOf37 } from "./changes-3.7.ts";

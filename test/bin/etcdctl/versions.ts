@@ -58,7 +58,7 @@ const rewritings: readonly Rewriting[] = [
     replacement: "$1exit 255",
   },
   {
-    why: "a tool tells its version",
+    why: "a tool prints its version",
     pattern: /^(\t|etcdctl version: |API version: )3\.\d+(\.\d+)?$/gm,
     replacement: "$1<version>",
   },
@@ -92,7 +92,7 @@ const rewritings: readonly Rewriting[] = [
   { why: "nothing remains of standard error", pattern: /^-- stderr\n(?=exit)/gm, replacement: "" },
 ];
 
-/** Steps that 3.4 does not support, or answers without the checks of 3.5. */
+/** Steps that 3.4 does not support, or handles without the checks of 3.5. */
 const newerSteps: readonly { readonly why: string; readonly step: RegExp }[] = [
   { why: "a flag of 3.5", step: /^get .*--count-only/ },
   { why: "3.4 does not look at alarms", step: /^endpoint health$/ },

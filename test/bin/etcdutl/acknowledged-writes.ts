@@ -62,7 +62,7 @@ export class Writers {
     client.close();
     const found = new Map(kvs.map(({ key, value }) => [key.toString(), value.toString()]));
     for (const [name, allowed] of this.#allowed) {
-      assert.ok(allowed.includes(found.get(name)), `${name} is ${found.get(name)}, want ${allowed}`);
+      assert.ok(allowed.includes(found.get(name)), `${name} is ${found.get(name)}; expected ${allowed}`);
     }
   }
 

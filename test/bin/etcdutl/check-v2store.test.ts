@@ -99,7 +99,7 @@ for (const written of cases) {
   });
 }
 
-test("--wal-dir names a log elsewhere, and a missing log is reported", async (t) => {
+test("--wal-dir names a separate WAL directory, and a missing WAL is reported", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   if (upstreamMinor() > 5) return;
   const dataDir = await dataWith(t, cases[1]!);

@@ -25,10 +25,10 @@ test("an empty store has a status, a hash, and is restored and defragmented", as
   assert.equal(await saidBy("defrag", "--data-dir", target), "");
   const missing = await etcdutl("defrag", "--data-dir", `${path}.none`);
   assert.equal(missing.exit, 1);
-  assert.match(missing.stderr, /^Error: Failed to defragment etcd data\[.*none\] \(there is no/);
+  assert.match(missing.stderr, /^Error: Failed to defragment etcd data\[.*none\] \(no member of this etcd found/);
 });
 
-test("a log may be restored beside the data directory, and anywhere inside it", async (t) => {
+test("a WAL may be restored beside the data directory, and anywhere inside it", async (t) => {
   const path = await emptySnapshot(t);
   for (const walDir of ["beside/wal", "data/member/wal", "data/log"]) {
     const dir = join(path, "..", walDir.replace(/\W/g, "-"));
@@ -42,10 +42,13 @@ test("a log may be restored beside the data directory, and anywhere inside it", 
   const same = join(path, "..", "same");
   const args = ["snapshot", "restore", path, "--data-dir", same, "--wal-dir", `${same}/`];
   const { exit, stderr } = await etcdutl(...args);
-  assert.deepEqual([exit, /^Error: wal-dir .* is the data-dir: want another/.test(stderr)], [1, true]);
+  assert.deepEqual(
+    [exit, /^Error: wal-dir .* is the same as data-dir; use a different directory/.test(stderr)],
+    [1, true],
+  );
 });
 
-test("if a restore cannot put its directory in place, it leaves no log either", async (t) => {
+test("if a restore cannot put its directory in place, it leaves no WAL either", async (t) => {
   const file = await openStoreFile(await emptySnapshot(t));
   t.after(() => file.close());
   const dir = await temporaryDirectory(t);
@@ -99,10 +102,10 @@ test("the restore of a cluster prints a command for every member, with a new tok
     assert.ok(script.includes(`\n${line}\n`), script);
   }
   const again = await etcdutl(...args, "--script-dir", scripts);
-  assert.deepEqual([again.exit, /exists: it is not overwritten/.test(again.stderr)], [1, true]);
+  assert.deepEqual([again.exit, /already exists and will not be overwritten/.test(again.stderr)], [1, true]);
   const unreachable = await etcdutl(...args, "--running-endpoints", "127.0.0.1:1");
   assert.equal(unreachable.exit, 0);
-  assert.match(unreachable.stderr, /the running cluster could not be asked: /);
+  assert.match(unreachable.stderr, /cannot query the running cluster: /);
   const shared = await etcdutl("cluster", "restore", path, "--initial-cluster", "a=http://h:1,b=http://h:1");
   assert.match(shared.stderr, /has http:\/\/h:1 twice/);
 });
@@ -202,7 +205,7 @@ test("every output format has its own text, and missing things are reported", as
   assert.deepEqual([future.exit, future.stderr], [1, text]);
 });
 
-test("defrag waits for a data directory that is in use, and says so", async (t) => {
+test("defrag waits for a data directory that is in use, and reports that", async (t) => {
   const path = await emptySnapshot(t);
   const target = `${path}.etcd`;
   await saidBy("snapshot", "restore", path, "--data-dir", target);

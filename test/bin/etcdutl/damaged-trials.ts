@@ -62,7 +62,7 @@ interface Trial {
   readonly bytes: Buffer;
   readonly path: string;
   run(): Promise<Said>;
-  /** Called after a refusal. */
+  /** Called after a rejection. */
   check(): Promise<void>;
   /** Called after it was read. */
   clear(): Promise<void>;
@@ -103,7 +103,7 @@ async function tryDamaged(
 export function testDamagedFiles(options: TrialOptions): void {
   const { files } = options;
 
-  test("the status of a damaged file is printed or refused", async (t) => {
+  test("the status of a damaged file is printed or rejected", async (t) => {
     const found = await upstreamStore(t);
     if (found === undefined) return;
     const path = join(found.dir, "damaged.db");
@@ -122,7 +122,7 @@ export function testDamagedFiles(options: TrialOptions): void {
     );
   });
 
-  test("a damaged file is restored or refused, with nothing left behind", async (t) => {
+  test("a damaged file is restored or rejected, with nothing left behind", async (t) => {
     const found = await upstreamStore(t);
     if (found === undefined) return;
     const path = join(found.dir, "damaged.db");
@@ -141,7 +141,7 @@ export function testDamagedFiles(options: TrialOptions): void {
     );
   });
 
-  test("a member with a damaged store is imported or refused, with nothing left behind", async (t) => {
+  test("a member with a damaged store is imported or rejected, with nothing left behind", async (t) => {
     const found = await upstreamStore(t);
     if (found === undefined) return;
     const source = join(found.dir, "source");

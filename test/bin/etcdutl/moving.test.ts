@@ -118,7 +118,7 @@ test("a member of the appliance moves to upstream etcd and back", async (t) => {
   assert.deepEqual(await third.client.members(), members);
 });
 
-test("anything but a member of the right kind is refused by name, and nothing is overwritten", async (t) => {
+test("anything but a member of the right kind is rejected by name, and nothing is overwritten", async (t) => {
   const dir = await temporaryDirectory(t);
   const target = join(dir, "target");
   const text = async (...argv: readonly string[]): Promise<string> => {

@@ -19,7 +19,7 @@ async function sizesIn(directory: string): Promise<Readonly<Record<string, numbe
   return Object.fromEntries(await Promise.all(sizes));
 }
 
-test("after a power failure at any time, a restored member is there with its log or not at all, and in the end it is there", async (t) => {
+test("after a power failure at any time, a restored member is there with its WAL or not at all, and in the end it is there", async (t) => {
   const snapshot = await emptySnapshot(t);
   const directory = await temporaryDirectory(t);
   const power = await PowerCut.watch(t, directory);

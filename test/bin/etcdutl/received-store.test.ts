@@ -1,5 +1,5 @@
 // An upstream member that crashed between receiving a leader's snapshot and using it: its log starts with the snapshot,
-// and the store that came with it lies beside the member's own, which is older.
+// and the store that came with it is next to the member's own, which is older.
 import assert from "node:assert/strict";
 import { cp, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -43,5 +43,5 @@ test("the store that came with a snapshot is imported if the member's own ends b
   await rm(join(snap, `${index}.snap.db`));
   const { exit, stderr } = await etcdutl("import", crashed!, "--data-dir", join(dir, "again"));
   assert.equal(exit, 1);
-  assert.match(stderr, /its log begins behind index \d+, which it does not reach; start the/);
+  assert.match(stderr, /its WAL begins after index \d+, which the backend has not reached; start the/);
 });

@@ -128,7 +128,7 @@ test("revisions increase by the requested number, and earlier ones are compacted
   assert.deepEqual(await client.hash(), later);
 });
 
-test("a file that is damaged, truncated, missing or without its checksum is refused, and leaves nothing", async (t) => {
+test("a file that is damaged, truncated, missing or without its checksum is rejected, and leaves nothing", async (t) => {
   const found = await upstreamStore(t);
   if (found === undefined) return;
   const { dir, path } = found;
@@ -152,7 +152,7 @@ test("a file that is damaged, truncated, missing or without its checksum is refu
   const cut = join(dir, "cut.db");
   await cp(path, cut);
   await truncate(cut, 100 * 4096);
-  assert.match(await refused(cut, "--skip-hash-check"), /The bbolt file has \d+ bytes, its/);
+  assert.match(await refused(cut, "--skip-hash-check"), /The bbolt file has \d+ bytes, but its/);
   const others = ["--name", "m7", "--initial-cluster", "m8=http://localhost:2380"];
   assert.match(await refused(path, "--skip-hash-check", ...others), /couldn't find local name "m7"/);
   await mkdir(join(target, "something"), { recursive: true });
@@ -160,7 +160,7 @@ test("a file that is damaged, truncated, missing or without its checksum is refu
   assert.deepEqual(await readdir(target), ["something"]);
 });
 
-test("a packed snapshot, or another type of file, is refused as such", async (t) => {
+test("a compressed snapshot, or another type of file, is rejected as such", async (t) => {
   const dir = await temporaryDirectory(t);
   const snapshot = Buffer.alloc(8_192, "pages");
   const files: readonly (readonly [content: Buffer | string, said: RegExp])[] = [
@@ -169,8 +169,8 @@ test("a packed snapshot, or another type of file, is refused as such", async (t)
     [Buffer.from("504b03041400", "hex"), /this is a zip file: unpack it first/],
     [Buffer.from("Salted__12345678"), /encrypted by openssl: decrypt it first/],
     [`${"s.db".padEnd(257, "\0")}ustar\0`.padEnd(1_024, "\0"), /tar archive: unpack it first/],
-    ["", /the file is empty: take another copy/],
-    ["Error: context deadline exceeded\n", /a text, which begins with "Error: context deadline/],
+    ["", /the file is empty: use another copy/],
+    ["Error: context deadline exceeded\n", /a text file that begins with "Error: context deadline/],
   ];
   for (const [n, [content, said]] of files.entries()) {
     const file = join(dir, `${n}`);
@@ -181,7 +181,7 @@ test("a packed snapshot, or another type of file, is refused as such", async (t)
   }
 });
 
-test("a member that lost its log is restored from its store, by the command that its start prints", async (t) => {
+test("a member that lost its WAL is restored from its store, by the command that its start prints", async (t) => {
   const dir = await temporaryDirectory(t);
   const data = join(dir, "data");
   const { server, client } = await startOn(t, "ours", data);
@@ -209,13 +209,13 @@ async function runLimited(script: string, args: readonly string[]): Promise<numb
   return code;
 }
 
-test("a restore that is killed, or refused by the disk, leaves no incomplete directory", async (t) => {
+test("a restore that is killed, or fails on a disk error, leaves no incomplete directory", async (t) => {
   const found = await upstreamStore(t);
   if (found === undefined) return;
   const { dir, path } = found;
   const target = join(dir, "target");
   const args = ["snapshot", "restore", path, "--data-dir", target, "--skip-hash-check"];
-  // Files end at 1 MiB, as on a full disk.
+  // Files are limited to 1 MiB, as on a full disk.
   assert.equal(await runLimited('ulimit -f 1024; exec "$0" "$@"', args), 1);
   assert.deepEqual((await readdir(dir)).sort(), ["member", "official.db"]);
   const killed = spawn(program, [...own, ...args], { stdio: ["ignore", "ignore", "pipe"] });

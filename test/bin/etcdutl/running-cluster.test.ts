@@ -11,7 +11,7 @@ import { requireUpstream, upstreamEtcdctl } from "../../support/upstream.ts";
 import { etcdctlOf } from "../etcdctl/session.ts";
 import { etcdutl } from "./etcdutl.ts";
 
-test("a running cluster with TLS and users is asked for what would be lost", async (t) => {
+test("a running cluster with TLS and users is queried for the revisions that would be lost", async (t) => {
   if (requireUpstream(t, "etcd") === undefined || requireUpstream(t, "etcdctl") === undefined) return;
   const directory = await temporaryDirectory(t);
   const tls = join(directory, "tls");
@@ -42,14 +42,14 @@ test("a running cluster with TLS and users is asked for what would be lost", asy
     const args = ["cluster", "restore", path, ...cluster, ...endpoint, ...flags];
     const { exit, stderr } = await etcdutl(...args);
     assert.equal(exit, 0, stderr);
-    return stderr.split("\n").find((line) => line.startsWith("the running cluster")) ?? stderr;
+    return stderr.split("\n").find((line) => /^(cannot query )?the running cluster/.test(line)) ?? stderr;
   };
-  const lost = /^the running cluster is at revision 5: what it has written in 3 revisions since/;
+  const lost = /^the running cluster is at revision 5: the 3 revisions written since the snapshot/;
   assert.match(await said(...secure, "--user", "root:secret"), lost);
   assert.match(await said(...secure, "--user", "root", "--password", "secret"), lost);
   const unsure = ["--insecure-skip-tls-verify", "--cert", client.cert, "--key", client.key];
   assert.match(await said(...unsure, "--user", "root:secret"), lost);
-  const refused = /^the running cluster could not be asked: /;
+  const refused = /^cannot query the running cluster: /;
   assert.match(await said(...secure, "--user", "root:wrong"), refused);
   assert.match(await said(...secure, "--user", "root:wrong"), /authentication failed/);
   assert.match(await said("--cacert", ca.caFile), refused);

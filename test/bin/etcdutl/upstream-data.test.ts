@@ -33,7 +33,7 @@ async function upstreamDir(
 const ours = (dir: string, ...flags: readonly string[]): Promise<TestServer> =>
   TestServer.start("ours", ["--data-dir", dir, ...flags]);
 
-test("the data is reported and left alone unless it is to be taken over; then the original is kept", async (t) => {
+test("the data is reported and left alone unless an import is requested; then the original is kept", async (t) => {
   const found = await upstreamDir(t);
   if (found === undefined) return;
   const { dir, hash } = found;
@@ -86,10 +86,10 @@ test("data that upstream's restore has just created starts as it is, but not aft
   const old = join(directory, "old-log");
   await cp(join(lived, "member", "wal"), old, { recursive: true });
   const mixed = ["--import-official-data", "--wal-dir", old];
-  await assert.rejects(ours(await restore("mixed"), ...mixed), /another one beside the store/);
+  await assert.rejects(ours(await restore("mixed"), ...mixed), /another one next to the backend/);
 });
 
-test("a log elsewhere is taken over there, and the original kept beside it", async (t) => {
+test("a separate WAL directory is imported in place, and the original kept beside it", async (t) => {
   const wal = join(await temporaryDirectory(t), "wal");
   const found = await upstreamDir(t, "--wal-dir", wal);
   if (found === undefined) return;
@@ -114,7 +114,7 @@ test("a log elsewhere is taken over there, and the original kept beside it", asy
   assert.deepEqual(await upstream.hash(), hash);
 });
 
-test("after a crash between two renames, taking over continues", async (t) => {
+test("after a crash between two renames, the import resumes", async (t) => {
   const found = await upstreamDir(t);
   if (found === undefined) return;
   const { dir, hash } = found;

@@ -38,25 +38,25 @@ async function startProxies(): Promise<ComparedPair> {
   };
 }
 
-// In the gate, the sequences with watchers below stand for these two: they have the same operations.
+// In the gate, the sequences with watchers below cover these two: they have the same operations.
 if (byTier({ gate: false, full: true })) {
-  test("random sequences get the same answers as through an upstream proxy", async (t) => {
+  test("random sequences get the same responses as through an upstream proxy", async (t) => {
     if (requireUpstream(t, "etcd") === undefined) return;
     await compareSequences(t, sequences.ofKeys, { count: 100, start: startProxies });
   });
 
-  test("random sequences on keys and leases get the same answers through a proxy", async (t) => {
+  test("random sequences on keys and leases get the same responses through a proxy", async (t) => {
     if (requireUpstream(t, "etcd") === undefined) return;
     await compareSequences(t, sequences.withoutWatch, { count: 150, start: () => start([]) });
   });
 }
 
-test("random sequences with watchers get the same answers and events through a proxy", async (t) => {
+test("random sequences with watchers get the same responses and events through a proxy", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   await compareSequences(t, sequences.withWatch, { count: byTier({ gate: 10, full: 50 }), start: () => start([]) });
 });
 
-test("random sequences get the same answers in a namespace", async (t) => {
+test("random sequences get the same responses in a namespace", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   const namespaced = async () => {
     return { ...(await start(["--namespace", "one/"])), isNamespaced: true };

@@ -99,7 +99,7 @@ test("a client that does not read delays nobody, and gets everything later", asy
   stream.cancel();
 });
 
-test("progress is reported when asked for, and a compacted start is refused", async (t) => {
+test("progress is reported on request, and a compacted start is rejected", async (t) => {
   const { address } = await setUp(t, "ours");
   const client = clientOf(t, address);
   for (let n = 0; n < 5; n += 1) await put(client);
@@ -117,7 +117,7 @@ test("progress is reported when asked for, and a compacted start is refused", as
   stream.close();
 });
 
-test("watches go on, each event once, while members are killed, hang and are replaced", async (t) => {
+test("watches continue, each event once, while members are killed, hang and are replaced", async (t) => {
   const members = [{ kind: "ours" }, { kind: "ours" }, { kind: "ours" }] as const;
   await Cluster.with({ members }, async (cluster) => {
     const endpoints = cluster.members.map(({ endpoint }) => endpoint).join(",");

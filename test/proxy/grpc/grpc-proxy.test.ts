@@ -32,7 +32,7 @@ const { PutRequest, RangeRequest } = etcdserverpb;
 const put = (key: string) => PutRequest.create({ key: Buffer.from(key) });
 const get = (key: string) => RangeRequest.create({ key: Buffer.from(key), serializable: true });
 
-test("each user has his own permissions, for reads, watches and cached ranges", async (t) => {
+test("each user has their own permissions, for reads, watches and cached ranges", async (t) => {
   const { member, client } = await setUp(t);
   await client.ask(Put, put("a"));
   await client.ask(Range, get("a"));
@@ -51,7 +51,7 @@ test("each user has his own permissions, for reads, watches and cached ranges", 
   assert.equal(granted!.canceled, false);
   assert.match(refused!.cancelReason, /permission denied/);
 
-  // A range that ann has just read is no longer hers.
+  // ann loses access to a range that she has just read.
   const revoke = { role: "ann", key: Buffer.from("a") };
   const request = etcdserverpb.AuthRoleRevokePermissionRequest.create(revoke);
   await as("root").ask(RoleRevokePermission, request);
@@ -59,7 +59,7 @@ test("each user has his own permissions, for reads, watches and cached ranges", 
   for (const stream of watching) stream.close();
 });
 
-test("a serializable read is answered from the cache until the key changes", async (t) => {
+test("a serializable read is served from the cache until the key changes", async (t) => {
   const { address, client } = await setUp(t);
   const hits = async () => {
     const { body = "" } = (await getText(`http://${address}/proxy/metrics`)) ?? {};
@@ -121,7 +121,7 @@ test("registered proxies are the members of their group, until they stop", async
   assert.deepEqual(await members(), [first.address]);
 });
 
-test("with authentication, a proxy registers as a user of its own, whose rights no client gets", async (t) => {
+test("with authentication, a proxy registers as a user of its own, whose permissions no client gets", async (t) => {
   const member = await TestServer.start("ours");
   t.after(() => member.stop());
   const { client: direct, as } = await startUsers(member.endpoint, {
@@ -156,7 +156,7 @@ test("with authentication, a proxy registers as a user of its own, whose rights 
   assert.deepEqual(await registered(), []);
 });
 
-test("requests and answers are logged if wanted, but no passwords", async (t) => {
+test("requests and responses are logged if enabled, but no passwords", async (t) => {
   const { client, process } = await setUp(t, ["--experimental-enable-grpc-logging"]);
   await client.ask(Put, put("shown"));
   const request = etcdserverpb.AuthenticateRequest.create({ name: "ann", password: "hidden" });
@@ -246,7 +246,7 @@ function flagsIn(help: string): Map<string, string> {
   );
 }
 
-test("a mistake on the command line ends the proxy with a sentence that says where", async (t) => {
+test("an invalid command line makes the proxy exit with an error that names the flag", async (t) => {
   const [program, ...args] = ownCommand("etcd");
   const own = ["--endpoints", await freeAddress(), "--listen-addr", await freeAddress()];
   const missing = join(await temporaryDirectory(t), "missing");
@@ -255,9 +255,9 @@ test("a mistake on the command line ends the proxy with a sentence that says whe
     [["--resolver-prefix", "/p"], /invalid resolver-ttl 0/],
     [["--tls-min-version", "9"], /tls-min-version is invalid: unexpected TLS version "9"/],
     [["--cert-file", missing], /must both be present.*--key-file/],
-    [["--trusted-ca-file", missing], /want --cert-file and --key-file/],
+    [["--trusted-ca-file", missing], /requires a certificate: set --cert-file and --key-file/],
     [["--cacert", missing], /missing/],
-    [["--user", "u"], /invalid password-file "": want one, as --user is set/],
+    [["--user", "u"], /invalid password-file "": required when --user is set/],
     [["--user", "u", "--password-file", missing], /Cannot read .*missing \(--password-file\)/],
     [["--max-send-bytes", "0"], /invalid max-send-bytes 0/],
     [["--listen-cipher-suites", "X"], /unexpected TLS cipher suite "X"/],

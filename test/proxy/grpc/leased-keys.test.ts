@@ -1,5 +1,5 @@
-// --experimental-leasing-prefix: proxies own keys and answer reads of them alone, those of upstream etcd too. No read
-// may miss a write.
+// --experimental-leasing-prefix: proxies own keys and serve reads of them locally, alongside upstream proxies too. No
+// read may miss a write.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { etcdserverpb, services, v3lockpb } from "../../../src/wire/protobuf/index.ts";
@@ -35,12 +35,12 @@ async function setUp(t: TestContext, others: readonly ServerKind[], flags: reado
     t.after(() => client.close());
     return client;
   });
-  /** Reads that no member was asked for. */
+  /** Reads served without a request to a member. */
   const hits = async (): Promise<number> => {
     const page = await getText(`http://${first.address}/proxy/metrics`);
     return Number(/^etcd_grpc_proxy_cache_hits_total (\d+)/m.exec(page?.body ?? "")?.[1]);
   };
-  /** Resolves when the first proxy answers reads of this key alone. */
+  /** Resolves when the first proxy serves reads of this key locally. */
   const owns = (key: string) =>
     eventually(`${key} is owned`, async () => {
       const before = await hits();
@@ -103,7 +103,7 @@ test("proxies of upstream etcd with the same prefix see each write, and their wr
   );
 });
 
-test("a proxy that is killed loses its keys with its lease, and one that stops gives them up", async (t) => {
+test("a proxy that is killed loses its keys with its lease, and one that stops releases them", async (t) => {
   const { member, client, direct, owns, process } = await setUp(t, []);
   const owners = async () => {
     const range = { key: Buffer.from("_owners/"), rangeEnd: Buffer.from("_owners0") };

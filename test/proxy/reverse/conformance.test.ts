@@ -1,6 +1,6 @@
 // Goal: through a proxy, a server is indistinguishable from itself. Method: upstream's etcdctl, Python's client, random
-// sequences and JSON streams go to one upstream server directly and to another one through a proxy; all answers must be
-// the same.
+// sequences and JSON streams go to one upstream server directly and to another one through a proxy; all responses must
+// be the same.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -55,7 +55,7 @@ for (const scenario of scenarios) {
   });
 }
 
-test("random sequences with watchers get the same answers and events through a proxy", async (t) => {
+test("random sequences with watchers get the same responses and events through a proxy", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   t.diagnostic(`TEST_SEED=${seed}`);
   const lockstep = new Lockstep(await startSides(t));
@@ -71,7 +71,7 @@ test("random sequences with watchers get the same answers and events through a p
   }
 });
 
-test("Python's etcd3 gets the same answers through a proxy to the appliance", async (t) => {
+test("Python's etcd3 gets the same responses through a proxy to the appliance", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   const python = requireUpstream(t, "python3-etcd3");
   if (python === undefined) return;

@@ -1,4 +1,4 @@
-// Goal: a member that is cut off from the others, or whose connection a firewall has forgotten, costs clients of a
+// Goal: a member that is cut off from the others, or whose connection a firewall has dropped, costs clients of a
 // proxy a moment, not their streams. Method: network namespaces for the first, a relay that goes silent for the second.
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -32,7 +32,7 @@ test("streams leave a member that is cut off from the others", async (t) => {
         args: ["--proxy-endpoints", endpointsOf(cluster.members), "--proxy-failure-wait=500"],
       });
       cluster.beforeEnd(() => void proxy.dispose());
-      // Each connection gets a member of its own, in turn.
+      // Each connection gets its own member, round-robin.
       const clients = cluster.members.map(() => new EtcdClient(proxy.endpoint));
       cluster.beforeEnd(() => {
         for (const client of clients) client.close();
@@ -66,7 +66,7 @@ test("streams leave a member that is cut off from the others", async (t) => {
   }
 });
 
-test("a connection that a firewall has forgotten is replaced", async (t) => {
+test("a connection that a firewall has dropped is replaced", async (t) => {
   const listen = { client: await freeAddress(), peer: await freeAddress() };
   const relay = await CuttingProxy.start(t, listen.client);
   const advertised = { client: relay.endpoint, peer: listen.peer };

@@ -1,4 +1,4 @@
-// Goal: slow clients of a proxy disturb nobody, and what clients cancel ends at the member too.
+// Goal: slow clients of a proxy disturb nobody, and cancellations propagate to the member too.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
@@ -15,7 +15,7 @@ test("others are served while clients do not read", async (t) => {
   await readBesideSlowClients(t);
 });
 
-test("what clients cancel ends at the member", async (t) => {
+test("cancellations propagate to the member", async (t) => {
   const { server, proxy } = await startHidden(t, "ours");
   const watchers = async () => {
     const page = await getText(`http://${server.endpoint}/metrics`);
@@ -27,7 +27,7 @@ test("what clients cancel ends at the member", async (t) => {
   await eventually("the member has none", async () => (await watchers()) === 0);
 });
 
-test("without a member, requests end with the reason in time", async (t) => {
+test("without a member, requests fail in time, with the reason", async (t) => {
   const { server, proxy } = await startHidden(t, "ours");
   await server.kill();
   const range = RangeRequest.create({ key: Buffer.from("k") });

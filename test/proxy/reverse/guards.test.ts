@@ -105,13 +105,13 @@ test("a read-only proxy forwards only what its allow-list names", async (t) => {
   assert.doesNotMatch(await (await fetch(`http://${server.endpoint}/v2/keys`)).text(), /nodes/);
 });
 
-test("a client that reads no responses does not make the member refuse the proxy's other clients", async (t) => {
+test("a client that reads no responses does not make the member reject the proxy's other clients", async (t) => {
   const { proxy } = await startHidden(t, "ours");
   const key = Buffer.from("k");
   await proxy.client.ask(Put, PutRequest.create({ key, value: Buffer.alloc(1_500_000) }));
   const session = connect(proxy.url, { settings: { initialWindowSize: 0 } });
   t.after(() => session.destroy());
-  // The proxy takes 1 MiB of each response. The rest adds up to more than the 64 MiB that a member queues for one
+  // The proxy buffers 1 MiB of each response. The rest adds up to more than the 64 MiB that a member queues for one
   // connection.
   const body = framed(RangeRequest.encode(RangeRequest.create({ key })));
   await Promise.all(Array.from({ length: 170 }, () => once(openGrpc(session, Range.path).end(body), "response")));

@@ -69,10 +69,10 @@ test("ten proxies serve their machines, and one boots while the leader changes",
   });
 });
 
-/** Seconds after which the firewall forgets a connection, instead of the usual five minutes. */
+/** Seconds after which the firewall drops an idle connection, instead of the usual five minutes. */
 const forgetsAfterSeconds = 2;
 
-/** It lets new connections and those that it remembers through, and drops everything else without a word. */
+/** Accepts new and tracked connections, and silently drops everything else. */
 const firewall = `table ip forgetful {
   chain input {
     type filter hook input priority 0
@@ -80,7 +80,7 @@ const firewall = `table ip forgetful {
   }
 }`;
 
-test("an idle watch goes on behind a firewall that forgets connections silently", async (t) => {
+test("an idle watch continues behind a firewall that silently drops idle connections", async (t) => {
   if (!requireNamespaces(t)) return;
   if (!existsSync("/usr/sbin/nft")) return skipOutsideCi(t, "nft is missing: nftables");
   const [memberHost, proxyHost] = makeHosts(t, 2);
@@ -113,7 +113,7 @@ test("an idle watch goes on behind a firewall that forgets connections silently"
       const ask = () => forgotten.write("GET /version HTTP/1.1\r\nHost: m\r\n\r\n");
       ask();
       await once(forgotten, "data");
-      // Nothing tells when a firewall has forgotten something.
+      // There is no signal when a firewall drops a connection.
       await new Promise((resolve) => setTimeout(resolve, 2_000 * forgetsAfterSeconds));
       const before = responses.length;
       ask();

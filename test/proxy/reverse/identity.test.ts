@@ -18,7 +18,7 @@ async function logs(proxy: ProxyProcess, pattern: RegExp): Promise<void> {
   await eventually(`the proxy logs ${pattern}`, async () => pattern.test(proxy.log));
 }
 
-test("a proxy that is told to use itself, or another one that does, refuses", async (t) => {
+test("a proxy detects a loop to itself, directly or through another proxy", async (t) => {
   const [one, other] = [await freeAddress(), await freeAddress()];
   const itself = await ProxyProcess.create({ endpoint: one, args: ["--proxy-endpoints", `http://${one}`] });
   t.after(() => itself.dispose());
@@ -44,7 +44,7 @@ test("a proxy that is told to use itself, or another one that does, refuses", as
     assert.notEqual((await eventually("it answers", () => proxy.get("/health")))?.status, 200);
 });
 
-test("a proxy keeps to its cluster, whatever its settings say later", async (t) => {
+test("a proxy stays with its cluster, whatever its settings say later", async (t) => {
   const { proxy, server } = await startHidden(t, "ours");
   const place = { client: await freeAddress(), peer: await freeAddress() };
   const stranger = await TestServer.start("ours", [], { listen: place, advertised: place });

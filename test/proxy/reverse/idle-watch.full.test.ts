@@ -1,6 +1,6 @@
-// Goal: a watch of a key that nobody writes goes on after a compaction and the loss of its member. A client alone
+// Goal: a watch of a key that nobody writes continues after a compaction and the loss of its member. A client alone
 // cannot do that: it knows no later revision than the one at which it began. Method: the metrics of an upstream member
-// show when the proxy has asked how far the watch has come.
+// show when the proxy has requested the watch's progress.
 import { test } from "node:test";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
@@ -12,7 +12,7 @@ import { SteadyWatch } from "./support/steady-watch.ts";
 const { CompactionRequest, PutRequest } = etcdserverpb;
 const { Compact, Put } = services["etcdserverpb.KV"];
 const watched = Buffer.from("watched");
-/** The proxy asks every 30 s, and the second answer proves the first. */
+/** The proxy requests progress every 30 s, and the second response confirms the first. */
 const questions = 3;
 const patience = { withinMs: 150_000, everyMs: 500 };
 

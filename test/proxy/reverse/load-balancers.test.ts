@@ -1,4 +1,4 @@
-// Goal: HAProxy and nginx before and behind a proxy change nothing for clients, over gRPC and JSON.
+// Goal: HAProxy and nginx in front of and behind a proxy change nothing for clients, over gRPC and JSON.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type IssuedFiles, TestCa } from "../../../src/platform/tls/testing/test-ca.ts";
@@ -30,7 +30,7 @@ const nginxServer = (listen: string, to: string, { cert, key }: IssuedFiles): st
   location / { proxy_pass http://${to}; }
 }`;
 
-/** Writes, watches and asks by HTTP. */
+/** Writes, watches and sends an HTTP request. */
 async function checkFrom(endpoint: string, tls: ClientTls): Promise<void> {
   const client = new EtcdClient(endpoint, tls);
   const write = async () => {
@@ -49,7 +49,7 @@ async function checkFrom(endpoint: string, tls: ClientTls): Promise<void> {
   assert.match(version?.body ?? "", /"etcdserver"/);
 }
 
-test("HAProxy and nginx terminate TLS before a proxy", async (t) => {
+test("HAProxy and nginx terminate TLS in front of a proxy", async (t) => {
   if (!requireBalancers(t)) return;
   const ca = await TestCa.create(t);
   const issued = await ca.issue("front", { hosts: [loopbackHost, "localhost"] });
@@ -81,7 +81,7 @@ test("HAProxy and nginx terminate TLS before a proxy", async (t) => {
   });
 });
 
-test("members are reached through HAProxy, which passes TLS on, and through nginx, which terminates it", async (t) => {
+test("members are reached through HAProxy, with TLS passthrough, and through nginx, which terminates it", async (t) => {
   if (!requireBalancers(t)) return;
   const ca = await TestCa.create(t);
   const issued = await ca.issue("all", { hosts: [loopbackHost, "localhost"] });

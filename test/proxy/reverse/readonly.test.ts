@@ -1,4 +1,4 @@
-// Goal: --proxy=readonly refuses what writes, as upstream etcd 3.4's own proxy does over HTTP, and serves the rest.
+// Goal: --proxy=readonly rejects writes, as upstream etcd 3.4's own proxy does over HTTP, and serves the rest.
 import assert from "node:assert/strict";
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -22,7 +22,7 @@ const rejection = {
   error: { code: 12, details: "etcdproxy: this proxy is read-only (--proxy=readonly)" },
 } as const;
 
-test("a read-only proxy reads, watches and refuses writes", async (t) => {
+test("a read-only proxy reads, watches and rejects writes", async (t) => {
   const { server, proxy } = await startHidden(t, "ours", { proxyArgs: ["--proxy=readonly"] });
   const { client } = proxy;
   const put = PutRequest.create({ key, value: Buffer.from("v") });
@@ -55,7 +55,7 @@ test("a read-only proxy reads, watches and refuses writes", async (t) => {
   assert.match(found.body, /"value":"dg=="/);
 });
 
-test("plain HTTP gets the answers of upstream etcd's own proxy", async (t) => {
+test("plain HTTP gets the responses of upstream etcd's own proxy", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   const peer = await freeAddress();
   const place = { client: await freeAddress(), peer };

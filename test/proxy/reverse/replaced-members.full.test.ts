@@ -22,7 +22,7 @@ test("clients of a proxy survive the replacement of all members, and so does the
     const load = await Load.start(cluster, { targets: () => [proxy], responseWithinMs: 10_000 });
     await load.goesOn();
     for (const member of [...cluster.members]) {
-      // Where the proxy's streams are is its own choice: at one of these they were.
+      // The proxy chooses the member for its streams: it was one of these.
       await member.kill();
       await load.goesOn();
       await lease.renew(id);

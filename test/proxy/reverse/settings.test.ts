@@ -1,4 +1,4 @@
-// Goal: settings about browsers and web proxies count on a proxy, too.
+// Goal: settings about browsers and HTTP proxies apply to a proxy, too.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer, request as openRequest } from "node:http";
@@ -17,7 +17,7 @@ import { ProxyProcess } from "./support/proxy-process.ts";
 const { PutRequest } = etcdserverpb;
 const { Put } = services["etcdserverpb.KV"];
 
-test("--cors and --host-whitelist rule the proxy's own URL", async (t) => {
+test("--cors and --host-whitelist apply to the proxy's own URL", async (t) => {
   const origin = "https://console.test";
   const { proxy } = await startHidden(t, "ours", {
     proxyArgs: ["--cors", origin, "--host-whitelist", `etcd.test,${loopbackHost}`],
@@ -38,7 +38,7 @@ test("--cors and --host-whitelist rule the proxy's own URL", async (t) => {
   assert.doesNotMatch(proxy.log, /have no effect on a proxy/);
 });
 
-/** A web proxy that notes what it is asked for. */
+/** An HTTP proxy that records its requests. */
 async function startWebProxy(t: TestContext) {
   const asked = new Set<string>();
   const server = createServer((incoming, outgoing) => {
@@ -71,7 +71,7 @@ async function startWebProxy(t: TestContext) {
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, asked };
 }
 
-test("members are reached through the web proxy of http_proxy and https_proxy, but for no_proxy", async (t) => {
+test("members are reached through the HTTP proxy of http_proxy and https_proxy, except for no_proxy", async (t) => {
   // Upstream etcd never uses one for this machine's own addresses.
   if (!requireNamespaces(t)) return;
   const [host] = makeHosts(t, 1);
@@ -79,10 +79,10 @@ test("members are reached through the web proxy of http_proxy and https_proxy, b
   const place = { client: `${address}:2379`, peer: `${address}:2380`, launcher };
   const web = await startWebProxy(t);
   const ca = await TestCa.create(t);
-  // Members accept a peer only from an address in its certificate: here, that of the web proxy.
+  // Members accept a peer only from an address in its certificate: here, that of the HTTP proxy.
   const hosts = [address, address.replace(/\d+$/, "1"), loopbackHost, "localhost"];
   const tls = { caFile: ca.caFile, ...(await ca.issue("all", { hosts })) };
-  /** What the web proxy is asked for while a proxy starts and serves. */
+  /** The requests to the HTTP proxy while a proxy starts and serves. */
   const askedWith = async (member: ClusterMember, ...variables: readonly string[]) => {
     web.asked.clear();
     const { caFile, cert, key } = tls;

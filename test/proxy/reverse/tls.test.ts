@@ -1,5 +1,5 @@
-// Goal: TLS on both sides of a proxy. Clients show their certificates to the proxy, the proxy shows its own to members,
-// and tokens pass.
+// Goal: TLS on both sides of a proxy. Clients present their certificates to the proxy, the proxy presents its own to
+// members, and tokens are forwarded.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TestCa } from "../../../src/platform/tls/testing/test-ca.ts";
@@ -17,12 +17,12 @@ const Auth = services["etcdserverpb.Auth"];
 const key = Buffer.from("k");
 const hosts = [loopbackHost, "127.0.0.1", "localhost"];
 
-test("a proxy uses certificates on both sides, and tokens pass", async (t) => {
+test("a proxy uses certificates on both sides, and tokens are forwarded", async (t) => {
   const ca = await TestCa.create(t);
   const tls = { caFile: ca.caFile, ...(await ca.issue("member", { hosts })) };
   const members = [{ kind: "ours", tls }] as const;
   await Cluster.with({ members }, async (cluster) => {
-    // Members would take a client with this certificate for root.
+    // Members would authenticate a client with this certificate as root.
     const own = await ca.issue("root", { hosts });
     const proxy = await ProxyProcess.start({
       tls,

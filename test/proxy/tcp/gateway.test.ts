@@ -13,7 +13,7 @@ import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startSubProgram } from "../grpc/support/sub-program.ts";
 import { startTlsEcho } from "../grpc/support/tls-echo.ts";
 
-/** Says its name, then repeats what it hears; says "bye" once the client has ended its direction. */
+/** Sends its name, then echoes its input; sends "bye" once the client has half-closed the connection. */
 async function startEcho(t: TestContext, name: string, address?: string): Promise<string> {
   const server = createServer({ allowHalfOpen: true }, (socket) => {
     socket.on("error", () => {});
@@ -55,7 +55,7 @@ async function conversation(address: string, said: string): Promise<string> {
   return heard;
 }
 
-test("clients get the endpoints in turn, and may end their direction first", async (t) => {
+test("clients get the endpoints round-robin, and may half-close the connection", async (t) => {
   const endpoints = [await startEcho(t, "one"), await startEcho(t, "two")];
   const { address } = await startSubProgram(t, "gateway", ["--endpoints", `http://${endpoints[0]},${endpoints[1]}`]);
   const heard: string[] = [];
@@ -79,7 +79,7 @@ test("a large transfer waits for its reader", async (t) => {
   assert.equal(response.toString(), String(bytes));
 });
 
-test("a failed endpoint is left out and tried again", async (t) => {
+test("a failed endpoint is deactivated and retried", async (t) => {
   const working = await startEcho(t, "working");
   const failing = await freeAddress();
   const { address, process } = await startSubProgram(t, "gateway", [
@@ -108,13 +108,13 @@ test("if all endpoints have failed, they are tried for every client", async (t) 
   assert.equal(await conversation(address, "a"), "up:abye");
 });
 
-test("a mistake on the command line ends the gateway with a sentence that says where", async () => {
+test("an invalid command line makes the gateway exit with an error that names the flag", async () => {
   const [program, ...args] = ownCommand("etcd");
   const own = await freeAddress();
   const cases: readonly (readonly [flags: readonly string[], said: RegExp])[] = [
-    [["--endpoints", "host"], /error parsing endpoint "host" \(--endpoints\): want host:port/],
+    [["--endpoints", "host"], /error parsing endpoint "host" \(--endpoints\); expected host:port/],
     [["--endpoints", ""], /no endpoints found \(--endpoints\)/],
-    [["--listen-addr", "x", "--endpoints", own], /Cannot listen on "x" \(--listen-addr\): want host/],
+    [["--listen-addr", "x", "--endpoints", own], /Cannot listen on "x" \(--listen-addr\); expected host/],
     [["--listen-addr", own, "--endpoints", own], /is the address of this gateway \(--listen-addr\)/],
     [["--retry-delay", "5"], /invalid argument "5" for "--retry-delay" flag: time: missing unit/],
   ];

@@ -6,7 +6,7 @@ import { buildFromSource } from "../../../scripts/build.ts";
 import { compileRecorder } from "./recorder/recorder.ts";
 
 export interface Laboratory {
-  /** The folder with the programs. */
+  /** The directory with the programs. */
   readonly bin: string;
   /** The compiled record-files.c. */
   readonly recorder: string;
@@ -23,8 +23,8 @@ const endings = [
 ] as const;
 
 /**
- * @param bin folder of programs that are already built; by default those of `npm test`, or else they are built from the
- * sources
+ * @param bin directory of programs that are already built; by default those of `npm test`, or else they are built from
+ * the sources
  */
 export async function openLaboratory(bin: string | undefined = builtBin): Promise<Laboratory> {
   const scratch = mkdtempSync(join(scratchParent(), "etcd-crash-states-"));

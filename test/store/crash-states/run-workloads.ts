@@ -16,7 +16,7 @@ export interface RunOptions {
   readonly seed: number;
   /** Total over all workloads. */
   readonly states: number;
-  /** A folder for the directories of failed states; without it none are kept. */
+  /** A directory for the directories of failed states; without it none are kept. */
   readonly keep?: string | undefined;
 }
 

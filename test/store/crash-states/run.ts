@@ -41,7 +41,7 @@ try {
 function wholeNumber(option: "seed" | "states", byDefault: number): number {
   const text = values[option] ?? `${byDefault}`;
   if (/^\d{1,10}$/.test(text)) return Number(text);
-  throw new Error(`Cannot use --${option} ${JSON.stringify(text)}: want a whole number`);
+  throw new Error(`Cannot use --${option} ${JSON.stringify(text)}; expected an integer`);
 }
 
 function workloadNamed(name: string): Workload {

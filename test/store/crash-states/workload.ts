@@ -2,7 +2,7 @@ import type { Random } from "../../../src/platform/base/index.ts";
 import type { Laboratory } from "./laboratory.ts";
 import type { RecordedDirectory } from "./recorder/recorder.ts";
 
-/** A laboratory with a scratch folder for this workload only. */
+/** A harness with a scratch directory for this workload only. */
 export interface Workbench extends Omit<Laboratory, "dispose"> {
   readonly random: Random;
 }

@@ -15,11 +15,11 @@ console.log(`# TEST_SEED=${seed}`);
 const writes = 40;
 const snapshotArgs = ["--snapshot-count", "10"];
 
-/** Its store has none of the writes: they are only in the log. */
+/** Its store has none of the writes: they are only in the WAL. */
 let storeBehind: StoppedMember;
 /** Its store has everything. */
 let storeAhead: StoppedMember;
-/** Its log begins at a snapshot. */
+/** Its WAL begins at a snapshot. */
 let withSnapshots: StoppedMember;
 
 before(async () => {
@@ -69,7 +69,7 @@ function checkFound(found: ReadonlyMap<string, string>, { written }: StoppedMemb
 }
 
 function checkRepairTold(log: string, segment: string, offset: number): void {
-  const line = log.split("\n").find((candidate) => candidate.includes("repaired the log's tail"));
+  const line = log.split("\n").find((candidate) => candidate.includes("repaired the WAL tail"));
   assert.ok(line !== undefined, log);
   const told = JSON.parse(line) as Record<string, unknown>;
   assert.equal(told.level, "warn");
@@ -83,7 +83,7 @@ const tailDamages: readonly (readonly [string, (path: string, record: LogRecord)
 
 for (const [what, damage] of tailDamages) {
   for (const repetition of [1, 2]) {
-    test(`a log ${what} is repaired: only that write is lost (${repetition})`, async () => {
+    test(`a WAL ${what} is repaired: only that write is lost (${repetition})`, async () => {
       const dataDir = copyOf(storeBehind, `tail-${what.slice(0, 3)}-${repetition}`);
       const { path, lastEntry } = await withEntryLast(dataDir);
       await damage(path, lastEntry);
@@ -92,7 +92,7 @@ for (const [what, damage] of tailDamages) {
       checkRepairTold(log, path, lastEntry.offset);
     });
 
-    test(`a log ${what} continues after the store, which has the write (${repetition})`, async () => {
+    test(`a WAL ${what} continues after the store, which has the write (${repetition})`, async () => {
       const dataDir = copyOf(storeAhead, `tail-${what.slice(0, 3)}-${repetition}`);
       const { path, lastEntry } = await withEntryLast(dataDir);
       await damage(path, lastEntry);
@@ -103,7 +103,7 @@ for (const [what, damage] of tailDamages) {
   }
 }
 
-test("a log that ends before its store is continued, also repeatedly", async () => {
+test("a WAL that ends before its store is continued, also repeatedly", async () => {
   const dataDir = copyOf(storeAhead, "again");
   for (let cuts = 0; cuts < 2; cuts++) {
     const { path, lastEntry } = await withEntryLast(dataDir);
@@ -113,14 +113,14 @@ test("a log that ends before its store is continued, also repeatedly", async () 
   }
 });
 
-test("a log that lost its unsynced end has every acknowledged write", async () => {
+test("a WAL that lost its unsynced end has every acknowledged write", async () => {
   const dataDir = copyOf(storeBehind, "unsynced");
   await withEntryLast(dataDir);
   const { found } = await restartTwice(dataDir);
   checkFound(found, storeBehind, "kept");
 });
 
-test("a log with a flipped bit before its end is refused with file and offset, and not changed", async () => {
+test("a WAL with a flipped bit before its end is rejected with file and offset, and not changed", async () => {
   const dataDir = copyOf(storeBehind, "middle-flip");
   const path = (await segmentsOf(dataDir)).at(-1)!;
   const records = await recordsOf(path);
@@ -132,7 +132,7 @@ test("a log with a flipped bit before its end is refused with file and offset, a
   assert.deepEqual(await digestOfLog(dataDir), before);
 });
 
-test("a log with missing bytes before its end is refused with file and offset, and not changed", async () => {
+test("a WAL with missing bytes before its end is rejected with file and offset, and not changed", async () => {
   const dataDir = copyOf(storeBehind, "middle-cut");
   const path = (await segmentsOf(dataDir)).at(-1)!;
   const records = await recordsOf(path);
@@ -146,7 +146,7 @@ test("a log with missing bytes before its end is refused with file and offset, a
   assert.deepEqual(await digestOfLog(dataDir), before);
 });
 
-test("a log whose earlier segment is damaged or missing is refused", async () => {
+test("a WAL whose earlier segment is damaged or missing is rejected", async () => {
   const stopped = await stoppedMember({ writes: 50, valueBytes: 1_400_000, settled: true });
   try {
     const [first, second] = await segmentsOf(stopped.dataDir);
@@ -163,30 +163,30 @@ test("a log whose earlier segment is damaged or missing is refused", async () =>
   }
 });
 
-test("a lost store is rebuilt from a complete log", async () => {
+test("a lost store is rebuilt from a complete WAL", async () => {
   const dataDir = copyOf(storeAhead, "no-store");
   await rm(join(dataDir, "member", "store"), { recursive: true });
   const { found } = await restartTwice(dataDir);
   checkFound(found, storeAhead, "kept");
 });
 
-test("a lost store is refused when the log begins at a snapshot", async () => {
+test("a lost store is rejected when the WAL begins at a snapshot", async () => {
   const dataDir = copyOf(withSnapshots, "no-store");
   const store = join(dataDir, "member", "store");
   await rm(store, { recursive: true });
   for (let start = 0; start < 2; start++) {
     const rejection = await rejectionOf(dataDir, snapshotArgs);
-    assert.match(rejection, new RegExp(`^Cannot start: the store at ${store} ends at .* index 0,`));
+    assert.match(rejection, new RegExp(`^Cannot start: the backend at ${store} is at index 0,`));
   }
 });
 
-test("a lost log is refused when there is a store", async () => {
+test("a lost WAL is rejected when there is a store", async () => {
   const dataDir = copyOf(storeAhead, "no-log");
   const wal = join(dataDir, "member", "wal");
   await rm(wal, { recursive: true });
   for (let start = 0; start < 2; start++) {
     const rejection = await rejectionOf(dataDir);
-    assert.match(rejection, new RegExp(`^Cannot start: ${wal} holds no log, but the store`));
+    assert.match(rejection, new RegExp(`^Cannot start: ${wal} contains no WAL, but the backend`));
   }
 });
 
@@ -205,7 +205,7 @@ test("a damaged snapshot file is set aside and an older one used", async () => {
   assert.ok(log.includes(path), log);
 });
 
-test("a snapshot file of another cluster is refused", async () => {
+test("a snapshot file of another cluster is rejected", async () => {
   const dataDir = copyOf(withSnapshots, "foreign-snap");
   const path = await newestSnapshot(dataDir);
   const snapshot = raftpb.Snapshot.decode(snappb.Snapshot.decode(await readFile(path)).data!);
@@ -218,7 +218,7 @@ test("a snapshot file of another cluster is refused", async () => {
   assert.ok(rejection.startsWith(`Cannot read ${path} at byte 0 (snapshot-mark-mismatch)`), rejection);
 });
 
-test("a snapshot file without a record in the log is not used", async () => {
+test("a snapshot file without a record in the WAL is not used", async () => {
   const dataDir = copyOf(withSnapshots, "unknown-snap");
   const path = await newestSnapshot(dataDir);
   await rename(path, path.replace(/[0-9a-f]{16}\.snap$/, "00000000000fffff.snap"));

@@ -1,4 +1,4 @@
-// The store is a copy of what log and snapshots hold: a member with a complete log can always rebuild it.
+// The store is a copy of what WAL and snapshots hold: a member with a complete WAL can always rebuild it.
 import assert from "node:assert/strict";
 import { readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -8,9 +8,9 @@ import { copyOf, rejectionOf, restartTwice, type StoppedMember, stoppedMember } 
 const writes = 40;
 const storeDir = "member/store";
 
-/** Its log has every entry. */
+/** Its WAL has every entry. */
 let withWholeLog: StoppedMember;
-/** Its log begins at a snapshot, which only the store has. */
+/** Its WAL begins at a snapshot, which only the store has. */
 let withSnapshots: StoppedMember;
 
 before(async () => {
@@ -22,7 +22,7 @@ before(async () => {
 
 after(() => Promise.all([withWholeLog, withSnapshots].map((m) => m?.remove())));
 
-/** Makes LevelDB refuse the store. */
+/** Makes LevelDB reject the store. */
 async function withoutManifest(dataDir: string): Promise<void> {
   const store = join(dataDir, storeDir);
   await writeFile(join(store, "000900.ldb"), "a table");
@@ -37,7 +37,7 @@ const damages: Record<string, (dataDir: string) => Promise<void>> = {
 };
 
 for (const [what, damage] of Object.entries(damages)) {
-  test(`a store ${what} is rebuilt from a complete log`, async () => {
+  test(`a store ${what} is rebuilt from a complete WAL`, async () => {
     const dataDir = copyOf(withWholeLog, what.replaceAll(" ", "-"));
     await damage(dataDir);
     const { found } = await restartTwice(dataDir);
@@ -47,11 +47,11 @@ for (const [what, damage] of Object.entries(damages)) {
   });
 }
 
-test("without other members, a damaged store with data that the log lacks is kept", async () => {
+test("without other members, a damaged store with data that the WAL lacks is kept", async () => {
   const dataDir = copyOf(withSnapshots, "alone");
   await withoutManifest(dataDir);
   for (let start = 0; start < 2; start++) {
-    assert.match(await rejectionOf(dataDir), /the log begins behind index \d+; put the store back/);
+    assert.match(await rejectionOf(dataDir), /the WAL starts after index \d+; put the backend back/);
     assert.ok((await readdir(join(dataDir, "member"))).includes("store.damaged"));
   }
 });

@@ -11,7 +11,7 @@ const { Alarm } = services["etcdserverpb.Maintenance"];
 const { LeaseRevoke } = services["etcdserverpb.Lease"];
 
 for (const place of places) {
-  test(`a member with ${place.what} full refuses writes, says why, and recovers when there is space`, async (t) => {
+  test(`a member with ${place.what} full rejects writes, says why, and recovers when there is space`, async (t) => {
     await onSmallDisk(t, place, async (member, disk) => {
       await fillWhileWriting(member, disk);
       await checkToldFull(member);
@@ -71,7 +71,7 @@ async function checkToldFull(member: CrashingMember): Promise<void> {
   assert.equal(ready?.status, 503);
   assert.match(ready.body, /^\[-\]disk_writable failed: /m);
   assert.equal((await getText(`http://${server.endpoint}/livez`))?.status, 200);
-  assert.match(server.log.text, /"level":"error",.*"the disk is full: no write is taken until/);
+  assert.match(server.log.text, /"level":"error",.*"the disk is full: writes are rejected until/);
 }
 
 /** It recovers by itself once there is space; requests that waited in the log's queue have been processed. */

@@ -84,7 +84,7 @@ test("a member whose store fails exits, and loses nothing", async () => {
   await checkNextLife(machine, acknowledged);
 });
 
-test("a member whose store has a full disk refuses writes until the store is written", async () => {
+test("a member whose store has a full disk rejects writes until the store is written", async () => {
   const machine = new Machine(1);
   const life = await beginLife(machine);
   assert.ok(isAlive(life));
@@ -99,7 +99,7 @@ test("a member whose store has a full disk refuses writes until the store is wri
   await checkNextLife(machine, acknowledged);
 });
 
-test("a member whose log's disk is full continues when there is space, and loses nothing", async () => {
+test("a member whose WAL's disk is full continues when there is space, and loses nothing", async () => {
   for (let seed = 1; seed <= 20; seed++) {
     const machine = new Machine(seed);
     const life = await beginLife(machine);

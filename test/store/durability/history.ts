@@ -1,4 +1,4 @@
-// The effects of all acknowledged writes on the keys, by revision. A write whose answer was lost in a crash is added
+// The effects of all acknowledged writes on the keys, by revision. A write whose response was lost in a crash is added
 // once it is found to have happened.
 import assert from "node:assert/strict";
 import type { Change } from "./operations.ts";

@@ -115,7 +115,7 @@ for (const [name, argsOf] of Object.entries(commands)) {
         if (left.includes("wal")) {
           assert.notEqual(by, "ENOSPC", what);
           const again = await etcdutl(...args);
-          assert.match(again.stderr, /wal" exists; if a restore that was killed has left it, remove/);
+          assert.match(again.stderr, /wal" exists; if it was left by an interrupted restore, remove/);
           await rm(join(to, "wal"), { recursive: true });
         }
         if (by !== "ENOSPC") continue;

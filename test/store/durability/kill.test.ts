@@ -31,7 +31,7 @@ const moments = ["writing", "writing", "compacting", "snapshot", "starting", "id
 
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-test(`every acknowledged write is there after ${rounds} kills at any moment, and watchers go on without a gap`, async (t) => {
+test(`every acknowledged write is there after ${rounds} kills at any moment, and watchers continue without a gap`, async (t) => {
   const random = new SeededRandom(seed);
   const directory = await temporaryDirectory();
   const member = crashingMember(directory.path, random);

@@ -1,4 +1,4 @@
-// Finds records in a member's log, for tests that damage it. See src/store/wal/frame.ts for the format.
+// Finds records in a member's WAL, for tests that damage it. See src/store/wal/frame.ts for the format.
 import { createHash } from "node:crypto";
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -42,7 +42,7 @@ export async function recordsOf(segment: string): Promise<LogRecord[]> {
   return records;
 }
 
-/** Digest of every log and snapshot file, by path. */
+/** Digest of every WAL and snapshot file, by path. */
 export async function digestOfLog(dataDir: string): Promise<Record<string, string>> {
   const digests: Record<string, string> = {};
   for (const dir of ["wal", "snap"].map((name) => join(dataDir, "member", name))) {

@@ -11,7 +11,7 @@ import { upstreamEtcd } from "../../support/upstream.ts";
 const readyWithinMs = 30_000;
 const readyPollMs = 5;
 
-/** ETCD_TEST_SUBJECT=official checks the tests themselves: upstream etcd must pass those that only need durability. */
+/** ETCD_TEST_SUBJECT=upstream checks the tests themselves: upstream etcd must pass those that only need durability. */
 const command: readonly string[] = process.env.ETCD_TEST_SUBJECT === "upstream" ? [upstreamEtcd] : ownCommand("etcd");
 
 export class MemberProcess extends EtcdProcess {
@@ -23,7 +23,7 @@ export class MemberProcess extends EtcdProcess {
     this.endpoint = endpoint;
   }
 
-  /** Starts the program and returns at once. The caller has to end it. */
+  /** Starts the program and returns at once. The caller has to stop it. */
   static async spawn(dataDir: string, extraArgs: readonly string[] = []): Promise<MemberProcess> {
     const endpoint = await freeAddress();
     const flags = loneMemberFlags(endpoint, await freeAddress());
@@ -42,11 +42,11 @@ export class MemberProcess extends EtcdProcess {
     return member;
   }
 
-  /** @throws {Error} With its log, if it ends or is not healthy in time. */
+  /** @throws {Error} With its log, if it exits or is not healthy in time. */
   async ready(): Promise<void> {
     const deadline = performance.now() + readyWithinMs;
     while ((await getText(`http://${this.endpoint}/health`))?.status !== 200) {
-      if (!this.isRunning) throw new Error(`The member ended before it was ready:\n${this.log.tail}`);
+      if (!this.isRunning) throw new Error(`The member exited before it was ready:\n${this.log.tail}`);
       if (performance.now() > deadline) throw new Error(`Not ready in time:\n${this.log.tail}`);
       await new Promise((resolve) => setTimeout(resolve, readyPollMs));
     }

@@ -1,4 +1,4 @@
-// Goal: SIGTERM ends a busy member cleanly, and a restart has everything it acknowledged. Method: writers without
+// Goal: SIGTERM stops a busy member cleanly, and a restart has everything it acknowledged. Method: writers without
 // pauses and watchers that never end by themselves, then the signal; the time until the exit is printed (the promise is
 // one second), and after a restart every acknowledged key is read.
 import assert from "node:assert/strict";
@@ -48,7 +48,7 @@ async function openWatchers(client: GrpcClient): Promise<void> {
   }
 }
 
-test("SIGTERM under load ends the member cleanly and loses nothing", async () => {
+test("SIGTERM under load stops the member cleanly and loses nothing", async () => {
   const directory = await temporaryDirectory();
   try {
     const member = await MemberProcess.start(directory.path);

@@ -119,7 +119,7 @@ function sorted(pairs: ReadonlyMap<string, string>): [string, string][] {
   return [...pairs].sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
-/** Starts a member that must refuse its data; returns its last log line's error. */
+/** Starts a member that must reject its data; returns its last log line's error. */
 export async function rejectionOf(dataDir: string, args: readonly string[] = []): Promise<string> {
   const member = await MemberProcess.spawn(dataDir, args);
   const timer = setTimeout(() => void member.kill(), rejectedWithinMs);

@@ -29,7 +29,7 @@ export class Writer {
   readonly #history: History;
   readonly #keys: readonly string[];
   #state: State = { pairs: new Map(), leases: new Set() };
-  /** Sent, but not answered yet, or never. */
+  /** Sent, but without a response so far. */
   #inDoubt: Operation | undefined;
   #operations = 0;
 

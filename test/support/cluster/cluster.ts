@@ -14,7 +14,7 @@ const { MemberAdd, MemberPromote, MemberRemove } = services["etcdserverpb.Cluste
 const { Alarm, MoveLeader } = services["etcdserverpb.Maintenance"];
 
 /**
- * Temporary refusals: members connected for less than five seconds, a leader that was just elected or is just leaving,
+ * Transient errors: members connected for less than five seconds, a leader that was just elected or is just leaving,
  * a learner that has not caught up.
  */
 const passingRejection =
@@ -55,7 +55,7 @@ export class Cluster {
   readonly #args: readonly string[];
   readonly #token: string;
   readonly #members: ClusterMember[] = [];
-  /** Processes to end and directories to remove, including those of former members. */
+  /** Processes to stop and directories to remove, including those of former members. */
   readonly #everyone: ClusterMember[] = [];
   readonly #ends: (() => void)[] = [];
   #named = 0;
@@ -162,7 +162,7 @@ export class Cluster {
       if (member.isUpstream) await stirLog(other);
       return !member.isRunning || (await statusOf(member)).raftAppliedIndex >= target;
     });
-    if (!member.isRunning) throw new Error(`member ${member.name} ended before it caught up`);
+    if (!member.isRunning) throw new Error(`member ${member.name} exited before it caught up`);
   }
 
   async promote(member: ClusterMember): Promise<void> {
@@ -172,7 +172,7 @@ export class Cluster {
   }
 
   /**
-   * Removes a member from the cluster, through another one if possible. Its process ends by itself, unless it hangs.
+   * Removes a member from the cluster, through another one if possible. Its process exits by itself, unless it hangs.
    */
   async remove(member: ClusterMember): Promise<void> {
     const request = MemberRemoveRequest.create({ id: member.id });
@@ -210,7 +210,7 @@ export class Cluster {
     return runCommand(upstreamEtcdctl, args, { env });
   }
 
-  /** Something to end before the members, however the test ends. */
+  /** Something to stop before the members, however the test ends. */
   beforeEnd(end: () => void): void {
     this.#ends.push(end);
   }
@@ -220,7 +220,7 @@ export class Cluster {
     await Promise.all(this.#everyone.map((member) => member.dispose()));
   }
 
-  /** The error with the ends of all members' logs, as the cluster is gone then. */
+  /** The error with the tails of all members' logs, as the cluster is gone then. */
   async #failed(error: unknown): Promise<Error> {
     const logs = this.#everyone.map(
       ({ name, kind, endpoint, isRunning, logTail }) =>
@@ -231,7 +231,7 @@ export class Cluster {
     return new Error(`${text}\n${logs.join("\n")}`, { cause: error });
   }
 
-  /** Ends the cluster after `work`. @throws {Error} What `work` throws, with the members' logs. */
+  /** Stops the cluster after `work`. @throws {Error} What `work` throws, with the members' logs. */
   static async with<T>(options: ClusterOptions, work: (cluster: Cluster) => Promise<T>): Promise<T> {
     const cluster = await Cluster.start(options);
     let result: T;

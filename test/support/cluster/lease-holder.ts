@@ -32,7 +32,7 @@ export class LeaseHolder {
     this.#onRecord = onRecord;
   }
 
-  /** @throws {Error} If the lease cannot be granted, or ends early. */
+  /** @throws {Error} If the lease cannot be granted, or expires early. */
   async run(until: AbortSignal): Promise<void> {
     await this.#insist({ kind: "grant", lease, ttlSeconds });
     await this.#insist({ kind: "put", key: `${loadPrefix}leased`, value: "leased", lease });

@@ -17,7 +17,7 @@ const stopWithinMs = 30_000;
 
 const upstreamProgram: readonly string[] = [upstreamEtcd, "--logger=zap"];
 
-/** ETCD_TEST_SUBJECT=official tests the tests, which must pass with upstream members only. */
+/** ETCD_TEST_SUBJECT=upstream tests the tests, which must pass with upstream members only. */
 export function runsUpstream(kind: MemberKind): boolean {
   return kind === "upstream" || process.env.ETCD_TEST_SUBJECT === "upstream";
 }
@@ -28,7 +28,7 @@ export interface MemberSpec {
   readonly name?: string;
   /** Another build of the appliance. @default the one under test */
   readonly program?: string;
-  /** Options of Node for the build under test. A module loaded with them can be asked: see `ask`. */
+  /** Options of Node for the build under test. A module loaded with them can be sent messages: see `ask`. */
   readonly nodeArgs?: readonly string[];
   /** Flags of this member only, after those of the cluster. */
   readonly args?: readonly string[];
@@ -186,7 +186,7 @@ export class ClusterMember {
     this.#process = new EtcdProcess(command, { env, log: this.#log, hasChannel: this.#hasChannel });
   }
 
-  /** Resolves when it reports to be healthy. @throws {Error} If it ends, or takes too long. */
+  /** Resolves when it reports to be healthy. @throws {Error} If it exits, or takes too long. */
   async ready(patience: Patience = {}): Promise<void> {
     await eventually(
       `member ${this.name} is healthy`,
@@ -195,7 +195,7 @@ export class ClusterMember {
     );
     if (this.isRunning) return;
     await this.exited;
-    throw new Error(`member ${this.name} ended before it was healthy:\n${this.logTail}`);
+    throw new Error(`member ${this.name} exited before it was healthy:\n${this.logTail}`);
   }
 
   /** Sends an HTTP request to the client listener; undefined without a response. */
@@ -218,7 +218,7 @@ export class ClusterMember {
     });
   }
 
-  /** Ends it like a crash. */
+  /** Kills it, as in a crash. */
   async kill(): Promise<void> {
     await this.#process?.kill();
   }
@@ -232,7 +232,7 @@ export class ClusterMember {
     this.#process?.child.kill("SIGCONT");
   }
 
-  /** Ends it like systemd. @throws {Error} If it has to be killed. */
+  /** Stops it as systemd does. @throws {Error} If it has to be killed. */
   async stop(): Promise<void> {
     if (!this.isRunning || (await this.#process!.stop(stopWithinMs)) !== undefined) return;
     throw new Error(`member ${this.name} did not stop within ${stopWithinMs} ms`);

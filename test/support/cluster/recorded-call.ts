@@ -7,7 +7,7 @@ import type { KeyValueRequest, LeaseRequest, Outcome, Request } from "../history
 const KV = services["etcdserverpb.KV"];
 const Lease = services["etcdserverpb.Lease"];
 
-/** One unary call; `Answered` and `Asked` are the messages of its method. */
+/** One unary call; `Req` and `Res` are the messages of its method. */
 export interface RecordedCall<Asked, Answered> {
   readonly method: MethodDescriptor<Asked, Answered>;
   readonly message: Asked;

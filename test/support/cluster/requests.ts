@@ -14,7 +14,7 @@ export interface PutOptions {
   readonly lease?: bigint;
 }
 
-/** Puts that meet a change of the leader, which a busy machine may cause, are repeated. */
+/** Puts that fail on a leader change, which a busy machine may cause, are retried. */
 const triesMax = 5;
 
 export async function put(
@@ -33,7 +33,7 @@ export async function put(
   }
 }
 
-/** The error of a refused put. */
+/** The error of a rejected put. */
 export async function putRejection(member: ClusterMember, key: string): Promise<CallError> {
   const request = etcdserverpb.PutRequest.create({ key: Buffer.from(key) });
   const outcome = await member.client.call(KV.Put, request);

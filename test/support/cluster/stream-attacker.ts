@@ -5,7 +5,7 @@ import { loopbackHost } from "../addresses.ts";
 
 export type StreamKind = "msgapp" | "message";
 
-/** What a member that dialled gets after the head of the response. */
+/** What a member that dialled gets after the response headers. */
 export interface Poison {
   readonly kind: StreamKind;
   readonly bytes: Buffer;

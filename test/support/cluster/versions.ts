@@ -20,11 +20,11 @@ interface Versions {
 
 export async function versionsOf(member: ClusterMember): Promise<Versions> {
   const response = await member.get("/version");
-  if (response === undefined) throw new Error(`member ${member.name} does not tell its version`);
+  if (response === undefined) throw new Error(`member ${member.name} does not report its version`);
   return JSON.parse(response.body);
 }
 
-/** Resolves when every member gives this as the cluster's version. */
+/** Resolves when every member reports this as the cluster's version. */
 export async function allSay(cluster: Cluster, version: string): Promise<void> {
   await eventually(`all members say that the cluster's version is ${version}`, async () => {
     const versions = await Promise.all(cluster.running.map(versionsOf));

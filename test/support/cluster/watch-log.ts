@@ -38,7 +38,7 @@ export class WatchLog {
 
   /**
    * Resolves once everything up to `revision` has arrived.
-   * @throws {Error} If it does not, or the watch was refused.
+   * @throws {Error} If it does not, or the watch was rejected.
    */
   async reached(revision: number, withinMs = 20_000): Promise<void> {
     const late = () => {
@@ -83,7 +83,7 @@ export class WatchLog {
         startRevision: BigInt(this.#lastRevision + 1),
       },
       { onResponse: (response) => this.#took(response, attempt), onError: () => void this.#goOn(attempt) },
-      // A member without a leader ends the watch, so that another can be asked.
+      // A member without a leader ends the watch, so that another can be tried.
       { hasleader: "true" },
     );
   }

@@ -105,7 +105,7 @@ test("unknown deletes are assigned to identical revisions, each at most once", (
   assert.deepEqual(rules(deletes(11.5, 40)), ["nothing happens that nobody asked for"]);
 });
 
-test("a refused write has no effect", () => {
+test("a rejected write has no effect", () => {
   const refused = operation(put("a", "1"), [0, 9], { kind: "refused", error: "no such lease" });
   assert.deepEqual(rules(history([[5, ["a", "1"]]], [refused])), ["nothing happens that nobody asked for"]);
 });
@@ -215,7 +215,7 @@ test("a lease must last from its last acknowledged renewal", () => {
   assert.deepEqual(rules(leased(18_000, 9_000)), ["leases last"]);
 });
 
-test("a renewal shows that a lease ended too soon, unless it was revoked", () => {
+test("a renewal shows that a lease expired too soon, unless it was revoked", () => {
   const grant = operation({ kind: "grant", lease: 7n, ttlSeconds: 10 }, [0, 1], ok(1, { ttlSeconds: 10 }));
   const renewal = operation({ kind: "keepAlive", lease: 7n }, [5_000, 5_001], ok(1, { ttlSeconds: 0 }));
   const revoke = operation({ kind: "revoke", lease: 7n }, [4_000, 4_001], unknown);

@@ -22,7 +22,7 @@ const emptyKeySpace: KeySpaceRecord = { revision: 1, pairs: [] };
  * - ranges found exactly the state of their revision; linearizable operations saw everything that anybody had seen
  *   before their request, and no write was seen before its request; serializable ranges may be stale, but not wrong;
  * - each watcher received every event of its range from its start to its end, once, in order;
- * - no lease ended, and no leased key was deleted, before the last acknowledged renewal expired.
+ * - no lease expired, and no leased key was deleted, before the last acknowledged renewal expired.
  */
 export function checkHistory(history: ClusterHistory): readonly Violation[] {
   const violations: Violation[] = [];
@@ -30,7 +30,7 @@ export function checkHistory(history: ClusterHistory): readonly Violation[] {
   for (const [place, { revision }] of revisions.entries()) {
     const want = start.revision + 1 + place;
     if (revision === want) continue;
-    const detail = `revision ${revision} where ${want} belongs`;
+    const detail = `revision ${revision} found; expected ${want}`;
     return [{ rule: "revisions are without gaps", detail }];
   }
   const seen = new SeenRevisions(history);
@@ -67,7 +67,7 @@ function replay(history: ClusterHistory, { seen, violations }: Findings) {
     look(keys, { lookers, violations });
   }
   for (const left of [...lookers.values(), ...lost(answered, keys.revision)].flat()) {
-    const detail = `${describe(left)} is of a revision behind the end, ${keys.revision}`;
+    const detail = `${describe(left)} is of a revision after the end, ${keys.revision}`;
     violations.push({ rule: "acknowledged writes are in the history", detail });
   }
   const { causes, left } = suspects.assign();
@@ -160,7 +160,7 @@ function operationHasOwnRevision(operation: OperationRecord): boolean {
   return explainResponses([operation]).answered.size > 0;
 }
 
-/** A linearizable range below a previously acknowledged compaction is refused. */
+/** A linearizable range below a previously acknowledged compaction is rejected. */
 function checkCompactions(operations: readonly OperationRecord[], violations: Violation[]): void {
   const compactions = operations
     .filter(({ request, outcome }) => request.kind === "compact" && outcome.kind === "ok")

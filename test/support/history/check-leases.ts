@@ -5,7 +5,7 @@ import { describe, type Violation } from "./violation.ts";
 /** Members' clocks may run this much faster than the clients'. */
 const toleranceDefault = { share: 0.01, ms: 0 };
 
-/** No lease ends before the time that its client was promised. */
+/** No lease expires before the time that its client was promised. */
 export function checkLeases(
   { operations, leaseTolerance = toleranceDefault }: ClusterHistory,
   { causes, violations }: { readonly causes: ReadonlyMap<RevisionRecord, Cause>; readonly violations: Violation[] },

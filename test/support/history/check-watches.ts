@@ -28,5 +28,5 @@ function compare(watch: WatchRecord, revisions: readonly RevisionRecord[]): stri
     }
   }
   const extra = events[next];
-  return extra === undefined ? undefined : `it was sent ${text(extra)} behind its end`;
+  return extra === undefined ? undefined : `it was sent ${text(extra)} after its end`;
 }

@@ -1,4 +1,4 @@
-// Finds the operation behind each revision. A response is certain. A revision without one must be the work of an
+// Finds the operation that caused each revision. A response is certain. A revision without one must be the work of an
 // operation with an unknown outcome, or of an expired lease, and each of those has an effect at most once.
 import { type Effect, isSameChanges, isSamePairs, type KeySpace } from "./key-space.ts";
 import type { SeenRevisions } from "./real-time.ts";

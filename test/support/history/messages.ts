@@ -1,4 +1,4 @@
-// Converts requests of a recorded history to messages of etcd's API, and pairs back.
+// Converts requests of a recorded history to messages of etcd's API, and key-values back.
 import { etcdserverpb, type mvccpb } from "../../../src/wire/protobuf/index.ts";
 import type { Comparison, DeleteRequest, Pair, PutRequest, RangeRequest, Request } from "./records.ts";
 

@@ -2,7 +2,7 @@
 // namespaces, a rolling replacement). `check-history.ts` says whether a correct cluster could have produced them. Times
 // are milliseconds on one clock that all clients share; keys and values are strings with one character per byte.
 
-/** One pair of the key space as a reader sees it. */
+/** One key-value of the key space as a reader sees it. */
 export interface Pair {
   readonly key: string;
   readonly value: string;
@@ -84,7 +84,7 @@ export type Outcome =
       /** From a grant or keep-alive; 0: there is no such lease. */
       readonly ttlSeconds?: number;
     }
-  /** Refused: it never has an effect. */
+  /** Rejected: it never has an effect. */
   | { readonly kind: "refused"; readonly error: string }
   /** Lost, or failed with an error that leaves the result open: it has its effect once or never, now or later. */
   | { readonly kind: "unknown"; readonly error: string };
@@ -139,6 +139,6 @@ export interface ClusterHistory {
    */
   readonly revisions: readonly RevisionRecord[];
   readonly watches: readonly WatchRecord[];
-  /** A lease may end earlier than its client expects: by this share of its time, plus this long. */
+  /** A lease may expire earlier than its client expects: by this share of its time, plus this long. */
   readonly leaseTolerance?: { readonly share: number; readonly ms: number };
 }

@@ -14,7 +14,7 @@ export interface Violation {
   readonly detail: string;
 }
 
-/** A pair, or any other part of these records, in one line. */
+/** A key-value, or any other part of these records, in one line. */
 export function text(value: unknown): string {
   return JSON.stringify(value, (_, item) => (typeof item === "bigint" ? item.toString(16) : item));
 }

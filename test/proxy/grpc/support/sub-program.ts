@@ -9,7 +9,7 @@ interface SubProgramOptions {
   readonly kind?: ServerKind;
   /** Another program than the one of `kind`. */
   readonly program?: readonly string[];
-  /** Words before the program, which start it in other surroundings. */
+  /** Command prefix that starts the program in another environment. */
   readonly launcher?: readonly string[];
 }
 
@@ -42,7 +42,7 @@ export async function launchSubProgram(
   { kind = "ours", program = serverCommand(kind), launcher = [] }: SubProgramOptions = {},
 ): Promise<SubProgram> {
   const address = await freeAddress();
-  // Without this flag, the upstream proxy dials the default address to examine itself.
+  // Without this flag, the upstream proxy dials the default address for its own health check.
   const own = name === "gateway" ? [] : ["--advertise-client-url", address];
   const where = ["--listen-addr", address, ...own];
   const command = [...launcher, ...program, name, "start", ...where, ...flags];

@@ -5,7 +5,7 @@ import { createServer } from "node:tls";
 import type { CertificateFiles } from "../../../../src/client/core/testing/certificates.ts";
 import { freeAddress, loopbackHost } from "../../../support/addresses.ts";
 
-/** Accepts TLS connections until the test ends, and repeats what it hears. @returns `host:port` */
+/** Accepts TLS connections until the test ends, and echoes what it receives. @returns `host:port` */
 export async function startTlsEcho(t: TestContext, files: CertificateFiles): Promise<string> {
   const [cert, key] = [await readFile(files.cert), await readFile(files.key)];
   const server = createServer({ cert, key }, (socket) => {

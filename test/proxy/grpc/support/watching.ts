@@ -34,7 +34,7 @@ export class WatchingClient {
     this.#stream.write(WatchRequest.create({ progressRequest }));
   }
 
-  /** The first answer so far or to come that fits. @throws {Error} if the stream ends before */
+  /** The first matching response, past or future. @throws {Error} if the stream ends before */
   async answer(fits: (response: WatchResponse) => boolean): Promise<WatchResponse> {
     for (;;) {
       const found = this.#responses.find(fits);

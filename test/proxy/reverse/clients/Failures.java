@@ -50,7 +50,7 @@ class Failures {
         client.getKVClient().put(KEY, bytes(String.valueOf(number))).get(5, TimeUnit.SECONDS);
         return;
       } catch (java.util.concurrent.ExecutionException | java.util.concurrent.TimeoutException lost) {
-        // Its answer was lost; the same again does no harm.
+        // The response was lost; the write is idempotent.
         Thread.sleep(50);
       }
     }

@@ -12,7 +12,7 @@ interface HiddenOptions {
   readonly place?: Addresses;
 }
 
-/** A single server, and a proxy in front of it. Both end with the test. */
+/** A single server, and a proxy in front of it. Both are stopped after the test. */
 export async function startHidden(
   t: TestContext,
   kind: ServerKind,

@@ -29,7 +29,7 @@ interface BalancerOptions {
   readonly configuration: string;
 }
 
-/** Resolves when it listens. It ends with the test. */
+/** Resolves when it listens. It is stopped after the test. */
 export async function startBalancer(
   t: TestContext,
   { program, directory, listen, configuration }: BalancerOptions,
@@ -80,7 +80,7 @@ ${inner}
 `,
 };
 
-/** HAProxy wants certificate and key in one file. */
+/** HAProxy expects certificate and key in one file. */
 export async function joinedPem({ cert, key }: { readonly cert: string; readonly key: string }) {
   const path = `${cert}.pem`;
   await writeFile(path, [await readFile(cert, "utf8"), await readFile(key, "utf8")].join(""));

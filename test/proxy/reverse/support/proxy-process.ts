@@ -102,7 +102,7 @@ export class ProxyProcess {
     return getText(`${this.url}${path}`, { tls: this.#options.tls });
   }
 
-  /** Ends it like systemd. @returns undefined if it had to be killed */
+  /** Stops it as systemd does. @returns undefined if it had to be killed */
   stop(): ReturnType<EtcdProcess["stop"]> {
     return this.#process!.stop(10_000);
   }

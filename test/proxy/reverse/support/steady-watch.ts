@@ -77,7 +77,7 @@ export class SteadyLease {
     return { lease: new SteadyLease(client), id };
   }
 
-  /** Renews it once. @throws {Error} if the stream ended, or the lease did */
+  /** Renews it once. @throws {Error} if the stream ended, or the lease expired */
   async renew(id: bigint): Promise<void> {
     const goal = this.#renewals + 1;
     this.#stream.write(LeaseKeepAliveRequest.create({ id }));

@@ -14,7 +14,7 @@ function store(revision: number, pairs: Record<string, readonly [string, number]
   return { revision, pairs: new Map(found), leases: new Set() };
 }
 
-/** Writes `a` and `b` in one transaction, then `a` again; returns when the first was answered. */
+/** Writes `a` and `b` in one transaction, then `a` again; returns when the first was acknowledged. */
 async function twoWrites(): Promise<{ history: History; betweenMs: number }> {
   const history = new History();
   await history.write([put("a", "1"), put("b", "1")], async () => 2);
@@ -39,10 +39,10 @@ test("a store may lack the last write only if it was not acknowledged", async ()
 test("half a write is wrong, acknowledged or not", async () => {
   const { history, betweenMs } = await twoWrites();
   const [complaint] = history.complaints(store(2, { a: ["1", 2] }), betweenMs - 1_000);
-  assert.match(complaint!, /^1 of 2 keys are not as of revision 2: b is missing, want 1 bytes/);
+  assert.match(complaint!, /^1 of 2 keys are not as of revision 2: b is missing; expected 1 bytes/);
 });
 
-test("a write that was never answered may exist or not", async () => {
+test("a write without a response may exist or not", async () => {
   const { history } = await twoWrites();
   await history.write([put("b", "late")], async () => undefined);
   const without = store(3, { a: ["2", 3], b: ["1", 2] });

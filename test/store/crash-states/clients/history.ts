@@ -1,4 +1,4 @@
-// All requests and answers of clients, and what a store must hold after a cut: exactly the writes up to its revision,
+// All requests and responses of clients, and what a store must hold after a cut: exactly the writes up to its revision,
 // including every acknowledged one.
 import { monotonicMs } from "../recorder/trace.ts";
 
@@ -87,7 +87,7 @@ export class History {
       const key = wrong[0]!;
       const [wanted, got] = [expected.get(key), found.pairs.get(key)].map(pairText);
       complaints.push(
-        `${wrong.length} of ${keys.size} keys are not as of revision ${found.revision}: ${key} is ${got}, want ${wanted}`,
+        `${wrong.length} of ${keys.size} keys are not as of revision ${found.revision}: ${key} is ${got}; expected ${wanted}`,
       );
     }
     return complaints;
@@ -129,7 +129,7 @@ export class History {
     return pairs;
   }
 
-  /** Whether a write that was never answered explains what was found. */
+  /** Whether a write without a response explains what was found. */
   #mayBe(key: string, found: FoundPair | undefined, cutMs: number): boolean {
     return this.#writes.some(
       ({ answer: response, sentMs, changes }) =>

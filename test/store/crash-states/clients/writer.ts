@@ -1,4 +1,5 @@
-// A client that sends all kinds of writes, one after another, to its own keys, and records the answers in the history.
+// A client that sends all kinds of writes, one after another, to its own keys, and records the responses in the
+// history.
 import type { Random } from "../../../../src/platform/base/index.ts";
 import { etcdserverpb, services } from "../../../../src/wire/protobuf/index.ts";
 import type { CallOutcome, EtcdClient } from "../../../support/etcd-client.ts";
@@ -38,14 +39,14 @@ export class Writer {
     this.#options = options;
   }
 
-  /** Ends early if the server does not answer. */
+  /** Ends early if the server does not respond. */
   async write(client: EtcdClient, count: number): Promise<void> {
     for (let done = 0; done < count; done++) {
       if (!(await this.#next(client))) return;
     }
   }
 
-  /** A lease with keys attached. @returns whether all was answered */
+  /** A lease with keys attached. @returns whether all requests got a response */
   async lease(client: EtcdClient, id: bigint): Promise<boolean> {
     const request = LeaseGrantRequest.create({ id, ttl: leaseTtlSeconds });
     const isGranted = await this.#history.grant(id, () => isAnswered(client.call(LeaseGrant, request)));
@@ -53,7 +54,8 @@ export class Writer {
   }
 
   /**
-   * Deletes the key as well. There must be no concurrent writes: the answer does not give the revision of the deletion.
+   * Deletes the key as well. There must be no concurrent writes: the response does not give the revision of the
+   * deletion.
    */
   async revoke(client: EtcdClient, id: bigint): Promise<boolean> {
     const request = LeaseRevokeRequest.create({ id });

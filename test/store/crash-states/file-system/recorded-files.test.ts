@@ -11,7 +11,7 @@ const draws = 400;
 
 type Fields = Record<string, unknown>;
 
-/** A simulated disk that can tell what remains after a cut. */
+/** A simulated disk that reports what remains after a cut. */
 class Disk {
   readonly #files = new RecordedFiles({ path: "/disk", inode: 1 });
   readonly #inodes = new Map([["/disk", 1]]);

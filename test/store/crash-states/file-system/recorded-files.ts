@@ -1,4 +1,4 @@
-// Rebuilds a tree of files from the recorded operations, and tells what a disk may have of it after a power cut.
+// Rebuilds a tree of files from the recorded operations, and computes what a disk may have of it after a power cut.
 //
 // - A file has the content of its last sync, and possibly later changes: file-data.ts.
 // - A name that was created, changed or removed is durable once its directory was synced.

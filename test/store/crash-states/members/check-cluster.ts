@@ -49,7 +49,7 @@ export async function checkCluster(paths: readonly string[], check: ClusterCheck
   if (few.length > 0 && random.below(100) < minorityPercent) {
     return withServers(few, { ...check, dataDirs }, (servers) => checkMinority(servers, size));
   }
-  // During a configuration change it is unknown which majority counts: then all members start.
+  // During a configuration change it is unknown which majority applies: then all members start.
   const many = other ? [...new Set([...certain!, ...other])] : certain!.slice(0, majorityOf(size));
   return withServers(many, { ...check, dataDirs }, (servers) => checkMajority(servers, { ...check, size }));
 }

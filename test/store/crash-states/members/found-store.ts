@@ -20,7 +20,7 @@ export async function storeComplaints(
   return [...complaints, `the write after revision ${found.revision} gets revision ${revision}`];
 }
 
-/** All data of a member. @throws {Error} If it does not answer */
+/** All data of a member. @throws {Error} If it does not respond */
 async function foundStore(client: EtcdClient): Promise<FoundStore> {
   const { header, kvs } = await client.ask(Range, RangeRequest.create(everything));
   const { leases } = await client.ask(LeaseLeases, LeaseLeasesRequest.create({}));
@@ -36,7 +36,7 @@ async function foundStore(client: EtcdClient): Promise<FoundStore> {
   };
 }
 
-/** Returns the revision of a new write. @throws {Error} If it is refused */
+/** Returns the revision of a new write. @throws {Error} If it is rejected */
 async function writeOnce(client: EtcdClient): Promise<number> {
   const request = PutRequest.create({ key: Buffer.from("after the cut") });
   return Number((await client.ask(Put, request)).header!.revision);

@@ -9,7 +9,7 @@ import { Server, type ServerOptions } from "./server.ts";
 
 /** Nobody connects to it, so the member can listen on another port after each start. */
 const advertised = "http://localhost:2380";
-/** Begins the complaint about a member that refuses its data. */
+/** Prefix of the failure message for a member that rejects its data. */
 export const doesNotStart = "does not start";
 
 export class LoneMember {

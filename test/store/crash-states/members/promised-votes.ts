@@ -39,7 +39,7 @@ export async function forgottenVotes(dataDir: string, votes: readonly Vote[]): P
   }
 }
 
-/** Reads a copy, as opening a log repairs it. */
+/** Reads a copy, as opening a WAL repairs it. */
 async function hardStateIn(dataDir: string): Promise<HardState> {
   const copy = `${dataDir}.copy`;
   try {

@@ -99,7 +99,7 @@ export class RecordedCluster {
     const added = this.#prepare(url, { flags, independentMs: Number.POSITIVE_INFINITY });
     const make = async (): Promise<void> => {
       const request = MemberAddRequest.create({ peerUrls: [url], isLearner });
-      // After a failure the member may have been added all the same, and until it runs there may be no quorum to ask.
+      // After a failure the member may have been added all the same, and until it runs there may be no quorum to query.
       for (let id: bigint | undefined; id === undefined; ) {
         const outcome = await this.client(by).call(cluster.MemberAdd, request);
         id =
@@ -150,7 +150,7 @@ export class RecordedCluster {
     while ((await this.client(by).call(Alarm, request)).kind === "failed");
   }
 
-  /** Ends all running members. */
+  /** Stops all running members. */
   async recording(): Promise<Recording> {
     await Promise.all(this.#servers.map((server) => server.end("SIGKILL")));
     const votes = this.#servers.flatMap(({ log }) => votesIn(log)).sort((a, b) => a.atMs - b.atMs);

@@ -30,7 +30,7 @@ export interface LogLine {
 }
 
 export interface ServerOptions {
-  /** The folder with the programs. */
+  /** The directory with the programs. */
   readonly bin: string;
   readonly dataDir: string;
   readonly flags: readonly string[];
@@ -75,7 +75,7 @@ export class Server {
     });
   }
 
-  /** Returns at once. The caller has to end it. */
+  /** Returns at once. The caller has to stop it. */
   static async spawn({ bin, flags, ...place }: ServerOptions): Promise<Server> {
     const endpoint = await freeAddress();
     const url = `http://${endpoint}`;
@@ -95,7 +95,7 @@ export class Server {
     return !this.hasEnded && this.said("ready to serve client requests") > 0;
   }
 
-  /** Resolves with false if it ends before it serves clients, or hangs. */
+  /** Resolves with false if it exits before it serves clients, or hangs. */
   ready(): Promise<boolean> {
     return this.until(() => this.isReady);
   }
@@ -105,7 +105,7 @@ export class Server {
     return this.log.filter((line) => line.text.includes(text)).length;
   }
 
-  /** Resolves with true once this holds after a line of its log; with false if the process ends or takes too long. */
+  /** Resolves with true once this holds after a line of its log; with false if the process exits or takes too long. */
   async until(holds: () => boolean): Promise<boolean> {
     const { promise, resolve } = Promise.withResolvers<boolean>();
     const look = (): void => {
@@ -126,7 +126,7 @@ export class Server {
     writeFileSync(`${this.#dataDir}.log`, this.log.map(({ text }) => `${text}\n`).join(""));
   }
 
-  /** The log lines that say why it ended, or the last ones. */
+  /** The log lines that say why it exited, or the last ones. */
   get complaint(): string {
     const texts = this.log.map(({ text }) => text);
     const grave = texts.filter((text) => /"level":"(error|fatal)"/.test(text));

@@ -1,4 +1,4 @@
-// The voters, as clients were told, and how many of them it takes.
+// The voters, as reported to clients, and the size of their quorum.
 
 interface VoterChange {
   readonly sentMs: number;

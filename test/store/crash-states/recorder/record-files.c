@@ -1,12 +1,13 @@
-// Preloaded into a program (LD_PRELOAD), this records all changes of the files below one directory: names, writes with their
-// bytes, and syncs. trace.ts reads the recording.
+// Preloaded into a program (LD_PRELOAD), this records all changes of the files below one directory: names, writes with
+// their bytes, and syncs. trace.ts reads the recording.
 //
 //   RECORD_DIRECTORY   the directory, as a path without links
 //   RECORD_TRACE       the file that records are appended to
 //
-// All changes are made under one lock, so that the records are in their order. A sync is only recorded, not made: it sleeps for a
-// moment, while other threads continue as they would with a real disk. Changes that bypass libc's functions, as by io_uring, are
-// missed (UV_USE_IO_URING=0 turns it off); replay.ts compares the end with the directory.
+// All changes are made under one lock, so that the records are in their order. A sync is only recorded, not made: it
+// sleeps for a moment, while other threads continue as they would with a real disk. Changes that bypass libc's
+// functions, as by io_uring, are missed (UV_USE_IO_URING=0 turns it off); replay.ts compares the end with the
+// directory.
 //
 // SIGKILL can come between a change and its record. SIGRTMAX also kills, but only between two changes.
 #define _GNU_SOURCE
@@ -60,7 +61,7 @@ static void unlock(void) {
   if (is_ending) raise(SIGKILL);
 }
 
-/** If the lock is held, its holder ends the program on release. */
+/** If the lock is held, its holder kills the program on release. */
 static void end_between_changes(int signal) {
   (void)signal;
   is_ending = 1;
@@ -253,7 +254,7 @@ int ftruncate64(int fd, off64_t length) {
   return result;
 }
 
-/** Preallocation can extend a file. Other modes, such as punching holes, are refused, as by many file systems. */
+/** Preallocation can extend a file. Other modes, such as punching holes, are rejected, as by many file systems. */
 int fallocate64(int fd, int mode, off64_t offset, off64_t length) {
   char path[PATH_MAX];
   if (!holds(fd, path)) return kernel(SYS_fallocate, fd, mode, offset, length);
@@ -267,7 +268,7 @@ int fallocate64(int fd, int mode, off64_t offset, off64_t length) {
   return result;
 }
 
-// Copies inside the kernel bypass `write`, so they are refused; Node then copies with reads and writes.
+// Copies inside the kernel bypass `write`, so they are rejected; Node then copies with reads and writes.
 static int refuses(int to) {
   char path[PATH_MAX];
   return holds(to, path) ? (errno = EINVAL, 1) : 0;

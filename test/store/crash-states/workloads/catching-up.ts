@@ -7,8 +7,8 @@ const writesAway = 150;
 const valueBytesMax = 20_000;
 
 /**
- * A member is down while the cluster goes on, compacts the log, and grows from three voters to five. When it is back it
- * gets a snapshot, and has to know all five. (The fifth never runs, and is not needed.)
+ * A member is down while the cluster continues, compacts the log, and grows from three voters to five. When it is back
+ * it gets a snapshot, and has to know all five. (The fifth never runs, and is not needed.)
  */
 export const catchingUp: Workload = {
   name: "catching-up",

@@ -17,7 +17,7 @@ export const restarts: Workload = {
     for (const signal of ["SIGTERM", "SIGKILL", "SIGTERM", "SIGKILL"] as const) {
       const server = await member.start();
       const writing = writers.map((writer) => writer.write(server.client, writesEach));
-      // When the first is done, the server ends while the others are in the middle of a write.
+      // When the first is done, the server is stopped while the others are in the middle of a write.
       await Promise.race(writing);
       await server.end(signal);
       await Promise.all(writing);

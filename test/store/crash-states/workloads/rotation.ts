@@ -4,7 +4,7 @@ import { LoneMember } from "../members/lone-member.ts";
 import type { Workload } from "../workload.ts";
 
 /**
- * Log segments have 64 MB: this fills the first and continues in the second, and snapshots let the first be removed.
+ * WAL segments are 64 MB: this fills the first and continues in the second, and snapshots let the first be removed.
  */
 const writes = 150;
 const valueBytesMax = 1_000_000;

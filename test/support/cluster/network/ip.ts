@@ -41,17 +41,19 @@ export function deleteLeftovers(prefix: string): void {
   deleteNamespaces(left);
 }
 
-/** The first three numbers of a free /24. 198.18.0.0/15 is reserved for such tests (RFC 2544). */
+/** The first three octets of a free /24. 198.18.0.0/15 is reserved for such tests (RFC 2544). */
 export function freeSubnet(): string {
   const used = spawnSync(ipProgram, ["-o", "-4", "address"], { encoding: "utf8" }).stdout;
   for (let attempt = 0; attempt < 256; attempt++) {
     const subnet = `198.18.${(process.pid + attempt) & 0xff}`;
     if (!used.includes(`${subnet}.`) && reserve(subnet)) return subnet;
   }
-  throw new Error("198.18.0.0/16 is in use: want a free /24 for a network of members");
+  throw new Error("198.18.0.0/16 is in use; a network of members needs a free /24");
 }
 
-/** Two tests may find the same subnet unused. Only one gets the abstract socket of its name, until its process ends. */
+/**
+ * Two tests may find the same subnet unused. Only one gets the abstract socket of its name, until its process exits.
+ */
 function reserve(subnet: string): boolean {
   const server = createServer().on("error", () => undefined);
   return server.listen(`\0etcd-test-subnet-${subnet}`).unref().listening;

@@ -1,9 +1,9 @@
 """A switch in user space between the members of a cluster, which loses and delays frames as configured.
 
 It runs in a network namespace that holds one end of a veth pair for each member, named on the command line. The kernels
-that these tests run on do not all have tc's netem, and a switch controls exactly who hears whom.
+that these tests run on do not all have tc's netem, and a switch controls exactly who reaches whom.
 
-Each line of standard input replaces all rules and is answered by "ok":
+Each line of standard input replaces all rules and is acknowledged with "ok":
 
     {"w1>w2": {"loss": 1}, "w2>w1": {"loss": 0.1, "delayMs": 200}}
 

@@ -1,5 +1,5 @@
-// As failures.go: numbers in order until standard input ends, and a watch that must get each one. Meanwhile a lock is held, by a lease that
-// is kept alive.
+// As failures.go: numbers in order until standard input ends, and a watch that must get each one. Meanwhile a lock is
+// held, by a lease that is kept alive.
 use etcd_client::{Client, Compare, CompareOp, Error, LockOptions, Txn, TxnOp, WatchStream};
 use std::time::Duration;
 use tokio::io::AsyncReadExt;
@@ -11,7 +11,7 @@ const KEY: &str = "failures/rust";
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Outcome<()> {
-    let endpoint = std::env::args().nth(1).ok_or("want an endpoint")?;
+    let endpoint = std::env::args().nth(1).ok_or("expected an endpoint")?;
     let mut client = Client::connect([endpoint], None).await?;
     let mut watch = client.watch(KEY, None).await?;
     let lease = client.lease_grant(60, None).await?.id();
@@ -41,7 +41,7 @@ async fn main() -> Outcome<()> {
     Ok(())
 }
 
-/// Until the cluster has the number. A write whose answer was lost may be repeated: it writes the same again.
+/// Until the cluster has the number. A write whose response was lost may be repeated: it writes the same again.
 async fn write(client: &mut Client, number: i32) {
     while !matches!(attempt(client, number).await, Ok(true)) {
         sleep(Duration::from_millis(50)).await;
