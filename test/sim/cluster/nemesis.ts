@@ -41,7 +41,7 @@ const faults: readonly (readonly [weight: number, fault: Fault])[] = [
 ];
 const weights = faults.reduce((sum, [weight]) => sum + weight, 0);
 
-/** Causes faults. All of them end, by themselves or with `heal`. */
+/** Causes faults. All of them end, by themselves or with `endAllFaults`. */
 export class Nemesis {
   readonly #deps: NemesisDeps;
   #isWell = false;
