@@ -10,7 +10,7 @@ import vm from "node:vm";
 const { Script } = vm;
 const { setFlagsFromString } = v8;
 const isBrief = process.argv.length === 2;
-/** Does its work once. */
+/** Saves only on the first call. */
 let save = () => undefined;
 
 vm.Script = class extends Script {
@@ -23,7 +23,7 @@ vm.Script = class extends Script {
   }
 };
 
-/** Programs also start without it, as where only others may write. */
+/** Errors are ignored, such as a read-only directory: programs also start without the cache. */
 function write(filename, bytecode) {
   const directory = join(dirname(filename), "compile-cache");
   const file = join(directory, `${basename(filename, ".code")}-${process.version}`);

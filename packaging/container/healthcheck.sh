@@ -1,3 +1,3 @@
 #!/bin/sh
-# Bitnami's health check, by its path: compose files and charts call it.
+# Installed at the path of Bitnami's health check: compose files and charts call it.
 exec /usr/local/bin/etcdctl endpoint health --command-timeout=5s
