@@ -46,7 +46,7 @@ let outDir = "";
 before(async () => {
   directory = mkdtempSync(join(tmpdir(), "etcd build-"));
   outDir = join(directory, "dist");
-  // Inside the repository, so that the bundler finds its packages; git ignores the folder.
+  // Inside the repository, so that the bundler finds its packages; git ignores the directory.
   const source = join(import.meta.dirname, "../node_modules", ".etcd-build-test.ts");
   writeFileSync(source, program);
   // As `npm run package` leaves it.

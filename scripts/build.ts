@@ -1,6 +1,6 @@
 // `npm run build [-- --out <dir>]`: programs that run from any directory without npm, as packages install them.
 //
-//   dist/bin/etcd                      launcher: finds its own folder, then becomes the program (same process id)
+//   dist/bin/etcd                      launcher: finds its own directory, then execs the program (same process id)
 //   dist/lib/etcd/node                 the Node that this was built and tested with
 //   dist/lib/etcd/etcd.js              runs etcd.code, all code of the program in one file: build/bundle-programs.ts
 //   dist/lib/etcd/grpc-js.cjs          a library for the few commands that need it
@@ -27,11 +27,11 @@ const programs = ["etcd", "etcdctl", "etcdutl"];
 
 /**
  * A script rather than a binary, because it costs only 1 ms and is readable. readlink is called only if the launcher
- * was started through a link. Threads: the log's disk, the store and DNS look-ups share Node's pool, whose four threads
+ * was started through a link. Threads: WAL I/O, the backend and DNS lookups share Node's pool, whose four threads
  * are too few when one waits for a slow disk. Memory: two malloc arenas instead of one per thread, and a young
- * generation that fits the processor's cache, save 60 to 80 MB of resident memory after a million puts, without costing
- * processor time. V8 collects its whole heap when that exceeds a limit, which is low at first: starting at 64 MB, it
- * does so a fifth as often while many keys are written, which takes a tenth less processor time. etcdctl does without:
+ * generation that fits the CPU cache, save 60 to 80 MB of resident memory after a million puts, without costing
+ * CPU time. V8 collects its whole heap when that exceeds a limit, which is low at first: starting at 64 MB, it
+ * does so a fifth as often while many keys are written, which takes a tenth less CPU time. etcdctl does without:
  * the flag costs a tenth of a short command's time.
  */
 function launcher(program: string): string {

@@ -11,7 +11,7 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 export const protoDirectory: string = join(root, "proto");
 export const generatedDirectory: string = join(root, "src/wire/protobuf/generated");
 
-/** Biome ignores the generated folder, so the text is piped through it under another name. */
+/** Biome ignores the generated directory, so the text is piped through it under another name. */
 function format(source: string): string {
   const biome = join(root, "node_modules/.bin/biome");
   const args = ["format", "--line-width=150", "--stdin-file-path=scripts/generated-text.ts"];

@@ -71,7 +71,7 @@ function fileOf(path: string): string {
   return module === undefined ? path : directories.get(module)! + path.slice(module.length);
 }
 
-/** Fields whose own fields stand in their place, as `Deployment.spec`. Only the Go sources tell. */
+/** Fields that are inlined into their parent, as `Deployment.spec`. Only the Go sources have this information. */
 function findInlineFields(): ReadonlySet<string> {
   const found = new Set<string>();
   for (const path of Object.values(packages)) {

@@ -1,4 +1,4 @@
-// `node scripts/console-screenshots.ts` makes the pictures of the console in docs/images, with the data of a small
+// `node scripts/console-screenshots.ts` takes the screenshots of the console in docs/images, with the data of a small
 // shop. Needs Debian's chromium.
 import { mkdir, stat } from "node:fs/promises";
 import { join } from "node:path";
@@ -72,7 +72,7 @@ const views: readonly {
   {
     file: "console-cluster.png",
     address: "/cluster",
-    // What the doctor finds below depends on the machine that makes the picture.
+    // What the doctor finds below depends on the machine that takes the screenshot.
     height: 385,
     show: async (page) => {
       await page.getByText("leader", { exact: true }).waitFor();
@@ -98,7 +98,7 @@ try {
     const path = join(directory, file);
     await page.screenshot({ path, clip: { x: 0, y: 0, width: size.width, height } });
     const { size: bytes } = await stat(path);
-    if (bytes > bytesMax) throw new Error(`${path} has ${bytes} bytes, want at most ${bytesMax}`);
+    if (bytes > bytesMax) throw new Error(`${path} has ${bytes} bytes; expected at most ${bytesMax}`);
     console.log(`${path}: ${bytes} bytes`);
   }
 } finally {

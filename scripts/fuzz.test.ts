@@ -7,7 +7,7 @@ import { fuzzTargets } from "./fuzz/targets.ts";
 
 const inputs = 100;
 
-test("every decoder accepts its input or refuses it", async (t) => {
+test("every decoder accepts its input or rejects it", async (t) => {
   t.diagnostic(`TEST_SEED=${seed}`);
   for (const target of await fuzzTargets()) {
     const { failure } = await runTarget(target, { seed, inputs });

@@ -18,13 +18,13 @@ import { platformParts } from "./package/platform-parts.ts";
 
 const repository = "etcd-appliance";
 
-/** Of the package's programs, what serves systemd and upgrades of the package. */
+/** Package files that are only needed for systemd and package upgrades. */
 const leftOut =
   /^usr\/lib\/etcd\/(node_modules\/sd-notify\/|(import-official-data|make-compile-cache|own-data|save-bytecode\.mjs|say-restart)$)/;
 
 const isInImage = ({ path }: Entry): boolean => /^usr\/(bin|lib\/etcd)\//.test(path) && !leftOut.test(path);
 
-/** Where people's files expect the programs: first upstream's image, then Bitnami's. */
+/** Where existing manifests expect the programs: first upstream's image, then Bitnami's. */
 const links = {
   "usr/local/bin/etcdctl": "/usr/bin/etcdctl",
   "usr/local/bin/etcdutl": "/usr/bin/etcdutl",
@@ -74,7 +74,7 @@ function configOf(versions: readonly string[]): object {
     Cmd: ["/usr/local/bin/etcd"],
     WorkingDir: "/var/lib/etcd",
     ExposedPorts: { "2379/tcp": {}, "2380/tcp": {} },
-    // Data that upstream's images have left in a volume are taken over, and kept beside it.
+    // Data that an upstream image left in a volume is imported, and the original is kept.
     Env: ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "ETCD_IMPORT_OFFICIAL_DATA=true"],
     StopSignal: "SIGTERM",
     Labels: {

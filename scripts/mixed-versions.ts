@@ -1,7 +1,7 @@
 // npm run mixed-versions -- [--suite <part of a name>] [version ...]
 //
 // Runs the test files that have the line `// @mixed-versions` with each version of upstream etcd, which is built first:
-// see official-versions.ts. Debian's 3.4 is not among the versions, as all tests use it by default. Exit 1 if a test
+// see upstream-versions.ts. Debian's 3.4 is not among the versions, as all tests use it by default. Exit 1 if a test
 // failed.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

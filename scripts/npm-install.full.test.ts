@@ -1,4 +1,5 @@
-// The repository as a dependency: npm installs it from a tarball and from git, in clean folders outside the checkout.
+// The repository as a dependency: npm installs it from a tarball and from git, in clean directories outside the
+// checkout.
 
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
@@ -61,7 +62,7 @@ async function assertWorking(place: Place): Promise<string> {
   assert.match(version, /^etcd Version: 3\.\d+\.\d+$/m);
   assert.match(await run(place, join(bin, "etcdutl"), "version"), /^etcdutl version: 3\./);
   const [client, peer] = [await reservePort(), await reservePort()].map((n) => `http://127.0.0.1:${n}`);
-  // So long that a thread reads it.
+  // Large enough to be parsed in a worker thread.
   const limits = join(place.cwd, "limits.yaml");
   await writeFile(limits, `${"# comment\n".repeat(10_000)}default:\n  watches: 1000\n`);
   const flags = [

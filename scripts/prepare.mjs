@@ -12,11 +12,11 @@ const programs = ["etcd", "etcdctl", "etcdutl"];
 
 const { build } = await import("esbuild").catch((error) => {
   if (error.code !== "ERR_MODULE_NOT_FOUND") throw error;
-  console.error("esbuild is not installed: this folder cannot be packed or installed by npm");
+  console.error("esbuild is not installed: this directory cannot be packed or installed by npm");
   process.exit(0);
 });
 
-/** What a thread runs is a file of its own: `x-code.ts` exports the place of `x-work.ts` as `xCode`. */
+/** Each worker thread's code is a separate file: `x-code.ts` exports the location of `x-work.ts` as `xCode`. */
 const threadCodeBeside = {
   name: "thread-code-beside",
   setup({ onLoad }) {

@@ -45,13 +45,13 @@ function nodeBinary() {
   );
 }
 
-/** Runs to the end; a failing step ends the whole task with its exit code. */
+/** Runs to completion; a failing step aborts the task with its exit code. */
 function step(command, args) {
   const result = spawnSync(command, args, { cwd: root, stdio: "inherit" });
   if (result.status !== 0) process.exit(result.status ?? 1);
 }
 
-/** Runs in the foreground and hands signals on, so that `npm start` ends as the program itself does. */
+/** Runs in the foreground and forwards signals, so that `npm start` exits as the program itself does. */
 function foreground(command, args) {
   const child = spawn(command, args, { cwd: process.env.INIT_CWD ?? root, stdio: "inherit" });
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => child.kill(signal));
@@ -65,7 +65,7 @@ function lint(node) {
   step(node, ["scripts/lint/tidy.ts"]);
   step(node, [bin("knip"), "--no-progress"]);
   step(bin("tsc"), ["--noEmit"]);
-  // The console's page runs in browsers, with other types around it.
+  // The console's page runs in browsers, with different ambient types.
   step(bin("tsc"), ["--noEmit", "--project", "src/console/page"]);
 }
 
@@ -113,13 +113,15 @@ switch (task) {
   case "sim:replicas":
     step(node, ["test/sim/replicas/run.ts", ...args]);
     break;
-  case "sim:mistakes":
+  case "sim:mutants":
+  case "sim:mistakes": // alias
     step(node, ["scripts/sim-mutants.ts", ...args]);
     break;
   case "crash-states":
     step(node, ["test/store/crash-states/run.ts", ...args]);
     break;
   case "upstream":
+  case "official": // alias
     step(node, ["scripts/upstream-versions.ts", ...args]);
     break;
   case "mixed-versions":
@@ -133,6 +135,6 @@ switch (task) {
     break;
   default:
     fail(
-      `Unknown task ${JSON.stringify(task)}: allowed are start, test, test:gate, test:all, lint, format, build, package, image, bench, fuzz, sim, sim:replicas, sim:mistakes, crash-states, official, mixed-versions, record, codegen`,
+      `Unknown task ${JSON.stringify(task)}: allowed are start, test, test:gate, test:all, lint, format, build, package, image, bench, fuzz, sim, sim:replicas, sim:mutants, crash-states, upstream, mixed-versions, record, codegen`,
     );
 }

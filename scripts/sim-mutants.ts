@@ -1,5 +1,5 @@
-// `npm run sim:mistakes [-- part of a name]`: plants known mistakes in the source, one at a time, and checks that the
-// simulation finds each. Prints a table; exit 1 if one was not found within its runs.
+// `npm run sim:mutants [-- part of a name]`: mutation testing. Applies known bugs to the source, one at a time, and
+// checks that the simulation detects each. Prints a table; exit 1 if one was not found within its runs.
 import { spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { allMutants } from "../test/sim/mutants/all.ts";
@@ -25,8 +25,8 @@ async function search(mutant: Mutant): Promise<Verdict> {
       ? ["test/sim/replicas/run.ts", "--minutes", "1"]
       : ["test/sim/run.ts", "--until-failure", "--minutes", `${minutesPerRun}`];
   const seeds = ["--seed", `${firstSeed}`, "--runs", `${mutant.seeds}`];
-  const run = ["--import", "./test/sim/mistakes/plant.ts", ...simulation, ...seeds];
-  const env = { ...process.env, MISTAKE: mutant.name };
+  const run = ["--import", "./test/sim/mutants/load-mutant.ts", ...simulation, ...seeds];
+  const env = { ...process.env, MUTANT: mutant.name };
   const child = spawn(process.execPath, run, { cwd: root, env, stdio: ["ignore", "pipe", "pipe"] });
   let output = "";
   let complaints = "";
@@ -60,7 +60,7 @@ const workers = Array.from({ length: workersMax }, async () => {
   }
 });
 await Promise.all(workers);
-console.log("| mistake | found by the check | after | in |\n|---|---|---|---|");
+console.log("| mutant | found by the check | after | in |\n|---|---|---|---|");
 for (const mutant of chosen) {
   const verdict = verdicts.get(mutant)!;
   console.log(row(verdict));

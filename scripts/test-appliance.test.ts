@@ -24,6 +24,6 @@ test("the test of the packages names a wrong argument and the allowed ones", () 
     return stderr;
   };
   assert.match(said("--only", "nothing"), /^no section 'nothing': there are .*sections\/install /);
-  assert.match(said("--part", "3/2"), /^no part '3\/2': want one such as 1\/2$/m);
+  assert.match(said("--part", "3/2"), /^no part '3\/2': expected <number>\/<parts>, such as 1\/2$/m);
   assert.match(said("--quick"), /^unknown argument --quick: allowed are --only <section>, /);
 });

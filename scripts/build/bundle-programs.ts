@@ -1,8 +1,7 @@
 // Programs have to start fast: each is one file, as every imported file costs Node half a millisecond, and in CommonJS,
 // whose loader is faster. Code that a command does not need is included but not run, and large libraries that few
 // commands need are separate files: gRPC for streams, node-forge for new certificates, and the console's server.
-// Classes of a file that is apart are not those of the program, so no error of theirs may be recognized by
-// `instanceof`.
+// A separate file has its own copies of classes, so `instanceof` must not be used on its errors.
 import { copyFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { build as bundle, type Metafile, type Plugin } from "esbuild";
@@ -61,7 +60,7 @@ export async function bundleFiles(
     target: "node26",
     // createRequire accepts a path as well as a URL.
     define: { "import.meta.url": "__filename", "import.meta.dirname": "__dirname" },
-    // Less to parse, but names are kept for stack traces. For an error that nobody catches, Node prints the line where
+    // Less to parse, but names are kept for stack traces. For an uncaught error, Node prints the line where
     // it was thrown.
     minifyWhitespace: true,
     minifySyntax: true,

@@ -1,5 +1,5 @@
-// Bundles the console's page: `node scripts/build/console-page.mjs <folder>`. Plain JavaScript, as the npm package is
-// built on any Node.
+// Bundles the console's page: `node scripts/build/console-page.mjs <directory>`. Plain JavaScript, as the npm package
+// is built on any Node.
 import { cp, mkdir, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -9,7 +9,7 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "../..");
 const page = join(root, "src", "console", "page");
 
 /**
- * Writes index.html, icon.svg, main.js, main.css and what these load later. Replaces the folder.
+ * Writes index.html, icon.svg, main.js, main.css and what these load later. Replaces the directory.
  * @returns esbuild's list of what is inside
  */
 export async function bundleConsolePage(directory) {

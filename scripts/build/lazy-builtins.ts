@@ -1,5 +1,5 @@
 // Modules of Node that most starts do not need: each is loaded when the first of its exports is used, not where it is
-// imported. `node:tls` alone takes 25 ms of processor time, as Node also reads all well-known authorities then.
+// imported. `node:tls` alone takes 25 ms of CPU time, as Node also reads all bundled root CAs then.
 import type { Plugin } from "esbuild";
 
 const namespace = "lazy-builtins";

@@ -10,10 +10,10 @@ import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 
-/** Name in the package to folder in src/, whose index.ts has the public names. */
+/** Name in the package to directory in src/, whose index.ts has the public names. */
 const entries = { client: "client/library", testing: "client/test-member" };
 
-/** `target`: the folder that gets `lib` and `types`. */
+/** `target`: the directory that gets `lib` and `types`. */
 export async function buildLibrary({ root, target }) {
   const sources = Object.entries(entries).map(([name, directory]) => [name, `src/${directory}/index.ts`]);
   await build({
@@ -61,7 +61,7 @@ async function copyTypes(file, { all, target, done }) {
     const name = relative(all, file);
     throw new Error(`The library's types need ${name}, which is not public`, { cause });
   });
-  // Older compilers know `AsyncDisposable` only if they are told.
+  // Older compilers know `AsyncDisposable` only with this reference.
   const head = text.includes("AsyncDisposable") ? '/// <reference lib="esnext.disposable" />\n' : "";
   const into = join(target, relative(all, file));
   await mkdir(dirname(into), { recursive: true });

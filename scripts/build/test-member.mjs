@@ -1,5 +1,5 @@
 // Builds the member that `startEtcd()` of etcd-appliance/testing starts: lib/member.cjs runs lib/member.code. Its start
-// takes half the processor time of lib/etcd.js: one file in CommonJS is loaded faster than a hundred modules, and only
+// takes half the CPU time of lib/etcd.js: one file in CommonJS is loaded faster than a hundred modules, and only
 // what such a member can need is in it. The first one saves its bytecode for the others. Members with flags of their
 // own run lib/etcd.js.
 import { copyFile } from "node:fs/promises";
@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { build } from "esbuild";
 
 /**
- * What the flags in src/client/test-member/throw-away-member.ts never lead to, and large packages that are loaded when
- * they are needed.
+ * Code that is unreachable with the flags in src/client/test-member/throw-away-member.ts, and large packages that are
+ * loaded when they are needed.
  */
 const leftOut = /\/(run-proxy|sub-programs|check-config|open-console|config-error|import-upstream-data)\.ts$/;
 const packagesApart = /^(node-forge|@grpc\/grpc-js|yaml|sd-notify|classic-level\/package\.json)$/;

@@ -8,7 +8,7 @@ import { EtcdProcess, loneMemberFlags } from "../../test/support/etcd-process.ts
 import { ownCommand } from "../../test/support/own-command.ts";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
 
-/** Says whether V8 takes the bytecode that a program gives it, and which modules of Node are loaded late. */
+/** Reports whether V8 accepts a program's cached bytecode, and which modules of Node are loaded late. */
 const observer = `import vm from "node:vm";
 const { getBuiltinModule } = process;
 process.getBuiltinModule = (name) => {

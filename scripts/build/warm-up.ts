@@ -54,12 +54,12 @@ const pair = mvccpb.KeyValue.create({ key: Buffer.from("key"), value: Buffer.fro
 const range = RangeResponse.encode(RangeResponse.create({ kvs: [pair], count: 1 }));
 const renewal = LeaseKeepAliveResponse.encode(LeaseKeepAliveResponse.create({ id: 1n, ttl: 1n }));
 
-/** Answers every gRPC call: with a key, or a renewed lease. */
+/** Responds to every gRPC call: with a key, or a renewed lease. */
 async function startStandIn(): Promise<Http2Server> {
   const server = createServer();
   server.on("stream", (stream: ServerHttp2Stream, headers) => {
     const message = headers[":path"]?.includes("Lease") ? renewal : range;
-    // A program may exit as soon as it has its answer. Its exit code says whether it got one.
+    // A program may exit as soon as it has its response. Its exit code shows whether it got one.
     stream.on("error", () => undefined);
     const head = Buffer.alloc(5);
     head.writeUInt32BE(message.length, 1);

@@ -71,7 +71,7 @@ export interface PackageSchema {
   readonly services: readonly ServiceSchema[];
 }
 
-/** Every message of every file in `folder`, as protobufjs represents it. */
+/** Every message of every file in `directory`, as protobufjs represents it. */
 export function loadRoot(directory: string): protobuf.Root {
   const root = new protobuf.Root();
   for (const file of readdirSync(directory).sort()) {
@@ -83,7 +83,7 @@ export function loadRoot(directory: string): protobuf.Root {
   return root;
 }
 
-/** The packages of `folder`, sorted by file name. A file has the name of its package. */
+/** The packages of `directory`, sorted by file name. A file has the name of its package. */
 export function loadPackages(directory: string): PackageSchema[] {
   const root = loadRoot(directory);
   return readdirSync(directory)

@@ -18,7 +18,7 @@ async function debianSources(): Promise<string[]> {
   const found = (await run("apt-get", targets)).matchAll(/^(\S+) [a-z]+(-updates|-security|) main$/gm);
   const lines = [...found].map(([, mirror, suite]) => `deb [signed-by=${keyring}] ${mirror} ${release}${suite} main\n`);
   if (lines.length > 0) return [...new Set(lines)];
-  throw new Error("Cannot find Debian's archive among the sources of apt: want a Debian machine");
+  throw new Error("Cannot find Debian's archive among the sources of apt: run this on a Debian machine");
 }
 
 export interface DebianPackage {
@@ -32,7 +32,7 @@ export interface DebianPackage {
 
 /**
  * Newest versions of the packages, checked by apt's signatures.
- * @param work folder for this architecture; lists of apt are kept there
+ * @param work directory for this architecture; lists of apt are kept there
  */
 export async function debianPackages(
   names: readonly string[],
@@ -58,7 +58,7 @@ export async function debianPackages(
     `APT::Architectures=${machine.deb}`,
     "Acquire::Languages=none",
     "Acquire::IndexTargets::deb::DEP-11::DefaultEnabled=false",
-    // The folder may be one that apt's own user cannot enter.
+    // The directory may be one that apt's own user cannot enter.
     ...(process.getuid?.() === 0 ? ["APT::Sandbox::User=root"] : []),
   ].flatMap((option) => ["-o", option]);
   await run("apt-get", [...options, "-qq", "update"]);

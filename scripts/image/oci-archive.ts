@@ -1,5 +1,5 @@
-// An image as one archive: the image layout of OCI, and beside it the manifest.json by which `docker load` has always
-// found its way.
+// An image as one archive: the image layout of OCI, and beside it the manifest.json that all versions of `docker load`
+// read.
 import { createHash } from "node:crypto";
 import { gzipSync } from "node:zlib";
 import type { Architecture } from "../package/identity.ts";

@@ -1,4 +1,4 @@
-// What the programs need around them: libraries, a shell, authorities, users and folders.
+// The programs' runtime environment: libraries, a shell, CA certificates, users and directories.
 import { lstat, readdir, readFile, readlink } from "node:fs/promises";
 import { join } from "node:path";
 import { ownUser } from "../../src/server/container/index.ts";
@@ -90,7 +90,10 @@ const commands = [
   "xargs",
 ];
 
-/** Where people's files put the data: upstream's working folder, Bitnami's volume, and the folders of tutorials. */
+/**
+ * Where existing manifests put the data: upstream's working directory, Bitnami's volume, and the directories of
+ * tutorials.
+ */
 const dataDirectories = ["var/lib/etcd", "bitnami/etcd/data", "etcd-data", "data"];
 
 export async function systemFiles(packages: readonly DebianPackage[]): Promise<TarEntry[]> {

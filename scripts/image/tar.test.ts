@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { type TarEntry, tarOf } from "./tar.ts";
 
 test("tar reads an archive with its owners, modes, links and long names", () => {
-  const long = `${"folder/".repeat(14)}${"n".repeat(90)}`;
+  const long = `${"subdir/".repeat(14)}${"n".repeat(90)}`;
   const entries: TarEntry[] = [
     { kind: "link", path: "b/sh", target: "busybox" },
     { kind: "file", path: long, mode: 0o644, content: Buffer.from("text") },

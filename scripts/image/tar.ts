@@ -20,7 +20,7 @@ export type TarEntry = Place &
 const blockBytes = 512;
 const typeFlags = { file: "0", link: "2", directory: "5" } as const;
 
-/** Folders that no entry names belong to root. @param epoch seconds since 1970 */
+/** Directories that no entry names belong to root. @param epoch seconds since 1970 */
 export function tarOf(entries: readonly TarEntry[], epoch: number): Buffer {
   const named = new Map<string, TarEntry>();
   for (const entry of entries) {
@@ -72,5 +72,5 @@ function splitPath(path: string): readonly [prefix: string, name: string] {
 
 function checked(name: string): string {
   if (Buffer.byteLength(name) <= nameBytesMax) return name;
-  throw new Error(`Cannot put ${name} into an archive: want at most ${nameBytesMax} bytes`);
+  throw new Error(`Cannot put ${name} into an archive: expected a name of at most ${nameBytesMax} bytes`);
 }

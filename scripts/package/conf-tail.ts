@@ -7,7 +7,7 @@ import { rowOf, type SettingName, settingNames } from "../../src/platform/config
 const lineCharsMax = 120;
 
 /** The first line of the second half. */
-export const tailMark = "## Everything else, as the table of settings has it\n";
+export const tailMark = "## All other settings\n";
 
 /** Variables that have an effect in the file. */
 export function fileVariables(): string[] {

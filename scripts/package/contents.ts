@@ -205,7 +205,7 @@ function debianChangelog(epoch: number): string {
   const date = new Date(epoch * 1000).toUTCString().replace("GMT", "+0000");
   return `${debName} (${versionEpoch}:${version}-${release}) unstable; urgency=medium
 
-  * Version ${version}; what is new in it is in changelog.gz.
+  * Version ${version}; see changelog.gz for the changes.
 
  -- ${maintainer}  ${date}
 `;

@@ -16,9 +16,9 @@ export interface PackageOptions {
   /** Seconds since 1970. */
   readonly epoch: number;
   readonly compression: Compression;
-  /** Folder for the package. */
+  /** Directory for the package. */
   readonly outDir: string;
-  /** A scratch folder for this package only; replaced. */
+  /** A scratch directory for this package only; replaced. */
   readonly work: string;
 }
 

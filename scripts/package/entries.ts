@@ -21,7 +21,7 @@ export async function fileEntry(path: string, file: string, mode: Entry["mode"] 
   return { path, mode, content: await readFile(file) };
 }
 
-/** Every file under a folder, sorted by name. @param isLeftOut gets the path within the folder */
+/** Every file under a directory, sorted by name. @param isLeftOut gets the path within the directory */
 export async function directoryEntries(
   path: string,
   directory: string,
@@ -36,7 +36,7 @@ export async function directoryEntries(
   return names.map((name) => ({ path: `${path}/${name}`, mode: 0o644, content: { file: join(directory, name) } }));
 }
 
-/** Writes the files under a folder, all with the same time. @param epoch seconds since 1970 */
+/** Writes the files under a directory, all with the same time. @param epoch seconds since 1970 */
 export async function writeTree(directory: string, entries: readonly Entry[], epoch: number): Promise<void> {
   for (const { path, mode, content } of entries) {
     const target = join(directory, path);
@@ -49,7 +49,7 @@ export async function writeTree(directory: string, entries: readonly Entry[], ep
   await settleDirectories(directory, epoch);
 }
 
-/** Folders come last, since writing into one changes its time. */
+/** Directories come last, since writing into one changes its time. */
 async function settleDirectories(directory: string, epoch: number): Promise<void> {
   for (const entry of await readdir(directory, { withFileTypes: true })) {
     if (entry.isDirectory()) await settleDirectories(join(directory, entry.name), epoch);

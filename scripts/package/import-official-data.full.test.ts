@@ -26,7 +26,7 @@ interface Upstream {
   readonly hash: FoundHash;
 }
 
-/** A stopped member with a separate log directory. */
+/** A stopped member with a separate WAL directory. */
 async function upstream(t: TestContext): Promise<Upstream | undefined> {
   if (requireUpstream(t, "etcd") === undefined) return undefined;
   const directory = join(await temporaryDirectory(t), "upstream");
@@ -43,11 +43,11 @@ function put(path: string, text: string): void {
   chmodSync(path, 0o755);
 }
 
-/** A copy of that member, and the script changed to read the settings from a folder. */
+/** A copy of that member, and the script changed to read the settings from a directory. */
 function machineOf({ directory }: Upstream, place: string, conf: (at: Paths) => string): Machine {
   const at = { dataDir: join(place, "data"), walDir: join(place, "wal") };
   cpSync(directory, place, { recursive: true });
-  // Present if the log is on its own disk.
+  // Present if the WAL is on its own disk.
   mkdirSync(join(at.walDir, "lost+found"));
   const [etcdConf, defaults, bin] = ["etcd.conf", "default", "bin"].map((name) => join(place, name));
   writeFileSync(etcdConf!, "ETCD_NAME=default\n");
@@ -91,7 +91,7 @@ async function assertOurs(t: TestContext, { dataDir, walDir }: Machine, hash: Fo
   await server.stop();
 }
 
-test("data and log are found through flags and variables, and both originals are kept", async (t) => {
+test("data and WAL directories are found through flags and variables, and both originals are kept", async (t) => {
   const theirs = await upstream(t);
   if (theirs === undefined) return;
   const place = await temporaryDirectory(t);
@@ -109,7 +109,7 @@ test("data and log are found through flags and variables, and both originals are
     const log = readdirSync(machine.walDir).filter(isKept);
     assert.deepEqual([member[0], member.length], [`member.${log[0]}`, 1]);
     assert.ok(readdirSync(join(machine.walDir, log[0]!)).some((name) => name.endsWith(".wal")));
-    assert.match(machine.run().said, /holds no data of upstream etcd: nothing to do/);
+    assert.match(machine.run().said, /contains no upstream etcd data: nothing to do/);
     await assertOurs(t, machine, theirs.hash);
     assert.ok(readdirSync(machine.walDir).includes("lost+found"));
   }
@@ -127,13 +127,13 @@ test("an import interrupted at any rename is completed by the next start", async
     );
     const { status, said } = machine.run(failing);
     if (status === 0) {
-      assert.ok(failing > 4, "the renames of the member, of both logs and of the new member");
+      assert.ok(failing > 4, "the renames of the member, of both WALs and of the new member");
       break;
     }
     if (readdirSync(machine.dataDir).includes("member")) {
       assert.equal(failing, 1, said);
       assert.equal(machine.run().status, 0);
-    } else assert.match(machine.run().said, /cut off before its last step; etcd takes it/);
+    } else assert.match(machine.run().said, /interrupted before its last step; etcd completes it/);
     await assertOurs(t, machine, theirs.hash);
   }
 });
@@ -161,12 +161,15 @@ test("data are not changed if the settings are unclear", async (t) => {
   if (theirs === undefined) return;
   const place = await temporaryDirectory(t);
   const cases: readonly (readonly [(at: Paths) => string, RegExp])[] = [
-    [() => `DAEMON_ARGS="--config-file /etc/etcd.yml"\n`, /settings are in a file of their own/],
-    [() => `DAEMON_ARGS="--data-dir data"\n`, /data is no path from the root/],
-    [({ dataDir }) => `ETCD_DATA_DIR=${dataDir}\nETCD_WAL_DIR=${dataDir}/member/log\n`, /inside of what is set aside/],
+    [() => `DAEMON_ARGS="--config-file /etc/etcd.yml"\n`, /etcd uses a configuration file/],
+    [() => `DAEMON_ARGS="--data-dir data"\n`, /data is not an absolute path/],
+    [
+      ({ dataDir }) => `ETCD_DATA_DIR=${dataDir}\nETCD_WAL_DIR=${dataDir}/member/log\n`,
+      /is inside \S+\/member, which the import renames/,
+    ],
     [
       ({ dataDir }) => `ETCD_DATA_DIR=${dataDir}\nETCD_WAL_DIR=${dataDir}/nowhere\n`,
-      /cannot import .*, which is as it was/,
+      /cannot import .*, which is unchanged/,
     ],
   ];
   for (const [n, [conf, reason]] of cases.entries()) {

@@ -77,7 +77,7 @@ function place(name: string): string {
   return path;
 }
 
-test("packages are identical to the byte, independent of the folder", async (t) => {
+test("packages are identical to the byte, independent of the directory", async (t) => {
   if (formats.length < 2) return skipOutsideCi(t, "dpkg-deb or rpmbuild is missing: apt-get install rpm");
   for (const format of formats) {
     for (const { deb } of architectures) {
@@ -153,7 +153,7 @@ test("a deb describes itself, replaces Debian's packages, and keeps the operator
   assert.match(field("Provides"), /^etcd \(= 1:.*\), etcd-client \(= 1:.*\)$/);
   const control = place("control/extracted");
   say("dpkg-deb", "-e", path, control);
-  // No conffiles: an upgrade asks nothing.
+  // No conffiles: an upgrade never prompts.
   assert.deepEqual(readdirSync(control).sort(), ["control", "md5sums", "postinst", "postrm", "preinst", "prerm"]);
   const tree = place("control/tree");
   say("dpkg-deb", "-x", path, tree);

@@ -18,7 +18,7 @@ export interface PlatformParts {
 
 const modules = join(root, "node_modules");
 
-/** @param work folder for intermediate files; it may be kept between runs @throws {Error} */
+/** @param work directory for intermediate files; it may be kept between runs @throws {Error} */
 export async function platformParts(machine: Architecture, work: string): Promise<PlatformParts> {
   await mkdir(work, { recursive: true });
   const isThisMachine = machine.node === process.arch;
@@ -61,7 +61,7 @@ async function fetchRuntime(machine: Architecture, work: string): Promise<string
     .digest("base64");
   if (`sha512-${digest}` !== locked.integrity) {
     await rm(archive);
-    throw new Error(`Cannot use ${name} ${locked.version}: its sum is not that of package-lock.json`);
+    throw new Error(`Cannot use ${name} ${locked.version}: its checksum does not match package-lock.json`);
   }
   const directory = join(work, name);
   await rm(directory, { recursive: true, force: true });

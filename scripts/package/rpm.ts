@@ -10,7 +10,7 @@ import { requireTools, run } from "./tools.ts";
 
 const payloads = { xz: "w6.xzdio", none: "w.ufdio" } as const;
 
-/** Folders that belong to the package, unlike the system's folders that it only puts files into. */
+/** Directories that belong to the package, unlike the system's directories that it only puts files into. */
 const ownDirectories = [
   "/etc/etcd",
   "/usr/lib/etcd",
@@ -55,7 +55,7 @@ function rpmSpec(recipe: string, entries: readonly Entry[], epoch: number): stri
     summary: summary.charAt(0).toUpperCase() + summary.slice(1),
     description: description.join("\n"),
     files: [...directoryLines(entries), ...entries.map(fileLine)].join("\n"),
-    changelog: `* ${date} ${maintainer} - ${versionEpoch}:${version}-${release}\n- Version ${version}; what is new in it is in CHANGELOG.md.`,
+    changelog: `* ${date} ${maintainer} - ${versionEpoch}:${version}-${release}\n- Version ${version}; see CHANGELOG.md for the changes.`,
   };
   return recipe.replaceAll(/@(\w+)@/g, (whole, name: string) => values[name] ?? whole);
 }

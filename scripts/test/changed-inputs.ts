@@ -20,7 +20,7 @@ export function baseCommit(root: string, requested?: string): string | undefined
   const commit = (name: string) => git(root, ["rev-parse", "--verify", "--end-of-options", `${name}^{commit}`]);
   if (requested !== undefined) {
     const base = commit(requested);
-    if (base === undefined) throw new Error(`Cannot use TEST_BASE=${requested}: want a commit`);
+    if (base === undefined) throw new Error(`Cannot use TEST_BASE=${requested}: expected a commit`);
     return base;
   }
   const fork = git(root, ["merge-base", "HEAD", "origin/main"]);

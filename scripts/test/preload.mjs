@@ -12,7 +12,7 @@ const { TEST_COSTS: costs, TEST_COMPILE_CACHE: compileCache } = process.env;
 /** Linux counts in hundredths of a second, on every machine that Node runs on. */
 const clockTickMs = 10;
 
-/** Of this process and all its children that have ended. */
+/** Of this process and all its children that have exited. */
 function cpuMs() {
   const fields = readFileSync("/proc/self/stat", "utf8")
     .replace(/^.*\) /s, "")

@@ -71,7 +71,7 @@ async function runSome(args: readonly string[]): Promise<boolean> {
   for (const pattern of args.filter((arg) => !flags.includes(arg))) {
     const matches = globSync(pattern, { cwd: root }).filter((path) => path.endsWith(".test.ts"));
     if (matches.length === 0) {
-      console.error(`Cannot run ${pattern}: no file matches, want a path that ends in .test.ts`);
+      console.error(`Cannot run ${pattern}: no file matches; expected a path that ends in .test.ts`);
       return false;
     }
     for (const path of matches.sort()) files.add(relative(root, resolve(root, path)));
@@ -83,7 +83,7 @@ async function main([mode, ...args]: readonly string[]): Promise<boolean> {
   if (mode === "files") return runSome(args);
   const tier = new Map(Object.entries({ quick, gate, full })).get(mode ?? "");
   if (tier === undefined || args.length > 0) {
-    console.error(`Cannot run ${[mode, ...args].join(" ")}: want quick, gate or full alone`);
+    console.error(`Cannot run ${[mode, ...args].join(" ")}: expected quick, gate or full, without other arguments`);
     return false;
   }
   const steps = new Steps();

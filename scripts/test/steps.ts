@@ -5,7 +5,7 @@ import { join } from "node:path";
 
 const root = join(import.meta.dirname, "../..");
 
-/** Runs a program in the repository, with its output on ours. @returns whether it succeeded */
+/** Runs a program in the repository, with inherited output. @returns whether it succeeded */
 export async function succeeds(program: string, args: readonly string[]): Promise<boolean> {
   const child = spawn(program, args, { cwd: root, stdio: ["ignore", "inherit", "inherit"] });
   const [code] = await once(child, "close");
@@ -14,7 +14,7 @@ export async function succeeds(program: string, args: readonly string[]): Promis
 
 /**
  * Starts a program, by default at the lowest priority: on the CPU time that tests leave.
- * @returns a function that waits for it, prints its output and tells whether it succeeded
+ * @returns a function that waits for it, prints its output and returns whether it succeeded
  */
 export function startInBackground(
   program: string,

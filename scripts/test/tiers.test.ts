@@ -106,7 +106,7 @@ test("the base is the requested commit, the fork from origin/main or the parent;
   git(root, "update-ref", "refs/remotes/origin/main", first);
   assert.equal(baseCommit(root), first);
   assert.equal(baseCommit(root, "HEAD"), third);
-  assert.throws(() => baseCommit(root, "nothing"), /TEST_BASE=nothing: want a commit/);
+  assert.throws(() => baseCommit(root, "nothing"), /TEST_BASE=nothing: expected a commit/);
 });
 
 test("every input of a slow suite exists, so that a move cannot disconnect it", () => {

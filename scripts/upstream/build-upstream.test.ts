@@ -17,7 +17,7 @@ async function withEnvironment(t: TestContext, path: string): Promise<string> {
 
 test("without Go the error says so, and the cache is unchanged", async (t) => {
   const cache = await withEnvironment(t, "/nowhere");
-  assert.throws(() => buildUpstream("3.6.16"), /Cannot run go get .* takes Go 1\.24 or later/);
+  assert.throws(() => buildUpstream("3.6.16"), /Cannot run go get .* requires Go 1\.24 or later/);
   assert.deepEqual(await readdir(cache), []);
 });
 
@@ -27,8 +27,8 @@ test("an existing build is reused", async (t) => {
   assert.equal(buildUpstream("3.6.16"), join(cache, "3.6.16"));
 });
 
-test("an invalid version is refused by name", () => {
+test("an invalid version is rejected, and named in the error", () => {
   for (const version of ["3.4.23", "latest", "3.6", "3.6.16; rm -r /"]) {
-    assert.throws(() => buildUpstream(version), /wanted a version from 3\.5\.0 on/);
+    assert.throws(() => buildUpstream(version), /expected version 3\.5\.0 or later/);
   }
 });

@@ -11,7 +11,7 @@ const programs = { etcd: "server/v3", etcdctl: "etcdctl/v3", etcdutl: "etcdutl/v
 /** Concurrent compilers: few enough that a small machine stays usable. */
 const compilersMax = 2;
 
-/** Folder for the Go programs: ETCD_OFFICIAL_CACHE, or a folder of the user's cache. */
+/** Directory for the Go programs: ETCD_OFFICIAL_CACHE, or a directory of the user's cache. */
 export function cacheDirectory(): string {
   const { ETCD_OFFICIAL_CACHE: own, XDG_CACHE_HOME: cache = join(homedir(), ".cache") } = process.env;
   return own ?? join(cache, "etcd-appliance", "upstream");
@@ -29,23 +29,23 @@ function go(directory: string, args: readonly string[]): void {
   const command = `go ${args.join(" ")}`;
   if (error !== undefined) {
     throw new Error(
-      `Cannot run ${command}: ${error.message}; building upstream etcd takes Go 1.24 or later (https://go.dev/dl) in the PATH`,
+      `Cannot run ${command}: ${error.message}; building upstream etcd requires Go 1.24 or later (https://go.dev/dl) in the PATH`,
     );
   }
   if (status !== 0) {
-    throw new Error(`Cannot build upstream etcd: ${command} ended with ${status}: ${stderr}`);
+    throw new Error(`Cannot build upstream etcd: ${command} exited with ${status}: ${stderr}`);
   }
 }
 
 /**
- * Returns the folder with `etcd`, `etcdctl` and `etcdutl` of the version. If needed they are built first, which takes
- * minutes and some hundred megabytes in Go's own caches.
+ * Returns the directory with `etcd`, `etcdctl` and `etcdutl` of the version. If needed they are built first, which
+ * takes minutes and some hundred megabytes in Go's own caches.
  *
  * @throws {Error} If the version is invalid, Go is missing, or the build fails; the cache is then unchanged.
  */
 export function buildUpstream(version: string): string {
   if (!/^3\.([5-9]|\d\d)\.\d+$/.test(version)) {
-    throw new Error(`Cannot build upstream etcd ${version}: wanted a version from 3.5.0 on, such as 3.6.16`);
+    throw new Error(`Cannot build upstream etcd ${version}: expected version 3.5.0 or later, such as 3.6.16`);
   }
   const directory = upstreamDirectory(version);
   if (existsSync(directory)) return directory;
@@ -53,7 +53,7 @@ export function buildUpstream(version: string): string {
   mkdirSync(cacheDirectory(), { recursive: true });
   const work = mkdtempSync(join(cacheDirectory(), `building-${version}-`));
   try {
-    // `go install <package>@<version>` refuses modules with `replace`, as etcd's are; as dependencies they are
+    // `go install <package>@<version>` rejects modules with `replace`, as etcd's are; as dependencies they are
     // accepted.
     writeFileSync(join(work, "go.mod"), "module official\n");
     for (const module of Object.values(programs)) {

@@ -20,27 +20,27 @@ export function backupPage(dated: PageDate): string {
     `${bold("systemctl enable --now etcd-backup.timer")}\n.br\n${bold("systemctl start etcd-backup")}\n`,
     section("Description"),
     paragraph(
-      "etcd-backup.service takes a snapshot of the cluster, restores it into a scratch directory, reads the result, and compares it with the snapshot. Only then the snapshot gets its final name, and old ones are removed. If anything fails, no backup is removed, the service fails, and the journal has the reason. etcd-backup.timer starts it every day. The timer is not enabled by default.",
+      "etcd-backup.service takes a snapshot of the cluster, restores it into a scratch directory, reads the result, and compares it with the snapshot. Only then does the snapshot get its final name, and old backups are removed. If anything fails, no backup is removed, the service fails, and the journal has the reason. etcd-backup.timer starts it every day. The timer is not enabled by default.",
     ),
     paragraph(
       "For etcd@NAME there are etcd-backup@NAME.service and etcd-backup@NAME.timer, with optional settings in /etc/etcd/NAME-backup.conf, and backups in /var/lib/etcd-backup/NAME.",
     ),
     section("Settings"),
     paragraph(
-      "They are in /etc/etcd/backup.conf, which follows the rules of EnvironmentFile= in systemd.exec(5), or in the member's settings. A misspelt name is refused.",
+      "They are in /etc/etcd/backup.conf, which follows the rules of EnvironmentFile= in systemd.exec(5), or in the member's settings. Unknown names are rejected.",
     ),
     ...settings,
     item(
       `${bold("ETCDCTL_ENDPOINTS")}, ${bold("ETCDCTL_CACERT")}, ${bold("ETCDCTL_CERT")}, ${bold("ETCDCTL_KEY")}, ${bold("ETCDCTL_USER")}, ${bold("ETCDCTL_PASSWORD")}`,
       "How to reach the cluster, as with the options of etcdctl(1). The first endpoint that delivers a snapshot is used. Without endpoints, ETCD_ADVERTISE_CLIENT_URLS of the member's settings is used, and with TLS the member's certificate.",
     ),
-    section("Changes between the backups"),
+    section("Continuous backup"),
     paragraph(
-      "With ETCD_BACKUP_CONTINUOUS=yes, etcd-backup-changes.service records everything that is written after the newest backup, in files beside it. Then etcdctl restore and etcdctl undo reach every revision and second. The service starts with etcd-backup.timer and with every backup.",
+      "With ETCD_BACKUP_CONTINUOUS=yes, etcd-backup-changes.service records everything that is written after the newest backup, in files beside it. etcdctl restore and etcdctl undo can then restore any revision or point in time. The service starts with etcd-backup.timer and with every backup.",
     ),
     section("Copies"),
     paragraph(
-      "With ETCD_BACKUP_COPY_TO, backups and recorded changes are copied to a bucket of S3, or by a command. It is called as COMMAND put PATH NAME to keep a file, COMMAND list to print the names, and COMMAND get NAME PATH to write a copy to a path. Nothing is deleted there. If a copy fails, the service fails, and the next run copies what is missing.",
+      "With ETCD_BACKUP_COPY_TO, backups and recorded changes are copied to an S3 bucket, or by a custom command. The command is called as COMMAND put PATH NAME to store a file, COMMAND list to print the names, and COMMAND get NAME PATH to write a copy to a path. Remote copies are never deleted. If a copy fails, the service fails, and the next run copies what is missing.",
     ),
     section("Retention"),
     paragraph(
@@ -53,7 +53,7 @@ export function backupPage(dated: PageDate): string {
     ),
     item(
       italic("/var/lib/etcd-backup/default/etcd-TIME-rREVISION.FIRST.changes"),
-      "What was written after that backup, from revision FIRST on. It is removed with the backup.",
+      "The changes recorded after that backup, starting at revision FIRST. The file is removed with the backup.",
     ),
     item(
       italic("/var/cache/etcd-backup/etcd_backup_default.prom"),
@@ -63,10 +63,10 @@ export function backupPage(dated: PageDate): string {
     section("Examples"),
     paragraph("Restore the member of this machine, on each machine of the cluster:"),
     verbatim("etcdctl restore --latest"),
-    paragraph("Bring back a key as it was before its last change:"),
+    paragraph("Revert the last change to a key:"),
     verbatim("etcdctl undo /app/config"),
     paragraph(
-      "etcdutl snapshot restore and etcdutl cluster restore do the same by hand, and for other data directories: see etcdutl(1).",
+      "etcdutl snapshot restore and etcdutl cluster restore do the same manually, and for other data directories: see etcdutl(1).",
     ),
     section("See also"),
     `${bold("etcdctl")}(1), ${bold("etcdutl")}(1), ${bold("etcd")}(8), ${bold("systemd.timer")}(5)\n`,

@@ -54,7 +54,7 @@ export function commandPage(root: Command, variables: string | undefined, dated:
     variables === undefined
       ? ""
       : paragraph(
-          `Each can be given as a variable too: ${variables}_ and its name in capitals, with underscores for dashes.`,
+          `Each can also be set by an environment variable: ${variables}_ followed by its name in upper case, with underscores for dashes.`,
         ),
     shownFlags(root.sharedFlags ?? []),
     section("Commands"),

@@ -25,7 +25,7 @@ export interface Page {
   readonly source: string;
 }
 
-/** A line of prose for each sentence keeps differences readable, and lines short. */
+/** Wraps prose at 72 columns and escapes it. */
 function sentences(text: string): string {
   const words = text.trim().split(/\s+/);
   const lines: string[] = [];

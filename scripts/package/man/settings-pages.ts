@@ -52,14 +52,14 @@ export function etcdPage(dated: PageDate): string {
     `${bold("etcd")} [${italic("flags")}]\n`,
     section("Description"),
     paragraph(
-      "etcd starts a member of a cluster that keeps keys and values, on one machine or replicated over several. It is wire-compatible with upstream etcd for clients and other members. A write is acknowledged once a majority has it on disk.",
+      "etcd starts a member of a key-value store, on one machine or replicated over several. It is wire-compatible with upstream etcd for clients and other members. A write is acknowledged once a majority has it on disk.",
     ),
     paragraph(
-      "Under systemd it is the service etcd.service, with settings in /etc/etcd/etcd.conf; further members on one machine are etcd@NAME.service with /etc/etcd/NAME.conf. Installing the package starts no service and opens no port. By default a member listens on localhost only.",
+      "Under systemd it is the service etcd.service, with settings in /etc/etcd/etcd.conf; additional members on one machine are etcd@NAME.service with /etc/etcd/NAME.conf. Installing the package starts no service and opens no port. By default a member listens on localhost only.",
     ),
     section("Flags"),
     paragraph(
-      "A flag has one dash or two, and overrides the configuration file, which overrides the environment variable of the same setting. A switch is set by its name alone or with =true or =false. Durations are written as 300ms, 5s or 1h30m.",
+      "A flag has one dash or two, and overrides the configuration file, which overrides the environment variable of the same setting. A boolean flag is set by its name alone or with =true or =false. Durations are written as 300ms, 5s or 1h30m.",
     ),
     ofGroups(flagItem),
     subsection("Accepted without effect"),
@@ -67,18 +67,15 @@ export function etcdPage(dated: PageDate): string {
     section("Signals"),
     item(
       bold("SIGTERM, SIGINT"),
-      "The member transfers leadership, closes its log and store, and exits. A second signal ends it at once, without losing data.",
+      "The member transfers leadership, closes its WAL and backend, and exits. A second signal terminates it immediately, without losing data.",
     ),
-    item(
-      bold("SIGHUP"),
-      "Reloads certificates, keys and revocation lists. They are also reloaded whenever their files change.",
-    ),
+    item(bold("SIGHUP"), "Reloads certificates, keys and CRLs. They are also reloaded whenever their files change."),
     section("Files"),
     item(
       italic("/etc/etcd/etcd.conf, /etc/default/etcd"),
       "Settings of the service; the second file is optional and overrides the first.",
     ),
-    item(italic("/var/lib/etcd/default"), "The data of the service. Nothing else may change them."),
+    item(italic("/var/lib/etcd/default"), "The service's data directory. No other program may modify it."),
     item(
       italic("/usr/lib/etcd/import-official-data"),
       "Imports the data of a stopped upstream member into the service, and keeps the original.",
