@@ -24,7 +24,7 @@ function round(run: () => unknown): number {
   return Number(now - start) / calls;
 }
 
-/** The best round of each; they take turns, so that a busy machine affects both. */
+/** The best round of each; they alternate, so that a busy machine affects both. */
 function compare(name: string, ours: () => unknown, theirs: () => unknown): void {
   let best = Number.POSITIVE_INFINITY;
   let bestTheirs = Number.POSITIVE_INFINITY;

@@ -1,4 +1,4 @@
-// What is measured of a proxy: `etcd --proxy=on` beside upstream's `etcd grpc-proxy start`, each in front of the same
+// Proxy benchmarks: `etcd --proxy=on` beside upstream's `etcd grpc-proxy start`, each in front of the same
 // appliance.
 
 import { type ChildProcess, spawn } from "node:child_process";

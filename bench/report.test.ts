@@ -15,7 +15,7 @@ function outcomeOf(name: string, value: number): Outcome {
 const empty = `# Benchmarks\n\n${resultsMark}\n`;
 const run = { conditions: "On Monday.", machine: "small", command: "bench", order: ["puts", "puts with TLS"] };
 
-test("a line has the ratio, and says whether it reaches the target", () => {
+test("a line has the ratio, and shows whether it reaches the target", () => {
   assert.match(lineOf(outcomeOf("puts", 200)), /\| 2\.00 x \| >= 2 x \| reached \|/);
   assert.match(lineOf(outcomeOf("puts", 199)), /\| 1\.99 x \| >= 2 x \| MISSED \|/);
   assert.match(lineOf({ ...outcomeOf("puts", 199), upstream: undefined }), /\| - \| >= 2 x \| - \|/);
@@ -40,7 +40,7 @@ test("each row names the machine that it was measured on", () => {
   assert.equal(page, `${empty}\nOn Monday.\n\n${machines}\n\n${table}\n`);
 });
 
-test("results of another day leave the page", () => {
+test("results of another day are removed from the page", () => {
   const page = pageWith(empty, { ...run, outcome: outcomeOf("puts with TLS", 150) });
   const next = { ...run, conditions: "On Tuesday.", outcome: outcomeOf("puts", 300) };
   assert.equal(pageWith(page, next), pageWith(empty, next));

@@ -24,7 +24,7 @@ const allRows = [rows, manyKeysRows, tlsRows, userRows, toolRows, proxyRows, clu
 async function measure(row: Row): Promise<Outcome> {
   const runs: Record<ServerKind, Measured[]> = { upstream: [], appliance: [] };
   const rounds = options.rounds ?? row.rounds ?? roundsDefault;
-  // In turn, so that changes in the machine's speed affect both.
+  // Interleaved, so that changes in the machine's speed affect both.
   for (let round = 0; round < rounds; round++) {
     for (const kind of kinds) runs[kind].push(await row.run(kind, round));
   }

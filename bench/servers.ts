@@ -13,7 +13,7 @@ export type ServerKind = "upstream" | "appliance";
 
 /** ETCD_APPLIANCE selects another build to compare with. */
 const applianceProgram = process.env.ETCD_APPLIANCE ?? fileURLToPath(new URL("../dist/bin/etcd", import.meta.url));
-/** The program built by `npm run official`. */
+/** The program built by `npm run upstream`. */
 const builtVersion = "3.6.16";
 const upstreamProgram =
   process.env.ETCD_OFFICIAL ??
@@ -134,7 +134,7 @@ export class Server {
     return this.#end("SIGTERM");
   }
 
-  /** Like a crash: resolves when the process has ended, some milliseconds after the signal. */
+  /** Like a crash: resolves when the process has exited, some milliseconds after the signal. */
   kill(): Promise<void> {
     return this.#end("SIGKILL");
   }

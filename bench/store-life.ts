@@ -15,11 +15,11 @@ const KV = services["etcdserverpb.KV"];
 /** Upstream removes 1,000 records, pauses for 10 ms, and so on. */
 const timeoutMs = 30 * 60_000;
 const idleLookMs = 1_000;
-/** Share of one processor that a server without clients uses. */
+/** Share of one CPU that a server without clients uses. */
 const idleShare = 0.05;
 
 export interface StoreLife {
-  /** Each with the server's processor time, including background work after the last response. */
+  /** Each with the server's CPU time, including background work after the last response. */
   readonly writing: Measured;
   /** `value` is the time until `/health` is true. */
   readonly restart: Measured;

@@ -22,7 +22,7 @@ const clock: Clock = {
   yield: () => new Promise((resolve) => setImmediate(resolve)),
 };
 
-/** Processor time of this thread in milliseconds: other programs on the machine do not count. */
+/** CPU time of this thread in milliseconds: other programs on the machine do not count. */
 function workedMs(): number {
   const { user, system } = process.threadCpuUsage();
   return (user + system) / 1000;

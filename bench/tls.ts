@@ -1,4 +1,4 @@
-// What is measured of one member that speaks TLS. Both kinds have the same certificates.
+// Benchmarks of one member with TLS. Both kinds have the same certificates.
 import { execFile, spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -26,7 +26,7 @@ interface Files {
 const keyKinds = { "ECDSA P-256": ["ec", "-pkeyopt", "ec_paramgen_curve:P-256"], "RSA 2048": ["rsa:2048"] } as const;
 type KeyKind = keyof typeof keyKinds;
 
-/** An authority, and one certificate for the server and its clients. */
+/** A CA, and one certificate for the server and its clients. */
 async function makeFiles(keys: KeyKind): Promise<Files> {
   const directory = mkdtempSync(join(tmpdir(), "etcd-bench-tls-"));
   const request = ["req", "-x509", "-nodes", "-newkey", ...keyKinds[keys]];
@@ -97,7 +97,7 @@ interface Connections {
   readonly p99Ms: number;
 }
 
-/** Clients that connect, show their certificate, make one request and go, over and over again. */
+/** Clients that connect, present their certificate, make one request and disconnect, in a loop. */
 function newConnections(keys: KeyKind, protocol: "gRPC" | "HTTP/1.1"): Row {
   const run: Row["run"] = (kind) =>
     withServer({ kind, keys, isMutual: true }, async (server, { directory, ca, cert, key }) => {

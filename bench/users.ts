@@ -1,4 +1,4 @@
-// What authentication costs those who write, and what many logins cost everybody else.
+// The cost of authentication for writers, and the effect of many logins on other clients.
 import { LightClient } from "../src/client/light/index.ts";
 import { authpb, etcdserverpb, services } from "../src/wire/protobuf/index.ts";
 import { runLoad } from "./load/closed-loop.ts";
@@ -52,7 +52,7 @@ async function tokenOf(client: LightClient, { user, password }: typeof root): Pr
   return (await client.unary(Auth.Authenticate, request)).token;
 }
 
-/** In turn, so that a machine that gets slower or faster meanwhile does so for both. */
+/** Interleaved, so that changes in the machine's speed affect both. */
 async function shareWithToken(server: Server): Promise<number> {
   const endpoints = [`127.0.0.1:${server.port}`];
   const [nobody, admin] = [new LightClient({ endpoints }), new LightClient({ endpoints, credentials: root })];
@@ -77,7 +77,7 @@ async function shareWithToken(server: Server): Promise<number> {
   }
 }
 
-/** Clients that log in all the time. They go while their last logins are still under way. */
+/** Clients that log in all the time. They disconnect while their last logins are still in flight. */
 async function stormOfLogins(ports: readonly number[]): Promise<void> {
   const clients = await Promise.all(
     Array.from({ length: clientsLoggingIn }, (_, n) =>
@@ -142,7 +142,7 @@ async function delayByLogins(server: Server): Promise<Measured> {
     const before = await puts.during(quiet());
     const { p50Ms, p99Ms } = await puts.during(stormOfLogins(ports));
     await puts.stop();
-    // Upstream etcd refuses some on a busy machine.
+    // Upstream etcd rejects some on a busy machine.
     if (puts.failed > 0 && server.kind === "appliance") throw new Error(`${puts.failed} puts failed`);
     return { value: p99Ms / before.p99Ms, p50Ms, p99Ms, ...server.usage() };
   } finally {

@@ -50,7 +50,7 @@ function serveEngine(handle: UnaryHandler<Buffer, Buffer>): Promise<number> {
 
 const servers: Readonly<Record<string, Serve>> = {
   engine: () => serveEngine((request) => request),
-  /** Responds in a later turn, to all calls of a turn together, like a group commit. */
+  /** Responds in a later tick, to all calls of one tick together, like a group commit. */
   "engine, later"() {
     let waiting: (() => void)[] = [];
     const answerAll = (): void => {

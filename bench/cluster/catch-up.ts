@@ -1,4 +1,4 @@
-// A member that was away: how long it takes to catch up, and the others' throughput meanwhile.
+// A member that was down: how long it takes to catch up, and the others' throughput meanwhile.
 import { performance } from "node:perf_hooks";
 import { runLoad } from "../load/closed-loop.ts";
 import { PacedLoad } from "../load/paced-load.ts";
@@ -10,7 +10,7 @@ import { type Cluster, caughtUp } from "./cluster.ts";
 const beforeMs = 5_000;
 const afterMs = 5_000;
 
-/** Number of puts while the member was away. */
+/** Number of puts while the member was down. */
 export interface Missed {
   readonly puts: number;
   readonly message: (n: number) => Buffer;
@@ -66,11 +66,11 @@ async function leaveBehind(cluster: Cluster, missed: Missed) {
 
 export interface PacedCatchUp {
   readonly seconds: Measured;
-  /** Puts answered meanwhile, in per cent of those sent. */
+  /** Puts completed meanwhile, in per cent of those sent. */
   readonly keptPercent: Measured;
 }
 
-/** The same with a fixed number of puts per second, whatever their results. */
+/** The same with a fixed number of puts per second, regardless of their results. */
 export async function catchUpAtPace(cluster: Cluster, missed: Missed, perSecond: number): Promise<PacedCatchUp> {
   const { leader, away, load } = await leaveBehind(cluster, missed);
   const message = (n: number) => putMessage(n % 10_000);

@@ -1,5 +1,4 @@
-// Real members have their own machines. Here they share one, unless each has a control group whose processor time
-// others cannot use, nor it theirs.
+// Real members have their own machines. Here they share one, unless each has a control group with a fixed CPU quota.
 import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
@@ -11,7 +10,7 @@ const periodUs = 10_000;
 /** Time not distributed to groups, for the kernel's own threads. */
 const shareOfMachine = 0.9;
 
-/** Control groups below the one of this process, with equal shares of the processors. */
+/** Control groups below the one of this process, with equal CPU quotas. */
 export class OwnProcessors {
   readonly #own: string;
   readonly #groups: readonly string[];
@@ -51,7 +50,7 @@ export class OwnProcessors {
       OwnProcessors.make(1).remove();
       return undefined;
     } catch (error) {
-      return `control groups cannot be made: ${(error as Error).message}`;
+      return `cannot create control groups: ${(error as Error).message}`;
     }
   }
 
@@ -60,7 +59,7 @@ export class OwnProcessors {
     moveTo(pid, this.#groups[group]!);
   }
 
-  /** Returns this process to its original group; all others must have ended. */
+  /** Returns this process to its original group; all others must have exited. */
   remove(): void {
     moveTo(process.pid, this.#own);
     this.#removeGroups();
@@ -87,5 +86,5 @@ function ownGroup(): string {
     const [, controllers, path] = line.split(":");
     if (path !== undefined && controllers?.split(",").includes("cpu")) return path;
   }
-  throw new Error("there is no controller of processors of version 1");
+  throw new Error("the cgroup v1 cpu controller is not available");
 }

@@ -16,7 +16,7 @@ import { OwnProcessors } from "./own-processors.ts";
 
 interface Setup {
   readonly flags?: readonly string[];
-  /** Each member and the load have their own share of the processors; otherwise all share everything. */
+  /** Each member and the load have their own CPU quota; otherwise all share everything. */
   readonly ownProcessors?: boolean;
 }
 
@@ -41,9 +41,9 @@ function onCluster<Figures>(
 /** Puts of a single client before those that are measured. */
 const warmUpInSequence = 10_000;
 
-/** A member that is 50,000 entries behind needs a snapshot if logs are cut after 5,000. */
+/** A member that is 50,000 entries behind needs a snapshot if the log is compacted after 5,000. */
 const shortLogs = ["--snapshot-count=5000"];
-/** 400,000 entries behind it does not, if they are cut after a million. */
+/** 400,000 entries behind it does not, if it is compacted after a million. */
 const longLogs = ["--snapshot-count=1000000"];
 
 interface CatchUpKind {
@@ -68,7 +68,7 @@ const catchUps: readonly CatchUpKind[] = [
 const pace = 5_000;
 const atPace = `at ${pace.toLocaleString("en")} puts a second`;
 
-/** Prefix of rows whose members and load have their own processors. */
+/** Prefix of rows whose members and load have their own CPU quota. */
 const apart = `cluster, ${OwnProcessors.shareOf(members + 1).toFixed(2)} processors each`;
 
 interface H2loadRow {
@@ -90,7 +90,7 @@ async function h2loadRow(cluster: Cluster, load: H2loadRow): Promise<Measured> {
   return used(cluster, () => runH2load({ ports: cluster.ports, ...load }));
 }
 
-/** h2load counts a refusal as a success: the revision shows whether every put was executed. */
+/** h2load counts a gRPC error as a success: the revision shows whether every put was executed. */
 async function h2loadPuts(
   cluster: Cluster,
   load: Omit<H2loadRow, "path" | "message"> & { readonly ports: readonly number[] },
@@ -175,7 +175,7 @@ export const clusterRows: readonly Row[] = [
       await warmUp(cluster);
       const ports = [(await cluster.leader()).port];
       const load = { ports, path: paths.put, message: putMessage, connections: 1, concurrency: 1 };
-      // With many clients at once, code that runs once per turn of the event loop rather than per request is hardly
+      // With many clients at once, code that runs once per event loop iteration rather than per request is hardly
       // compiled.
       await runLoad({ ...load, requests: warmUpInSequence });
       return used(cluster, () => runLoad({ ...load, requests: 5_000 }));

@@ -22,7 +22,7 @@ export interface LoadResult {
   readonly failed: number;
 }
 
-/** Keeps `concurrency` requests running until `requests` are answered. */
+/** Keeps `concurrency` requests running until `requests` have completed. */
 export async function runLoad(load: Load): Promise<LoadResult> {
   const clients = await Promise.all(
     Array.from({ length: load.connections }, (_, n) => H2Client.open(load.ports[n % load.ports.length]!, load)),

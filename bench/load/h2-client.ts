@@ -1,5 +1,6 @@
 // A minimal HTTP/2 client for load generation, which does as little work per request as possible, so that the server is
-// measured. It supports just enough of the protocol: flow control in both directions, and answers to SETTINGS and PING.
+// measured. It supports just enough of the protocol: flow control in both directions, and SETTINGS and PING
+// acknowledgements.
 import { connect, type Socket } from "node:net";
 
 const frame = { data: 0, headers: 1, rst: 3, settings: 4, ping: 6, goaway: 7, windowUpdate: 8 };
@@ -46,7 +47,7 @@ function headerBlocks({ path, token }: H2ClientOptions): { first: Buffer; later:
 
 export interface H2ClientOptions {
   readonly path: string;
-  /** Of the user who asks. */
+  /** The caller's auth token. */
   readonly token?: string | undefined;
 }
 

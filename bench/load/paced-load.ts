@@ -3,7 +3,7 @@ import { quantile } from "./closed-loop.ts";
 import { H2Client } from "./h2-client.ts";
 
 export interface PacedLoadOptions {
-  /** Endpoints; connections are distributed in turn. */
+  /** Endpoints; connections are distributed round-robin. */
   readonly ports: readonly number[];
   readonly path: string;
   readonly token?: string;
@@ -23,8 +23,8 @@ export interface PacedResult {
 const tickMs = 1;
 
 /**
- * Sends a fixed number of requests per second, whatever their results, until it is stopped. Latency is measured from
- * the moment at which a request was due: a stalled server cannot hide behind requests that were not sent.
+ * Sends a fixed number of requests per second, regardless of their results, until it is stopped. Latency is measured
+ * from the moment at which a request was due: a stalled server cannot hide behind requests that were not sent.
  */
 export class PacedLoad {
   failed = 0;
@@ -50,7 +50,7 @@ export class PacedLoad {
     return new PacedLoad(await Promise.all(opening), load);
   }
 
-  /** Statistics of the requests answered during `work`. */
+  /** Statistics of the requests completed during `work`. */
   async during(work: Promise<unknown>): Promise<PacedResult> {
     this.#latencies = [];
     const startedMs = performance.now();
@@ -64,7 +64,7 @@ export class PacedLoad {
     };
   }
 
-  /** Resolves when all running requests are answered. */
+  /** Resolves when all running requests have completed. */
   async stop(): Promise<void> {
     clearInterval(this.#timer);
     if (this.#open > 0) {

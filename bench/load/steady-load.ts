@@ -35,7 +35,7 @@ export class SteadyLoad {
     return new SteadyLoad(clients, load);
   }
 
-  /** Resolves when all running requests are answered. */
+  /** Resolves when all running requests have completed. */
   async stop(): Promise<void> {
     this.#isStopping = true;
     await Promise.all(this.#lanes);

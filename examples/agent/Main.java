@@ -14,7 +14,7 @@ import shared.Session;
 
 /** Checks the load of a machine by rules that are kept in etcd, and reports there that the machine is alive. */
 public final class Main {
-    /** Rules are names with the load that is too much. */
+    /** Rules are names with their load threshold. */
     private record Settings(int intervalSeconds, Map<String, Integer> rules) {
         static Settings parse(Map<String, String> values) {
             int interval = 10;
@@ -48,7 +48,7 @@ public final class Main {
                     System.out.printf("revision %d refused: %s%n", revision, error.getMessage());
                 }
             }));
-            // Outside of the settings: otherwise every agent would hear of every other one.
+            // Outside of the settings: otherwise every agent would be notified of every other agent's updates.
             Session.announce("/monitoring/alive/" + arguments[0], "since " + Instant.now().truncatedTo(ChronoUnit.SECONDS));
         });
     }

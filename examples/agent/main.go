@@ -15,7 +15,7 @@ import (
 
 type settings struct {
 	intervalSeconds int
-	// The load that is too much, by the name of the rule.
+	// Load thresholds by rule name.
 	rules map[string]int
 }
 
@@ -50,7 +50,7 @@ func main() {
 		fmt.Printf("revision %d in use: rules=%d interval=%d\n", snapshot.Revision, len(next.rules), next.intervalSeconds)
 		changes <- next
 	})
-	// Outside of the settings: otherwise every agent would hear of every other one.
+	// Outside of the settings: otherwise every agent would be notified of every other agent's updates.
 	shared.Announce(ctx, client, "/monitoring/alive/"+args[0], "since "+time.Now().UTC().Format(time.RFC3339))
 }
 

@@ -28,7 +28,7 @@ def main():
     changes = queue.Queue()
     threading.Thread(target=follow_settings, args=(changes,), daemon=True).start()
     threading.Thread(target=watch_load, args=(changes,), daemon=True).start()
-    # Outside of the settings: otherwise every agent would hear of every other one.
+    # Outside of the settings: otherwise every agent would be notified of every other agent's updates.
     announce(f"/monitoring/alive/{host}", f"since {datetime.datetime.now(datetime.timezone.utc):%Y-%m-%dT%H:%M:%SZ}")
 
 

@@ -6,7 +6,7 @@ import { start } from "../shared/program.ts";
 
 interface Settings {
   readonly intervalSeconds: number;
-  /** The load that is too much, by the name of the rule. */
+  /** Load thresholds by rule name. */
   readonly rules: ReadonlyMap<string, number>;
 }
 
@@ -49,7 +49,7 @@ async function followSettings(): Promise<void> {
 }
 
 const following = followSettings();
-// Outside of the settings: otherwise every agent would hear of every other one.
+// Outside of the settings: otherwise every agent would be notified of every other agent's updates.
 await announce(program, `/monitoring/alive/${program.args[0]}`, `since ${new Date().toISOString()}`);
 await following;
 await program.client.close();

@@ -37,7 +37,7 @@ public final class Main {
     private static void apply(long revision, Map<String, String> values) {
         try {
             Settings settings = Settings.parse(values);
-            // Here the application takes its new settings.
+            // Here the application applies its new settings.
             System.out.printf("revision %d in use: log-level=%s rate-limit=%d%n", revision, settings.logLevel, settings.rateLimit);
         } catch (IllegalArgumentException error) {
             System.out.printf("revision %d refused: %s%n", revision, error.getMessage());

@@ -44,7 +44,7 @@ func main() {
 			fmt.Printf("revision %d refused: %v\n", snapshot.Revision, err)
 			return
 		}
-		// Here the application takes its new settings.
+		// Here the application applies its new settings.
 		fmt.Printf("revision %d in use: log-level=%s rate-limit=%d\n", snapshot.Revision, next.logLevel, next.rateLimit)
 	})
 	fmt.Println("stopped")

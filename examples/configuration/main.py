@@ -26,7 +26,7 @@ def main():
             except ValueError as error:
                 print(f"revision {revision} refused: {error}")
                 continue
-            # Here the application takes its new settings.
+            # Here the application applies its new settings.
             print(f"revision {revision} in use: log-level={settings['log_level']} rate-limit={settings['rate_limit']}")
     finally:
         print("stopped")

@@ -24,7 +24,7 @@ const program = start("configuration APPLICATION");
 for await (const { revision, values } of follow(program, `/configuration/${program.args[0]}/`)) {
   try {
     const { logLevel, rateLimit } = parse(values);
-    // Here the application takes its new settings.
+    // Here the application applies its new settings.
     console.log(`revision ${revision} in use: log-level=${logLevel} rate-limit=${rateLimit}`);
   } catch (error) {
     console.log(`revision ${revision} refused: ${(error as RangeError).message}`);

@@ -43,7 +43,7 @@ public final class Main {
                         System.out.println(worker + " did step " + step);
                     }
                 } catch (EtcdException error) {
-                    // The step may be done or not. The next round reads which.
+                    // The step may or may not have been applied. The next iteration finds out.
                     System.err.println("a step of " + job + ": " + error.getMessage());
                 }
             }
@@ -54,7 +54,8 @@ public final class Main {
 
     /**
      * Writes only if the lock is still held. A worker that was suspended for a minute may believe that it is.
-     * Returns 0 if somebody else has the lock, or if an earlier write has arrived late. Both end this turn.
+     * Returns 0 if somebody else has the lock, or if an earlier write has arrived late. Either way, stop working and
+     * release the lock.
      */
     private static int nextStep(KV kv, ByteSequence lock, ByteSequence key) throws InterruptedException {
         List<KeyValue> read = answer(kv.get(key)).getKvs();

@@ -46,7 +46,7 @@ func work(owning context.Context, client *clientv3.Client, mutex *concurrency.Mu
 		case errors.Is(err, shared.ErrLeaseLost):
 			return err
 		}
-		// After any other error the step may be done or not. The next round reads which.
+		// After any other error the step may or may not have been applied. The next iteration finds out.
 		select {
 		case <-owning.Done():
 			return shared.ErrLeaseLost
@@ -78,7 +78,7 @@ func nextStep(owning context.Context, client *clientv3.Client, mutex *concurrenc
 		return 0, err
 	}
 	if !written.Succeeded {
-		// Somebody else has the lock, or an earlier write has arrived late. Both end this turn.
+		// Somebody else has the lock, or an earlier write has arrived late. Either way, stop working and release the lock.
 		return 0, shared.ErrLeaseLost
 	}
 	return done + 1, nil

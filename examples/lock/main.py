@@ -27,7 +27,7 @@ def main():
             except LeaseLost:
                 raise
             except ERRORS as error:
-                # The step may be done or not. The next round reads which.
+                # The step may or may not have been applied. The next iteration finds out.
                 logging.warning("a step of %s: %s", job, error)
         raise LeaseLost
 
@@ -52,7 +52,8 @@ def next_step(client, lock, key):
         failure=[],
     )
     if not written:
-        # Somebody else has the lock, or an earlier write has arrived late. Both end this turn.
+        # Somebody else has the lock, or an earlier write has arrived late. Either way, stop working and release the
+        # lock.
         raise LeaseLost
     return step
 

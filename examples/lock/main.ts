@@ -15,7 +15,7 @@ async function work(signal: AbortSignal, lock: Lock): Promise<void> {
       if (step === undefined) break;
       console.log(`${worker} did step ${step}`);
     } catch (error) {
-      // The step may be done or not. The next round reads which.
+      // The step may or may not have been applied. The next iteration finds out.
       if (!signal.aborted) console.error(`a step of ${job}: ${(error as EtcdError).message}`);
     }
     await pause(1000, signal);
@@ -25,7 +25,8 @@ async function work(signal: AbortSignal, lock: Lock): Promise<void> {
 
 /**
  * Writes only if the lock is still held. A worker that was suspended for a minute may believe that it is.
- * @returns undefined if somebody else has the lock, or if an earlier write has arrived late: both end this turn
+ * @returns undefined if somebody else has the lock, or if an earlier write has arrived late: either way, the worker
+ * stops and releases the lock
  */
 async function nextStep(signal: AbortSignal, lock: Lock): Promise<number | undefined> {
   const key = `/jobs/${job}`;

@@ -13,7 +13,7 @@ public final class Main {
             String address = arguments[1];
             String prefix = "/services/" + service + "/";
             if (!address.equals("watch")) {
-                // Register when the service can answer, and remove it before it stops answering.
+                // Register once the service is ready, and deregister before it stops serving.
                 Session.announce(prefix + address, address);
             }
             try {

@@ -15,7 +15,7 @@ func main() {
 	defer client.Close()
 	prefix := "/services/" + args[0] + "/"
 	if address := args[1]; address != "watch" {
-		// Register when the service can answer, and remove it before it stops answering.
+		// Register once the service is ready, and deregister before it stops serving.
 		shared.Announce(ctx, client, prefix+address, address)
 		return
 	}

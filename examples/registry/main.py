@@ -9,7 +9,7 @@ def main():
     service, address = start("registry SERVICE ADDRESS|watch")
     prefix = f"/services/{service}/"
     if address != "watch":
-        # Register when the service can answer, and remove it before it stops answering.
+        # Register once the service is ready, and deregister before it stops serving.
         announce(prefix + address, address)
     try:
         for _, instances in follow(prefix):

@@ -12,7 +12,7 @@ if (address === "watch") {
   }
   console.log("stopped");
 } else {
-  // Register when the service can answer, and remove it before it stops answering.
+  // Register once the service is ready, and deregister before it stops serving.
   await announce(program, `${prefix}${address}`, address!);
 }
 await program.client.close();

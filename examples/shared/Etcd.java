@@ -16,7 +16,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** Connections to etcd, and answers from there. */
+/** Connections to etcd, and helpers for its responses. */
 public final class Etcd {
     private static final int REQUEST_TIMEOUT_SECONDS = 5;
 
@@ -24,20 +24,20 @@ public final class Etcd {
     }
 
     /**
-     * Returns a client for one attempt. A client that has failed for long waits up to two minutes before it connects again, and jetcd has
-     * no setting for that. A new one connects at once.
+     * Returns a client for one attempt. A client that has failed for long waits up to two minutes before it connects
+     * again, and jetcd has no setting for that. A new one connects at once.
      */
     public static Client connect() {
         String[] endpoints = Stream.of(System.getenv("ETCD_ENDPOINTS").split(",")).map(one -> "http://" + one).toArray(String[]::new);
         return Client.builder()
             .endpoints(endpoints)
-            // A connection that a firewall or a dead host has dropped looks open. Only these pings notice.
+            // A connection that a firewall or a dead host has dropped looks open. Only keepalive pings detect this.
             .keepaliveTime(Duration.ofSeconds(10))
             .interceptor(new Deadline())
             .build();
     }
 
-    /** Ends requests that get no answer. A time limit on the future would not: they could still be carried out much later. */
+    /** Sets a deadline on requests. A timeout on the future would not: they could still be carried out much later. */
     private static final class Deadline implements ClientInterceptor {
         @Override
         public <Q, A> ClientCall<Q, A> interceptCall(MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
@@ -47,7 +47,7 @@ public final class Etcd {
         }
     }
 
-    /** Waits for an answer. Throws an EtcdException if the request fails. */
+    /** Waits for a response. Throws an EtcdException if the request fails. */
     public static <T> T answer(CompletableFuture<T> request) throws InterruptedException {
         try {
             return request.get();

@@ -42,7 +42,7 @@ public final class Follower {
         Program.forever("following " + prefix, follower::readAndWatch);
     }
 
-    /** Ends by an error, such as a lost connection, or a compaction of changes that were not seen yet. */
+    /** Runs until an error, such as a lost connection, or a compaction of changes that were not seen yet. */
     private void readAndWatch() throws InterruptedException {
         try (Client client = Etcd.connect()) {
             GetOption all = GetOption.builder().isPrefix(true)
@@ -55,8 +55,8 @@ public final class Follower {
             long revision = read.getHeader().getRevision();
             update(revision, values);
 
-            // From the next revision on, so that nothing is missed between the read and the watch. A member that has lost its cluster
-            // ends the watch instead of staying silent.
+            // From the next revision on, so that nothing is missed between the read and the watch. A member without a
+            // leader cancels the watch instead of staying silent.
             WatchOption later = WatchOption.builder().isPrefix(true).withRevision(revision + 1).withRequireLeader(true).build();
             BlockingQueue<Supplier<WatchResponse>> responses = new LinkedBlockingQueue<>();
             try (Watch.Watcher watcher = client.getWatchClient().watch(bytes(prefix), later,

@@ -13,7 +13,7 @@ public final class Program {
         void run(String[] args) throws InterruptedException;
     }
 
-    /** Runs the program. SIGTERM interrupts it, and the JVM ends when it has cleaned up. */
+    /** Runs the program. SIGTERM interrupts it, and the JVM exits when it has cleaned up. */
     public static void run(String usage, String[] args, Work work) {
         if (args.length != usage.split(" ").length - 1) {
             fail("usage: " + usage);
@@ -65,7 +65,7 @@ public final class Program {
         void run() throws InterruptedException;
     }
 
-    /** Repeats what ends by an error, such as a lost lease, until the thread is interrupted. */
+    /** Retries after errors, such as a lost lease, until the thread is interrupted. */
     public static void forever(String what, Attempt attempt) throws InterruptedException {
         while (true) {
             try {

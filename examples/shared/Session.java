@@ -18,7 +18,8 @@ import java.util.concurrent.TimeoutException;
 /** A lease that is kept alive. Closing it revokes the lease, which removes its keys. */
 public final class Session implements AutoCloseable {
     /**
-     * How long keys outlive a program that has crashed or is cut off. Shorter leases could expire while etcd elects a leader of its own.
+     * How long keys outlive a program that has crashed or is partitioned. Shorter leases could expire while etcd elects
+     * a leader of its own.
      */
     private static final int LEASE_SECONDS = 10;
 
@@ -42,7 +43,7 @@ public final class Session implements AutoCloseable {
 
             @Override
             public void onError(Throwable error) {
-                // After any other error jetcd tries again, until the time of the lease is over.
+                // After any other error jetcd tries again, until the lease's TTL has elapsed.
                 if (error instanceof EtcdException etcdError && etcdError.getErrorCode() == ErrorCode.NOT_FOUND) {
                     lost.complete(null);
                 }
@@ -55,7 +56,7 @@ public final class Session implements AutoCloseable {
         });
     }
 
-    /** Waits so long, and returns whether the lease is still held. Returns at once when it is lost. */
+    /** Waits for the given time, and returns whether the lease is still held. Returns at once when it is lost. */
     public boolean holds(int seconds) throws InterruptedException {
         try {
             lost.get(seconds, TimeUnit.SECONDS);
@@ -65,7 +66,7 @@ public final class Session implements AutoCloseable {
         }
     }
 
-    /** Waits for an answer that may take long, such as that to a request for a lock. Throws if the lease is lost before. */
+    /** Waits for a response that may take long, such as to a lock request. Throws if the lease is lost before. */
     public <T> T answerWhileHeld(CompletableFuture<T> request) throws InterruptedException {
         answer(CompletableFuture.anyOf(request, lost));
         if (lost.isDone()) {

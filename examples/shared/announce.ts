@@ -1,7 +1,7 @@
 import { forever, type Program, pause } from "./program.ts";
 
 /**
- * How long keys outlive a program that has crashed or is cut off. Shorter leases could expire while etcd elects a
+ * How long keys outlive a program that has crashed or is partitioned. Shorter leases could expire while etcd elects a
  * leader of its own.
  */
 export const leaseSeconds = 10;

@@ -15,7 +15,7 @@ import (
 	"google.golang.org/grpc/backoff"
 )
 
-// requestTimeout ends requests that get no answer. Without it, they wait for ever.
+// requestTimeout cancels requests that get no response. Without it, they wait forever.
 const requestTimeout = 5 * time.Second
 
 // Start returns the program's arguments, a client, and a context that ends when the program is asked to stop.
@@ -30,7 +30,7 @@ func Start(usage string) ([]string, *clientv3.Client, context.Context) {
 	}
 	client, err := clientv3.New(clientv3.Config{
 		Endpoints: strings.Split(endpoints, ","),
-		// A connection that a firewall or a dead host has dropped looks open. Only these pings notice.
+		// A connection that a firewall or a dead host has dropped looks open. Only keepalive pings detect this.
 		DialKeepAliveTime:    10 * time.Second,
 		DialKeepAliveTimeout: 5 * time.Second,
 		// By default, gRPC waits up to two minutes between attempts to connect.
@@ -46,7 +46,7 @@ func Start(usage string) ([]string, *clientv3.Client, context.Context) {
 	return args, client, ctx
 }
 
-// Forever repeats what ends by an error, such as a lost lease, until ctx ends.
+// Forever retries after errors, such as a lost lease, until ctx ends.
 func Forever(ctx context.Context, what string, once func() error) {
 	for ctx.Err() == nil {
 		err := once()

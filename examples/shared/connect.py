@@ -16,7 +16,7 @@ REQUEST_TIMEOUT_SECONDS = 5
 ERRORS = (pyetcd.Etcd3Exception, grpc.RpcError)
 
 CONNECTION_OPTIONS = (
-    # A connection that a firewall or a dead host has dropped looks open. Only these pings notice.
+    # A connection that a firewall or a dead host has dropped looks open. Only keepalive pings detect this.
     ("grpc.keepalive_time_ms", 10_000),
     ("grpc.keepalive_timeout_ms", 5_000),
     # By default, pings stop after two without other traffic, which is what a quiet watch looks like.
@@ -55,13 +55,13 @@ def connect():
         # By default, pyetcd does not use an endpoint for five minutes after an error.
         endpoints.append(pyetcd.Endpoint(host, port, secure=False, time_retry=1, opts=CONNECTION_OPTIONS))
     client = pyetcd.MultiEndpointEtcd3Client(endpoints, timeout=REQUEST_TIMEOUT_SECONDS, failover=True)
-    # A member that has lost its cluster then ends a watch instead of staying silent.
+    # A member without a leader then cancels a watch instead of staying silent.
     client.metadata = (*(client.metadata or ()), ("hasleader", "true"))
     return client
 
 
 def forever(what, once):
-    """Repeats what ends by an error, such as a lost lease."""
+    """Retries after errors, such as a lost lease."""
     while True:
         try:
             once()

@@ -28,8 +28,8 @@ func Follow(ctx context.Context, client *clientv3.Client, prefix string, changed
 	Forever(ctx, "following "+prefix, func() error { return readAndWatch(ctx, client, prefix, update) })
 }
 
-// readAndWatch ends when the watch cannot continue, as after a compaction. Lost connections do not end it: the client continues its
-// watches where they were.
+// readAndWatch ends when the watch cannot continue, as after a compaction. Lost connections do not end it: the client
+// resumes its watches.
 func readAndWatch(ctx context.Context, client *clientv3.Client, prefix string, update func(int64, map[string]string)) error {
 	reading, cancelReading := context.WithTimeout(ctx, requestTimeout)
 	defer cancelReading()
@@ -43,8 +43,8 @@ func readAndWatch(ctx context.Context, client *clientv3.Client, prefix string, u
 	}
 	update(read.Header.Revision, values)
 
-	// The next revision: nothing is missed between the read and the watch. A member that has lost its cluster ends the watch instead of
-	// staying silent.
+	// The next revision: nothing is missed between the read and the watch. A member without a leader cancels the watch
+	// instead of staying silent.
 	watching, cancelWatching := context.WithCancel(clientv3.WithRequireLeader(ctx))
 	defer cancelWatching()
 	for response := range client.Watch(watching, prefix, clientv3.WithPrefix(), clientv3.WithRev(read.Header.Revision+1)) {

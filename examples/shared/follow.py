@@ -24,7 +24,7 @@ def follow(prefix):
 
 
 def read_and_watch(prefix):
-    """Ends by an error: this library does not continue watches."""
+    """Runs until an error: this library does not resume watches."""
     with connect() as client:
         read = client.get_prefix_response(prefix, sort_order="ascend", sort_target="create")
         values = {kv.key.decode().removeprefix(prefix): kv.value.decode() for kv in read.kvs}

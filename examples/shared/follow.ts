@@ -10,14 +10,14 @@ export interface Snapshot {
 
 /** Everything below a prefix, first at once and then after each change, until the program stops. */
 export async function* follow({ client, stop }: Program, prefix: string): AsyncGenerator<Snapshot, void> {
-  // It begins before the read, so that nothing is missed in between. After a lost connection it continues where it was,
-  // and after a compaction it says so.
+  // It begins before the read, so that nothing is missed in between. After a lost connection it resumes, and it reports
+  // a compaction.
   const changes = client.watch({ prefix }, { signal: stop });
   let known: ReadonlyMap<string, string> | undefined;
   try {
     await changes.ready();
     while (!stop.aborted) {
-      // Read as a whole: a transaction changes several keys, of which the watch tells one after the other.
+      // Read as a whole: a transaction changes several keys, which the watch delivers one at a time.
       const read = client.getAll({ prefix }, { signal: stop, timeoutMs: Number.POSITIVE_INFINITY });
       const pairs = await read.toArray();
       const revision = await read.revision();

@@ -32,7 +32,7 @@ export async function pause(ms: number, signal: AbortSignal): Promise<void> {
   await after(ms, undefined, { signal }).catch(() => undefined);
 }
 
-/** Repeats what ends by an error, such as a lost lease, until the program stops. */
+/** Retries after errors, such as a lost lease, until the program stops. */
 export async function forever(what: string, stop: AbortSignal, once: () => Promise<void>): Promise<void> {
   while (!stop.aborted) {
     try {

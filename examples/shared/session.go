@@ -9,14 +9,15 @@ import (
 	"go.etcd.io/etcd/client/v3/concurrency"
 )
 
-// leaseSeconds is how long keys outlive a program that has crashed or is cut off. Shorter leases could expire while etcd elects a leader
-// of its own.
+// leaseSeconds is how long keys outlive a program that has crashed or is partitioned. Shorter leases could expire while
+// etcd elects a leader of its own.
 const leaseSeconds = 10
 
 // ErrLeaseLost says that etcd has removed the keys of this program, or may have.
 var ErrLeaseLost = errors.New("the lease was lost")
 
-// WithSession runs work with a lease that is kept alive. The context that work gets ends when the lease is lost, and with ctx.
+// WithSession runs work with a lease that is kept alive. The context that work gets ends when the lease is lost, and
+// with ctx.
 // Afterwards the lease is revoked, which removes its keys.
 func WithSession(ctx context.Context, client *clientv3.Client, work func(context.Context, *concurrency.Session) error) error {
 	granting, cancel := context.WithTimeout(ctx, requestTimeout)

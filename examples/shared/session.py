@@ -10,7 +10,8 @@ from pyetcd.exceptions import WatchTimedOut
 
 from shared.connect import ERRORS, connect, forever
 
-# How long keys outlive a program that has crashed or is cut off. Shorter leases could expire while etcd elects a leader of its own.
+# How long keys outlive a program that has crashed or is partitioned. Shorter leases could expire while etcd elects a
+# leader of its own.
 LEASE_SECONDS = 10
 
 
@@ -46,7 +47,7 @@ class Session:
         self._client.close()
 
     def holds(self, seconds=0):
-        """Waits so long, and returns whether the lease is still held. Returns at once when it is lost."""
+        """Waits for the given time, and returns whether the lease is still held. Returns at once when it is lost."""
         until = time.monotonic() + seconds
         while time.monotonic() < min(until, self._expires):
             time.sleep(0.1)
@@ -55,11 +56,11 @@ class Session:
     def _refresh(self):
         wait = LEASE_SECONDS / 3
         while not self._closing.wait(wait) and self.holds():
-            # Time counts from the request, because nobody knows when etcd has got it.
+            # Time counts from the request, because it is unknown when etcd received it.
             asked = time.monotonic()
             try:
                 for answer in self.lease.refresh():
-                    # Without an error, etcd answers 0 for a lease that it has removed.
+                    # Without an error, etcd returns a TTL of 0 for a lease that it has removed.
                     self._expires = asked + answer.TTL
                 wait = LEASE_SECONDS / 3
             except ERRORS as error:

@@ -1,5 +1,5 @@
-# A package of upstream etcd laid out as Fedora's is: names, folders, settings, account and scriptlets. Packed by
-# scripts/test-appliance, with the programs of Debian's package in the folder _programs.
+# A package of upstream etcd laid out as Fedora's is: names, directorys, settings, account and scriptlets. Packed by
+# scripts/test-appliance, with the programs of Debian's package in the directory _programs.
 Name:           etcd
 Version:        3.5.14
 Release:        1

@@ -19,7 +19,7 @@ function settingsOf(text: string): Map<string, string[]> {
 
 const settings = settingsOf(readFileSync(path, "utf8"));
 
-test("the unit is ready when the member is, and watched over", () => {
+test("the unit is ready when the member is, and has a watchdog", () => {
   assert.deepEqual(settings.get("Type"), ["notify"]);
   assert.deepEqual(settings.get("User"), ["etcd"]);
   assert.deepEqual(settings.get("LimitNOFILE"), ["65536"]);
@@ -31,17 +31,17 @@ test("a crash leaves no core file, which would have keys and passwords", () => {
   assert.deepEqual(settings.get("LimitCORE"), ["0"]);
 });
 
-test("the unit leaves V8 its right to make code", () => {
+test("the unit lets V8 generate executable code", () => {
   assert.equal(settings.has("MemoryDenyWriteExecute"), false);
 });
 
-/** In force, without comments. */
+/** The effective lines, without comments. */
 const linesOf = (name: string) =>
   readFileSync(join(import.meta.dirname, "../../systemd", name), "utf8")
     .split("\n")
     .filter((line) => line !== "" && !line.startsWith("#"));
 
-test("a further member on a machine differs from the one in its name and its files", () => {
+test("the template unit differs from etcd.service only in its name and its files", () => {
   const [one, further] = [linesOf("etcd.service"), linesOf("etcd@.service")];
   assert.deepEqual(
     further.filter((line) => !one.includes(line)),
@@ -65,7 +65,7 @@ test("a further member on a machine differs from the one in its name and its fil
   );
 });
 
-test("systemd finds no fault with the unit", (t) => {
+test("systemd-analyze verify accepts the unit", (t) => {
   if (!existsSync("/usr/bin/systemd-analyze")) {
     skipOutsideCi(t, "systemd-analyze is missing: apt-get install systemd");
     return;
@@ -78,12 +78,12 @@ test("systemd finds no fault with the unit", (t) => {
   assert.deepEqual(complaints, []);
 });
 
-test("the units are as closed as V8 lets them be", (t) => {
+test("the units are as hardened as V8 allows", (t) => {
   if (!existsSync("/usr/bin/systemd-analyze")) {
     skipOutsideCi(t, "systemd-analyze is missing: apt-get install systemd");
     return;
   }
-  // In tenths; 1.5 is what is left with sockets to the world, and without MemoryDenyWriteExecute.
+  // In tenths; 1.5 is what is left with network sockets, and without MemoryDenyWriteExecute.
   for (const name of ["etcd.service", "etcd@.service"]) {
     const args = ["security", "--offline=true", "--threshold=15", "--no-pager"];
     const result = spawnSync("systemd-analyze", [...args, join(path, "..", name)], { encoding: "utf8" });

@@ -1,5 +1,5 @@
-// Opens TLS connections with a client certificate, one after another in each of several clients. Each makes one request and is
-// closed: for /version by HTTP/1.1, or for a key by gRPC. Prints one line of JSON.
+// Opens TLS connections with a client certificate, one after another in each of several clients. Each makes one request
+// and is closed: for /version by HTTP/1.1, or for a key by gRPC. Prints one line of JSON.
 package main
 
 import (
@@ -31,9 +31,9 @@ func main() {
 	caFile := flag.String("ca", "", "PEM file")
 	certFile := flag.String("cert", "", "PEM file")
 	keyFile := flag.String("key", "", "PEM file")
-	clients := flag.Int("clients", 100, "at a time")
-	duration := flag.Duration("duration", 5*time.Second, "of the whole run")
-	byGrpc := flag.Bool("grpc", false, "instead of HTTP/1.1")
+	clients := flag.Int("clients", 100, "number of concurrent clients")
+	duration := flag.Duration("duration", 5*time.Second, "duration of the whole run")
+	byGrpc := flag.Bool("grpc", false, "use gRPC instead of HTTP/1.1")
 	flag.Parse()
 
 	config := tlsConfig(*caFile, *certFile, *keyFile)
@@ -96,22 +96,22 @@ func ask(address string, config *tls.Config, byGrpc bool) error {
 	}
 	defer transport.CloseIdleConnections()
 	client := &http.Client{Transport: transport, Timeout: 10 * time.Second}
-	var answer *http.Response
+	var response *http.Response
 	var err error
 	if byGrpc {
-		answer, err = client.Post("https://"+address+"/etcdserverpb.KV/Range", "application/grpc", strings.NewReader(rangeMessage))
+		response, err = client.Post("https://"+address+"/etcdserverpb.KV/Range", "application/grpc", strings.NewReader(rangeMessage))
 	} else {
-		answer, err = client.Get("https://" + address + "/version")
+		response, err = client.Get("https://" + address + "/version")
 	}
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close()
-	if _, err = io.Copy(io.Discard, answer.Body); err != nil {
+	defer response.Body.Close()
+	if _, err = io.Copy(io.Discard, response.Body); err != nil {
 		return err
 	}
-	if answer.StatusCode != http.StatusOK || (byGrpc && answer.Trailer.Get("grpc-status") != "0") {
-		return fmt.Errorf("refused: %s %v", answer.Status, answer.Trailer)
+	if response.StatusCode != http.StatusOK || (byGrpc && response.Trailer.Get("grpc-status") != "0") {
+		return fmt.Errorf("refused: %s %v", response.Status, response.Trailer)
 	}
 	return nil
 }
